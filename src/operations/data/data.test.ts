@@ -5,7 +5,7 @@ import { askMembers, type Door, profileFor } from './ask.ts';
 import { extract } from './extract.ts';
 import type { DataOfSet, MemberFacts } from './facts.ts';
 import { lagsOf, neededMembers } from './may-stop.ts';
-import { PROFILES } from './profiles.ts';
+import { PROFILES } from './profiles/index.ts';
 import { memberTable } from './table.ts';
 
 const member = (name: string, part: Partial<MemberFacts> = {}): MemberFacts => ({

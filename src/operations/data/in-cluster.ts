@@ -2,7 +2,7 @@ import type { Client } from '../../client/client.ts';
 import { isOwnedBy } from '../why/facts/owner.ts';
 import type { Pod, StatefulSet } from '../why/observed.ts';
 import { DATA_PROFILES, type DataProfile, profileOf } from './profile.ts';
-import { PROFILES } from './profiles.ts';
+import { PROFILES } from './profiles/index.ts';
 
 /** The profiles of a cluster, and after them those that come with Perdure. */
 export async function profilesIn(client: Client): Promise<readonly DataProfile[]> {

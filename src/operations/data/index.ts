@@ -4,5 +4,5 @@ export type { DataOfSet, MemberFacts } from './facts.ts';
 export { profilesIn, runningOf } from './in-cluster.ts';
 export { neededMembers } from './may-stop.ts';
 export type { DataProfile, Request } from './profile.ts';
-export { PROFILES } from './profiles.ts';
+export { PROFILES } from './profiles/index.ts';
 export { memberTable } from './table.ts';

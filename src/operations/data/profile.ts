@@ -83,3 +83,5 @@ export function profileOf({ metadata, spec }: KubeObject): DataProfile | null {
     ...(backup && { backup }),
   };
 }
+
+export const shell = (script: string): readonly string[] => ['sh', '-c', script];

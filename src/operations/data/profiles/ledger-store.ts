@@ -1,0 +1,31 @@
+import { type DataProfile, shell } from '../profile.ts';
+
+/** The log only grows, so a copy that is taken meanwhile is one of an earlier moment; tar says 1 when a file has grown. */
+const SAVE_LEDGER = `tar -cf - -C "\${LEDGER_DATA:-/var/lib/ledger-store}" . || [ $? = 1 ]`;
+const LOAD_LEDGER = `tar -xf - -C "\${LEDGER_DATA:-/var/lib/ledger-store}" && sync`;
+const READ_LEDGER = `exec node -e 'const at = "http://" + require("os").hostname() + ":8080/entries?from=";
+(async () => { for (let from = 1, last = 1; from <= last; from += 1000) {
+  const page = await (await fetch(at + from)).json();
+  last = page.lastIndex;
+  for (const entry of page.entries) console.log(entry);
+} })()'`;
+
+export const ledgerStore: DataProfile = {
+  name: 'ledger-store',
+  images: ['ledger-store'],
+  unit: 'entries',
+  votes: false,
+  observe: [
+    {
+      http: { port: 8080, path: 'status' },
+      facts: {
+        role: { json: '.role' },
+        received: { json: '.lastIndex' },
+        applied: { json: '.lastIndex' },
+        version: { json: '.version' },
+        format: { json: '.format' },
+      },
+    },
+  ],
+  backup: { save: shell(SAVE_LEDGER), load: shell(LOAD_LEDGER), read: shell(READ_LEDGER) },
+};
