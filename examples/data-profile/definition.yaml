@@ -68,11 +68,12 @@ spec:
                             match: { type: string }
                             same: { type: array, minItems: 2, maxItems: 2, items: { type: string } }
                             count: { type: string }
+                            unless: { type: string, description: "A path: where its value is true, the fact is unknown." }
                             map: { type: object, additionalProperties: { type: string } }
                 handOver:
-                  description: "Asks the leader to hand over; {leader} and {candidate} stand for the names of the pods. One of http, exec and sql, as above."
+                  description: "Asks the leader to hand over; {leader} and {candidate} stand for the names of the pods, {id} for the fact id of the candidate. One of http, exec and sql, as above."
                   type: object
-                  properties:
+                  properties: &request
                     http:
                       type: object
                       required: [port, path]
@@ -89,20 +90,11 @@ spec:
                 leave:
                   description: "Asks a member that stays to strike one off that leaves for good; {leaving} and {id} stand for its pod and its fact id."
                   type: object
-                  properties:
-                    http:
-                      type: object
-                      required: [port, path]
-                      properties:
-                        port: { type: integer, minimum: 1, maximum: 65535 }
-                        path: { type: string }
-                        post: { type: object, x-kubernetes-preserve-unknown-fields: true }
-                    exec:
-                      type: object
-                      required: [command]
-                      properties:
-                        command: { type: array, minItems: 1, items: { type: string } }
-                    sql: { type: string }
+                  properties: *request
+                forget:
+                  description: "Asks each member that stays, in turn, to forget the pod {leaving} once that is gone, until it tells of fewer voters."
+                  type: object
+                  properties: *request
                 backup:
                   description: Commands in the container of the database, for perdure backup and restore.
                   type: object

@@ -12,7 +12,8 @@ function valueAt(answer: unknown, path: string): unknown {
 }
 
 /** One fact out of an answer; null when it is not in there: unknown, never a default. */
-export function extract(answer: unknown, { json, match, same, count, map }: Extraction): string | null {
+export function extract(answer: unknown, { json, match, same, count, unless, map }: Extraction): string | null {
+  if (unless !== undefined && valueAt(answer, unless) === true) return null;
   let found: unknown = answer;
   if (json !== undefined) {
     const paths: readonly string[] = [json].flat();

@@ -18,6 +18,8 @@ export interface Extraction {
   readonly same?: readonly [string, string];
   /** Counts the items of the list at this path. */
   readonly count?: string;
+  /** A path: where its value is true, the fact is unknown. */
+  readonly unless?: string;
   /** The words of the database for ours; what is not in it is unknown. */
   readonly map?: Readonly<Record<string, string>>;
 }
@@ -47,12 +49,14 @@ export interface DataProfile {
   readonly votes: boolean;
   readonly observe: readonly Ask[];
   /**
-   * Asks the leader to hand over to another member; in its texts `{leader}` and `{candidate}` stand for their pods. That it was
-   * done is seen by who leads, never by the answer.
+   * Asks the leader to hand over to another member; in its texts `{leader}` and `{candidate}` stand for their pods, `{id}` for
+   * how the database calls the candidate. That it was done is seen by who leads, never by the answer.
    */
   readonly handOver?: Request;
   /** Asks a member that stays to strike one off that leaves for good: `{leaving}` is its pod, `{id}` how the database calls it. */
   readonly leave?: Request;
+  /** Where each member counts the others for itself: asks one to forget `{leaving}`, which is gone, until it tells of fewer `voters`. */
+  readonly forget?: Request;
   /**
    * Commands in the container of the database: `save` prints all its data as files, `load` takes that where no data are yet, and `read`
    * prints all a running database can read, to prove that it can.
@@ -63,25 +67,7 @@ export interface DataProfile {
 /** The profile in a DataProfile object; its structure is checked by the definition (examples/data-profile). */
 export function profileOf({ metadata, spec }: KubeObject): DataProfile | null {
   if (!isRecord(spec) || !Array.isArray(spec.observe)) return null;
-  const {
-    images = [],
-    unit = 'positions',
-    votes = false,
-    observe,
-    handOver,
-    leave,
-    backup,
-  } = spec as unknown as DataProfile;
-  return {
-    name: metadata.name ?? '',
-    images,
-    unit,
-    votes,
-    observe,
-    ...(handOver && { handOver }),
-    ...(leave && { leave }),
-    ...(backup && { backup }),
-  };
+  return { images: [], unit: 'positions', votes: false, ...spec, name: metadata.name ?? '' } as unknown as DataProfile;
 }
 
 export const shell = (script: string): readonly string[] => ['sh', '-c', script];
