@@ -17,6 +17,8 @@ export interface ClusterOptions {
 
 /** Three nodes in three zones, on which DataPolicies are carried out. */
 export async function startCluster({ images }: ClusterOptions = {}): Promise<Cluster> {
+  const upstream = process.env.PERDURE_UPSTREAM;
+  if (upstream) return (await import('./upstream.ts')).startUpstream(upstream, images === undefined ? {} : { images });
   const perdure = new Perdure();
   const kinds = ['data-policy', 'data-profile'].flatMap((kind) => [
     '-f',

@@ -1,0 +1,77 @@
+import type { Client } from '../client/client.ts';
+import type { EventBroadcaster } from '../client/events.ts';
+import type { InformerFactory } from '../client/informer-factory.ts';
+import type { VolumeBackend } from '../controllers/framework/volume-backend.ts';
+import { createDns, type Dns } from '../dns/dns.ts';
+import { type AgentManager, createAgentManager } from '../node/agent-manager.ts';
+import type { Parts } from './api-server.ts';
+import { tellOfFirewall } from './firewall-notice.ts';
+import { enforcePolicies } from './network-policies.ts';
+import { startOwnNodes } from './own-nodes.ts';
+import { proxyServices } from './services.ts';
+import { imaginaryVolumes, volumeDirectories } from './volume-directories.ts';
+
+interface Api {
+  readonly client: Client;
+  readonly informers: InformerFactory;
+  readonly events: EventBroadcaster;
+}
+
+interface NodePlane {
+  readonly dns: Dns;
+  readonly manager: AgentManager;
+  readonly volumes: VolumeBackend;
+  /** Fills the caches; no node runs yet. */
+  follow(): Promise<void>;
+  /** Starts the nodes, whose pods find the API at this port. Returns what stops all, giving pods their grace up to a limit. */
+  run(port: number): Promise<(longestGraceMs: number) => Promise<void>>;
+}
+
+/** What runs pods and connects them: agents, volumes, DNS, Service proxy. All are clients, of whichever API server. */
+export function makeNodePlane(parts: Omit<Parts, 'made'>, { client, informers, events }: Api): NodePlane {
+  const { options, directory, clock, random, network, addresses } = parts;
+  // Ephemeral concerns API objects only: real pods need real directories either way.
+  const volumes =
+    options.runtime === 'process'
+      ? volumeDirectories(directory.ensure('volumes'), { hold: (volume) => manager.pauseUsers(volume) })
+      : imaginaryVolumes;
+  const dns = createDns({ informers });
+  const manager = createAgentManager({
+    ...{ client, informers, clock, random, events },
+    names: dns.zone,
+    growFileSystem: volumes.growFileSystem,
+    leaseMs: options.nodeLeaseMs,
+    ...(options.simulateNodes === null ? {} : { simulateNodes: options.simulateNodes }),
+  });
+  return {
+    dns,
+    manager,
+    volumes,
+    async follow() {
+      await dns.start();
+      await manager.start();
+    },
+    async run(port) {
+      const address = addresses.node;
+      const policies = network === null ? null : await enforcePolicies(network, informers, parts);
+      if (network !== null) tellOfFirewall(network.pods, { address, port }, { clock, informers, events });
+      const endFailures = await startOwnNodes({
+        ...{ options, directory, manager, client, informers, clock, random, dns, network, address, events },
+        stage: async (volume) => volumes.stage?.(volume),
+        tell: parts.tell ?? (() => undefined),
+        ...(parts.onError === undefined ? {} : { onError: parts.onError }),
+      });
+      void policies?.adopt(network?.left ?? []);
+      const proxy = network && proxyServices({ options, port, network, addresses, informers, clock, events, policies });
+      return async (longestGraceMs) => {
+        endFailures();
+        await manager.haltPods(longestGraceMs);
+        await proxy?.stop();
+        policies?.stop();
+        await manager.stop();
+        if (options.runtime === 'process') await (await import('./release-volumes.ts')).releaseVolumes(directory);
+        await dns.stop();
+      };
+    },
+  };
+}
