@@ -1,5 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
+import { systemClock } from '../base/clock.ts';
 import type { Connection } from '../client/kubeconfig.ts';
+import { tokenOfFile } from '../client/token.ts';
 
 /** What every pod finds (kubernetes.io: accessing the API from a pod). */
 const ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -10,8 +12,10 @@ export function connectionOfPod(): Connection | null {
   if (host === undefined || !existsSync(`${ACCOUNT}/token`)) return null;
   const read = (name: string): string => readFileSync(`${ACCOUNT}/${name}`, 'utf8').trim();
   const server = `https://${host.includes(':') ? `[${host}]` : host}:${port}`;
+  const token = read('token');
   return {
-    ...{ server, certificateAuthority: read('ca.crt'), token: read('token') },
+    ...{ server, certificateAuthority: read('ca.crt'), token },
+    currentToken: tokenOfFile(systemClock, token, () => read('token')),
     namespace: read('namespace'),
   };
 }

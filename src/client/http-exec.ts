@@ -1,7 +1,7 @@
 import type { Readable, Writable } from 'node:stream';
 import { WebSocket } from 'ws';
 import { sleep, systemClock } from '../base/clock.ts';
-import type { Connection } from './kubeconfig.ts';
+import { authorizationOf, type Connection } from './kubeconfig.ts';
 
 interface ExecRequest {
   readonly namespace: string;
@@ -21,20 +21,23 @@ const MOST_BYTES = 1024 * 1024;
 const MOST_WAITING = 4 * 1024 * 1024;
 const LOOK_MS = 10;
 
-function open(connection: Connection, request: ExecRequest, stdin: boolean, handshakeTimeout: number): WebSocket {
+function open(
+  connection: Connection,
+  token: string | undefined,
+  request: ExecRequest,
+  stdin: boolean,
+  handshakeTimeout: number,
+): WebSocket {
   const { namespace, pod, container, command } = request;
   const query = new URLSearchParams({ container, stdout: 'true', stderr: 'true', ...(stdin ? { stdin: 'true' } : {}) });
   for (const word of command) query.append('command', word);
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/exec?${query}`;
-  const { token, username, password } = connection;
-  const basic = Buffer.from(`${username}:${password ?? ''}`).toString('base64');
-  const authorization = token !== undefined ? `Bearer ${token}` : username !== undefined ? `Basic ${basic}` : undefined;
   return new WebSocket(
     connection.server.replace(/^http/, 'ws') + path,
     // Only version 5 can say that the input ends.
     stdin ? ['v5.channel.k8s.io'] : ['v5.channel.k8s.io', 'v4.channel.k8s.io'],
     {
-      headers: authorization === undefined ? {} : { authorization },
+      headers: authorizationOf(connection, token),
       ca: connection.certificateAuthority,
       cert: connection.clientCertificate,
       key: connection.clientKey,
@@ -53,8 +56,8 @@ const refusal = (statusCode = 0): string =>
  * What a command prints that is run in a container, over `pods/exec` (WebSockets, KEP-4006).
  * @throws Error with what the command or the server said, also when the time is over
  */
-export function execIn(connection: Connection, request: ExecRequest, timeoutMs: number): Promise<string> {
-  const socket = open(connection, request, false, timeoutMs);
+export async function execIn(connection: Connection, request: ExecRequest, timeoutMs: number): Promise<string> {
+  const socket = open(connection, await connection.currentToken?.(), request, false, timeoutMs);
   return new Promise((resolve, reject) => {
     const said: Record<number, Buffer[]> = { [STDOUT]: [], [STDERR]: [], [STATUS]: [] };
     let size = 0;
@@ -90,7 +93,12 @@ export async function streamIn(
   request: ExecRequest,
   { output, input }: { readonly output?: Writable; readonly input?: Readable },
 ): Promise<void> {
-  const socket = open(connection, request, input !== undefined, 30_000);
+  // A stream that fails while the token is fetched would have nobody to tell.
+  for (const stream of [input, output]) stream?.on('error', () => undefined);
+  const token = await connection.currentToken?.();
+  const failed = input?.errored ?? output?.errored;
+  if (failed) throw failed;
+  const socket = open(connection, token, request, input !== undefined, 30_000);
   let status = '';
   let said = '';
   const ended = new Promise<void>((resolve, reject) => {

@@ -1,19 +1,74 @@
-import { createServer } from 'node:http';
+import { once } from 'node:events';
+import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { HttpClient } from './http.ts';
-import { CONFIG_MAPS } from './resources.ts';
+import { execIn } from './http-exec.ts';
+import { parseKubeconfig } from './kubeconfig.ts';
+import { CONFIG_MAPS, PODS } from './resources.ts';
+
+async function served(
+  listener: RequestListener,
+  user: object = {},
+  options: Parameters<typeof parseKubeconfig>[1] = {},
+) {
+  const server = createServer(listener);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const config = {
+    'current-context': 'a',
+    contexts: [{ name: 'a', context: { cluster: 'a', user: 'a' } }],
+    clusters: [{ name: 'a', cluster: { server: `http://127.0.0.1:${(server.address() as AddressInfo).port}` } }],
+    users: [{ name: 'a', user }],
+  };
+  const connection = await parseKubeconfig(JSON.stringify(config), options);
+  const client = new HttpClient(connection);
+  onTestFinished(() => {
+    client.close();
+    server.close().closeAllConnections();
+  });
+  return { client, connection };
+}
 
 it('sends what a deletion asks for', async () => {
-  const server = createServer(async (request, response) => {
+  const { client } = await served(async (request, response) => {
     let text = '';
     for await (const chunk of request) text += chunk;
     response.end(JSON.stringify({ kind: 'ConfigMap', asked: JSON.parse(text) }));
   });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const client = new HttpClient({ server: `http://127.0.0.1:${(server.address() as AddressInfo).port}` });
   const deleted = await client.delete({ ...CONFIG_MAPS, namespace: 'a' }, 'b', { propagationPolicy: 'Orphan' });
   expect(deleted).toMatchObject({ asked: { propagationPolicy: 'Orphan' } });
-  client.close();
-  server.close();
+});
+
+it.each([{ tokenFile: 'token' }, { exec: { command: 'login' } }])('follows a token that rotates: %j', async (user) => {
+  let token = '1';
+  const sent: string[] = [];
+  const { client, connection } = await served(
+    ({ headers: { authorization = '' } }, response) => {
+      sent.push(authorization.replace('Bearer ', ''));
+      if (sent.at(-1) === token && token !== 'revoked') response.end('{}');
+      else response.writeHead(401).end(JSON.stringify({ kind: 'Status', reason: 'Unauthorized' }));
+    },
+    user,
+    { readFile: () => token, runPlugin: async () => ({ token }) },
+  );
+  token = '2';
+  await client.get(PODS, 'a');
+  token = '3';
+  expect(
+    await new Promise((onEnd) => client.watch(PODS, { resourceVersion: '1' }, { onEvents() {}, onEnd })),
+  ).toBeNull();
+  await expect(execIn(connection, { namespace: 'a', pod: 'b', container: 'c', command: [] }, 60_000)).rejects.toThrow(
+    '200',
+  );
+  token = 'revoked';
+  await expect(client.get(PODS, 'a')).rejects.toMatchObject({ code: 401 });
+  expect(sent).toEqual(['1', '2', '2', '3', '3', '3', 'revoked']);
+});
+
+it('reaches the API however many questions a silent pod leaves open', async () => {
+  const { client } = await served(
+    ({ url = '' }, response) => url.includes('/proxy/') || response.end('{"kind":"Pod"}'),
+  );
+  for (let i = 0; i < 70; i++) client.get(PODS, 'a:80', 'proxy/status').catch(() => undefined);
+  expect(await client.get(PODS, 'a')).toEqual({ kind: 'Pod' });
 });

@@ -1,7 +1,7 @@
 import { type ClientRequest, type IncomingMessage, Agent as PlainAgent, request as plainRequest } from 'node:http';
 import { Agent, request } from 'node:https';
 import type { KubeObject } from '../schema/object.ts';
-import { type Status, StatusError } from '../schema/status.ts';
+import { isStatus, type Status, StatusError } from '../schema/status.ts';
 import type {
   Client,
   DeleteOptions,
@@ -14,9 +14,12 @@ import type {
   WriteOptions,
 } from './client.ts';
 import { deleteBody, listQuery, PATCH_TYPES, pathOf, queryOf, writeQuery } from './http-paths.ts';
-import type { Connection } from './kubeconfig.ts';
+import { authorizationOf, type Connection } from './kubeconfig.ts';
 
 const MAX_SOCKETS = 64;
+/** An API server answers within a minute, if only to say that it gives up; a pod behind its proxy may never. */
+const SILENCE_MS = 70_000;
+const PROXIED = /\/(pods|services|nodes)\/[^/]+\/proxy\b/;
 const MAX_WATCH_LINE = 64 * 1024 * 1024;
 
 interface Call {
@@ -48,7 +51,7 @@ export class HttpClient implements Client {
         ? new Agent({ keepAlive: true, maxSockets, ...tls })
         : new PlainAgent({ keepAlive: true, maxSockets });
     this.#agent = agent(MAX_SOCKETS);
-    // A watch holds its connection for good: it must not take one from the calls.
+    // A watch holds its connection for good, and so may a silent pod: neither must take one from the calls.
     this.#watchAgent = agent(Number.POSITIVE_INFINITY);
   }
 
@@ -144,50 +147,64 @@ export class HttpClient implements Client {
       handlers.onEnd(error);
     };
     const path = pathOf(target) + queryOf({ watch: 1, allowWatchBookmarks: true, ...options });
-    const outgoing = this.#open({ method: 'GET', path }, this.#watchAgent);
-    outgoing.on('error', end);
-    outgoing.on('response', (response) => {
-      if (response.statusCode !== 200) {
-        readText(response).then((text) => end(toError(response.statusCode ?? 0, text)), end);
-        return;
-      }
-      readEvents<T>(response, (events) => !ended && handlers.onEvents(events), end);
-    });
-    outgoing.end();
+    let outgoing: ClientRequest | undefined;
+    this.#withToken(async (token) => {
+      if (ended) return;
+      outgoing = this.#open({ method: 'GET', path }, this.#watchAgent, token);
+      readEvents<T>(await answerTo(outgoing.end()), (events) => !ended && handlers.onEvents(events), end);
+    }).catch(end);
     return () => {
       ended = true;
-      outgoing.destroy();
+      outgoing?.destroy();
     };
   }
 
-  async #call<T>(call: Call): Promise<T> {
-    const outgoing = this.#open(call, this.#agent);
-    const answer = new Promise<IncomingMessage>((resolve, reject) => {
-      outgoing.on('response', resolve);
-      outgoing.on('error', reject);
+  #call<T>(call: Call): Promise<T> {
+    return this.#withToken(async (token) => {
+      const body = Buffer.from(call.body === undefined ? '' : JSON.stringify(call.body));
+      const outgoing = this.#open(call, PROXIED.test(call.path) ? this.#watchAgent : this.#agent, token);
+      outgoing.setTimeout(SILENCE_MS, () => outgoing.destroy(new Error(`no answer within ${SILENCE_MS / 1000} s`)));
+      // Node leaves it out for DELETE: the server would take the body for the next request.
+      if (body.length > 0) outgoing.setHeader('content-length', body.length);
+      return JSON.parse(await readText(await answerTo(outgoing.end(body)))) as T;
     });
-    const body = Buffer.from(call.body === undefined ? '' : JSON.stringify(call.body));
-    // Node leaves it out for DELETE: the server would take the body for the next request.
-    if (body.length > 0) outgoing.setHeader('content-length', body.length);
-    outgoing.end(body);
-    const response = await answer;
-    const text = await readText(response);
-    const code = response.statusCode ?? 0;
-    if (code < 200 || code > 299) throw toError(code, text);
-    return JSON.parse(text) as T;
   }
 
-  #open(call: Call, agent: Agent | PlainAgent): ClientRequest {
-    const { server, token, username, password } = this.#connection;
-    const headers: Record<string, string> = { accept: 'application/json', 'user-agent': 'perdure' };
-    if (call.body !== undefined) headers['content-type'] = call.contentType ?? 'application/json';
-    if (token !== undefined) headers.authorization = `Bearer ${token}`;
-    else if (username !== undefined) {
-      headers.authorization = `Basic ${Buffer.from(`${username}:${password ?? ''}`).toString('base64')}`;
+  /** What was refused for its token was not carried out, and is sent once more if there is a newer one. */
+  async #withToken<T>(send: (token?: string) => Promise<T>): Promise<T> {
+    const { currentToken } = this.#connection;
+    if (currentToken === undefined) return send();
+    const token = await currentToken();
+    try {
+      return await send(token);
+    } catch (error) {
+      const next = isStatus(error, 'Unauthorized') ? await currentToken(token) : token;
+      if (next === token) throw error;
+      return send(next);
     }
+  }
+
+  #open(call: Call, agent: Agent | PlainAgent, token: string | undefined): ClientRequest {
+    const { server } = this.#connection;
+    const headers: Record<string, string> = {
+      accept: 'application/json',
+      'user-agent': 'perdure',
+      ...authorizationOf(this.#connection, token),
+    };
+    if (call.body !== undefined) headers['content-type'] = call.contentType ?? 'application/json';
     const options = { method: call.method, headers, agent };
     return this.#secure ? request(server + call.path, options) : plainRequest(server + call.path, options);
   }
+}
+
+/** Throws StatusError for any answer but a success. */
+async function answerTo(outgoing: ClientRequest): Promise<IncomingMessage> {
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    outgoing.on('response', resolve).on('error', reject);
+  });
+  const code = response.statusCode ?? 0;
+  if (code < 200 || code > 299) throw toError(code, await readText(response));
+  return response;
 }
 
 async function readText(response: IncomingMessage): Promise<string> {

@@ -1,4 +1,6 @@
+import { systemClock } from '../base/clock.ts';
 import { isRecord } from '../base/json.ts';
+import { renewedToken, type Token, type TokenSource, tokenOfFile } from './token.ts';
 
 /** How to reach a server and who to be there; PEM texts, not paths. */
 export interface Connection {
@@ -9,6 +11,8 @@ export interface Connection {
   readonly clientCertificate?: string;
   readonly clientKey?: string;
   readonly token?: string;
+  /** Where `token` is only the first of many. */
+  readonly currentToken?: TokenSource;
   readonly username?: string;
   readonly password?: string;
   /** Namespace of the context, `default` when it names none. */
@@ -40,6 +44,7 @@ export interface PluginCredential {
   readonly token?: string;
   readonly clientCertificateData?: string;
   readonly clientKeyData?: string;
+  readonly expirationTimestamp?: string;
 }
 
 type Entry = Readonly<Record<string, unknown>>;
@@ -57,14 +62,14 @@ export async function parseKubeconfig(text: string, options: KubeconfigOptions =
   const user = text0(context.user) === undefined ? {} : named(config, 'users', 'user', text0(context.user) ?? '');
   const server = text0(cluster.server);
   if (server === undefined) throw new Error(`kubeconfig: the cluster of context "${contextName}" has no server`);
-  const given = isRecord(user.exec) ? await fromPlugin(user.exec, cluster, options) : null;
+  const plugin = async () => (isRecord(user.exec) ? fromPlugin(user.exec, cluster, options) : null);
+  const given = await plugin();
   if (given === null && (user.exec !== undefined || user['auth-provider'] !== undefined)) {
     throw new Error(
       `kubeconfig: the user of context "${contextName}" needs a credential plug-in, which cannot be run here; use a token or a client certificate`,
     );
   }
   const pem = (entry: Entry, key: string) => material(entry, key, options);
-  const token = given?.token ?? text0(user.token) ?? (await file(user, 'tokenFile', options))?.trim();
   return compact({
     server: server.replace(/\/+$/, ''),
     certificateAuthority: await pem(cluster, 'certificate-authority'),
@@ -72,11 +77,39 @@ export async function parseKubeconfig(text: string, options: KubeconfigOptions =
     insecureSkipTlsVerify: cluster['insecure-skip-tls-verify'] === true ? true : undefined,
     clientCertificate: given?.clientCertificateData ?? (await pem(user, 'client-certificate')),
     clientKey: given?.clientKeyData ?? (await pem(user, 'client-key')),
-    token,
+    ...(given?.token === undefined ? await tokensOfUser(user, options) : tokensOfPlugin(given, plugin)),
     username: text0(user.username),
     password: text0(user.password),
     namespace: text0(context.namespace) ?? 'default',
   });
+}
+
+/** The header that says who asks, if any does. */
+export function authorizationOf(
+  { token, username, password = '' }: Connection,
+  current = token,
+): Record<string, string> {
+  if (current !== undefined) return { authorization: `Bearer ${current}` };
+  if (username === undefined) return {};
+  return { authorization: `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}` };
+}
+
+type Tokens = Pick<Connection, 'token' | 'currentToken'>;
+
+async function tokensOfUser(user: Entry, options: KubeconfigOptions): Promise<Tokens> {
+  if (typeof user.token === 'string') return { token: user.token };
+  const read = async (): Promise<string> => (await file(user, 'tokenFile', options)) ?? '';
+  const token = (await read()).trim();
+  return token === '' ? {} : { token, currentToken: tokenOfFile(systemClock, token, read) };
+}
+
+function tokensOfPlugin(given: PluginCredential, again: () => Promise<PluginCredential | null>): Tokens {
+  const tokenOf = (credential: PluginCredential | null): Token => ({
+    text: credential?.token ?? '',
+    staleAt: Date.parse(credential?.expirationTimestamp ?? '') || Number.POSITIVE_INFINITY,
+  });
+  const first = tokenOf(given);
+  return { token: first.text, currentToken: renewedToken(systemClock, first, async () => tokenOf(await again())) };
 }
 
 async function fromPlugin(

@@ -20,6 +20,8 @@ export interface LeaderElectionOptions {
   readonly retryMs?: number;
   onStarted(): void;
   onStopped(): void;
+  /** The lease could not be read or written; it is tried again. */
+  onError?(error: unknown): void;
 }
 
 interface Lease extends KubeObject {
@@ -48,7 +50,7 @@ export class LeaderElection {
   #held: Lease | null = null;
 
   constructor(options: LeaderElectionOptions) {
-    this.#o = { leaseMs: 15_000, renewDeadlineMs: 10_000, retryMs: 2_000, ...options };
+    this.#o = { leaseMs: 15_000, renewDeadlineMs: 10_000, retryMs: 2_000, onError() {}, ...options };
   }
 
   get leading(): boolean {
@@ -84,7 +86,11 @@ export class LeaderElection {
 
   async #round(): Promise<void> {
     const began = this.#o.clock.monotonic();
-    const held = await this.#tryToHold().catch(() => false);
+    const held = await this.#tryToHold().catch((error: unknown) => {
+      // Another candidate was faster: nothing is wrong.
+      if (!isStatus(error, 'Conflict') && !isStatus(error, 'AlreadyExists')) this.#o.onError(error);
+      return false;
+    });
     if (this.#stopped) return;
     if (held) this.#lead(began);
     this.#timer = this.#o.clock.setTimer(this.#o.retryMs, () => void this.#round());
