@@ -1,5 +1,5 @@
-# `perdure operator` in a cluster that is not Perdure, with the rights it needs and no others. The image is yours: Node.js with
-# the package perdure in it. Apply ../data-policy/definition.yaml and ../data-profile/definition.yaml before.
+# `perdure operator` in a cluster that is not Perdure, with the rights it needs and no others (docs/operator.md). Build the image
+# from the Dockerfile beside this file. Apply ../data-policy/definition.yaml and ../data-profile/definition.yaml first.
 apiVersion: v1
 kind: Namespace
 metadata: { name: perdure }
@@ -28,6 +28,10 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, patch, delete]
+  # Those that a policy asks for, and owns.
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [get, list, create, update, delete]
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
@@ -35,7 +39,7 @@ rules:
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingwebhookconfigurations]
     resourceNames: [perdure-operator]
-    verbs: [get, patch]
+    verbs: [get, list, watch, patch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -64,7 +68,11 @@ metadata: { name: perdure-operator, namespace: perdure }
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
-    verbs: [get, create, update]
+    verbs: [create]
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [perdure-operator]
+    verbs: [get, update]
   # The keys of the webhook.
   - apiGroups: [""]
     resources: [secrets]
@@ -72,7 +80,7 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [perdure-operator-webhook]
-    verbs: [get, update]
+    verbs: [get, list, watch, update]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -91,17 +99,33 @@ spec:
     spec:
       serviceAccountName: perdure-operator
       securityContext: { runAsNonRoot: true, runAsUser: 65532, seccompProfile: { type: RuntimeDefault } }
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: { matchLabels: { app.kubernetes.io/name: perdure-operator } }
       containers:
         - name: operator
-          image: example/perdure:latest
+          image: example/perdure:0.1.0
           command: [perdure, operator, --webhook, "9443"]
           ports: [{ name: webhook, containerPort: 9443 }]
-          readinessProbe: { tcpSocket: { port: webhook } }
+          readinessProbe: { tcpSocket: { port: webhook }, periodSeconds: 2 }
+          # It answers until the Service leads here no more.
+          lifecycle: { preStop: { sleep: { seconds: 5 } } }
           resources: { requests: { cpu: 10m, memory: 96Mi } }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
+---
+# A drain must not take away all who could refuse it.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: perdure-operator, namespace: perdure }
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector: { matchLabels: { app.kubernetes.io/name: perdure-operator } }
 ---
 apiVersion: v1
 kind: Service
@@ -119,12 +143,16 @@ webhooks:
     admissionReviewVersions: [v1]
     sideEffects: NoneOnDryRun
     failurePolicy: Ignore
-    timeoutSeconds: 10
+    timeoutSeconds: 15
     clientConfig: { service: { name: perdure-operator, namespace: perdure } }
     rules:
       - { apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [DELETE], scope: Namespaced }
       - { apiGroups: [""], apiVersions: [v1], resources: [pods/eviction], operations: [CREATE], scope: Namespaced }
       - { apiGroups: [apps], apiVersions: [v1], resources: [statefulsets, statefulsets/scale], operations: [UPDATE], scope: Namespaced }
     matchConditions:
+      - name: not-by-a-node
+        expression: "!request.userInfo.username.startsWith('system:node:')"
+      - name: named-like-a-member
+        expression: request.operation != 'CREATE' || request.name.matches('-[0-9]+$')
       - name: of-a-set
         expression: request.operation != 'DELETE' || (has(oldObject.metadata.ownerReferences) && oldObject.metadata.ownerReferences.exists(o, o.kind == 'StatefulSet'))

@@ -1,94 +1,27 @@
-import { randomBytes, X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import type { Client } from '../client/client.ts';
-import { SECRETS } from '../client/resources.ts';
-import { issue } from '../cluster/pki/certificate.ts';
 import type { Review } from '../operations/policy/index.ts';
-import type { KubeObject, ResourceId } from '../schema/object.ts';
-import { isStatus } from '../schema/status.ts';
+import { type Status, StatusError } from '../schema/status.ts';
+import { type KeysOptions, keepKeys, WEBHOOK } from './operator-keys.ts';
 import { UserError } from './output.ts';
 
-/** Of the ValidatingWebhookConfiguration in examples/operator/operator.yaml. */
-const NAME = 'perdure-operator';
-const CONFIGURATIONS: ResourceId = {
-  group: 'admissionregistration.k8s.io',
-  version: 'v1',
-  resource: 'validatingwebhookconfigurations',
-};
-const SECRET = 'perdure-operator-webhook';
-const DAYS = 3650;
-const RENEW_BEFORE_MS = 30 * 86_400_000;
 /** What an API server takes at most, twice: the object as it was and as it is to be. */
 const MAX_BODY = 2 * 3 * 2 ** 20;
+const USUAL_TIMEOUT_SECONDS = 10;
+/** Of the time that the API server waits; the rest is for the way here and back. */
+const SHARE_OF_TIMEOUT = 0.8;
+/** Longer than an API server keeps an idle connection (90 s): a review sent into one that we just close would pass unjudged. */
+const IDLE_MS = 120_000;
 
-interface Webhook {
-  readonly name: string;
-  readonly clientConfig: {
-    readonly url?: string;
-    readonly service?: { readonly name: string; readonly namespace: string };
-    readonly caBundle?: string;
-  };
+interface WebhookOptions extends KeysOptions {
+  readonly port: number;
+  readonly hasPolicy: (namespace: string, set: string) => boolean;
+  readonly answer: (review: Review) => Promise<object>;
 }
 
-/** PEM texts. All operators of a cluster share them, since a Service leads to any. */
-interface Keys {
-  readonly authority: string;
-  readonly certificate: string;
-  readonly key: string;
-}
-
-const hostOf = ({ clientConfig: { url, service } }: Webhook): string =>
-  url === undefined ? `${service?.name}.${service?.namespace}.svc` : new URL(url).hostname.replace(/^\[|\]$/g, '');
-
-const decoded = (text: unknown): string => Buffer.from(String(text ?? ''), 'base64').toString();
-const encoded = (text: string): string => Buffer.from(text).toString('base64');
-
-function isGood({ certificate }: Keys, hosts: readonly string[]): boolean {
-  if (certificate === '') return false;
-  const read = new X509Certificate(certificate);
-  const known = (host: string): boolean => (read.checkHost(host) ?? read.checkIP(host)) !== undefined;
-  return Date.parse(read.validTo) > Date.now() + RENEW_BEFORE_MS && hosts.every(known);
-}
-
-function newKeys(hosts: readonly string[]): Keys {
-  const around = () => ({ nowMs: Date.now(), serial: randomBytes(16) });
-  const authority = issue({ commonName: `${NAME}-ca`, use: 'authority', days: DAYS }, null, around());
-  const serving = issue({ commonName: NAME, names: hosts, use: 'server', days: DAYS }, authority, around());
-  return { authority: authority.certificate, ...serving };
-}
-
-/** The keys in the Secret; made where there are none for these hosts. Of several operators that do so at once one is heard. */
-async function sharedKeys(client: Client, namespace: string, hosts: readonly string[]): Promise<Keys> {
-  const target = { ...SECRETS, namespace };
-  for (;;) {
-    const secret = await client.get<KubeObject>(target, SECRET).catch((error: unknown) => {
-      if (isStatus(error, 'NotFound')) return null;
-      throw error;
-    });
-    const { 'ca.crt': authority, 'tls.crt': certificate, 'tls.key': key } = secret?.data ?? {};
-    const found = { authority: decoded(authority), certificate: decoded(certificate), key: decoded(key) };
-    if (isGood(found, hosts)) return found;
-    const made = newKeys(hosts);
-    const data = {
-      'ca.crt': encoded(made.authority),
-      'tls.crt': encoded(made.certificate),
-      'tls.key': encoded(made.key),
-    };
-    try {
-      if (secret === null) {
-        const fresh = { apiVersion: 'v1', kind: 'Secret', metadata: { name: SECRET }, type: 'kubernetes.io/tls', data };
-        await client.create(target, fresh);
-      } else await client.update(target, { ...secret, data });
-      return made;
-    } catch (error) {
-      if (!isStatus(error, 'Conflict') && !isStatus(error, 'AlreadyExists')) throw error;
-    }
-  }
-}
-
-async function bodyOf(request: IncomingMessage): Promise<string> {
+async function reviewOf(request: IncomingMessage): Promise<Review> {
   const chunks: Buffer[] = [];
   let size = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
@@ -96,49 +29,69 @@ async function bodyOf(request: IncomingMessage): Promise<string> {
     if (size > MAX_BODY) throw new Error(`a review of more than ${MAX_BODY} bytes`);
     chunks.push(chunk);
   }
-  return Buffer.concat(chunks).toString();
+  const review = JSON.parse(Buffer.concat(chunks).toString()) as Review | null;
+  if (review?.request?.resource === undefined) throw new Error('this is no AdmissionReview');
+  return review;
 }
 
-interface WebhookOptions {
-  readonly client: Client;
-  /** Where the Secret with the keys is. */
-  readonly namespace: string;
-  readonly port: number;
-  readonly answer: (review: Review) => Promise<object>;
-  readonly tell: (text: string) => void;
+/** The set that a review may be about. When a collection is deleted, only the object has a name. */
+function setOf({ request: { resource, name, oldObject } }: Review): string {
+  return resource.resource === 'pods' ? (oldObject?.metadata.name ?? name).replace(/-\d+$/, '') : name;
 }
 
-/** Serves the cluster's webhook `perdure-operator`, and tells the cluster by which authority to know it. Returns what ends it. */
-export async function serveWebhook({ client, namespace, port, answer, tell }: WebhookOptions): Promise<() => void> {
-  const configuration = await client.get<KubeObject>(CONFIGURATIONS, NAME).catch((error: unknown) => {
-    throw isStatus(error, 'NotFound')
-      ? new UserError(`there is no ValidatingWebhookConfiguration ${NAME}: apply examples/operator/operator.yaml first`)
-      : error;
+const replyTo = ({ apiVersion, kind, request }: Review, status?: Status): object => ({
+  ...{ apiVersion, kind },
+  response: { uid: request.uid, allowed: status === undefined, status },
+});
+
+/** An API server takes a failure or silence for a yes (`failurePolicy: Ignore`), so what cannot be judged in time is refused. */
+async function judged(request: IncomingMessage, { clock, hasPolicy, answer, tell }: WebhookOptions): Promise<object> {
+  const review = await reviewOf(request);
+  const { namespace } = review.request;
+  const set = setOf(review);
+  if (!hasPolicy(namespace, set)) return replyTo(review);
+  const seconds = Number(/[?&]timeout=(\d+)s/.exec(request.url ?? '')?.[1] ?? USUAL_TIMEOUT_SECONDS);
+  return new Promise<object>((resolve, reject) => {
+    const late = (): void => reject(new Error('its members or the API server did not answer in time'));
+    const timer = clock.setTimer(seconds * 1000 * SHARE_OF_TIMEOUT, late);
+    answer(review)
+      .then(resolve, reject)
+      .finally(() => timer.cancel());
+  }).catch(({ message }: Error) => {
+    const why = `the DataPolicy ${namespace}/${set} cannot tell whether this is safe: ${message}`;
+    tell(`webhook: ${why}`);
+    // The code at which `kubectl drain` tries again.
+    return replyTo(review, new StatusError(429, 'TooManyRequests', `${why}. Try again`).status);
   });
-  const webhooks = configuration.webhooks as readonly Webhook[];
-  const { authority, certificate, key } = await sharedKeys(client, namespace, [...new Set(webhooks.map(hostOf))]);
-  const server = createServer({ cert: certificate, key }, (request, response) => {
-    bodyOf(request)
-      .then((text) => answer(JSON.parse(text)))
-      .then((reply) => response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(reply)))
-      .catch((error: Error) => {
-        tell(`webhook: ${error.message}`);
-        response.writeHead(500, { 'content-type': 'text/plain' }).end(error.message);
-      });
+}
+
+/** Serves the cluster's webhook `perdure-operator`. Returns what ends it, once the reviews under way are answered. */
+export async function serveWebhook(options: WebhookOptions): Promise<() => Promise<void>> {
+  const { port, tell } = options;
+  const underWay = new Set<Promise<unknown>>();
+  const server = createServer({ keepAliveTimeout: IDLE_MS }, (request, response) => {
+    const over: Promise<unknown> = new Promise((resolve) => response.once('close', resolve)).then(() =>
+      underWay.delete(over),
+    );
+    underWay.add(over);
+    judged(request, options).then(
+      (reply) => response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(reply)),
+      ({ message }: Error) => response.writeHead(400, { 'content-type': 'text/plain' }).end(message),
+    );
   });
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject).listen(port, resolve);
-  });
-  const caBundle = encoded(authority);
-  const changes = webhooks.flatMap(({ clientConfig }, i) =>
-    clientConfig.caBundle === caBundle
-      ? []
-      : [{ op: 'add', path: `/webhooks/${i}/clientConfig/caBundle`, value: caBundle }],
+  // Before it listens, and so is Ready.
+  const endKeys = await keepKeys(options, ({ certificate, key }) =>
+    server.setSecureContext({ cert: certificate, key }),
   );
-  if (changes.length > 0) await client.patch(CONFIGURATIONS, NAME, 'json', changes);
-  tell(`answers the webhook ${NAME} on port ${(server.address() as AddressInfo).port}`);
-  return () => {
+  await once(server.listen(port), 'listening').catch(({ message }: Error) => {
+    endKeys();
+    throw new UserError(`cannot answer the webhook on port ${port}: ${message}`);
+  });
+  tell(`answers the webhook ${WEBHOOK} on port ${(server.address() as AddressInfo).port}`);
+  return async () => {
+    endKeys();
     server.close();
+    while (underWay.size > 0) await Promise.all(underWay);
     server.closeAllConnections();
   };
 }

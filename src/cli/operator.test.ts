@@ -1,12 +1,14 @@
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { HttpClient } from '../client/http.ts';
 import { parseKubeconfig } from '../client/kubeconfig.ts';
-import { PODS, SERVICE_ACCOUNTS, STATEFUL_SETS } from '../client/resources.ts';
+import { LEASES, PODS, SERVICE_ACCOUNTS, STATEFUL_SETS } from '../client/resources.ts';
+import { ManualClock } from '../client/testing/manual-clock.ts';
 import { AT_REST, DATA_POLICIES, type DataPolicy, LET_GO_ANNOTATION } from '../operations/policy/index.ts';
 import { startCluster, type TestCluster } from '../testing/index.ts';
-import { runOperator } from './operator.ts';
+import { runOperator } from './operator-run.ts';
 
 const EXAMPLES = join(import.meta.dirname, '..', '..', 'examples');
 const example = (path: string): string => readFileSync(join(EXAMPLES, path), 'utf8');
@@ -99,6 +101,32 @@ it('works on another cluster with the rights of its manifest', async () => {
   await running;
   client.close();
   expect(told.filter((text) => /forbidden/i.test(text))).toEqual([]);
+});
+
+it('waits for a lease that it lost, and leads again', async () => {
+  const clock = new ManualClock();
+  const told: string[] = [];
+  const end = new AbortController();
+  const connection = await parseKubeconfig(cluster.kubeconfig!);
+  const running = runOperator(
+    cluster.client,
+    connection,
+    (text) => told.push(text),
+    { clock },
+    once(end.signal, 'abort'),
+  );
+  const terms = (count: number) =>
+    vi.waitFor(async () => {
+      await clock.advance(2000);
+      expect(told.filter((text) => text.startsWith('carries out'))).toHaveLength(count);
+    }, 20_000);
+  await terms(1);
+  await cluster.client.patch({ ...LEASES, ...IN_DEFAULT }, 'perdure-operator', 'merge', {
+    spec: { holderIdentity: 'another' },
+  });
+  await terms(2);
+  end.abort();
+  await running;
 });
 
 it('says what is missing', async () => {
