@@ -1,0 +1,1 @@
+../../../examples/data-policy/definition.yaml

@@ -1,0 +1,1 @@
+../../../examples/data-profile/definition.yaml

@@ -1,0 +1,33 @@
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: perdure-operator, namespace: {{ quote $.Release.Namespace }} }
+spec:
+  replicas: {{ .Values.replicas }}
+  selector: { matchLabels: { app.kubernetes.io/name: perdure-operator } }
+  template:
+    metadata: { labels: { app.kubernetes.io/name: perdure-operator } }
+    spec:
+      serviceAccountName: perdure-operator
+      {{- include "perdure.pod" . | nindent 6 }}
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector: { matchLabels: { app.kubernetes.io/name: perdure-operator } }
+      containers:
+        - name: operator
+          command: [perdure, operator, --webhook, "9443"]
+          ports: [{ name: webhook, containerPort: 9443 }]
+          readinessProbe: { tcpSocket: { port: webhook }, periodSeconds: 2 }
+          # It answers until the Service leads here no more.
+          lifecycle: { preStop: { sleep: { seconds: 5 } } }
+          {{- include "perdure.container" . | nindent 10 }}
+---
+# A drain must not take away all who could refuse it.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: perdure-operator, namespace: {{ quote $.Release.Namespace }} }
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector: { matchLabels: { app.kubernetes.io/name: perdure-operator } }

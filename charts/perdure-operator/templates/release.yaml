@@ -1,0 +1,43 @@
+# Once the operator is gone, updates of its sets are given back to Kubernetes.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: perdure-release
+  namespace: {{ quote .Release.Namespace }}
+  {{- include "perdure.afterRemoval" 0 | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: perdure-release
+  {{- include "perdure.afterRemoval" 0 | nindent 2 }}
+rules:
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    verbs: [list, patch]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: perdure-release
+  {{- include "perdure.afterRemoval" 1 | nindent 2 }}
+subjects: [{ kind: ServiceAccount, name: perdure-release, namespace: {{ quote .Release.Namespace }} }]
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: perdure-release }
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: perdure-release
+  namespace: {{ quote .Release.Namespace }}
+  {{- include "perdure.afterRemoval" 2 | nindent 2 }}
+spec:
+  backoffLimit: 1
+  template:
+    spec:
+      serviceAccountName: perdure-release
+      restartPolicy: Never
+      {{- include "perdure.pod" . | nindent 6 }}
+      containers:
+        - name: release
+          command: [perdure, operator, --release]
+          {{- include "perdure.container" . | nindent 10 }}

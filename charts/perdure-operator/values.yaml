@@ -1,0 +1,27 @@
+image:
+  # Required: where you pushed the image of examples/operator/Dockerfile.
+  repository: ""
+  # Default: the version of Perdure that the chart came with.
+  tag: ""
+imagePullSecrets: []
+
+# Where members may be asked, over pods/exec and pods/proxy. Empty: everywhere.
+namespaces: []
+
+# Install and upgrade the CustomResourceDefinitions. They outlive the release.
+definitions: true
+
+webhook:
+  # While no operator answers: Ignore lets everything through, Fail refuses it.
+  failurePolicy: Ignore
+
+replicas: 2
+resources:
+  requests: { cpu: 10m, memory: 96Mi }
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  seccompProfile: { type: RuntimeDefault }
+priorityClassName: ""
+nodeSelector: {}
+tolerations: []

@@ -1,0 +1,59 @@
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { parse, parseAllDocuments } from 'yaml';
+import type { KubeObject } from '../src/schema/object.ts';
+import { has } from './e2e/support/kubectl.ts';
+import { root } from './e2e/support/perdure.ts';
+
+const CHART = 'charts/perdure-operator';
+const KINDS = ['data-policy', 'data-profile'];
+const helm = ['helm', 'helm4', 'helm3'].find(has);
+const read = (path: string): string => readFileSync(join(root, path), 'utf8');
+const objects = (text: string): KubeObject[] => parseAllDocuments(text).flatMap((each) => each.toJS() ?? []);
+const byName = (all: readonly KubeObject[]) =>
+  Object.fromEntries(all.map((each) => [`${each.kind}/${each.metadata.name}`, each]));
+const manifests = objects(read('examples/operator/operator.yaml')).filter(({ kind }) => kind !== 'Namespace');
+
+it('has the definitions of the examples, and the version of the package', () => {
+  for (const kind of KINDS)
+    expect(read(`${CHART}/definitions/${kind}.yaml`)).toBe(read(`examples/${kind}/definition.yaml`));
+  expect(parse(read(`${CHART}/Chart.yaml`)).appVersion).toBe(JSON.parse(read('package.json')).version);
+});
+
+it('grants the rights of the manifests, and is asked about the same', () => {
+  const templates = ['rights', 'webhook'].map((name) => read(`${CHART}/templates/${name}.yaml`)).join('---\n');
+  const rules = (all: readonly KubeObject[]) =>
+    all.flatMap(({ rules: own, webhooks = [] }) => own ?? webhooks.map((hook) => [hook.rules, hook.matchConditions]));
+  expect(rules(objects(templates.replace(/\{\{.*?\}\}/g, '')))).toEqual(rules(manifests));
+});
+
+describe.skipIf(helm === undefined)('rendered by Helm', () => {
+  const rendered = (...values: readonly string[]): KubeObject[] => {
+    const words = ['template', CHART, '--namespace=perdure', '--no-hooks', '--kube-version=1.36.3'];
+    const set = ['image.repository=example/perdure', ...values].map((value) => `--set=${value}`);
+    return objects(execFileSync(helm!, [...words, ...set], { cwd: root, encoding: 'utf8', stdio: 'pipe' }));
+  };
+
+  it('is the manifests and the definitions', () => {
+    const definitions = KINDS.map((kind) => parse(read(`examples/${kind}/definition.yaml`)));
+    for (const { metadata } of definitions) metadata.annotations = { 'helm.sh/resource-policy': 'keep' };
+    expect(byName(rendered())).toEqual(byName([...manifests, ...definitions]));
+  });
+
+  it('asks members only in the namespaces that are named', () => {
+    const bindings = rendered('namespaces={orders,no}').filter(
+      ({ roleRef }) => roleRef?.name === 'perdure-ask-members',
+    );
+    expect(bindings.map(({ kind, metadata }) => `${kind} ${metadata.namespace}`)).toEqual([
+      'RoleBinding orders',
+      'RoleBinding no',
+    ]);
+  });
+
+  it('refuses a misspelt limit, and to guess an image', () => {
+    expect(() => rendered('namespace={orders}')).toThrow(/additional propert/i);
+    expect(() => rendered('image.repository=')).toThrow('set image.repository');
+  });
+});
