@@ -31,6 +31,12 @@ spec:
                 labelRoles:
                   description: Label the pods perdure.dev/role=leader and =follower, for Services to select by. Members are asked at rest too then.
                   type: boolean
+                services:
+                  description: Names of Services to keep, which lead to the members of a role. Roles are labelled then.
+                  type: object
+                  properties:
+                    leader: { type: string, maxLength: 63, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$" }
+                    follower: { type: string, maxLength: 63, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$" }
                 observeSeconds:
                   description: How often members are asked while one is away, a rollout is under way, or roles are labelled. Default 5.
                   type: integer
@@ -75,6 +81,23 @@ spec:
                     voters: { type: integer }
                     wellSince: { type: string, format: date-time }
                 handOvers: { type: integer }
+                members:
+                  description: What each member said when it was asked, at observedAt. What is unknown is left out.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name: { type: string }
+                      role: { type: string }
+                      term: { type: number }
+                      lagReceived: { type: number, description: What it lacks of its leader's log. }
+                      lagApplied: { type: number, description: What it has to apply before it can take over. }
+                      version: { type: string }
+                      format: { type: string }
+                      voters: { type: number }
+                      mayStop: { type: boolean }
+                      silent: { type: string, description: Why it did not answer. }
+                      observedAt: { type: string, format: date-time }
                 leader:
                   description: Who led last, where roles are labelled.
                   type: object

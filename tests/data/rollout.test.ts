@@ -11,6 +11,7 @@ const partition = async (): Promise<number> => (await db.settle(db.set())).spec?
 it('updates the highest ordinal first, the leader last, and one member at a time', async () => {
   db = await DataWorld.start();
   expect(await partition()).toBe(AT_REST);
+  await db.until('all were asked', async () => (await db.status()).members?.filter(({ role }) => role).length === 3);
   const { asked } = db;
   await db.pass(10 * 60_000);
   expect(db.asked, 'at rest nobody is asked').toBe(asked);
@@ -90,7 +91,7 @@ it.each([
   ['db-2', ['db-2 to db-0', 'db-0 to db-2']],
 ])('has a leader at %s hand over before it is updated', async (leader, moves) => {
   db = await DataWorld.start();
-  await db.addHandOver();
+  db.addHandOver();
   db.leader = leader;
   await db.setImage(2);
   await db.settled(2);
@@ -99,12 +100,35 @@ it.each([
 
 it('holds when the leader does not hand over', async () => {
   db = await DataWorld.start();
-  await db.addHandOver();
+  db.addHandOver();
   db.handOver = async () => Promise.reject(new Error('no good candidate'));
   await db.setImage(2);
   await db.phase('Held');
   expect((await db.status()).message).toContain('db-0 is next, but it leads again, though');
+  expect(await says()).toContain('db-0 has not handed over: no good candidate');
   expect(db.order).toEqual(['db-2', 'db-1']);
+  db.leader = 'db-2';
+  await db.settled(2);
+});
+
+it('gets through where the database chooses the next leader badly, and fails every other time', async () => {
+  db = await DataWorld.start();
+  db.addHandOver();
+  db.leader = 'db-2';
+  const choices = ['db-2', 'db-1', 'db-1', 'db-0', 'db-0', 'db-2'];
+  db.handOver = async () => {
+    db.leader = choices.shift()!;
+  };
+  await db.setImage(2);
+  await db.settled(2);
+  expect(choices).toEqual([]);
+});
+
+it('is not Settled from the moment of a change, however rarely members are asked', async () => {
+  db = await DataWorld.start({ policy: { labelRoles: true, observeSeconds: 300 } });
+  await db.setImage(2);
+  await db.pass(1000);
+  expect((await db.status()).conditions).toMatchObject([{ type: 'Settled', status: 'False' }]);
 });
 
 it('starts no image on data of a format that it was never seen with', async () => {

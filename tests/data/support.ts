@@ -37,6 +37,7 @@ export interface Data {
   lag: number;
   format: number;
   silent?: boolean;
+  counts?: number;
 }
 
 /**
@@ -168,10 +169,19 @@ export class DataWorld {
     });
   }
 
-  addHandOver(): Promise<void> {
-    const handOver = { http: { port: 8080, path: 'hand-over', post: { to: '{candidate}' } } };
-    return this.#addProfile({ term: { json: '.term' } }, { handOver });
+  /** Only a leader that tells its term can be asked to hand over. */
+  term: number | undefined;
+  addHandOver(): void {
+    this.term = 1;
   }
+
+  /** From now on each member counts the others for itself, as a Sentinel does. */
+  addCounting(count: number): Promise<void> {
+    for (let ordinal = 0; ordinal < count; ordinal++) this.dataOf(`db-${ordinal}`).counts = count;
+    const forget = { http: { port: 8080, path: 'forget', post: { who: '{leaving}' } } };
+    return this.#addProfile({ voters: { json: '.voters' } }, { forget });
+  }
+  forget = async (_member: string, _who: string): Promise<unknown> => ({});
 
   /** From now on a majority of these decides. */
   addVoters(count: number): Promise<void> {
@@ -284,7 +294,8 @@ export class DataWorld {
       const name = pod.metadata.name ?? '';
       if (path === 'hand-over') return this.handOver(post as { readonly to: string });
       if (path === 'strike-off') return this.strikeOff(post as { readonly id: string });
-      const { lag, silent, format } = this.dataOf(name);
+      if (path === 'forget') return this.forget(name, (post as { readonly who: string }).who);
+      const { lag, silent, format, counts } = this.dataOf(name);
       const image = pod.spec.containers[0]!.image ?? '';
       if (silent === true) throw new Error('no answer within 5 s');
       if (`${port}/${path}` !== '8080/status') throw new Error(`not asked for ${path}`);
@@ -292,8 +303,8 @@ export class DataWorld {
       const role = name === this.leader ? 'leader' : 'follower';
       return {
         role,
-        term: 1,
-        voters: this.voters.size,
+        term: this.term,
+        voters: counts ?? this.voters.size,
         id: `id-of-${name}`,
         lastIndex: written - (role === 'leader' ? 0 : lag),
         version: image.split(':')[1],

@@ -6,11 +6,14 @@ import { type DataProfile, type FactName, PROFILE_ANNOTATION, type Request } fro
 
 /** How a member is reached: over the API of the cluster alone. Both throw an Error that says why there is no answer. */
 export interface Door {
-  http(pod: Pod, port: number, path: string, post?: object): Promise<unknown>;
-  exec(pod: Pod, container: string, command: readonly string[]): Promise<string>;
+  http(pod: Pod, port: number, path: string, post?: object, withinMs?: number): Promise<unknown>;
+  exec(pod: Pod, container: string, command: readonly string[], withinMs?: number): Promise<string>;
   /** Lets a moment pass, for what is on its way to arrive. */
   pause?(): Promise<void>;
 }
+
+/** What a Door throws when the time is over. */
+export class NoAnswer extends Error {}
 
 /** Which of the containers of a set, or of one of its pods, keeps the data. */
 export function containerFor(
@@ -37,11 +40,20 @@ export function profileFor(set: StatefulSet, profiles: readonly DataProfile[]): 
 /** psql as the user the image was told of; the query is an argument, not part of the script. */
 const PSQL = 'exec psql -XAtq -U "${POSTGRES_USER:-postgres}" -d postgres -c "$0"';
 
-async function answerTo({ http, sql, exec }: Request, pod: Pod, container: string, door: Door): Promise<unknown> {
-  if (http !== undefined) return door.http(pod, http.port, http.path, http.post);
-  if (sql !== undefined) return JSON.parse(await door.exec(pod, container, ['sh', '-c', PSQL, sql]));
-  return door.exec(pod, container, exec?.command ?? []);
+async function answerTo(
+  { http, sql, exec }: Request,
+  pod: Pod,
+  container: string,
+  door: Door,
+  withinMs?: number,
+): Promise<unknown> {
+  if (http !== undefined) return door.http(pod, http.port, http.path, http.post, withinMs);
+  if (sql !== undefined) return JSON.parse(await door.exec(pod, container, ['sh', '-c', PSQL, sql], withinMs));
+  return door.exec(pod, container, exec?.command ?? [], withinMs);
 }
+
+/** What a database gets for an act, which may wait for its members. */
+const ACT_WITHIN_MS = 30_000;
 
 /**
  * Asks a member for an act of its profile, in whose texts `{leader}` and the like stand for names. Whether it was done is for the
@@ -55,9 +67,18 @@ export async function askFor(
   profile: DataProfile,
   door: Door,
 ): Promise<void> {
-  // Names of pods and members have no character that means something in JSON.
-  const text = JSON.stringify(act).replace(/\{(\w+)\}/g, (whole, name: string) => names[name] ?? whole);
-  await answerTo(JSON.parse(text) as Request, pod, containerFor(set, profile)?.name ?? '', door);
+  const text = JSON.stringify(act).replace(/\{(\w+)\}/g, (whole, key: string) => {
+    if (!Object.hasOwn(names, key)) return whole;
+    // An id is the word of a member: it must mean nothing to JSON, a shell, SQL or a path.
+    if (/^\w[\w.:@-]*$/.test(names[key]!)) return names[key]!;
+    throw new Error(`${JSON.stringify(names[key])} is no name that could stand for ${whole}`);
+  });
+  await answerTo(JSON.parse(text) as Request, pod, containerFor(set, profile)?.name ?? '', door, ACT_WITHIN_MS).catch(
+    (error: unknown) => {
+      // Its answer is not read, so it need not be JSON.
+      if (!(error instanceof SyntaxError)) throw error;
+    },
+  );
 }
 
 const numberOf = (text: string | null | undefined): number | null =>
@@ -78,6 +99,8 @@ async function factsOf(
       for (const [name, extraction] of Object.entries(ask.facts)) found[name as FactName] = extract(answer, extraction);
     } catch (error) {
       silent ??= (error as Error).message;
+      // Each further question would take as long to fail.
+      if (error instanceof NoAnswer) break;
     }
   }
   const role = found.role === 'leader' || found.role === 'follower' ? found.role : null;
@@ -115,11 +138,13 @@ export async function askMembers(
   const first = await Promise.all(pods.map(ask));
   const leaders = first.filter(({ role }) => role === 'leader');
   const most = Math.max(0, ...(leaders.length > 0 ? leaders : first).map(({ received }) => received ?? 0));
+  const isBehind = ({ received, applied }: MemberFacts): boolean =>
+    received !== null && Math.min(received, applied ?? received) < most;
   const members = await Promise.all(
     first.map(async (facts, index) => {
       if (facts.role === 'leader') return facts;
       let latest = facts;
-      for (let repeat = 0; repeat < MOST_REPEATS && latest.received !== null && latest.received < most; repeat++) {
+      for (let repeat = 0; repeat < MOST_REPEATS && isBehind(latest); repeat++) {
         await door.pause?.();
         const again = await ask(pods[index]!);
         if (again.received === null) break;

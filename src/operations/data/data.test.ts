@@ -1,9 +1,11 @@
 import { describe, expect, it } from 'vitest';
+import { StatusError } from '../../schema/status.ts';
 import type { Pod } from '../why/observed.ts';
 import { NOW, over, pod, set } from '../why/testing/objects.ts';
-import { askMembers, type Door, profileFor } from './ask.ts';
+import { askFor, askMembers, type Door, NoAnswer, profileFor } from './ask.ts';
 import { extract } from './extract.ts';
 import type { DataOfSet, MemberFacts } from './facts.ts';
+import { profilesIn } from './in-cluster.ts';
 import { lagsOf, neededMembers } from './may-stop.ts';
 import { PROFILES } from './profiles/index.ts';
 import { memberTable } from './table.ts';
@@ -143,8 +145,13 @@ describe('facts', () => {
     ],
     [
       'redis',
-      'redis_version:7.0.15\r\nrole:slave\r\nslave_read_repl_offset:84\r\nslave_repl_offset:70\r\nmaster_repl_offset:70\r\nconfig-epoch\n4\n',
-      { role: 'follower', term: '4', received: '84', applied: '70', version: '7.0.15' },
+      'redis_version:7.0.15\r\nrole:slave\r\nslave_read_repl_offset:84\r\nslave_repl_offset:70\r\nmaster_repl_offset:70\r\nconfig-epoch\n4\nmaster0:name=m,status=ok,address=r-0:6379,slaves=2,sentinels=3\r\n',
+      { role: 'follower', term: '4', received: '84', applied: '70', version: '7.0.15', voters: '3' },
+    ],
+    [
+      'etcd',
+      { header: { member_id: '7' }, leader: '8', isLearner: true, raftTerm: '2', raftIndex: '9', version: '3.5.21' },
+      { role: null, term: '2', received: '9', applied: null, version: '3.5.21', id: '7' },
     ],
   ])('are read from what %s answers', (name, answer, facts) => {
     const [ask] = PROFILES.find((profile) => profile.name === name)!.observe;
@@ -202,5 +209,35 @@ describe('facts', () => {
       spec: { template: { spec: { containers: [{ name: 'c', image: 'nginx' }] } } },
     });
     expect(profileFor(other, PROFILES)).toBeUndefined();
+  });
+});
+
+describe('asking', () => {
+  const etcd = PROFILES.find(({ name }) => name === 'etcd')!;
+
+  it('gives up a member at its first silence', async () => {
+    const paths = [];
+    const http = async (_pod, _port, path) => {
+      paths.push(path);
+      throw new NoAnswer('no answer within 5 s');
+    };
+    await askMembers(set(), [pod(0)], etcd, { http }, () => NOW);
+    expect(paths).toEqual(['v3/maintenance/status']);
+  });
+
+  it('passes on no word of a member that could mean more than a name', async () => {
+    const posts = [];
+    const door = { http: async (_pod, _port, _path, post) => posts.push(post) };
+    const strikeOff = (id) => askFor(etcd.leave, { id }, set(), pod(0), etcd, door);
+    for (const id of ['1","ID":"2', '1; reboot', '../x', '--all'])
+      await expect(strikeOff(id)).rejects.toThrow('is no name');
+    await strikeOff('10276657743932975437');
+    expect(posts).toEqual([{ ID: '10276657743932975437' }]);
+  });
+
+  it('does not take a server that fails for one without profiles', async () => {
+    const failing = (code) => ({ list: () => Promise.reject(new StatusError(code, '', 'no')) });
+    expect([await profilesIn(failing(404)), await profilesIn(failing(403))]).toEqual([PROFILES, PROFILES]);
+    await expect(profilesIn(failing(503))).rejects.toThrow('no');
   });
 });

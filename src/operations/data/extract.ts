@@ -25,7 +25,11 @@ export function extract(answer: unknown, { json, match, same, count, unless, map
     const list = valueAt(answer, count);
     found = Array.isArray(list) ? list.length : undefined;
   }
-  if (match !== undefined) found = typeof found === 'string' ? new RegExp(match, 'm').exec(found)?.[1] : undefined;
+  if (match !== undefined)
+    found =
+      typeof found === 'string' || typeof found === 'number'
+        ? new RegExp(match, 'm').exec(String(found))?.[1]
+        : undefined;
   if (typeof found !== 'string' && typeof found !== 'number' && typeof found !== 'boolean') return null;
   const text = String(found);
   if (map === undefined) return text;

@@ -28,6 +28,12 @@ export function neededMembers(data: DataOfSet, maxLag = 0): readonly Needed[] {
   return data.votes ? neededVoters(data) : onlyCopies(data, maxLag);
 }
 
+/** The same of one member; null where it does not say how it is. */
+export function mayStop({ name, role, received }: MemberFacts, data: DataOfSet, maxLag = 0): boolean | null {
+  if (role === null || (!data.votes && received === null)) return null;
+  return !neededMembers(data, maxLag).some((needed) => needed.name === name);
+}
+
 function neededVoters({ members }: DataOfSet): readonly Needed[] {
   const known = members.filter(({ role }) => role !== null);
   const voters = Math.max(members.length, ...members.map(({ voters: count }) => count ?? 0));

@@ -1,8 +1,10 @@
 import { ageText } from '../why/words.ts';
 import type { DataOfSet } from './facts.ts';
-import { lagsOf, neededMembers } from './may-stop.ts';
+import { lagsOf, mayStop } from './may-stop.ts';
 
-const COLUMNS = ['MEMBER', 'ROLE', 'TERM', 'LAG RECEIVED', 'LAG APPLIED', 'VERSION', 'MAY STOP', 'AGE'] as const;
+const COLUMNS = ['MEMBER', 'ROLE', 'TERM', 'LAG RECEIVED', 'LAG APPLIED', 'VERSION'];
+/** Columns that are left out where no member tells. */
+const WHERE_KNOWN = ['format', 'voters'] as const;
 
 /** What a member says is text for a screen: no control characters, one line, not longer than one. */
 const plain = (text: string): string =>
@@ -15,12 +17,12 @@ const MOST_CHARACTERS = 120;
 
 /** The members as they speak of themselves; `?` is unknown. */
 export function memberTable(data: DataOfSet, now: number): string {
-  const needed = new Set(neededMembers(data).map(({ name }) => name));
+  const more = WHERE_KNOWN.filter((fact) => data.members.some((member) => member[fact] !== null));
+  const columns = [...COLUMNS, ...more.map((fact) => fact.toUpperCase()), 'MAY STOP', 'AGE'];
   const text = (value: string | number | null): string => (value === null ? '?' : plain(String(value)));
   const rows = data.members.map((member) => {
     const lags = lagsOf(member, data);
-    const stop =
-      member.role === null || (!data.votes && member.received === null) ? '?' : needed.has(member.name) ? 'no' : 'yes';
+    const stops = mayStop(member, data);
     const { name, role, term, version, at } = member;
     return [
       name,
@@ -29,12 +31,13 @@ export function memberTable(data: DataOfSet, now: number): string {
       text(lags.received),
       text(lags.applied),
       text(version),
-      stop,
+      ...more.map((fact) => text(member[fact])),
+      stops === null ? '?' : stops ? 'yes' : 'no',
       ageText(now - at),
     ];
   });
-  const table = [[...COLUMNS], ...rows];
-  const widths = COLUMNS.map((_, column) => Math.max(...table.map((row) => row[column]!.length)));
+  const table = [columns, ...rows];
+  const widths = columns.map((_, column) => Math.max(...table.map((row) => row[column]!.length)));
   const lines = table.map((row) => `  ${row.map((cell, column) => cell.padEnd(widths[column]!)).join('  ')}`.trimEnd());
   const silent = data.members.flatMap(({ name, silent: why }) =>
     why === undefined ? [] : [`  ${name}: ${plain(why)}`],

@@ -7,20 +7,24 @@ import { PODS, STATEFUL_SETS } from '../../client/resources.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import { askFor, type DataOfSet, type Request } from '../data/index.ts';
+import type { DataOfSet } from '../data/index.ts';
 import { decide, needsAnswers } from './decide.ts';
-import { type Decision, HELD } from './decision.ts';
+import { type Decision, type HandOver, HELD } from './decision.ts';
 import { type Found, Look, type LookOptions } from './look.ts';
+import { areMembersNews } from './members.ts';
 import { isPartitionOurs, writePartition } from './partition.ts';
 import { DATA_POLICIES, type DataPolicy, LET_GO_ANNOTATION } from './policy.ts';
-import { leaderAfter, ROLE_LABEL, type RoleChange, rolesDue } from './roles.ts';
-import { phaseOf, statusAfter, withAnswers } from './status.ts';
-import { storeStatus } from './store.ts';
+import { type KnownLeader, ROLE_LABEL, rolesDue } from './roles.ts';
+import { leadersOf } from './seen.ts';
+import { keepServices } from './services.ts';
+import { hasServices, phaseOf, statusAfter, withAnswers, withServices } from './status.ts';
+import { storeNews, storeStatus } from './store.ts';
 
 const WORKERS = 8;
 const LONGEST_RETRY_MS = 30_000;
-/** What a database gets to change its leader. */
+/** What a database gets to change its leader; less when it has answered that it can't. */
 const HAND_OVER_MS = 60_000;
+const REFUSED_HAND_OVER_MS = 15_000;
 
 export interface DataPoliciesOptions extends LookOptions {
   readonly informers: InformerFactory;
@@ -106,41 +110,61 @@ export class DataPolicies {
       await storeStatus(client, policy, { ...status, ...phaseOf(status, 'Waiting', message, clock.now()) }, false);
       return undefined;
     }
-    const found = await this.#look.at(policy, set);
+    return this.#step(key, await this.#look.at(policy, set));
+  }
+
+  /** Asks, decides, stores, acts. Returns when to do so again though nothing was heard. */
+  async #step(key: string, found: Found): Promise<number | undefined> {
+    const { client, clock } = this.#options;
+    const { policy, set } = found;
     const { labelRoles, observeMs } = found.seen.spec;
-    const asks = needsAnswers(found.seen);
+    const needs = needsAnswers(found.seen);
+    const asks = needs || labelRoles || areMembersNews(found.seen);
     // Less than a millisecond is no time to wait for.
     const restMs = Math.floor((this.#asked.get(key) ?? Number.NEGATIVE_INFINITY) + observeMs - clock.monotonic());
-    if (asks && restMs > 0) return restMs;
-    let data: DataOfSet | null = null;
-    if (restMs <= 0 && (asks || labelRoles)) {
-      this.#asked.set(key, clock.monotonic());
-      data = await this.#look.ask(found);
+    if (needs && found.seen.status.phase === 'Settled') {
+      // Before members are asked, which takes its time: `kubectl wait` follows `kubectl set image` at once.
+      const { status, now } = found.seen;
+      await storeStatus(
+        client,
+        policy,
+        { ...status, ...phaseOf(status, 'Updating', 'the members are asked', now) },
+        false,
+      );
+      return 1;
     }
-    const seen = withAnswers(found.seen, asks ? data : null, clock.now());
+    if (needs && restMs > 0) return restMs;
+    const problems = hasServices(found.seen)
+      ? await keepServices(client, found).catch((error: Error) => [error.message])
+      : [];
+    const data = asks && restMs <= 0 ? await this.#ask(found) : null;
+    const seen = withAnswers(found.seen, data, clock.now());
     const decision = decide(seen);
-    const leader = data === null || !labelRoles ? undefined : leaderAfter(seen.status.leader, data);
-    const status = { ...statusAfter(seen, decision), ...(leader === undefined ? {} : { leader }) };
+    const status = withServices(statusAfter(seen, decision), problems, seen);
     // Stored before anything is done: after a restart we know who is away by our will, and who led last.
     await storeStatus(client, policy, status, decision.letGone === true);
-    if (data !== null && labelRoles) await this.#label(rolesDue(found.pods, data, leader), namespace);
+    await this.#label(found, data, status.leader);
     for (const says of decision.tells)
       this.#recorder.event(set, says.startsWith(HELD) ? 'Warning' : 'Normal', 'DataPolicy', says);
     await this.#act(found, decision);
-    if (!labelRoles) return decision.againMs;
-    // Moved by us: its clients want to know at once.
-    if (decision.handOver !== undefined) return 1;
-    return Math.min(decision.againMs ?? observeMs, restMs > 0 ? restMs : observeMs);
+    if (asks && restMs > 0) return restMs;
+    return labelRoles ? Math.min(decision.againMs ?? observeMs, observeMs) : decision.againMs;
   }
 
-  async #label(changes: readonly RoleChange[], namespace: string): Promise<void> {
-    for (const { member, uid, role } of changes) {
+  #ask(found: Found): Promise<DataOfSet | null> {
+    this.#asked.set(keyOf(found.set), this.#options.clock.monotonic());
+    return this.#look.ask(found);
+  }
+
+  async #label({ pods, seen }: Found, data: DataOfSet | null, leader: KnownLeader | undefined): Promise<void> {
+    if (data === null || !seen.spec.labelRoles) return;
+    for (const { member, uid, role } of rolesDue(pods, data, leader)) {
       const metadata = { uid, labels: { [ROLE_LABEL]: role } };
-      await this.#options.client.patch({ ...PODS, namespace }, member, 'merge', { metadata });
+      await this.#options.client.patch({ ...PODS, namespace: data.namespace }, member, 'merge', { metadata });
     }
   }
 
-  async #act(found: Found, { partition, remove, handOver, strikeOff }: Decision): Promise<void> {
+  async #act(found: Found, { partition, remove, handOver, strikeOff, forget }: Decision): Promise<void> {
     const { client } = this.#options;
     if (partition !== undefined) await writePartition(client, found.set, partition);
     if (remove !== undefined) {
@@ -149,38 +173,40 @@ export class DataPolicies {
     }
     if (strikeOff !== undefined) {
       const { member, id, by } = strikeOff;
-      await this.#ask(found, found.seen.profile?.leave, by, { leaving: member, id });
+      const failure = await this.#look.askFor(found, 'leave', by, { leaving: member, id });
+      if (failure !== undefined) await this.#warn(found, `${by} has not struck off ${member}: ${failure}`);
+    }
+    if (forget !== undefined) {
+      const { member, by } = forget;
+      const failure = await this.#look.askFor(found, 'forget', by, { leaving: member });
+      if (failure !== undefined) await this.#warn(found, `${by} has not forgotten ${member}: ${failure}`);
     }
     if (handOver !== undefined) await this.#handOver(found, handOver);
   }
 
-  /** Done is what the members say, so an answer that looks like a failure is told and no more. */
-  async #ask(
-    found: Found,
-    act: Request | undefined,
-    by: string,
-    names: Readonly<Record<string, string>>,
-  ): Promise<void> {
-    const { door, onError } = this.#options;
-    const { profile, facts } = found.seen;
-    const pod = found.pods.find(({ metadata }) => metadata.name === by);
-    if (pod === undefined || profile === undefined || act === undefined) return;
-    await askFor(act, names, facts.set, pod, profile, door).catch((error: unknown) =>
-      onError?.(keyOf(found.set), error),
-    );
+  #warn({ set, policy }: Found, says: string): Promise<void> {
+    this.#recorder.event(set, 'Warning', 'DataPolicy', says);
+    return storeNews(this.#options.client, policy, says, this.#options.clock.now());
   }
 
-  async #handOver(found: Found, { from, to }: NonNullable<Decision['handOver']>): Promise<void> {
-    const { clock } = this.#options;
-    const { profile, spec } = found.seen;
-    await this.#ask(found, profile?.handOver, from, { leader: from, candidate: to });
-    const end = clock.monotonic() + HAND_OVER_MS;
-    while (clock.monotonic() < end && !this.#stopped) {
+  /** Until another leads. Its label follows at once: clients that go by it cannot write before. */
+  async #handOver(before: Found, handOver: HandOver): Promise<void> {
+    const { client, clock } = this.#options;
+    const { facts, spec } = before.seen;
+    const failure = await this.#look.askToHandOver(before, handOver);
+    const end = clock.monotonic() + (failure === undefined ? HAND_OVER_MS : REFUSED_HAND_OVER_MS);
+    while (clock.monotonic() < end) {
+      const found = this.#stopped ? null : await this.#look.find(facts.namespace, facts.name);
+      if (found === null) return;
+      const seen = withAnswers(found.seen, await this.#ask(found), clock.now());
+      const leaders = leadersOf(seen);
+      if (leaders.length === 1 && leaders[0] !== handOver.from) {
+        await storeStatus(client, found.policy, seen.status, false);
+        return this.#label(found, seen.data, seen.status.leader);
+      }
       await sleep(clock, spec.observeMs);
-      const data = await this.#look.ask(found);
-      const leaders = data?.members.filter(({ role }) => role === 'leader') ?? [];
-      if (leaders.length === 1 && leaders[0]!.name !== from) return;
     }
+    await this.#warn(before, `${handOver.from} has not handed over${failure === undefined ? '' : `: ${failure}`}`);
   }
 }
 

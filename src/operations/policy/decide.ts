@@ -3,6 +3,7 @@ import { isTerminating, revisionLabel } from '../why/facts/pod-facts.ts';
 import type { Member } from '../why/facts/set-facts.ts';
 import { counted } from '../why/words.ts';
 import { type Decision, handsOver, held, overdue, permitFor, type Under } from './decision.ts';
+import { forget } from './forget.ts';
 import { updateGate } from './gates.ts';
 import { judgePermit } from './permit.ts';
 import { AT_REST, type Permit } from './policy.ts';
@@ -37,7 +38,7 @@ export function decide(seen: Seen): Decision {
     return { ...base, phase: status.phase ?? 'Settled', message: status.message ?? 'the set is being made' };
 
   const busy: Under = { ...base, againMs: againMs(permit, seen) };
-  const shrinking = shrink(seen, waits, busy);
+  const shrinking = forget(seen, busy) ?? shrink(seen, waits, busy);
   if (shrinking !== null) return shrinking;
   const outdated = outdatedOf(facts);
   if (outdated.length === 0) return atEnd(seen, base, waits);

@@ -20,6 +20,8 @@ export interface Decision {
   readonly handOver?: HandOver;
   /** A member that the database is to strike off, asked of one that stays. */
   readonly strikeOff?: { readonly member: string; readonly id: string; readonly by: string };
+  /** A member that is gone, and one that stays and is to forget it. */
+  readonly forget?: { readonly member: string; readonly by: string };
   /** The override is used up. */
   readonly letGone?: boolean;
   /** When to look again though nothing was heard; never where it is left out. */
@@ -29,6 +31,8 @@ export interface Decision {
 export interface HandOver {
   readonly from: string;
   readonly to: string;
+  /** How the database calls the candidate, where it tells. */
+  readonly id?: string;
 }
 
 /** What a decision has in common, whichever way it ends. */
@@ -66,9 +70,11 @@ export function held(name: string, what: string, why: string, seen: Seen, under:
   };
 }
 
+export const handOverNews = ({ from, to }: HandOver): string => `${from} leads and is asked to hand over to ${to}`;
+
 export function handsOver(handOver: HandOver, under: Under): Decision {
   const { from, to } = handOver;
-  const tells = [...under.tells, `${from} leads and is asked to hand over to ${to}`];
+  const tells = [...under.tells, handOverNews(handOver)];
   return { ...under, phase: 'Updating', message: `${from} hands over to ${to}`, tells, handOver };
 }
 

@@ -3,7 +3,10 @@ import { revisionLabel } from '../why/facts/pod-facts.ts';
 import type { Member } from '../why/facts/set-facts.ts';
 import { listed } from '../why/words.ts';
 import type { HandOver } from './decision.ts';
-import { formatBarrier, leadersOf, type Seen, saidBy, unwell } from './seen.ts';
+import { away, formatBarrier, leadersOf, type Seen, saidBy, unwell } from './seen.ts';
+
+/** Each try may stop writes for a moment. */
+const MOST_HAND_OVERS = 3;
 
 /**
  * How the leader can be moved: where the profile knows a command, and the leader a term. Who has none was not elected, and nobody would
@@ -63,21 +66,26 @@ function leaderGate(next: Member, seen: Seen): HandOver | string | null {
     if (later.length === 0 || spec.allowDowntime || data?.votes === true) return null;
     return `it leads, and would be updated before ${listed(later.map(({ name }) => name))}. ${profile?.name} cannot hand over: make ${later[0]!.name} the leader, or set rollout.allowDowntime`;
   }
-  // To the lowest ordinal, and from there to a member that is updated; databases that choose for themselves may need more.
-  const moves = status.handOvers ?? 0;
-  if (moves >= facts.members.length)
-    return `it leads again, though the leader was moved ${moves} times for this revision`;
   // To the lowest ordinal, which comes last; from there to one that is updated.
-  const to = successor(later.length > 0 ? later.slice(0, 1) : others.toReversed(), seen);
-  return to === undefined ? 'it leads, and no other member has applied all it has received' : { from: next.name, to };
+  const candidates = later.length > 0 ? later.slice(0, 1) : others.toReversed();
+  if ((status.handOvers ?? 0) >= MOST_HAND_OVERS)
+    return `it leads again, though it was asked ${status.handOvers} times to hand over: make ${candidates[0]!.name} the leader`;
+  const names = listed(candidates.map(({ name }) => name));
+  return (
+    handOverAmong(next.name, candidates, seen) ?? `it leads, and ${names} would have to apply what was received first`
+  );
 }
 
-/** The first that could lead at once. */
-export function successor(members: readonly Member[], seen: Seen): string | undefined {
+/** To the first that could lead at once. */
+export function handOverAmong(from: string, members: readonly Member[], seen: Seen): HandOver | undefined {
   const { data, spec } = seen;
-  return members.find(({ name }) => {
-    const said = saidBy(name, seen);
-    const applied = said === undefined || data === null ? null : lagsOf(said, data).applied;
-    return applied !== null && applied <= spec.maxLag;
-  })?.name;
+  const { term = null } = saidBy(from, seen) ?? {};
+  const to = members
+    .flatMap((member) => (away(member, seen) === null ? (saidBy(member.name, seen) ?? []) : []))
+    .filter((said) => said.role === 'follower' && (said.term ?? term) === term)
+    .find((said) => {
+      const applied = data === null ? null : lagsOf(said, data).applied;
+      return applied !== null && applied <= spec.maxLag;
+    });
+  return to === undefined ? undefined : { from, to: to.name, ...(to.id == null ? {} : { id: to.id }) };
 }

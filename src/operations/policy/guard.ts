@@ -3,15 +3,14 @@ import type { InformerFactory } from '../../client/informer-factory.ts';
 import { controllerOf, keyOf, objectKey } from '../../client/meta.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { forbidden, isStatus, StatusError } from '../../schema/status.ts';
-import { askFor } from '../data/index.ts';
-import { letGoCommand } from './decision.ts';
+import { type HandOver, handOverNews, letGoCommand } from './decision.ts';
 import { type Found, Look, type LookOptions } from './look.ts';
 import { ALL_THE_SAME, DATA_POLICIES, type DataPolicy, type PolicyStatus } from './policy.ts';
 import { barredChange } from './replace.ts';
 import type { Seen } from './seen.ts';
 import { phaseOf, withAnswers, withNews } from './status.ts';
 import { judgeStop, judgeUnasked, type StopAsked, type Verdict } from './stop.ts';
-import { storeStatus } from './store.ts';
+import { storeNews, storeStatus } from './store.ts';
 
 /** A write on its way into the API server. */
 export interface GuardedWrite {
@@ -51,6 +50,8 @@ export class Guard {
   readonly #options: GuardOptions;
   readonly #look: Look;
   readonly #policies: Informer<DataPolicy>;
+  /** Sets whose leader is being asked to hand over: a client that tries again does not have it asked twice. */
+  readonly #handing = new Set<string>();
 
   constructor(options: GuardOptions) {
     this.#options = options;
@@ -78,16 +79,11 @@ export class Guard {
     return withAnswers(found.seen, await this.#look.ask(found), this.#options.clock.now());
   }
 
-  async #find(namespace: string, name: string): Promise<Found | null> {
-    const [policy, set] = await Promise.all([this.#look.policy(namespace, name), this.#look.set(namespace, name)]);
-    return policy === null || set === null ? null : this.#look.at(policy, set);
-  }
-
   async #judgeStop(write: GuardedWrite, setName: string): Promise<void> {
     const { metadata } = write.object;
     const asked: StopAsked = { byController: CONTROLLERS.test(write.user), force: write.force };
     for (let attempt = 1; ; attempt++) {
-      const found = await this.#find(metadata.namespace ?? '', setName);
+      const found = await this.#look.find(metadata.namespace ?? '', setName);
       const pod = found?.pods.find((each) => each.metadata.uid === metadata.uid);
       if (found === null || pod === undefined) return;
       const verdict = judgeUnasked(pod, found.seen, asked) ?? judgeStop(pod, await this.#answered(found), asked);
@@ -138,20 +134,25 @@ export class Guard {
     return new Refusal(new StatusError(429, 'TooManyRequests', `Cannot evict pod ${name}: ${text}`, { causes }));
   }
 
-  #handOver({ seen, pods, set }: Found, { from, to }: { readonly from: string; readonly to: string }): void {
-    const { profile, facts } = seen;
-    const leader = pods.find(({ metadata }) => metadata.name === from);
-    if (leader === undefined || profile?.handOver === undefined) return;
-    const names = { leader: from, candidate: to };
-    askFor(profile.handOver, names, facts.set, leader, profile, this.#options.door).catch((error: unknown) =>
-      this.#options.onError?.(keyOf(set), error),
-    );
+  #handOver(found: Found, handOver: HandOver): void {
+    const { client, clock, onError } = this.#options;
+    const key = keyOf(found.set);
+    if (this.#handing.has(key)) return;
+    this.#handing.add(key);
+    this.#look
+      .askToHandOver(found, handOver)
+      .then((failure) => {
+        const says = `${handOverNews(handOver)}${failure === undefined ? '' : `, and answers: ${failure}`}`;
+        return storeNews(client, found.policy, says, clock.now());
+      })
+      .catch((error: unknown) => onError?.(key, error))
+      .finally(() => this.#handing.delete(key));
   }
 
   async #judgeChange({ object, next, dryRun }: GuardedWrite): Promise<void> {
     const { namespace = '', name = '' } = object.metadata;
     if (next === undefined) return;
-    const found = await this.#find(namespace, name);
+    const found = await this.#look.find(namespace, name);
     if (found === null) return;
     const why = await barredChange(object, next, found.seen, () => this.#answered(found));
     if (why === null) return;

@@ -2,12 +2,15 @@ import type { Clock } from '../../base/clock.ts';
 import type { Client } from '../../client/client.ts';
 import { PODS, STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
+import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import { isStatus } from '../../schema/status.ts';
-import { askMembers, type DataOfSet, type Door, profileFor, profilesIn } from '../data/index.ts';
+import { askFor, askMembers, type DataOfSet, type Door, profileFor, profilesIn } from '../data/index.ts';
 import { isOwnedBy } from '../why/facts/owner.ts';
 import { setFacts } from '../why/facts/set-facts.ts';
 import { NOTHING_OBSERVED, type Pod, type StatefulSet } from '../why/observed.ts';
+import { shortened } from '../why/words.ts';
 import { World } from '../why/world.ts';
+import type { HandOver } from './decision.ts';
 import { DATA_POLICIES, type DataPolicy, LET_GO_ANNOTATION, policySpec } from './policy.ts';
 import type { Seen } from './seen.ts';
 
@@ -17,10 +20,7 @@ export interface LookOptions {
   readonly door: Door;
 }
 
-const UNKNOWN = {
-  ...{ role: null, term: null, received: null, applied: null },
-  ...{ version: null, format: null, voters: null },
-};
+const UNKNOWN = { role: null, term: null, received: null, applied: null, version: null, format: null, voters: null };
 
 /** A set with its policy and pods, read just now. */
 export interface Found {
@@ -47,12 +47,21 @@ export class Look {
     return orNull(this.#options.client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name));
   }
 
+  /** Null where the policy or its set is not there. */
+  async find(namespace: string, name: string): Promise<Found | null> {
+    const [policy, set] = await Promise.all([this.policy(namespace, name), this.set(namespace, name)]);
+    return policy === null || set === null ? null : this.at(policy, set);
+  }
+
   async at(policy: DataPolicy, set: KubeObject): Promise<Found> {
     const { client, clock } = this.#options;
     const { namespace = '' } = set.metadata;
     const typed = set as unknown as StatefulSet;
     const [{ items }, profiles] = await Promise.all([
-      client.list<KubeObject>({ ...PODS, namespace }),
+      client.list<KubeObject>(
+        { ...PODS, namespace },
+        { labelSelector: labelSelectorMatcher(set.spec?.selector).toString() },
+      ),
       profilesIn(client),
     ]);
     const pods = (items as unknown as readonly Pod[]).filter((pod) => isOwnedBy(pod, typed));
@@ -86,6 +95,26 @@ export class Look {
       .filter(({ name }) => !asked.has(name))
       .map(({ name }) => ({ ...UNKNOWN, name, at: clock.now(), silent: 'it does not run' }));
     return { ...data, members: [...data.members, ...away] };
+  }
+
+  /** Asks a member for an act of its profile. Returns what went wrong, if it says so: done is only what the facts show. */
+  async askFor(
+    { pods, seen }: Found,
+    act: 'handOver' | 'leave' | 'forget',
+    by: string,
+    names: Readonly<Record<string, string>>,
+  ): Promise<string | undefined> {
+    const { profile, facts } = seen;
+    const pod = pods.find(({ metadata }) => metadata.name === by);
+    if (pod === undefined || profile?.[act] === undefined) return undefined;
+    return askFor(profile[act], names, facts.set, pod, profile, this.#options.door).then(
+      () => undefined,
+      (error: Error) => shortened(error.message),
+    );
+  }
+
+  askToHandOver(found: Found, { from, to, id = to }: HandOver): Promise<string | undefined> {
+    return this.askFor(found, 'handOver', from, { leader: from, candidate: to, id });
   }
 }
 

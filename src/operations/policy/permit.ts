@@ -1,6 +1,7 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import { isTerminating, revisionLabel } from '../why/facts/pod-facts.ts';
 import { permitFor } from './decision.ts';
+import { untilForgotten } from './forget.ts';
 import type { Permit } from './policy.ts';
 import { type Seen, unwell } from './seen.ts';
 
@@ -36,7 +37,11 @@ function judgeMember(seen: Seen): Judged {
   const member = facts.members.find((each) => each.name === name);
   if (member === undefined) {
     const surplus = facts.condemned.find(({ metadata }) => metadata.name === name);
-    if (surplus === undefined) return { ...ENDED, tells: [`${name} left`] };
+    if (surplus === undefined) {
+      const stays = untilForgotten(kept, seen);
+      if (stays === undefined) return { ...ENDED, tells: [`${name} left`] };
+      return { permit: stays, waits: `${name} is still counted`, tells: [] };
+    }
     // Scaled away after it had leave for something else: it goes in its turn, which may come after that of others.
     if (!isTerminating(surplus) && surplus !== facts.condemned[0]) return ENDED;
     return { permit: kept, waits: `${name} is leaving`, tells: [] };

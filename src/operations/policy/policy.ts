@@ -21,6 +21,8 @@ export interface PolicySpec {
   readonly paused: boolean;
   /** Label the members by their role, for Services. */
   readonly labelRoles: boolean;
+  /** Names of the Services to keep, by role. */
+  readonly services: Readonly<Partial<Record<'leader' | 'follower', string>>>;
   readonly observeMs: number;
   /** How much a member may lack of what its leader has, in the unit of the profile. */
   readonly maxLag: number;
@@ -39,7 +41,7 @@ export interface Permit {
   readonly since: string;
   /** Who was away already when a user let this one go all the same: it ends when they are back too. */
   readonly beside?: readonly string[];
-  /** How many had a vote when its own was to be struck off. */
+  /** How many had a vote when its own was to be struck off, or forgotten. */
   readonly voters?: number;
   /** Since when it is back and well. */
   readonly wellSince?: string;
@@ -49,6 +51,21 @@ export interface Permit {
 export interface SeenFormat {
   readonly image: string;
   readonly formats: readonly string[];
+}
+
+/** What a member said, and when; what is unknown is left out. */
+export interface MemberStatus {
+  readonly name: string;
+  readonly role?: 'leader' | 'follower';
+  readonly term?: number;
+  readonly lagReceived?: number;
+  readonly lagApplied?: number;
+  readonly version?: string;
+  readonly format?: string;
+  readonly voters?: number;
+  readonly mayStop?: boolean;
+  readonly silent?: string;
+  readonly observedAt: string;
 }
 
 export interface TimelineEntry {
@@ -65,8 +82,9 @@ export interface PolicyStatus {
   /** The revision that the members have, or are on their way to. */
   readonly revision?: string;
   readonly permit?: Permit;
-  /** How often the leader was moved for this revision. */
+  /** How often the leader was asked to hand over since a member last went. */
   readonly handOvers?: number;
+  readonly members?: readonly MemberStatus[];
   readonly formats?: readonly SeenFormat[];
   /** Where roles are labelled. */
   readonly leader?: KnownLeader;
@@ -90,9 +108,11 @@ const numberOr = (value: unknown, other: number): number => (typeof value === 'n
 export function policySpec({ spec }: KubeObject): PolicySpec {
   const given = isRecord(spec) ? spec : {};
   const rollout = isRecord(given.rollout) ? given.rollout : {};
+  const services = (isRecord(given.services) ? given.services : {}) as PolicySpec['services'];
   return {
     paused: given.paused === true,
-    labelRoles: given.labelRoles === true,
+    labelRoles: given.labelRoles === true || Object.keys(services).length > 0,
+    services,
     observeMs: Math.max(1, numberOr(given.observeSeconds, 5)) * 1000,
     maxLag: numberOr(rollout.maxLag, 0),
     soakMs: numberOr(rollout.soakSeconds, 10) * 1000,

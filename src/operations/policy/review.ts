@@ -36,7 +36,8 @@ async function writeOf({ request }: Review, client: Client): Promise<GuardedWrit
     const common = { user, dryRun, force: false, kind: 'update' } as const;
     if (subResource !== 'scale') return { ...common, object: oldObject, next: object };
     const set = await client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name);
-    return { ...common, object: set, next: { ...set, spec: { ...set.spec, replicas: object.spec?.replicas } } };
+    // A Scale leaves out 0, where a set without the field has 1.
+    return { ...common, object: set, next: { ...set, spec: { ...set.spec, replicas: object.spec?.replicas ?? 0 } } };
   }
   if (subResource !== 'eviction')
     return oldObject === null

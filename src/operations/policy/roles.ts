@@ -10,7 +10,7 @@ export interface KnownLeader {
   readonly term?: number;
 }
 
-export interface RoleChange {
+interface RoleChange {
   readonly member: string;
   readonly uid: string;
   /** Null: no label. */

@@ -2,7 +2,7 @@ import { neededMembers } from '../data/may-stop.ts';
 import { isTerminating } from '../why/facts/pod-facts.ts';
 import type { Pod } from '../why/observed.ts';
 import { type Decision, type HandOver, handsOver, held, overdue, permitFor, type Under } from './decision.ts';
-import { canHandOver, successor, withoutLeader } from './gates.ts';
+import { canHandOver, handOverAmong, withoutLeader } from './gates.ts';
 import { leadersOf, type Seen, saidBy, unwell } from './seen.ts';
 
 const WHAT = ' to leave';
@@ -100,10 +100,11 @@ export function leaveGate(pod: Pod, seen: Seen): string | HandOver | null {
   const unled = withoutLeader(seen);
   if (unled !== null) return unled;
   if (votersOf(name, seen)?.voters === 0) return 'none of the others says who has a vote';
-  if (leadersOf(seen).includes(name) && data?.votes !== true) {
-    const to = successor(facts.members, seen);
-    if (canHandOver(name, seen) && to !== undefined) return { from: name, to };
-    return `it leads: make ${facts.members[0]?.name ?? 'another'} the leader first`;
+  if (leadersOf(seen).includes(name)) {
+    const handOver = canHandOver(name, seen) ? handOverAmong(name, facts.members, seen) : undefined;
+    if (handOver !== undefined) return handOver;
+    // Where the members vote they choose another by themselves.
+    if (data?.votes !== true) return `it leads: make ${facts.members[0]?.name ?? 'another'} the leader first`;
   }
   // Struck off first, it takes its vote with it.
   if (profile.leave !== undefined) return null;

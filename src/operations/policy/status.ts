@@ -1,7 +1,9 @@
 import { rfc3339 } from '../../base/time.ts';
 import type { DataOfSet } from '../data/facts.ts';
 import type { Decision } from './decision.ts';
+import { membersAfter } from './members.ts';
 import type { Phase, PolicyStatus, SeenFormat } from './policy.ts';
+import { leaderAfter } from './roles.ts';
 import { imageOf, type Seen, saidBy } from './seen.ts';
 
 const MOST_ENTRIES = 30;
@@ -24,8 +26,10 @@ function learnedFormats(seen: Seen): readonly SeenFormat[] {
 /** What is seen once the members have answered. */
 export function withAnswers(asked: Omit<Seen, 'data'>, data: DataOfSet | null, now: number): Seen {
   const seen: Seen = { ...asked, data, now };
-  const formats = learnedFormats(seen);
-  return formats.length === 0 ? seen : { ...seen, status: { ...seen.status, formats } };
+  if (data === null) return seen;
+  const leader = seen.spec.labelRoles ? leaderAfter(seen.status.leader, data) : undefined;
+  const learned = { formats: learnedFormats(seen), members: membersAfter(seen, data), ...(leader && { leader }) };
+  return { ...seen, status: { ...seen.status, ...learned } };
 }
 
 /** The phase with its condition, for `kubectl wait`. */
@@ -35,10 +39,42 @@ export function phaseOf(
   message: string,
   now: number,
 ): Pick<PolicyStatus, 'phase' | 'message' | 'conditions'> {
-  const status = phase === 'Settled' ? 'True' : 'False';
-  const last = before.conditions?.find(({ type }) => type === 'Settled');
-  const lastTransitionTime = last?.status === status ? last.lastTransitionTime : rfc3339(now);
-  return { phase, message, conditions: [{ type: 'Settled', status, reason: phase, message, lastTransitionTime }] };
+  return { phase, message, conditions: withCondition(before, 'Settled', phase === 'Settled', phase, message, now) };
+}
+
+function withCondition(
+  { conditions = [] }: PolicyStatus,
+  type: string,
+  holds: boolean,
+  reason: string,
+  message: string,
+  now: number,
+) {
+  const status = holds ? 'True' : 'False';
+  const last = conditions.find((each) => each.type === type);
+  const next = {
+    type,
+    status,
+    reason,
+    message,
+    lastTransitionTime: last?.status === status ? last.lastTransitionTime : rfc3339(now),
+  };
+  return last === undefined ? [...conditions, next] : conditions.map((each) => (each === last ? next : each));
+}
+
+const SERVICES_KEPT = 'ServicesKept';
+
+/** Whether a policy names Services, or did when it was last looked at. */
+export const hasServices = ({ spec, status }: Omit<Seen, 'data'>): boolean =>
+  Object.keys(spec.services).length > 0 || (status.conditions ?? []).some(({ type }) => type === SERVICES_KEPT);
+
+/** The status with what became of the Services by role. */
+export function withServices(status: PolicyStatus, problems: readonly string[], { spec, now }: Seen): PolicyStatus {
+  const isWell = problems.length === 0;
+  if (isWell && Object.keys(spec.services).length === 0)
+    return { ...status, conditions: (status.conditions ?? []).filter(({ type }) => type !== SERVICES_KEPT) };
+  const reason = isWell ? 'Kept' : 'Failed';
+  return { ...status, conditions: withCondition(status, SERVICES_KEPT, isWell, reason, problems.join('; '), now) };
 }
 
 /** The timeline with what is new; its oldest entries go. */
@@ -49,14 +85,16 @@ export const withNews = ({ timeline = [] }: PolicyStatus, news: readonly string[
 export function statusAfter(seen: Seen, decision: Decision): PolicyStatus {
   const { status, now } = seen;
   const { phase, message, permit, tells, revision = status.revision, handOver } = decision;
-  const moved = (revision === status.revision ? (status.handOvers ?? 0) : 0) + (handOver === undefined ? 0 : 1);
-  const { formats = [], leader } = status;
+  const isSameStep = revision === status.revision && (permit === undefined || handOver !== undefined);
+  const moved = (isSameStep ? (status.handOvers ?? 0) : 0) + (handOver === undefined ? 0 : 1);
+  const { formats = [], leader, members } = status;
   const timeline = withNews(status, tells, now);
   return {
     ...phaseOf(status, phase, message, now),
     ...(revision === undefined ? {} : { revision }),
     ...(permit === undefined ? {} : { permit }),
     ...(moved === 0 ? {} : { handOvers: moved }),
+    ...(members === undefined || seen.facts.replicas === 0 ? {} : { members }),
     ...(formats.length === 0 ? {} : { formats }),
     ...(leader === undefined ? {} : { leader }),
     ...(timeline.length === 0 ? {} : { timeline }),

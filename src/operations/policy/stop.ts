@@ -2,7 +2,7 @@ import { neededMembers } from '../data/may-stop.ts';
 import { isDone, isReady, isTerminating, revisionLabel } from '../why/facts/pod-facts.ts';
 import type { Pod } from '../why/observed.ts';
 import { type HandOver, isOld, permitFor } from './decision.ts';
-import { canHandOver, successor, updateGate } from './gates.ts';
+import { canHandOver, handOverAmong, updateGate } from './gates.ts';
 import { ALL_THE_SAME, type Permit } from './policy.ts';
 import { formatBarrier, isMadeAnew, isObserved, leadersOf, type Seen, saidBy } from './seen.ts';
 import { hasVote, leaveGate, leaveGateAgain } from './shrink.ts';
@@ -84,15 +84,10 @@ export function judgeStop(pod: Pod, seen: Seen, asked: StopAsked): Verdict {
   const next = facts.members.find((member) => member.pod === pod);
   if (next !== undefined && had === 'Update') return judgeGate(updateGate(next, seen), pod, seen);
   if (data === null || said?.role == null) return refused('it is Ready and does not say how it is');
-  if (leadersOf(seen).includes(name) && canHandOver(name, seen)) {
-    const to = successor(
-      facts.members.filter((member) => member.name !== name && member.pod !== null),
-      seen,
-    );
-    if (to !== undefined) return { kind: 'hands-over', handOver: { from: name, to } };
-  }
   const needed = neededMembers(data, spec.maxLag).find((each) => each.name === name);
-  return needed === undefined ? goes(pod, seen) : refused(needed.says);
+  if (needed !== undefined) return refused(needed.says);
+  const moves = leadersOf(seen).includes(name) && canHandOver(name, seen);
+  return judgeGate((moves ? handOverAmong(name, facts.members, seen) : null) ?? null, pod, seen);
 }
 
 /** Who is updated or leaves goes by the gates of its policy whoever asks, and also while that does nothing. */

@@ -2,6 +2,7 @@ import { deepEqual } from '../../base/json.ts';
 import type { Client } from '../../client/client.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { DATA_POLICIES, type DataPolicy, LET_GO_ANNOTATION, type PolicyStatus } from './policy.ts';
+import { withNews } from './status.ts';
 
 /**
  * Stores a status, and takes the override away where it was used. Both name the version of the policy that was read: of two who
@@ -22,4 +23,13 @@ export async function storeStatus(
   }
   if (!deepEqual(status, policy.status ?? {}))
     await client.update(target, { ...current, status } as KubeObject, 'status');
+}
+
+/** Adds to the timeline of a policy as it is by now, unless that ends with the same words. */
+export async function storeNews(client: Client, { metadata }: DataPolicy, says: string, now: number): Promise<void> {
+  const { namespace = '', name = '' } = metadata;
+  const policy = await client.get<DataPolicy>({ ...DATA_POLICIES, namespace }, name);
+  const { status = {} } = policy;
+  if (status.timeline?.at(-1)?.says !== says)
+    await storeStatus(client, policy, { ...status, timeline: withNews(status, [says], now) }, false);
 }

@@ -84,6 +84,7 @@ export class Database {
   runs = (member: string): boolean => (this.#copies.get(member)?.podUid ?? null) !== null;
   runsAs = (member: string, podUid: string): boolean => this.#copies.get(member)?.podUid === podUid;
   idOf = (member: string): string => this.#ids.get(member) ?? '';
+  memberOf = (id: string): string => [...this.#ids].find(([, its]) => its === id)?.[0] ?? '';
   ledTermOf = (member: string): number => this.#copies.get(member)?.ledTerm ?? 0;
   /** Since when nobody else has what it has, or the others would have no majority; undefined while it can be spared. */
   neededSinceMs = (member: string): number | undefined => this.#neededSinceMs.get(member);

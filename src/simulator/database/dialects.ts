@@ -49,7 +49,7 @@ const PATRONI: Dialect = {
 const ETCD: Dialect = {
   image: 'etcd',
   votes: true,
-  handsOver: false,
+  handsOver: true,
   tellsFormat: false,
   answer(database, member, path, post) {
     const { role, term, position, version, id } = database.facts(member);
@@ -63,6 +63,10 @@ const ETCD: Dialect = {
           raftAppliedIndex: position,
           version: `${version}`,
         };
+      case 'v3/maintenance/transfer-leadership':
+        return database.handOver(member, database.memberOf((post as { readonly targetID: string }).targetID));
+      case 'version':
+        return {};
       case 'v3/cluster/member/list':
         return { members: [...database.voters] };
       case 'v3/cluster/member/remove':

@@ -9,7 +9,12 @@ export const etcd: DataProfile = {
     {
       http: { port: 2379, path: 'v3/maintenance/status', post: {} },
       facts: {
-        role: { same: ['.leader', '.header.member_id'], map: { true: 'leader', false: 'follower' } },
+        // A learner has no vote yet.
+        role: {
+          same: ['.leader', '.header.member_id'],
+          unless: '.isLearner',
+          map: { true: 'leader', false: 'follower' },
+        },
         term: { json: '.raftTerm' },
         received: { json: '.raftIndex' },
         applied: { json: '.raftAppliedIndex' },
@@ -18,6 +23,9 @@ export const etcd: DataProfile = {
       },
     },
     { http: { port: 2379, path: 'v3/cluster/member/list', post: {} }, facts: { voters: { count: '.members' } } },
+    // It rises when the last member is updated; from then on older ones refuse to start.
+    { http: { port: 2379, path: 'version' }, facts: { format: { json: '.etcdcluster', match: '^(\\d+\\.\\d+)' } } },
   ],
+  handOver: { http: { port: 2379, path: 'v3/maintenance/transfer-leadership', post: { targetID: '{id}' } } },
   leave: { http: { port: 2379, path: 'v3/cluster/member/remove', post: { ID: '{id}' } } },
 };

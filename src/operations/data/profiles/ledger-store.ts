@@ -1,7 +1,10 @@
 import { type DataProfile, shell } from '../profile.ts';
 
-/** The log only grows, so a copy that is taken meanwhile is one of an earlier moment; tar says 1 when a file has grown. */
-const SAVE_LEDGER = `tar -cf - -C "\${LEDGER_DATA:-/var/lib/ledger-store}" . || [ $? = 1 ]`;
+/**
+ * The log only grows, so a copy that is taken meanwhile is one of an earlier moment; tar says 1 when a file has grown. Who led is left
+ * out: a restored set begins with its first member.
+ */
+const SAVE_LEDGER = `tar -cf - --exclude=./LEADER -C "\${LEDGER_DATA:-/var/lib/ledger-store}" . || [ $? = 1 ]`;
 const LOAD_LEDGER = `tar -xf - -C "\${LEDGER_DATA:-/var/lib/ledger-store}" && sync`;
 const READ_LEDGER = `exec node -e 'const at = "http://" + require("os").hostname() + ":8080/entries?from=";
 (async () => { for (let from = 1, last = 1; from <= last; from += 1000) {
@@ -20,6 +23,7 @@ export const ledgerStore: DataProfile = {
       http: { port: 8080, path: 'status' },
       facts: {
         role: { json: '.role' },
+        term: { json: '.term' },
         received: { json: '.lastIndex' },
         applied: { json: '.lastIndex' },
         version: { json: '.version' },
@@ -27,5 +31,6 @@ export const ledgerStore: DataProfile = {
       },
     },
   ],
+  handOver: { http: { port: 8080, path: 'hand-over', post: { to: '{candidate}' } } },
   backup: { save: shell(SAVE_LEDGER), load: shell(LOAD_LEDGER), read: shell(READ_LEDGER) },
 };
