@@ -1,11 +1,13 @@
 // ledger-store: a small replicated append-only ledger. Leader by ordinal 0; followers replicate over the headless names.
 //   POST /entries        append the body (followers redirect to the leader)     GET /entries?from=N   read
 //   GET  /ready /live /status /metrics       POST or GET /drain   stop taking writes, become unready
+//   POST /pause /resume  a follower appends nothing in between, to try out lag
+// With LEDGER_HAND_OVER=true, for sets with podManagementPolicy Parallel (ordinal 0 may need a higher one to become ready):
+//   POST /hand-over      {"to": "ledger-store-1"} makes that member the leader of the next term
 import { createServer } from 'node:http';
-import { Follower } from './app/follower.mjs';
-import { identity, peer } from './app/identity.mjs';
-import { Leader } from './app/leader.mjs';
+import { identity } from './app/identity.mjs';
 import { FormatTooNew, Log } from './app/log.mjs';
+import { Member } from './app/member.mjs';
 
 const FORMATS = { '2.8.1': 1, '2.9.0': 2 };
 const MAX_ENTRY_BYTES = 1 << 20;
@@ -14,6 +16,7 @@ const LEADER_SILENCE_MS = 15_000;
 const version = process.env.LEDGER_VERSION ?? '2.9.0';
 const port = Number(process.env.LEDGER_PORT ?? 8080);
 const maxFormat = FORMATS[version] ?? 2;
+const handsOver = process.env.LEDGER_HAND_OVER === 'true';
 const self = identity();
 
 let log;
@@ -23,24 +26,26 @@ try {
   console.error(`ledger-store ${version}: ${error.message}`);
   process.exit(error instanceof FormatTooNew ? 65 : 1);
 }
-const leader = self.ordinal === 0 ? new Leader(log, version, maxFormat) : null;
-const follower = leader === null ? new Follower(self, log, version, port) : null;
+const member = new Member(self, log, { version, maxFormat, port });
 let draining = false;
 
 /** Caught up, and heard from the leader lately: what a client of this member may rely on. */
 function readiness() {
+  const { follower, leaderName } = member;
   if (draining) return 'draining';
   if (follower === null) return null;
-  if (follower.lag === null) return `no contact with ${peer(self, 0)} yet`;
-  if (performance.now() - follower.lastHeardMs > LEADER_SILENCE_MS) return `nothing heard from ${peer(self, 0)}`;
+  if (follower.lag === null) return `no contact with ${leaderName} yet`;
+  if (performance.now() - follower.lastHeardMs > LEADER_SILENCE_MS) return `nothing heard from ${leaderName}`;
   return follower.lag > 0 ? `${follower.lag} entries behind` : null;
 }
 
 function status() {
+  const { leader, follower, view } = member;
   return {
     name: self.name,
     ordinal: self.ordinal,
     role: leader === null ? 'follower' : 'leader',
+    ...(handsOver ? { term: view.now.term, syncedIndex: log.syncedIndex } : {}),
     version,
     format: log.format,
     lastIndex: log.lastIndex,
@@ -68,13 +73,15 @@ function answer(response, code, value) {
 }
 
 async function append(request, response) {
+  const data = await body(request);
+  const { leader } = member;
   if (leader === null) {
-    response.writeHead(307, { location: `http://${peer(self, 0)}:${port}/entries` });
+    response.writeHead(307, { location: `http://${member.leaderName}:${port}/entries` });
     response.end();
     return;
   }
   if (draining) return answer(response, 503, { error: 'draining: try again when the leader is back' });
-  const data = await body(request);
+  if (member.handingOver) return answer(response, 503, { error: 'handing over: try again' });
   if (data === null) return answer(response, 413, { error: `an entry has at most ${MAX_ENTRY_BYTES} bytes` });
   answer(response, 201, { index: await leader.append(data) });
 }
@@ -99,7 +106,26 @@ function drain(_request, response) {
   answer(response, 200, status());
 }
 
+const pause = (paused) => (_request, response) => {
+  member.follower?.pause(paused);
+  answer(response, member.follower === null ? 409 : 200, status());
+};
+
+const handOverRoutes = {
+  'POST /hand-over': async (request, response) => {
+    await member.handOver(JSON.parse(await body(request)).to);
+    answer(response, 200, status());
+  },
+  'POST /view': async (request, response) => {
+    member.view.hear(JSON.parse(await body(request)));
+    answer(response, 200, member.view.now);
+  },
+};
+
 const routes = {
+  ...(handsOver ? handOverRoutes : {}),
+  'POST /pause': pause(true),
+  'POST /resume': pause(false),
   'GET /live': (_request, response) => answer(response, 200, { live: true }),
   'GET /ready': (_request, response) => {
     const why = readiness();
@@ -112,7 +138,9 @@ const routes = {
     answer(response, 200, { lastIndex: log.lastIndex, entries: log.entries.slice(from - 1, from + 999) });
   },
   'GET /replicate': (_request, response, query) =>
-    leader === null ? answer(response, 421, { error: 'not the leader' }) : leader.replicate(query, response),
+    member.leader === null
+      ? answer(response, 421, { error: 'not the leader' })
+      : member.leader.replicate(query, response),
   'GET /metrics': (_request, response) => {
     response.writeHead(200, { 'content-type': 'text/plain; version=0.0.4' });
     response.end(metrics());
@@ -134,8 +162,7 @@ const server = createServer((request, response) => {
 async function stop(signal) {
   draining = true;
   console.log(`${signal}: draining`);
-  leader?.stop();
-  follower?.stop();
+  member.stop();
   server.close();
   server.closeIdleConnections();
   await log.close();
@@ -146,11 +173,11 @@ process.on('SIGINT', () => stop('SIGINT'));
 
 // With an address of the machine's own loopback range, other members have the same port on other addresses of it.
 server.listen(port, self.address.startsWith('127.') ? self.address : undefined, () => {
+  member.takeRole();
+  if (handsOver) member.keepComparingViews();
   console.log(
-    `ledger-store ${version}: ${self.name} is ${leader === null ? 'follower' : 'leader'}, log at ${log.lastIndex}, format ${log.format}, http://${self.address}:${port}`,
+    `ledger-store ${version}: ${self.name} is ${status().role}, log at ${log.lastIndex}, format ${log.format}, http://${self.address}:${port}`,
   );
-  leader?.start();
-  follower?.start();
 });
 server.on('error', (error) => {
   console.error(`ledger-store: cannot listen on ${self.address}:${port}: ${error.message}`);

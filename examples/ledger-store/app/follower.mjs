@@ -1,17 +1,18 @@
-// A follower keeps one stream open to ordinal 0 and appends what it is sent, in order, durably.
+// A follower keeps one stream open to the leader and appends what it is sent, in order, durably.
 import { request } from 'node:http';
 import { createInterface } from 'node:readline';
-import { peer } from './identity.mjs';
 
 const RETRY_MS = 500;
 
 export class Follower {
-  constructor(self, log, version, port) {
+  constructor(self, log, version, host, port) {
     Object.assign(this, {
       self,
       log,
       version,
+      host,
       port,
+      paused: false,
       leaderIndex: null,
       leaderVersion: null,
       lastHeardMs: 0,
@@ -35,19 +36,15 @@ export class Follower {
       ordinal: `${this.self.ordinal}`,
       version: this.version,
     });
-    const again = () => setTimeout(() => this.#connect(), RETRY_MS);
     this.stream = request({
-      host: peer(this.self, 0),
+      host: this.host,
       port: this.port,
       path: `/replicate?${query}`,
       localAddress: undefined,
     })
-      .on('response', (response) =>
-        this.#read(response)
-          .catch(() => {})
-          .finally(again),
-      )
-      .on('error', again)
+      .on('response', (response) => this.#read(response).catch(() => response.destroy()))
+      .on('error', () => {})
+      .on('close', () => setTimeout(() => this.#connect(), RETRY_MS))
       .end();
   }
 
@@ -57,13 +54,20 @@ export class Follower {
       return;
     }
     for await (const line of createInterface({ input: response })) {
+      if (this.stopped) return;
       const message = JSON.parse(line);
       this.lastHeardMs = performance.now();
       this.leaderIndex = message.leaderIndex;
       this.leaderVersion = message.version ?? this.leaderVersion;
       if (message.format !== undefined) await this.log.upgrade(message.format);
-      if (message.index === this.log.lastIndex + 1) await this.log.append(message.data);
+      if (!this.paused && message.index === this.log.lastIndex + 1) await this.log.append(message.data);
     }
+  }
+
+  /** While paused it appends nothing, and falls behind. A new stream brings what it missed. */
+  pause(paused) {
+    if (this.paused && !paused) this.stream.destroy();
+    this.paused = paused;
   }
 
   stop() {

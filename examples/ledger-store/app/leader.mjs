@@ -1,11 +1,11 @@
-// Ordinal 0: takes writes, streams them to followers, and finalizes a new data format once every member can read it.
+// The leader takes writes, streams them to followers, and finalizes a new data format once every member can read it.
 const HEARTBEAT_MS = 1000;
 
 const newer = (a, b) => a.localeCompare(b, undefined, { numeric: true });
 
 export class Leader {
-  constructor(log, version, maxFormat) {
-    Object.assign(this, { log, version, maxFormat, followers: new Map() });
+  constructor(self, log, version, maxFormat) {
+    Object.assign(this, { self, log, version, maxFormat, followers: new Map() });
   }
 
   start() {
@@ -48,7 +48,9 @@ export class Leader {
     this.#send({ leaderIndex: this.log.lastIndex, version: this.version });
     const members = [...this.followers.values()];
     const ready = members.length > 0 && members.every(({ version }) => newer(version, this.version) >= 0);
-    if (ready && this.log.format < this.maxFormat) this.finalize();
+    // Lower ordinals are updated later: one of them that is away may be of the old version.
+    const below = [...this.followers.keys()].filter((ordinal) => ordinal < this.self.ordinal);
+    if (ready && below.length === this.self.ordinal && this.log.format < this.maxFormat) this.finalize();
   }
 
   /** Until here a roll-back to the older version is safe; afterwards it needs a backup. */
@@ -67,5 +69,6 @@ export class Leader {
   stop() {
     clearInterval(this.timer);
     for (const { response } of this.followers.values()) response.end();
+    this.followers.clear();
   }
 }

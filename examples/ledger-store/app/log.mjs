@@ -1,20 +1,9 @@
 // The append-only log on disk. Format 1: `index<TAB>base64` lines. Format 2 (2.9.0): the same with a CRC per line.
-import {
-  closeSync,
-  existsSync,
-  fdatasync,
-  fsyncSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  renameSync,
-  truncateSync,
-  write,
-  writeFileSync,
-} from 'node:fs';
-import { dirname, join } from 'node:path';
+import { closeSync, existsSync, fdatasync, mkdirSync, openSync, readFileSync, truncateSync, write } from 'node:fs';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { crc32 } from './crc32.mjs';
+import { replaceFile } from './files.mjs';
 
 const syncData = promisify(fdatasync);
 const writeTo = promisify(write);
@@ -32,12 +21,6 @@ function decodeLine(line, format) {
   if (parts.length !== (format === 1 ? 2 : 3)) return null;
   if (format === 2 && crc32(`${parts[0]}\t${parts[1]}`) !== Number.parseInt(parts[2], 16)) return null;
   return { index: Number(parts[0]), data: Buffer.from(parts[1], 'base64').toString() };
-}
-
-function syncDirectory(path) {
-  const fd = openSync(path, 'r');
-  fsyncSync(fd);
-  closeSync(fd);
 }
 
 export class FormatTooNew extends Error {}
@@ -58,6 +41,7 @@ export class Log {
     }
     this.entries = [];
     this.#load();
+    this.syncedIndex = this.lastIndex;
     this.fd = openSync(this.#file(), 'a');
     this.queue = [];
     this.flushing = null;
@@ -93,7 +77,7 @@ export class Log {
     const index = this.entries.length;
     this.queue.push(encoders[this.format](index, data));
     return (this.flushing ?? this.#flush())
-      .then(() => (this.queue.length > 0 ? this.#flush() : undefined))
+      .then(() => (this.queue.length > 0 ? (this.flushing ?? this.#flush()) : undefined))
       .then(() => index);
   }
 
@@ -102,8 +86,10 @@ export class Log {
       await null;
       while (this.queue.length > 0) {
         const batch = this.queue.splice(0).join('');
+        const { lastIndex } = this;
         await writeTo(this.fd, batch);
         await syncData(this.fd);
+        this.syncedIndex = lastIndex;
       }
     })().finally(() => {
       this.flushing = null;
@@ -114,18 +100,12 @@ export class Log {
   /** Rewrites the log in a newer format: complete new file first, then the FORMAT marker decides. */
   async upgrade(format) {
     if (format <= this.format) return;
-    await this.flushing;
+    while (this.flushing !== null) await this.flushing;
     const next = this.#file(format);
-    writeFileSync(`${next}.tmp`, this.entries.map((data, i) => encoders[format](i + 1, data)).join(''));
-    const fd = openSync(`${next}.tmp`, 'a');
-    fsyncSync(fd);
-    renameSync(`${next}.tmp`, next);
-    const marker = join(this.directory, 'FORMAT');
-    writeFileSync(`${marker}.tmp`, `${format}`);
-    renameSync(`${marker}.tmp`, marker);
-    syncDirectory(dirname(marker));
+    replaceFile(next, this.entries.map((data, i) => encoders[format](i + 1, data)).join(''));
+    replaceFile(join(this.directory, 'FORMAT'), `${format}`);
     closeSync(this.fd);
-    this.fd = fd;
+    this.fd = openSync(next, 'a');
     this.format = format;
   }
 

@@ -1,0 +1,58 @@
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
+import { Operated, soon } from './support/operated.ts';
+import { fromConda, fromGo, imagesOf } from './support/releases.ts';
+
+const [OLD, NEW] = ['3.4.16', '3.5.21'];
+const [older, newer] = [fromConda(`etcd=${OLD}`, 'etcd'), fromGo('go.etcd.io/etcd/server/v3', `v${NEW}`, 'etcd')];
+const image = (version) => `quay.io/coreos/etcd:v${version}`;
+
+describe.skipIf(!kubectl || !older || !newer)('examples/etcd under write load', () => {
+  let cluster: Cluster;
+  let db: Operated;
+  beforeAll(async () => {
+    cluster = await startCluster({ images: imagesOf('etcd', { [image(OLD)]: older, [image(NEW)]: newer }) });
+    db = await Operated.in(cluster, 'etcd');
+    await db.applyExample();
+  });
+  afterEach(({ task }) => db.tellOf(task));
+  afterAll(() => cluster?.remove());
+  const members = async () => (await db.post(0, 2379, 'v3/cluster/member/list')).members;
+  async function lead(ordinal) {
+    const targetID = (await members()).find(({ name }) => name === `etcd-${ordinal}`).ID;
+    await soon(async () =>
+      db.post(await db.leader(), 2379, 'v3/maintenance/transfer-leadership', { targetID }),
+    ).toBeDefined();
+    await soon(db.leader).toBe(ordinal);
+  }
+
+  it('starts, and takes writes by the Service of its leader', async () => {
+    await db.settled(5, OLD);
+    await db.startWriting();
+  });
+
+  it('goes to the next minor version, the leader last, and not back', async () => {
+    await lead(2);
+    await soon(() => db.facts('format')).toEqual(Array(5).fill('3.4'));
+    await db.kube.ok(['set', 'image', 'sts/etcd', `etcd=${image(NEW)}`]);
+    await db.settled(5, NEW);
+    expect(await db.steps()).toMatch(/^4 3 2>0 2 1 0>\d 0$/);
+    await soon(() => db.facts('format')).toEqual(Array(5).fill('3.5'));
+    expect((await db.kube.try(['rollout', 'undo', 'sts/etcd'])).stderr).toContain('have data of format 3.5');
+    await db.nothingIsLost();
+  });
+
+  it('shrinks from five to three with its leader among those that leave, and their votes go with them', async () => {
+    await lead(4);
+    await db.kube.ok(['scale', 'sts/etcd', '--replicas=3']);
+    await db.settled(3, NEW);
+    expect(await db.steps()).toMatch(/4>\d 4 3$/);
+    expect((await members()).map(({ name }) => name).sort()).toEqual(['etcd-0', 'etcd-1', 'etcd-2']);
+    await db.nothingIsLost();
+  });
+
+  it('hands over when the node of the leader is drained', async () => {
+    await db.drainLeader();
+    await db.nothingIsLost();
+  });
+});

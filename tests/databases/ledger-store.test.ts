@@ -1,0 +1,99 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { parseAllDocuments } from 'yaml';
+import { root } from '../e2e/support/perdure.ts';
+import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
+import { Operated, soon } from './support/operated.ts';
+
+const SET = 'ledger-store';
+const [OLD, NEW] = ['2.8.1', '2.9.0'];
+
+/** The example with hand-over, and Ready whatever its lag: only the policy can know. */
+function manifests() {
+  const items = parseAllDocuments(readFileSync(join(root, 'examples', SET, `${SET}.yaml`), 'utf8')).map((each) =>
+    each.toJS(),
+  );
+  const { spec } = items.find(({ kind }) => kind === 'StatefulSet');
+  spec.podManagementPolicy = 'Parallel';
+  const [app] = spec.template.spec.containers;
+  app.env = [{ name: 'LEDGER_HAND_OVER', value: 'true' }];
+  app.readinessProbe = { httpGet: { path: '/live', port: 8080 }, periodSeconds: 1, timeoutSeconds: 5 };
+  const policy = { observeSeconds: 1, rollout: { soakSeconds: 1 }, services: { leader: `${SET}-leader` } };
+  items.push({ apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: SET }, spec: policy });
+  return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
+}
+
+describe.skipIf(kubectl === undefined)('ledger-store under write load', () => {
+  let cluster: Cluster;
+  let db: Operated;
+  beforeAll(async () => {
+    cluster = await startCluster();
+  });
+  afterEach(async ({ task }) => {
+    await db.tellOf(task);
+    await db.kube.ok(['delete', 'namespace', db.kube.namespace, '--wait=false']);
+  });
+  afterAll(() => cluster?.remove());
+
+  let started = 0;
+  async function start(leader) {
+    db = await Operated.in(cluster, SET, `ledger-${++started}`);
+    await db.kube.ok(['create', 'namespace', db.kube.namespace]);
+    await db.kube.ok(['apply', '-f', '-'], { input: manifests() });
+    await db.settled(3, OLD);
+    await db.startWriting();
+    if (leader !== 0) await soon(() => db.post(0, 8080, 'hand-over', { to: `${SET}-${leader}` })).toBeDefined();
+    await soon(db.leader).toBe(leader);
+  }
+  const update = () => db.kube.ok(['set', 'image', `sts/${SET}`, `app=example/${SET}:${NEW}`]);
+  const undo = () => db.kube.try(['rollout', 'undo', `sts/${SET}`]);
+  async function stopsFor(reason, tags) {
+    await soon(db.message).toMatch(reason);
+    expect(await db.why()).toMatch(reason);
+    expect(await db.tags()).toEqual(tags);
+  }
+
+  it('led by ordinal 0: waits for a member that lags, and refuses the undo once the format has changed', async () => {
+    await start(0);
+    await db.post(1, 8080, 'pause');
+    await soon(async () => (await db.facts('lagReceived'))[1]).toBeGreaterThan(0);
+    await update();
+    await stopsFor(/ledger-store-2 is next, but ledger-store-1 lacks the last \d+ entries/, [OLD, OLD, OLD]);
+    await db.post(1, 8080, 'resume');
+    await db.settled(3, NEW);
+    expect(await db.steps()).toMatch(/^2 1 0>[12] 0$/);
+    await soon(() => db.facts('format')).toEqual(['2', '2', '2']);
+    expect((await undo()).stderr).toContain(`data of format 2, and example/${SET}:${OLD} was seen with format 1 only`);
+    await db.nothingIsLost();
+    expect(await db.tags()).toEqual([NEW, NEW, NEW]);
+  });
+
+  it('led by ordinal 1: stops at a member that does not come back, and takes it back on undo', async () => {
+    await start(1);
+    const containers = [{ name: 'app', image: `example/${SET}:${NEW}`, env: [{ name: 'LEDGER_PORT', value: 'none' }] }];
+    await db.kube.ok(['patch', 'sts', SET, '-p', JSON.stringify({ spec: { template: { spec: { containers } } } })]);
+    await soon(async () => (await db.pods())[2].status.containerStatuses[0].restartCount).toBeGreaterThan(0);
+    await stopsFor(/ledger-store-1 is next; ledger-store-2 is not Ready/, [OLD, OLD, NEW]);
+    const { stderr } = await db.kube.try(['delete', 'pod', `${SET}-0`, '--wait=false']);
+    expect(stderr).toContain(`one member at a time may be away, and ${SET}-2 is`);
+    expect((await undo()).code).toBe(0);
+    await db.settled(3, OLD);
+    await update();
+    await db.settled(3, NEW);
+    // The broken member goes back by its set or by the policy, whichever is first.
+    expect(await db.steps()).toMatch(/^(2 ){2,3}1>0 1 0>[12] 0$/);
+    await db.nothingIsLost();
+  });
+
+  it('led by ordinal 2: pauses before the leader where it is told to, and moves it twice', async () => {
+    await start(2);
+    await db.configure({ rollout: { pauseBeforeLeader: true } });
+    await update();
+    await stopsFor(/ledger-store-2 is next, but it leads, and rollout.pauseBeforeLeader is set/, [OLD, OLD, OLD]);
+    await db.configure({ rollout: { pauseBeforeLeader: false } });
+    await db.settled(3, NEW);
+    expect(await db.steps()).toMatch(/^2>0 2 1 0>[12] 0$/);
+    await db.nothingIsLost();
+  });
+});

@@ -1,0 +1,52 @@
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
+import { Operated, soon } from './support/operated.ts';
+import { fromConda, imagesOf } from './support/releases.ts';
+
+const [OLD, NEW] = ['7.2.8', '7.4.0'];
+const [older, newer] = [OLD, NEW].map((version) => fromConda(`redis-server=${version}`, 'redis-server'));
+
+describe.skipIf(!kubectl || !older || !newer)('examples/redis under write load', () => {
+  let cluster: Cluster;
+  let db: Operated;
+  beforeAll(async () => {
+    cluster = await startCluster({ images: imagesOf('redis', { [`redis:${OLD}`]: older, [`redis:${NEW}`]: newer }) });
+    db = await Operated.in(cluster, 'redis');
+    await db.applyExample();
+  });
+  afterEach(({ task }) => db.tellOf(task));
+  afterAll(() => cluster?.remove());
+  const cli = (ordinal, ...words) =>
+    db.kube.ok(['exec', `redis-${ordinal}`, '-c', 'redis', '--', 'redis-cli', ...words]);
+
+  it('starts, and takes writes by the Service of its leader', async () => {
+    await db.settled(5, OLD);
+    await soon(() => db.facts('voters')).toEqual([5, 5, 5, 5, 5]);
+    await db.startWriting();
+  });
+
+  it('goes to the next minor version, the leader last', async () => {
+    await db.kube.ok(['set', 'image', 'sts/redis', `*=redis:${NEW}`]);
+    await soon(db.news).toContain('redis-4 is back and well');
+    // Sentinel chooses who leads next: the one that is to leave first.
+    await cli(4, 'CONFIG', 'SET', 'replica-priority', '1');
+    await db.settled(5, NEW);
+    expect(await db.steps()).toMatch(/^4 3 2 1 (0>\d )+0$/);
+    await db.nothingIsLost();
+  });
+
+  it('shrinks from five to three with its leader among those that leave, and no Sentinel counts them', async () => {
+    expect(await db.leader()).toBe(4);
+    await db.kube.ok(['scale', 'sts/redis', '--replicas=3']);
+    await db.settled(3, NEW);
+    expect(await db.steps()).toMatch(/(4>\d )+4 (3>\d )*3$/);
+    for (const ordinal of [0, 1, 2])
+      expect(await cli(ordinal, '-p', '26379', 'INFO', 'sentinel')).toContain('sentinels=3');
+    await db.nothingIsLost();
+  });
+
+  it('hands over when the node of the leader is drained', async () => {
+    await db.drainLeader();
+    await db.nothingIsLost();
+  });
+});

@@ -1,0 +1,44 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+
+/** Kept from run to run. */
+const KEPT = join(tmpdir(), 'perdure-releases');
+
+function provide(name: string, program: string, commands: (prefix: string) => string[][]): string | null {
+  const prefix = join(KEPT, name.replace(/[^\w.]+/g, '-'));
+  const path = join(prefix, 'bin', program);
+  if (!existsSync(path)) {
+    const cwd = `${prefix}.work`;
+    mkdirSync(cwd, { recursive: true });
+    for (const [command, ...args] of commands(prefix)) spawnSync(command, args, { cwd, stdio: 'ignore' });
+  }
+  return existsSync(path) ? path : null;
+}
+
+/** The path of a program of conda-forge, such as of `redis-server=7.2.8`; null without micromamba. */
+export const fromConda = (release: string, program: string) =>
+  provide(release, program, (prefix) => [['micromamba', 'create', '-y', '-p', prefix, '-c', 'conda-forge', release]]);
+
+/** The same, built from a Go module; null without Go. */
+export const fromGo = (module: string, version: string, program: string) =>
+  provide(`${program}-${version}`, program, (prefix) => [
+    ['go', 'mod', 'init', 'release'],
+    ['go', 'get', `${module}@${version}`],
+    ['go', 'build', '-gcflags=all=-dwarf=false', '-ldflags=-s -w', '-o', join(prefix, 'bin', program), module],
+  ]);
+
+/** An images.yaml in which each image is a program of the machine. */
+export function imagesOf(name: string, programs: Record<string, string>): string {
+  const images = Object.entries(programs).map(([match, path]) => ({
+    match,
+    command: [path],
+    path: [dirname(path)],
+    expose: [KEPT],
+  }));
+  const file = join(KEPT, `${name}.yaml`);
+  mkdirSync(KEPT, { recursive: true });
+  writeFileSync(file, JSON.stringify({ images }));
+  return file;
+}
