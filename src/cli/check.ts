@@ -2,7 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import type { Manifest } from '../client/manifests/index.ts';
 import type { CheckSeverity, Place, Report } from '../operations/check/index.ts';
+import type { DataOfSet } from '../operations/data/index.ts';
 import type { Observed } from '../operations/why/index.ts';
+import { askSet } from './ask-members.ts';
 import { isDataDirNamed, withCommon } from './common.ts';
 import { readManifests } from './manifests.ts';
 import { screenOf, UserError } from './output.ts';
@@ -15,6 +17,7 @@ interface CheckOptions extends Omit<ReachOptions, 'output'> {
   readonly filename?: readonly string[];
   readonly namespace?: string;
   readonly failOn: CheckSeverity | 'none';
+  readonly askMembers?: boolean;
   readonly baseline?: string;
   readonly writeBaseline?: string;
 }
@@ -44,6 +47,10 @@ export function registerCheck(program: Command): void {
       '--kubeconfig <file>',
       'take the cluster from this kubeconfig; default: KUBECONFIG, else the Perdure on --data-dir',
     )
+    .option(
+      '--ask-members',
+      'in a cluster, also ask the databases who leads and who lags (over pods/proxy and pods/exec)',
+    )
     .addOption(
       new Option('--fail-on <severity>', 'end with status 2 when there is a finding of this severity, or a worse one')
         .choices(['warning', 'risk', 'note', 'none'])
@@ -58,6 +65,7 @@ interface Looked {
   readonly observed: Observed;
   readonly placeOf: Report['placeOf'];
   readonly kubectl?: string;
+  readonly answers?: readonly DataOfSet[];
 }
 
 async function check(names: readonly string[], options: CheckOptions, command: Command): Promise<void> {
@@ -65,12 +73,14 @@ async function check(names: readonly string[], options: CheckOptions, command: C
   const accepted = options.baseline === undefined ? new Set<string>() : await baseline(options.baseline);
   if (options.filename !== undefined && (options.context ?? options.kubeconfig) !== undefined)
     throw new UserError('-f checks manifests, --context and --kubeconfig a cluster: name one of them.');
-  const { observed, placeOf, kubectl } =
+  if (options.filename !== undefined && options.askMembers)
+    throw new UserError('--ask-members needs a cluster: manifests have no members to ask.');
+  const { observed, placeOf, kubectl, answers } =
     options.filename === undefined
-      ? await inCluster(options, isDataDirNamed(command))
+      ? await inCluster(names, options, isDataDirNamed(command))
       : await inFiles(options.filename, options.namespace ?? 'default');
   const only = await subjectsOf(names, observed, options.namespace);
-  const { sets, findings, ignored } = operations.survey(observed, Date.now(), only);
+  const { sets, findings, ignored } = operations.survey(observed, Date.now(), only, answers);
   if (options.writeBaseline !== undefined) {
     writeFileSync(options.writeBaseline, operations.baselineText(findings));
     process.stdout.write(`${findings.length} findings written to ${options.writeBaseline}.\n`);
@@ -126,7 +136,7 @@ const keyOf = ({ object }: Manifest, namespace: string): string =>
 
 const placeOfManifest = ({ file, source, line = 1 }: Manifest): Place => ({ file: file ?? source, line });
 
-async function inCluster(options: CheckOptions, dataDirNamed: boolean): Promise<Looked> {
+async function inCluster(names: readonly string[], options: CheckOptions, dataDirNamed: boolean): Promise<Looked> {
   const { observeAll } = await import('../operations/why/index.ts');
   const { client, connection, kubectl } = await reach({ ...options, output: 'text', dataDirNamed });
   try {
@@ -136,7 +146,15 @@ async function inCluster(options: CheckOptions, dataDirNamed: boolean): Promise<
     const blind = observed.unseen.statefulSets;
     if (blind !== undefined)
       throw new UserError(`cannot list the StatefulSets: ${blind}. Name a namespace you may read with -n.`);
-    return { observed, placeOf: () => undefined, kubectl };
+    const answers: DataOfSet[] = [];
+    const asked = names.length > 0 ? names : observed.statefulSets.map(({ metadata }) => metadata.name ?? '');
+    for (const subject of options.askMembers
+      ? await subjectsOf([...new Set(asked)], observed, options.namespace)
+      : []) {
+      const data = await askSet(subject, observed, client, connection);
+      if (data !== undefined) answers.push(data);
+    }
+    return { observed, placeOf: () => undefined, kubectl, answers };
   } finally {
     client.close();
   }

@@ -5,11 +5,14 @@ import { kindOf } from '../../client/target-of.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { applyStrategicMerge } from '../../schema/patch/index.ts';
 import { CHECKS } from '../why/checks/index.ts';
-import { NOW, over } from '../why/testing/objects.ts';
+import { ago, changed, claim, healthy, NOW, over } from '../why/testing/objects.ts';
 import { survey } from './survey.ts';
-import { CASES, PRODUCTION, SOUND_CASES } from './testing/cases.ts';
-import { LIVE_CASES } from './testing/live-cases.ts';
+import { asContainer, CASES as PLAIN_CASES, PRODUCTION, SOUND_CASES } from './testing/cases.ts';
+import { CHART_CASES, SOUND_IN_CHARTS } from './testing/chart-cases.ts';
+import { answering, copy, LIVE_CASES } from './testing/live-cases.ts';
 import { observedInManifests } from './written.ts';
+
+const CASES = [...PLAIN_CASES, ...CHART_CASES];
 
 const check = async (objects: readonly KubeObject[]) => {
   const manifests = await readObjects(JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }), 'test');
@@ -61,7 +64,10 @@ describe('check', () => {
     }
   });
 
-  it.each(SOUND_CASES)('says nothing of %s where %s', async (id, _because, set, others = []) => {
+  it.each([
+    ...SOUND_CASES,
+    ...SOUND_IN_CHARTS,
+  ])('says nothing of %s where %s', async (id, _because, set, others = []) => {
     const objects = PRODUCTION.map((object) =>
       object.kind === 'StatefulSet' ? over<KubeObject>(object, set) : object,
     ).concat(others);
@@ -77,13 +83,45 @@ describe('check', () => {
     );
   });
 
-  it.each(LIVE_CASES)('$check: $says', ({ check: id, severity, says, world }) => {
-    const found = survey(world, NOW).findings.find((finding) => finding.check === id);
+  it.each(LIVE_CASES)('$check: $says', ({ check: id, severity, says, world, answers }) => {
+    const found = survey(world, NOW, [], answers).findings.find((finding) => finding.check === id);
     expect([found?.severity, found?.says]).toEqual([severity, says]);
   });
 
+  it('adds nothing for members that answer well, or for a weekly backup of three days ago', () => {
+    const { world, answers } = answering(true, { role: 'leader', voters: 3 }, {}, {});
+    expect(survey(world, NOW, [], answers)).toEqual(survey(world, NOW));
+    const beside = copy({ status: { lastSuccessfulTime: ago(72 * 3600) } }).map((job) =>
+      over<KubeObject>(job, { spec: { schedule: '0 3 * * 0' } }),
+    );
+    expect(survey({ ...world, beside }, NOW).findings.map(({ check: id }) => id)).not.toContain('backup-late');
+  });
+
+  it('tells of a claim that is deleted under a member that still runs', () => {
+    const metadata = { deletionTimestamp: ago(3600), finalizers: ['kubernetes.io/pvc-protection'] };
+    const { findings } = survey(changed(healthy(), { claims: [claim(1, { metadata })] }), NOW);
+    expect(findings[0]).toMatchObject({ check: 'claim-terminating', severity: 'warning' });
+  });
+
+  it('takes nothing away by its patches', async () => {
+    const volumeClaimTemplates = [
+      { metadata: { name: 'data' }, spec: {} },
+      { metadata: { name: 'log' }, spec: { storageClassName: 'fast' } },
+    ];
+    const hasty = asContainer({ resources: {}, livenessProbe: { exec: { command: ['slow'] }, timeoutSeconds: 9 } });
+    const set = over<KubeObject>(PRODUCTION.at(-1)!, hasty, { spec: { volumeClaimTemplates } });
+    const patches = (await check([set])).flatMap(({ ways }) => ways[0]?.patch?.patch ?? []);
+    const { spec } = patches.reduce<KubeObject>(merged, set);
+    expect(spec.volumeClaimTemplates).toMatchObject([{ spec: { storageClassName: 'CLASS' } }, volumeClaimTemplates[1]]);
+    const [{ startupProbe, resources }] = spec.template.spec.containers;
+    expect([startupProbe.timeoutSeconds, resources]).toEqual([9, { requests: { memory: '1Gi' } }]);
+  });
+
   it('takes manifests that lack any of their fields, or refuses them with a reason', async () => {
-    const objects = [...PRODUCTION, ...CASES.flatMap(({ others = [] }) => others)];
+    const objects = [
+      ...PRODUCTION,
+      ...CASES.flatMap(({ others = [] }) => others).filter(({ kind }) => kind !== 'StatefulSet'),
+    ];
     for (const object of objects)
       for (const path of pathsIn(object).filter(([first]) => first === 'spec'))
         for (const value of [undefined, null]) {

@@ -1,7 +1,8 @@
+import type { DataOfSet } from '../data/facts.ts';
 import { bySeverity, type Rule, type Severity, type Way } from '../why/chain.ts';
 import { findingsAbout } from '../why/explain.ts';
 import { isForPod } from '../why/facts/budget-facts.ts';
-import { setFacts } from '../why/facts/set-facts.ts';
+import { claimsOfMember, setFacts } from '../why/facts/set-facts.ts';
 import type { Observed } from '../why/observed.ts';
 import { type Subject, sameSubject, subjectOf } from '../why/subject.ts';
 import { World } from '../why/world.ts';
@@ -37,6 +38,9 @@ export const IGNORE = 'perdure.dev/ignore-checks';
 /** Causes of pods that follow from the template alone: one pod speaks for all. */
 const OF_TEMPLATE: ReadonlySet<string> = new Set(['prestop-overruns']);
 
+/** Causes of claims and nodes that a member runs on with, until its next restart. */
+const BENEATH: ReadonlySet<string> = new Set(['claim-terminating', 'claim-lost', 'claim-resize', 'node-pressure']);
+
 const KEPT: Readonly<Record<Severity, CheckSeverity | null>> = {
   blocks: 'warning',
   // Goes on by itself.
@@ -46,24 +50,41 @@ const KEPT: Readonly<Record<Severity, CheckSeverity | null>> = {
   note: 'note',
 };
 
-/** Asks all questions about all sets, or about those named. Worst first, set by set. */
-export function survey(observed: Observed, now: number, only: readonly Subject[] = []): Survey {
-  const world = new World(observed, now);
+/** Asks all questions about all sets, or about those named. Worst first, set by set. `answers`: of members that were asked. */
+export function survey(
+  observed: Observed,
+  now: number,
+  only: readonly Subject[] = [],
+  answers: readonly DataOfSet[] = [],
+): Survey {
+  const unasked = new World(observed, now);
   const sets = observed.statefulSets
     .map((set) => ({ set, subject: subjectOf('StatefulSet', set) }))
     .filter(({ subject }) => only.length === 0 || only.some((each) => sameSubject(each, subject)));
   let ignored = 0;
   const findings = sets.flatMap(({ set, subject }) => {
-    const { members } = setFacts(set, world);
+    const data = answers.find((each) => each.set === subject.name && each.namespace === subject.namespace);
+    const world = data === undefined ? unasked : new World({ ...observed, data }, now);
+    const facts = setFacts(set, world);
+    const { members } = facts;
     const pods = members.flatMap(({ pod }) => pod ?? []);
     const budgets = observed.budgets.filter((budget) => pods.some((pod) => isForPod(budget, pod)));
     const [first] = pods;
+    const claims = members.flatMap(({ name }) => claimsOfMember(facts, name, world));
+    const nodes = new Set(pods.flatMap(({ spec }) => world.node(spec.nodeName) ?? []));
+    const beneath = [
+      ...claims.map((claim) => subjectOf('PersistentVolumeClaim', claim)),
+      ...[...nodes].map((node) => subjectOf('Node', node)),
+    ];
     const found = [
       ...findingsAbout(subject, world),
       ...budgets.flatMap((budget) => findingsAbout(subjectOf('PodDisruptionBudget', budget), world)),
       ...(first === undefined ? [] : findingsAbout(subjectOf('Pod', first), world)).filter(({ cause }) =>
         OF_TEMPLATE.has(cause),
       ),
+      ...(observed.written ? [] : beneath)
+        .flatMap((each) => findingsAbout(each, world))
+        .filter(({ cause }) => BENEATH.has(cause)),
     ].sort(bySeverity);
     const ignore = new Set((set.metadata.annotations?.[IGNORE] ?? '').split(/[\s,]+/));
     const mine = found.flatMap(({ cause, severity, subject: of, says, rule, ways }): CheckFinding[] => {

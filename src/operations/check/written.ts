@@ -14,7 +14,7 @@ const LISTS: Readonly<Record<string, ObjectList>> = {
   'v1/PersistentVolumeClaim': 'claims',
   'v1/PersistentVolume': 'volumes',
 };
-const BESIDE: ReadonlySet<string> = new Set(['batch/v1/CronJob', 'v1/ConfigMap']);
+const BESIDE: ReadonlySet<string> = new Set(['batch/v1/CronJob', 'v1/ConfigMap', 'networking.k8s.io/v1/NetworkPolicy']);
 
 /** What is looked at, in whatever version. */
 const KINDS = new Set([...Object.keys(LISTS), ...BESIDE].map((key) => key.slice(key.lastIndexOf('/') + 1)));
@@ -41,6 +41,10 @@ export function observedInManifests(manifests: readonly Manifest[], namespace: s
     if (list === undefined) beside.push(object);
     else lists[list] = [...(lists[list] ?? []), object];
   }
+  const ours = (kind: string): KubeObject[] =>
+    manifests
+      .map(({ object }) => object)
+      .filter((object) => object.kind === kind && object.apiVersion.startsWith('perdure.dev/'));
   const sets = (lists.statefulSets ?? []) as unknown as readonly StatefulSet[];
   const pods = sets.flatMap(podsOf);
   const objects = { ...NOTHING_OBSERVED, ...(lists as unknown as Partial<Observed>), pods };
@@ -49,7 +53,8 @@ export function observedInManifests(manifests: readonly Manifest[], namespace: s
     ...objects,
     budgets: objects.budgets.map((budget) => ({ ...budget, status: budgetStatus(budget, pods) })),
     written: true,
-    beside,
+    beside: [...beside, ...ours('DataProfile')],
+    policies: ours('DataPolicy').map((policy) => ({ ...policy, metadata: { namespace, ...policy.metadata } })),
     unseen: { nodes: unseen, events: unseen, volumes: unseen, claims: unseen, endpointSlices: unseen },
   };
 }

@@ -1,7 +1,8 @@
 import { type Cause, cause } from './cause.ts';
 import { type DataEffect, keepsData, type Rule, type Severity, type Way } from './chain.ts';
 import { kubectl } from './commands.ts';
-import { type Database, databaseOf } from './facts/databases.ts';
+import { databaseOf } from './facts/databases.ts';
+import { type Part, partOf } from './facts/part.ts';
 import type { Container, StatefulSet } from './observed.ts';
 import type { World } from './world.ts';
 
@@ -15,7 +16,7 @@ export interface Asked {
   readonly replicas: number;
   readonly spec: PodSpec;
   /** What keeps its data; null when that is not known by its image. */
-  readonly database: Database | null;
+  readonly database: Part | null;
   /** The container of the database, else the first. */
   readonly main: Container;
   readonly world: World;
@@ -25,6 +26,30 @@ export interface Answer {
   readonly says: string;
   readonly severity?: Severity;
   readonly ways?: readonly Way[];
+}
+
+const known = new WeakMap<StatefulSet, Asked>();
+
+/** Worked out once for all checks; null for a set without containers. */
+function askedOf(set: StatefulSet, world: World): Asked | null {
+  const before = known.get(set);
+  if (before?.world === world) return before;
+  const { spec } = set.spec.template;
+  const main = databaseOf(set)?.container ?? spec.containers?.[0];
+  if (main === undefined) return null;
+  const { name = '', namespace = '' } = set.metadata;
+  const asked = {
+    set,
+    name,
+    namespace,
+    replicas: set.spec.replicas ?? 1,
+    spec,
+    database: partOf(set, world),
+    main,
+    world,
+  };
+  known.set(set, asked);
+  return asked;
 }
 
 /**
@@ -41,20 +66,8 @@ export function check(declared: {
     id: declared.id,
     kind: 'StatefulSet',
     applies(set, world) {
-      const spec = set.spec.template.spec;
-      const known = databaseOf(set);
-      const main = known?.container ?? spec.containers?.[0];
-      if (main === undefined) return null;
-      const found = declared.finds({
-        set,
-        name: set.metadata.name ?? '',
-        namespace: set.metadata.namespace ?? '',
-        replicas: set.spec.replicas ?? 1,
-        spec,
-        database: known?.database ?? null,
-        main,
-        world,
-      });
+      const asked = askedOf(set, world);
+      const found = asked === null ? null : declared.finds(asked);
       if (found === null) return null;
       const answer = typeof found === 'string' ? { says: found } : found;
       return { severity: declared.severity, rule: declared.rule, ...answer };

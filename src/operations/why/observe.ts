@@ -5,6 +5,7 @@ import {
   CRON_JOBS,
   ENDPOINT_SLICES,
   EVENTS,
+  NETWORK_POLICIES,
   NODES,
   PERSISTENT_VOLUME_CLAIMS,
   PERSISTENT_VOLUMES,
@@ -16,6 +17,7 @@ import {
 } from '../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import { StatusError } from '../../schema/status.ts';
+import { DATA_PROFILES } from '../data/profile.ts';
 import { DATA_POLICIES } from '../policy/policy.ts';
 import { NOTHING_OBSERVED, type ObjectList, type Objects, type Observed } from './observed.ts';
 import type { Subject } from './subject.ts';
@@ -95,7 +97,7 @@ async function look(client: Client, list: ObjectList, target: Target, options: L
 const inNamespace = (client: Client, namespace: string): Promise<Answer>[] =>
   NAMESPACED.map(([list, resource]) => look(client, list, { ...resource, namespace }));
 
-const BESIDE_CHECKS: readonly ResourceId[] = [CRON_JOBS, CONFIG_MAPS];
+const BESIDE_CHECKS: readonly ResourceId[] = [CRON_JOBS, CONFIG_MAPS, NETWORK_POLICIES];
 
 /** Few clusters have the kind: its absence is nothing to tell of. */
 const policiesOf = async (client: Client, target: Target): Promise<readonly KubeObject[]> =>
@@ -108,8 +110,9 @@ export async function observeAll(client: Client, namespace: string): Promise<Obs
     ...CLUSTER.map(([list, resource]) => look(client, list, resource)),
     ...NAMESPACED.map(([list, resource]) => look(client, list, { ...resource, ...place })),
   ];
-  // Without them less is known of backups, and no more.
+  // Without them less is known of backups and settings, and no more.
   const beside = BESIDE_CHECKS.map((resource) => look(client, 'statefulSets', { ...resource, ...place }));
+  beside.push(look(client, 'statefulSets', DATA_PROFILES));
   const policies = policiesOf(client, { ...DATA_POLICIES, ...place });
   const observed = merged(await Promise.all(lists));
   const items = (await Promise.all(beside)).flatMap((answer) => answer.items);

@@ -69,7 +69,7 @@ export interface Observed extends Objects {
   readonly data?: DataOfSet;
   /** DataPolicies, where the cluster has the kind. */
   readonly policies?: readonly KubeObject[];
-  /** CronJobs and ConfigMaps, where somebody asks for checks. */
+  /** CronJobs, ConfigMaps, NetworkPolicies and DataProfiles, where somebody asks for checks. */
   readonly beside?: readonly KubeObject[];
   readonly unseen: Readonly<Partial<Record<ObjectList, string>>>;
 }

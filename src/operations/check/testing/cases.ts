@@ -18,9 +18,9 @@ export const container = (part: object = {}): object => ({
 });
 
 export const inTemplate = (spec: object): object => ({ spec: { template: { spec } } });
-const asContainer = (part: object): object => inTemplate({ containers: [container(part)] });
+export const asContainer = (part: object): object => inTemplate({ containers: [container(part)] });
 
-const object = (apiVersion: string, kind: string, name: string, rest: object): KubeObject => ({
+export const object = (apiVersion: string, kind: string, name: string, rest: object): KubeObject => ({
   apiVersion,
   kind,
   metadata: { name },
@@ -36,7 +36,7 @@ export const storageClass = (part: object = {}): KubeObject =>
     ...part,
   });
 
-const budget = (spec: object): KubeObject =>
+export const budget = (spec: object): KubeObject =>
   object('policy/v1', 'PodDisruptionBudget', 'db', { spec: { selector, ...spec } });
 
 /** A CronJob that runs a script. */
@@ -47,7 +47,7 @@ const job = (name: string, script: string, pod: object = {}, spec: object = {}):
     spec: { schedule: '0 3 * * *', jobTemplate: { spec: { template } }, ...spec },
   });
 };
-const backup = (script: string, pod?: object, spec?: object): KubeObject => job('copy', script, pod, spec);
+export const backup = (script: string, pod?: object, spec?: object): KubeObject => job('copy', script, pod, spec);
 
 /** A PostgreSQL of three that nothing can be said against. */
 export const PRODUCTION: readonly KubeObject[] = [
@@ -101,7 +101,7 @@ export interface CheckCase {
   readonly without?: readonly string[];
 }
 
-const mount = (name: string, mountPath = '/var/lib/postgresql/data'): object => ({
+export const mount = (name: string, mountPath = '/var/lib/postgresql/data'): object => ({
   volumeMounts: [{ name, mountPath }],
 });
 
@@ -115,7 +115,7 @@ const elastic = {
 const yellow = { httpGet: { path: '/_cluster/health?wait_for_status=yellow', port: 9200 } };
 
 /** Another set with the same labels. */
-const other = (name: string): KubeObject => {
+export const other = (name: string): KubeObject => {
   const set = PRODUCTION.find(({ kind }) => kind === 'StatefulSet')!;
   return { ...set, metadata: { name } };
 };
@@ -233,14 +233,14 @@ export const CASES: readonly CheckCase[] = [
   {
     check: 'grace-short',
     severity: 'risk',
-    says: 'PostgreSQL gets 30 s to stop: with much to write it is killed before it is done',
+    says: 'PostgreSQL gets 30 s to stop: with much to write it may be killed before it is done',
     set: inTemplate({ terminationGracePeriodSeconds: 30 }),
   },
   {
     check: 'signal-lost',
     severity: 'risk',
-    says: 'container db runs its program below a shell, which does not tell it to stop',
-    set: asContainer({ command: ['bash', '-c', 'prepare && postgres'] }),
+    says: 'container db starts its program from a script without exec: a shell that stays above it does not tell it to stop',
+    set: asContainer({ command: ['sh', '-c', 'prepare && postgres'] }),
   },
   {
     check: 'env-order',
@@ -335,7 +335,7 @@ export const CASES: readonly CheckCase[] = [
   {
     check: 'one-member',
     severity: 'note',
-    says: 'it is the only member: each update and drain interrupts PostgreSQL, and its volume holds the only copy',
+    says: 'it is the only member: each update and drain interrupts PostgreSQL, and it holds the only copy',
     set: { spec: { replicas: 1 } },
   },
   {
@@ -375,7 +375,7 @@ export const CASES: readonly CheckCase[] = [
     check: 'budget-shared',
     severity: 'risk',
     says: 'budget db is for db and cache together: a member of one that is away keeps the others from being drained, or lets more of one go than it can spare',
-    others: [other('cache')],
+    others: [over(other('cache'), asContainer({ image: 'redis:7.4.1', args: [] }))],
   },
   {
     check: 'budget-zero',
@@ -392,7 +392,7 @@ export const CASES: readonly CheckCase[] = [
   {
     check: 'governing-service',
     severity: 'risk',
-    says: 'service db is not among these manifests, so the members have no names of their own (db-0.db.default.svc is unknown to DNS)',
+    says: 'service db is not among these manifests: without it the members have no names of their own (db-0.db.default.svc is unknown to DNS)',
     without: ['Service'],
   },
   {
@@ -425,7 +425,7 @@ export const CASES: readonly CheckCase[] = [
   {
     check: 'probe-timeout',
     severity: 'risk',
-    says: 'readinessProbe of container db gives mongosh 1 s to start and answer: on a busy node it fails, and the member is not Ready',
+    says: 'readinessProbe of container db gives mongosh 1 s to start and answer: on a busy node it may fail, and the member is not Ready',
     set: asContainer({ readinessProbe: { exec: { command: ['mongosh', '--eval', '1'] }, timeoutSeconds: 1 } }),
   },
   {
@@ -437,7 +437,7 @@ export const CASES: readonly CheckCase[] = [
   {
     check: 'no-memory-request',
     severity: 'risk',
-    says: 'PostgreSQL asks for no memory: it is the first to be killed when its node runs short',
+    says: 'PostgreSQL asks for no memory: it is among the first to be killed when its node runs short',
     set: asContainer({ resources: {} }),
   },
   {

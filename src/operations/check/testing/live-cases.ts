@@ -1,15 +1,29 @@
 import type { KubeObject } from '../../../schema/object.ts';
+import type { DataOfSet, MemberFacts } from '../../data/facts.ts';
 import type { Observed } from '../../why/observed.ts';
-import { ago, changed, healthy, node, pod, status, unready, volume } from '../../why/testing/objects.ts';
+import {
+  ago,
+  changed,
+  claim,
+  healthy,
+  node,
+  pod,
+  set,
+  status,
+  unready,
+  volume,
+  zoned,
+} from '../../why/testing/objects.ts';
 import type { CheckCase } from './cases.ts';
 
 interface LiveCase extends Pick<CheckCase, 'check' | 'severity' | 'says'> {
   readonly world: Observed;
+  readonly answers?: readonly DataOfSet[];
 }
 
 const running = (part: object): object => ({ status: { containerStatuses: [status({ ready: true, ...part })] } });
 const HOUR = 3600;
-const copy = (part: object): readonly KubeObject[] => [
+export const copy = (part: object): readonly KubeObject[] => [
   {
     apiVersion: 'batch/v1',
     kind: 'CronJob',
@@ -19,8 +33,84 @@ const copy = (part: object): readonly KubeObject[] => [
   },
 ];
 
+const FOLLOWS = {
+  role: 'follower',
+  term: 1,
+  received: 90,
+  applied: 90,
+  version: '17',
+  format: null,
+  voters: null,
+  at: 0,
+} as const;
+const LEADS = { role: 'leader' } as const;
+export function answering(votes: boolean, ...said: readonly Partial<MemberFacts>[]) {
+  const members = said.map((part, ordinal) => ({ ...FOLLOWS, name: `web-${ordinal}`, ...part }));
+  return {
+    world: healthy(),
+    answers: [{ set: 'web', namespace: 'shop', profile: 'any', unit: 'bytes', votes, members }],
+  };
+}
+
 /** What only a cluster tells. */
 export const LIVE_CASES: readonly LiveCase[] = [
+  {
+    check: 'no-leader',
+    severity: 'warning',
+    says: 'every member says that it follows: unless their leader is elsewhere, nothing can be written',
+    ...answering(false, {}, {}, {}),
+  },
+  {
+    check: 'member-lags',
+    severity: 'risk',
+    says: 'web-2 lacks the last 50 bytes',
+    ...answering(false, LEADS, {}, { received: 40 }),
+  },
+  {
+    check: 'member-silent',
+    severity: 'note',
+    says: 'nothing is known of the data of web-1: refused',
+    ...answering(false, LEADS, { role: null, silent: 'refused' }, {}),
+  },
+  {
+    check: 'voters-left',
+    severity: 'risk',
+    says: 'the database counts 5 voters, and there are 3 members: unless the others run elsewhere, strike them off',
+    ...answering(true, LEADS, { voters: 5 }, {}),
+  },
+  {
+    check: 'claims-differ',
+    severity: 'risk',
+    says: 'data-web-1 has 1Ti, data-web-0 10Gi and data-web-2 10Gi: the same data fills the smaller first',
+    world: changed(healthy(), { claims: [claim(1, { spec: { resources: { requests: { storage: '1Ti' } } } })] }),
+  },
+  {
+    check: 'class-gone',
+    severity: 'risk',
+    says: 'class old, which made its volumes, no longer exists: a member that is added or loses its claim stays Pending',
+    world: changed(healthy(), {
+      statefulSets: [
+        set({ spec: { volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: { storageClassName: 'old' } }] } }),
+      ],
+      volumes: [
+        volume(0, {
+          metadata: { annotations: { 'pv.kubernetes.io/provisioned-by': 'disks' } },
+          spec: { storageClassName: 'old' },
+        }),
+      ],
+    }),
+  },
+  {
+    check: 'no-node-to-return-to',
+    severity: 'risk',
+    says: 'web-1 runs on n1, which is cordoned, and no other node can take it with its volume: after an update or eviction it stays Pending',
+    world: changed(healthy(), {
+      volumes: [zoned(1, 'far')],
+      nodes: [
+        node('n1', { metadata: { labels: { 'topology.kubernetes.io/zone': 'far' } }, spec: { unschedulable: true } }),
+      ],
+    }),
+  },
   {
     check: 'images-differ',
     severity: 'warning',

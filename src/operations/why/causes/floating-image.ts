@@ -1,6 +1,7 @@
 import { cause } from '../cause.ts';
 import { way } from '../chain.ts';
 import { kubectl } from '../commands.ts';
+import { databaseOf } from '../facts/databases.ts';
 import { listed } from '../words.ts';
 
 /** `postgres`, `postgres:latest`: no tag, or the one that always moves; a digest holds. */
@@ -12,13 +13,18 @@ export const floatingImage = cause({
   kind: 'StatefulSet',
   applies(set) {
     const { containers, initContainers = [] } = set.spec.template.spec;
-    const floating = [...initContainers, ...containers].filter(({ image = '' }) => FLOATS.test(image));
+    const all = [...containers, ...initContainers].filter(({ image = '' }) => FLOATS.test(image));
+    const main = databaseOf(set)?.container;
+    const serving = all.filter((each) => (main === undefined ? containers.includes(each) : each === main));
+    const floating = serving.length > 0 ? serving : all;
     const [first] = floating;
     if (first === undefined) return null;
     const { name = '', namespace } = set.metadata;
+    const onData = set.spec.replicas === 1 ? 'run it on the data it has' : 'run it beside its peers, and on their data';
+    const then = serving.length > 0 ? onData : 'depend on a helper that nobody has tried';
     return {
-      severity: 'risk',
-      says: `${listed(floating.map(({ image }) => image ?? ''))} may be another version tomorrow: a member that starts anew would then run it beside its peers, and on their data`,
+      severity: serving.length > 0 ? 'risk' : 'note',
+      says: `${listed([...new Set(floating.map(({ image }) => image ?? ''))])} may be another version tomorrow: a member that starts anew would then ${then}`,
       rule: {
         text: 'A tag is looked up whenever a pod starts; a version or a digest means the same every time.',
         source: 'spec.template.spec.containers[].image',

@@ -2,16 +2,13 @@ import { labelSetMatcher } from '../../../schema/selectors.ts';
 import { cause } from '../cause.ts';
 import { way } from '../chain.ts';
 import { kubectl } from '../commands.ts';
-import { imageName } from '../facts/databases.ts';
+import { runsPatroni } from '../facts/part.ts';
 import { setFacts } from '../facts/set-facts.ts';
 
 const RULE = {
   text: 'The names POD.SERVICE.NAMESPACE.svc come from the headless service that spec.serviceName names and that selects the pods; the set does not create it.',
   source: 'spec.serviceName',
 };
-
-/** Members of Patroni tell each other their addresses over the API. */
-const BY_ADDRESS = /^(patroni|spilo-\d+)$/;
 
 /** The service that gives the members their names is missing, not headless, or selects other pods. */
 export const governingService = cause({
@@ -39,7 +36,7 @@ export const governingService = cause({
       });
       return {
         severity: written ? 'risk' : 'warning',
-        says: `service ${wanted} ${written ? 'is not among these manifests' : 'does not exist'}, so the members have no names of their own (${member} is unknown to DNS)`,
+        says: `service ${wanted} ${written ? 'is not among these manifests: without it' : 'does not exist, so'} the members have no names of their own (${member} is unknown to DNS)`,
         rule: RULE,
         ways: [
           way('create it', `echo '${manifest.replaceAll("'", "'\\''")}' | ${kubectl(namespace, 'apply', '-f', '-')}`),
@@ -47,17 +44,20 @@ export const governingService = cause({
       };
     }
     if (service.spec.clusterIP !== 'None') {
-      const isPatroni = set.spec.template.spec.containers.some(({ image }) => BY_ADDRESS.test(imageName(image).name));
+      // Members of Patroni tell each other their addresses, and one that is alone has the name of the service.
+      const isHarmless = runsPatroni(set) || set.spec.replicas === 1;
       return {
-        severity: isPatroni ? 'note' : 'warning',
+        severity: isHarmless ? 'note' : 'warning',
         says: `service ${wanted} is not headless (clusterIP ${service.spec.clusterIP ?? 'unset'}): it has one address for all, and ${member} is unknown to DNS`,
         rule: RULE,
-        ways: [
-          way('a cluster IP cannot be taken off: delete the service, and apply it anew with clusterIP: None', [
-            kubectl(namespace, 'delete', 'svc', wanted),
-            kubectl(namespace, 'apply', '-f', 'service.yaml'),
-          ]),
-        ],
+        ways: isHarmless
+          ? []
+          : [
+              way('a cluster IP cannot be taken off: delete the service, and apply it anew with clusterIP: None', [
+                kubectl(namespace, 'delete', 'svc', wanted),
+                kubectl(namespace, 'apply', '-f', 'service.yaml'),
+              ]),
+            ],
       };
     }
     const selector = service.spec.selector;

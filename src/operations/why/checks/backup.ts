@@ -1,18 +1,22 @@
 import { parseTime } from '../../../base/time.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { way } from '../chain.ts';
-import { type Asked, check, edited } from '../check.ts';
+import { type Asked, check } from '../check.ts';
 import { kubectl } from '../commands.ts';
+import { partnersOf } from '../facts/part.ts';
+import { commandLine } from '../facts/settings.ts';
+import type { StatefulSet } from '../observed.ts';
 import { ageText } from '../words.ts';
 
 const DUMPS =
   /perdure\W+backup|pg_dump(all)?|pg_basebackup|wal-g|pgbackrest|barman|mysqldump|mariadb-dump|mariabackup|xtrabackup|mongodump|--rdb|bgsave|snapshot save|etcdutl|restic|kopia|velero|nodetool snapshot|_snapshot/i;
 const RESTORES = /pg_restore|restore|\bpsql\b[^|]*<|mongorestore/i;
-const SIGNS = /backup|snapshot|velero|wal-g|pgbackrest|barman|restic|kopia|litestream|archive_command/i;
+const SIGNS = /backup|snapshot|velero|wal-?[ge]\b|wal[ge]_|pgbackrest|barman|restic|kopia|litestream/i;
 
 /** CronJobs that copy the data of the set: they name it, or its service, and a program that copies. */
-function jobsOf({ world, namespace, name, set }: Asked, what: RegExp): readonly KubeObject[] {
-  const names = [name, set.spec.serviceName ?? name].map((each) => new RegExp(`(^|[^\\w-])${each}(-\\d+)?([^\\w-]|$)`));
+function jobsOf({ world, set }: Pick<Asked, 'world' | 'set'>, what: RegExp): readonly KubeObject[] {
+  const { name = '', namespace } = set.metadata;
+  const names = [name, set.spec.serviceName || name].map((each) => new RegExp(`(^|[^\\w-])${each}(-\\d+)?([^\\w-]|$)`));
   return (world.observed.beside ?? []).filter((object) => {
     if (object.kind !== 'CronJob' || object.metadata.namespace !== namespace) return false;
     const text = JSON.stringify(object.spec);
@@ -26,6 +30,24 @@ const scriptsOf = (job: KubeObject): readonly string[] => {
   return containers.map(({ command = [], args = [] }) => [...command, ...args].join(' '));
 };
 
+/** Marks for a tool, a sidecar, an archive, or a variable that switches backups on or says where to. That a script knows the word is none. */
+function showsBackup({ metadata, spec }: StatefulSet): boolean {
+  const marks = [metadata, spec.template.metadata, ...(spec.volumeClaimTemplates ?? []).map((each) => each.metadata)];
+  return (
+    marks.some((each) => SIGNS.test(Object.keys({ ...each?.labels, ...each?.annotations }).join())) ||
+    spec.template.spec.containers.some(
+      (container) =>
+        SIGNS.test(`${container.name} ${container.image}`) ||
+        /archive_command *=/.test(commandLine(container)) ||
+        container.env?.some(({ name, value = '' }) => SIGNS.test(name) && /^(true|yes|on)$|:\/\/|\* /i.test(value)),
+    )
+  );
+}
+
+/** A copy of the log alone restores nothing. */
+const isWhole = (job: KubeObject): boolean =>
+  !scriptsOf(job).every((text) => /perdure\W+backup.* --log(\s|$)/.test(text));
+
 export const noBackup = check({
   id: 'no-backup',
   severity: 'note',
@@ -35,10 +57,9 @@ export const noBackup = check({
   },
   finds(asked) {
     const { database, set, world } = asked;
-    if (database === null || world.observed.beside === undefined || jobsOf(asked, DUMPS).length > 0) return null;
-    const { metadata, spec } = set;
-    const told = [metadata.annotations, metadata.labels, spec.template, spec.volumeClaimTemplates];
-    if (SIGNS.test(JSON.stringify(told))) return null;
+    if (database?.keepsData !== true || world.observed.beside === undefined) return null;
+    const sets = [set, ...partnersOf(set, world)];
+    if (sets.some((each) => showsBackup(each) || jobsOf({ set: each, world }, DUMPS).some(isWhole))) return null;
     return `nothing here makes a backup of ${database.name}, as far as can be seen`;
   },
 });
@@ -110,9 +131,10 @@ export const backupBesideData = check({
     const job = jobsOf(asked, DUMPS).find((each) => {
       const volumes: readonly { persistentVolumeClaim?: { claimName: string } }[] =
         each.spec.jobTemplate?.spec?.template?.spec?.volumes ?? [];
-      return volumes.some(({ persistentVolumeClaim: claim }) =>
-        own.some((prefix) => claim?.claimName.startsWith(prefix)),
-      );
+      const claims = volumes.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
+      // With another place to write to, it has the volume of a member to read it.
+      if (claims.length === 0 || SENDS.test(JSON.stringify(each.spec))) return false;
+      return claims.every((claim) => own.some((prefix) => claim.startsWith(prefix)));
     });
     if (job === undefined) return null;
     return {
@@ -141,8 +163,18 @@ export const restoreUntested = check({
   },
 });
 
-/** Longer than any schedule of backups that is worth the name. */
-const LATE_MS = 48 * 3_600_000;
+const DAY_MS = 24 * 3_600_000;
+
+/** A day more than the longest pause that a schedule of this form can have. */
+function lateMs(schedule = ''): number {
+  const [, , day, month, weekday] = schedule
+    .trim()
+    .split(/\s+/)
+    .map((field) => !/^[*?]$/.test(field));
+  if (month || /^@(yearly|annually)/.test(schedule)) return 367 * DAY_MS;
+  if (day || schedule === '@monthly') return 32 * DAY_MS;
+  return (weekday || schedule === '@weekly' ? 8 : 2) * DAY_MS;
+}
 
 export const backupLate = check({
   id: 'backup-late',
@@ -165,15 +197,12 @@ export const backupLate = check({
       if (world.observed.written === true) continue;
       const last = parseTime(status?.lastSuccessfulTime);
       const since = world.now - (Number.isNaN(last) ? parseTime(metadata.creationTimestamp) : last);
-      if (!(since > LATE_MS)) continue;
+      if (!(since > lateMs(spec.schedule))) continue;
       return {
         says: Number.isNaN(last)
           ? `CronJob ${name}, which makes its backups, has not succeeded once in ${ageText(since)}`
           : `CronJob ${name}, which makes its backups, last succeeded ${ageText(since)} ago`,
-        ways: [
-          way('see what its jobs say', kubectl(namespace, 'get', 'jobs,pods')),
-          edited(asked, 'or leave it out'),
-        ].slice(0, 1),
+        ways: [way('see what its jobs say', kubectl(namespace, 'get', 'jobs,pods'))],
       };
     }
     return null;

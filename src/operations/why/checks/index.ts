@@ -7,19 +7,31 @@ import {
   noBackup,
   restoreUntested,
 } from './backup.ts';
-import { clusterOneZone, imagesDiffer, restartsOften, volumeOnNode } from './live.ts';
+import { memberLags, memberSilent, noLeader, policyIdle, votersLeft } from './data.ts';
+import {
+  claimsDiffer,
+  classGone,
+  clusterOneZone,
+  imagesDiffer,
+  noWayBack,
+  restartsOften,
+  volumeOnNode,
+} from './live.ts';
 import {
   envOrder,
   membersApart,
   oneMember,
   parallelLeader,
+  roleUnlabelled,
   twoVoters,
   unnamedMembers,
   waitsForItself,
 } from './members.ts';
+import { configUnread, dataBesideMount, setupSkipped } from './postgres.ts';
 import {
   livenessHasty,
   livenessOfCluster,
+  livenessOfLeader,
   peersNeedNames,
   probePort,
   probeTimeout,
@@ -28,6 +40,7 @@ import {
 import {
   argumentRemoved,
   configFixed,
+  durabilityOff,
   heapTooLarge,
   imageMoves,
   noMemory,
@@ -39,7 +52,7 @@ import {
   startScriptSkipped,
   updatesByHand,
 } from './running.ts';
-import { budgetShared, budgetTooWide, noSpread, onePlace, spreadOfOthers } from './spread.ts';
+import { budgetShared, budgetsApart, budgetTooWide, noSpread, onePlace, spreadOfOthers } from './spread.ts';
 import { graceShort, graceZero, signalLost } from './stopping.ts';
 import {
   bindsTooEarly,
@@ -57,7 +70,9 @@ import {
 
 /** Questions of production about a set, beside the causes; of equal weight the first is told first. */
 export const CHECKS: readonly Cause[] = [
+  noLeader,
   dataNotKept,
+  dataBesideMount,
   sharedClaim,
   twoVoters,
   membersApart,
@@ -77,6 +92,12 @@ export const CHECKS: readonly Cause[] = [
   backupNotKept,
   backupLate,
   imagesDiffer,
+  setupSkipped,
+  configUnread,
+  votersLeft,
+  durabilityOff,
+  policyIdle,
+  roleUnlabelled,
   dataOnMountPoint,
   hostPathData,
   claimUnmounted,
@@ -101,6 +122,13 @@ export const CHECKS: readonly Cause[] = [
   budgetShared,
   backupBesideData,
   restartsOften,
+  budgetsApart,
+  livenessOfLeader,
+  memberLags,
+  noWayBack,
+  claimsDiffer,
+  classGone,
+  memberSilent,
   classFixedSize,
   classUnnamed,
   oneMember,

@@ -1,8 +1,9 @@
+import { quantityValue } from '../../../base/quantity.ts';
 import { parseTime } from '../../../base/time.ts';
 import { way } from '../chain.ts';
 import { check } from '../check.ts';
-import { deletePod, logsOf } from '../commands.ts';
-import { unusable, ZONE_LABEL } from '../facts/node-facts.ts';
+import { kubectl, logsOf } from '../commands.ts';
+import { isCordoned, nodesOfVolume, unusable, ZONE_LABEL } from '../facts/node-facts.ts';
 import { claimsOfMember, setFacts } from '../facts/set-facts.ts';
 import { ageText, counted, listed } from '../words.ts';
 
@@ -31,8 +32,15 @@ export const imagesDiffer = check({
       says: `${listed(names)} ${names.length === 1 ? 'runs' : 'run'} another program than the other members, under the same name ${main.image}`,
       ways: [
         way(
-          'start them anew, one after the other',
-          names.map((name) => deletePod(namespace, name)),
+          // Merely started anew, a member gets whatever its node or the registry has by then: perhaps an older one.
+          'name the newer of them by its digest',
+          kubectl(
+            namespace,
+            'set',
+            'image',
+            `sts/${set.metadata.name}`,
+            `${main.name}=${main.image?.split('@')[0]}@sha256:DIGEST`,
+          ),
         ),
       ],
     };
@@ -102,5 +110,95 @@ export const volumeOnNode = check({
     );
     if (bound.length === 0) return null;
     return `the data of ${listed(bound.map(({ name }) => name))} can be used on one node only: a node that is lost takes its copy with it`;
+  },
+});
+
+export const claimsDiffer = check({
+  id: 'claims-differ',
+  severity: 'risk',
+  rule: {
+    text: 'Claims are grown one by one, and a new one gets the size of the template. Every copy needs room for the same data.',
+    source: 'PersistentVolumeClaim spec.resources.requests.storage',
+  },
+  finds({ set, world, database, namespace }) {
+    if (database?.leads !== true) return null;
+    const facts = setFacts(set, world);
+    for (const template of set.spec.volumeClaimTemplates ?? []) {
+      const sizes = facts.members
+        .flatMap(({ name }) =>
+          claimsOfMember(facts, name, world).filter(
+            ({ metadata }) => metadata.name === `${template.metadata.name}-${name}`,
+          ),
+        )
+        .map(({ metadata, spec }) => ({
+          name: metadata.name ?? '',
+          size: String(spec.resources?.requests?.storage ?? 0),
+        }));
+      const [largest] = sizes.toSorted((a, b) => quantityValue(b.size) - quantityValue(a.size));
+      const small = sizes.filter(({ size }) => quantityValue(size) < quantityValue(largest!.size));
+      if (largest === undefined || small.length === 0) continue;
+      const patch = JSON.stringify({ spec: { resources: { requests: { storage: largest.size } } } });
+      return {
+        says: `${largest.name} has ${largest.size}, ${listed(small.map(({ name, size }) => `${name} ${size}`))}: the same data fills the smaller first`,
+        ways: [
+          way(
+            'grow them too',
+            small.map(({ name }) => kubectl(namespace, 'patch', 'pvc', name, '-p', patch)),
+          ),
+        ],
+      };
+    }
+    return null;
+  },
+});
+
+export const classGone = check({
+  id: 'class-gone',
+  severity: 'risk',
+  rule: {
+    text: 'Bound claims work without their class; a new one gets no volume.',
+    source: 'spec.volumeClaimTemplates[].spec.storageClassName',
+  },
+  finds({ set, world }) {
+    const { classes, volumes, written } = world.observed;
+    if (written || !world.sees('classes')) return null;
+    const gone = (set.spec.volumeClaimTemplates ?? [])
+      .flatMap(({ spec }) => spec?.storageClassName || [])
+      .filter((name) => !classes.some(({ metadata }) => metadata.name === name))
+      // Volumes that are made by hand need no class.
+      .find((name) =>
+        volumes.some(
+          ({ metadata, spec }) =>
+            spec.storageClassName === name && metadata.annotations?.['pv.kubernetes.io/provisioned-by'],
+        ),
+      );
+    if (gone === undefined) return null;
+    return {
+      says: `class ${gone}, which made its volumes, no longer exists: a member that is added or loses its claim stays Pending`,
+      ways: [way('make it anew, after one that is there', kubectl(undefined, 'get', 'sc', '-o', 'yaml'))],
+    };
+  },
+});
+
+export const noWayBack = check({
+  id: 'no-node-to-return-to',
+  severity: 'risk',
+  rule: {
+    text: 'A cordon leaves running pods alone and takes no new ones, not even the successor of one whose volume is there.',
+    source: 'Node spec.unschedulable, PersistentVolume spec.nodeAffinity',
+  },
+  finds({ set, world }) {
+    const facts = setFacts(set, world);
+    for (const { name, pod } of facts.members) {
+      const node = world.node(pod?.spec.nodeName);
+      if (node === undefined || !isCordoned(node)) continue;
+      const volumes = claimsOfMember(facts, name, world).flatMap(({ spec }) => world.volume(spec.volumeName) ?? []);
+      if (!volumes.some((volume) => nodesOfVolume(volume, world).every((each) => unusable(each) !== null))) continue;
+      return {
+        says: `${name} runs on ${node.metadata.name}, which is cordoned, and no other node can take it with its volume: after an update or eviction it stays Pending`,
+        ways: [way('let the node take pods again', kubectl(undefined, 'uncordon', node.metadata.name ?? ''))],
+      };
+    }
+    return null;
   },
 });

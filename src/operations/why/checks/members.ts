@@ -1,23 +1,12 @@
+import { labelSetMatcher } from '../../../schema/selectors.ts';
+import { risk, way } from '../chain.ts';
 import { type Asked, check, edited, patched, remade } from '../check.ts';
-import { databaseOf } from '../facts/databases.ts';
-import type { StatefulSet } from '../observed.ts';
+import { kubectl } from '../commands.ts';
+import { membersIn, partnersOf, partOf, runsPatroni, votingWith } from '../facts/part.ts';
+import { policyOf } from '../facts/policy.ts';
+import { commandLine, settingsOf } from '../facts/settings.ts';
+import { isStockPostgres, runsUnseen } from './postgres.ts';
 import { scriptOf } from './stopping.ts';
-
-/** How many vote in all: sets of one database that read the same file, or of which one names the members of the other, are one cluster. */
-function votersWith({ set, database, namespace, replicas, world }: Asked): number {
-  const filesOf = ({ spec }: StatefulSet): readonly string[] =>
-    (spec.template.spec.volumes ?? []).flatMap(({ configMap }) => configMap?.name ?? []);
-  const names = ({ spec }: StatefulSet, { metadata }: StatefulSet): boolean =>
-    new RegExp(`(?<![\\w-])${metadata.name}-\\d+\\.`).test(JSON.stringify(spec.template.spec));
-  const others = world.observed.statefulSets.filter(
-    (other) =>
-      other.metadata.name !== set.metadata.name &&
-      (other.metadata.namespace ?? '') === namespace &&
-      databaseOf(other)?.database === database &&
-      (names(set, other) || names(other, set) || filesOf(other).some((file) => filesOf(set).includes(file))),
-  );
-  return others.reduce((count, { spec }) => count + (spec.replicas ?? 1), replicas);
-}
 
 /** Two of two is the majority: the second member halves the availability. */
 export const twoVoters = check({
@@ -30,7 +19,7 @@ export const twoVoters = check({
   finds(asked) {
     const { database, replicas } = asked;
     if (database?.votes !== true || replicas === 0) return null;
-    const voters = votersWith(asked);
+    const voters = membersIn(votingWith(asked.set, asked.world));
     if (voters % 2 === 1) return null;
     const better = replicas + 1;
     return {
@@ -39,7 +28,14 @@ export const twoVoters = check({
         voters === 2
           ? `two members of ${database.name} vote: when either is away, both stand still`
           : `${voters} members of ${database.name} vote: they survive no more losses than ${voters - 1}`,
-      ways: [patched(asked, `run ${better}`, { spec: { replicas: better } })],
+      ways: [
+        patched(
+          asked,
+          `run ${better}`,
+          { spec: { replicas: better } },
+          risk('volumes stay; the new member has no vote until the database is told of it'),
+        ),
+      ],
     };
   },
 });
@@ -51,11 +47,35 @@ export const oneMember = check({
     text: 'A member that is alone is away during each update, drain and failure of its node, and its volume is the only copy.',
     source: 'spec.replicas',
   },
-  finds({ database, replicas }) {
-    if (database === null || replicas !== 1) return null;
-    return `it is the only member: each update and drain interrupts ${database.name}, and its volume holds the only copy`;
+  finds({ database, replicas, set, world }) {
+    if (database?.keepsData !== true || replicas !== 1) return null;
+    if (partnersOf(set, world).some((other) => partOf(other, world)?.keepsData)) return null;
+    return `it is the only member: each update and drain interrupts ${database.name}, and it holds the only copy`;
   },
 });
+
+const CLONES = /basebackup|standby\.signal|recovery\.conf|primary_(conninfo|slot)|repmgr|pgbackrest|wal-g|rsync/;
+
+/** Whether anything may tell the members of each other. */
+function mayBeTold(asked: Asked, peers: RegExp): boolean {
+  const { spec, main, set, world } = asked;
+  const containers = [...(spec.initContainers ?? []), ...spec.containers];
+  // No setting makes a standby of PostgreSQL: something has to copy the data of the primary first.
+  if (isStockPostgres(asked))
+    return runsUnseen(asked) || CLONES.test([...containers.map(commandLine), settingsOf(main, set, world)].join('\n'));
+  // Files may say everything.
+  const mounted = new Set(containers.flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name)));
+  const files = (spec.volumes ?? []).some(
+    ({ name, configMap, secret, projected }) => mounted.has(name) && (configMap ?? secret ?? projected) !== undefined,
+  );
+  return (
+    files ||
+    containers.some(
+      ({ command = [], args = [], env = [], envFrom = [] }) =>
+        envFrom.length > 0 || peers.test(JSON.stringify([command, args, env])),
+    )
+  );
+}
 
 /** Several databases that do not know each other, behind one name. */
 export const membersApart = check({
@@ -66,24 +86,18 @@ export const membersApart = check({
     source: 'kubernetes.io/docs/tasks/run-application/run-replicated-stateful-application',
   },
   finds(asked) {
-    const { database, replicas, spec } = asked;
-    if (database?.peers === undefined || replicas < 2) return null;
-    const containers = [...(spec.initContainers ?? []), ...spec.containers];
-    // What stands in files cannot be seen here: it may say everything.
-    const mounted = new Set(containers.flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name)));
-    const files = (spec.volumes ?? []).some(
-      ({ name, configMap, secret, projected }) => mounted.has(name) && (configMap ?? secret ?? projected) !== undefined,
-    );
-    const told = containers.some(
-      ({ command = [], args = [], env = [], envFrom = [] }) =>
-        envFrom.length > 0 || database.peers!.test(JSON.stringify([command, args, env])),
-    );
-    if (files || told) return null;
+    const { database, replicas } = asked;
+    if (database?.peers === undefined || replicas < 2 || mayBeTold(asked, database.peers)) return null;
     return {
       says: `nothing tells the ${replicas} members of ${database.name} of each other: they are ${replicas} separate databases, and a client of the service gets now one, now another`,
       ways: [
         edited(asked, `set up replication, or leave it to an operator of ${database.name}`),
-        patched(asked, 'or run one', { spec: { replicas: 1 } }),
+        patched(
+          asked,
+          'or run one',
+          { spec: { replicas: 1 } },
+          risk('what was written to the others stays on their volumes, out of reach'),
+        ),
       ],
     };
   },
@@ -100,9 +114,22 @@ export const parallelLeader = check({
     const { database, set, replicas } = asked;
     if (set.spec.podManagementPolicy !== 'Parallel' || replicas < 2) return null;
     if (database?.leads !== true || database.votes) return null;
+    // Where any member may be the leader, a start in order waits for ever when it is not the first.
+    if (
+      runsPatroni(set) ||
+      /repmgr|sentinel|hand.?over|failover|(redis|valkey)-cluster|cluster-enabled/i.test(JSON.stringify(asked.spec))
+    )
+      return null;
+    const leader = asked.world.observed.data?.members.find(({ role }) => role === 'leader');
+    if (leader !== undefined && leader.name !== `${asked.name}-${set.spec.ordinals?.start ?? 0}`) return null;
+    if (partnersOf(set, asked.world).length > 0 || policyOf(set, asked.world) !== undefined) return null;
     return {
       says: `${database.name} has a leader, and Parallel starts its replicas without waiting for it`,
-      ways: [remade(asked, 'start them in order', { spec: { podManagementPolicy: 'OrderedReady' } })],
+      ways: [
+        remade(asked, 'if the first member always leads, start them in order', {
+          spec: { podManagementPolicy: 'OrderedReady' },
+        }),
+      ],
     };
   },
 });
@@ -177,6 +204,44 @@ export const envOrder = check({
           ways: [edited(asked, `write ${name} below ${later}`)],
         };
       }
+    }
+    return null;
+  },
+});
+
+/** A Service for the leader that selects by a label which no member gets. */
+export const roleUnlabelled = check({
+  id: 'role-unlabelled',
+  severity: 'risk',
+  rule: {
+    text: 'All members get the labels of the template. One that tells them apart has to be set by something that may write pods, after every restart.',
+    source: 'Service spec.selector',
+  },
+  finds({ set, spec, world, namespace, database }) {
+    const { services, pods, written } = world.observed;
+    const labels = set.spec.template.metadata?.labels;
+    const mayLabel = runsPatroni(set) || spec.serviceAccountName !== undefined;
+    if (database?.leads !== true || set.spec.replicas === 0 || !world.sees('pods') || (written && mayLabel))
+      return null;
+    for (const { metadata, spec: { selector = {} } = {} } of services) {
+      const role = Object.keys(selector).find((key) => /role$/.test(key) && labels?.[key] === undefined);
+      if (metadata.namespace !== namespace || role === undefined) continue;
+      const { [role]: value, ...rest } = selector;
+      if (Object.keys(rest).length === 0 || !labelSetMatcher(rest).matches(labels)) continue;
+      if (written && role.startsWith('perdure.dev/') && policyOf(set, world) !== undefined) continue;
+      const own = pods.filter(
+        (pod) => pod.metadata.namespace === namespace && labelSetMatcher(rest).matches(pod.metadata.labels),
+      );
+      if (own.some((pod) => pod.metadata.labels?.[role] !== undefined)) continue;
+      return {
+        says: `service ${metadata.name} selects ${role}=${value}, and nothing in sight gives a member that label: it leads to nobody`,
+        ways: [
+          way(
+            'have a DataPolicy label the roles (labelRoles), and select by perdure.dev/role',
+            kubectl(namespace, 'edit', 'svc', metadata.name ?? ''),
+          ),
+        ],
+      };
     }
     return null;
   },

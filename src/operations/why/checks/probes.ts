@@ -1,6 +1,9 @@
 import { type Asked, check, edited, inTemplate, remade } from '../check.ts';
 import { kubectl } from '../commands.ts';
+import { runsPatroni } from '../facts/part.ts';
+import { filesOf } from '../facts/settings.ts';
 import type { Container, Probe } from '../observed.ts';
+import { shortened } from '../words.ts';
 
 const PROBES = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;
 
@@ -9,16 +12,10 @@ const asks = ({ exec, httpGet }: Probe): string => [...(exec?.command ?? []), ht
 
 /** Questions that a member can answer only while most others are there. */
 const OF_CLUSTER =
-  /_cluster\/health|endpoint health|cluster[-_]health|\brs\.status|cluster_status|node-is-quorum-critical|wsrep_cluster_status/;
+  /_cluster\/health(?!\S*local=true)|endpoint health|cluster[-_]health|\brs\.status|cluster_status|node-is-quorum-critical|wsrep_cluster_status/;
 
 const asksCluster = ({ database }: Asked, probe: Probe): boolean =>
   OF_CLUSTER.test(asks(probe)) || (database?.name === 'etcd' && /^\/health$/.test(probe.httpGet?.path ?? ''));
-
-/** It joins others that form the cluster without it: a node of Elasticsearch that cannot be its master. */
-const onlyJoins = ({ main }: Asked): boolean =>
-  (main.env ?? []).some(({ name, value = '' }) =>
-    /^node[._]master$/i.test(name) ? value === 'false' : /^node[._]roles$/i.test(name) && !value.includes('master'),
-  );
 
 /** When the cluster has no quorum every member is restarted. */
 export const livenessOfCluster = check({
@@ -32,8 +29,35 @@ export const livenessOfCluster = check({
     const { main } = asked;
     if (main.livenessProbe === undefined || !asksCluster(asked, main.livenessProbe)) return null;
     return {
-      says: `its liveness asks for the state of the whole cluster (${asks(main.livenessProbe).trim()}): without a quorum all members are restarted`,
+      says: `its liveness asks for the state of the whole cluster (${shortened(asks(main.livenessProbe))}): without a quorum all members are restarted`,
       ways: [edited(asked, 'ask only whether the process itself answers (tcpSocket), or leave liveness out')],
+    };
+  },
+});
+
+/** What a probe runs, with the scripts in sight that it calls, and those that they call. */
+function scriptsOf(probe: Probe, { set, world }: Asked): string {
+  const files = filesOf(set, world);
+  const reached = new Set([asks(probe)]);
+  for (const caller of reached) for (const [name, text] of files) if (caller.includes(`/${name}`)) reached.add(text);
+  return [...reached].join('\n');
+}
+
+export const livenessOfLeader = check({
+  id: 'liveness-of-leader',
+  severity: 'risk',
+  rule: {
+    text: 'A failing liveness probe restarts the container, which does not bring another member back.',
+    source: 'spec.template.spec.containers[].livenessProbe',
+  },
+  finds(asked) {
+    const probe = asked.main.livenessProbe;
+    const host =
+      probe && /(?:-h|--host)[ =]"?\$[{(]?(\w*(?:MASTER|PRIMARY|LEADER)_HOST)/.exec(scriptsOf(probe, asked))?.[1];
+    if (host === undefined) return null;
+    return {
+      says: `its liveness asks the leader (${host}): while that is away, the copies that are left are restarted too`,
+      ways: [edited(asked, 'ask only the member itself')],
     };
   },
 });
@@ -50,9 +74,9 @@ export const readinessNeedsPeers = check({
     const { main, set, replicas, database } = asked;
     const probe = main.readinessProbe;
     if (set.spec.podManagementPolicy === 'Parallel' || replicas < 3 || database?.votes !== true) return null;
-    if (probe === undefined || !asksCluster(asked, probe) || onlyJoins(asked)) return null;
+    if (probe === undefined || !asksCluster(asked, probe)) return null;
     return {
-      says: `no member is Ready without a quorum (${asks(probe).trim()}), and OrderedReady starts the second only when the first is: a new ${database.name} never starts`,
+      says: `no member is Ready without a quorum (${shortened(asks(probe))}), and OrderedReady starts the second only when the first is: a new ${database.name} never starts`,
       ways: [remade(asked, 'start all at once', { spec: { podManagementPolicy: 'Parallel' } })],
     };
   },
@@ -73,7 +97,7 @@ export const peersNeedNames = check({
     );
     const probe = main.readinessProbe;
     if (service === undefined || service.spec.publishNotReadyAddresses === true || replicas < 2) return null;
-    if (probe === undefined || !asksCluster(asked, probe) || onlyJoins(asked)) return null;
+    if (probe === undefined || !asksCluster(asked, probe) || asked.database?.votes === false) return null;
     const name = service.metadata.name ?? '';
     const patch = { spec: { publishNotReadyAddresses: true } };
     return {
@@ -108,10 +132,14 @@ export const livenessHasty = check({
     const { main, database } = asked;
     const probe = main.livenessProbe;
     if (database === null || probe === undefined || main.startupProbe !== undefined) return null;
+    // That a process exists, and that Patroni lives, is true during recovery too.
+    const isOfProcess =
+      /\b(pgrep|pidof)\b/.test(asks(probe)) || (runsPatroni(asked.set) && probe.httpGet !== undefined);
+    if (!database.keepsData || database.answersAtOnce || isOfProcess) return null;
     const seconds = patienceOf(probe);
     if (seconds >= PATIENCE_SECONDS) return null;
-    const { exec, httpGet, tcpSocket, grpc } = probe;
-    const action = JSON.parse(JSON.stringify({ exec, httpGet, tcpSocket, grpc })) as object;
+    const { exec, httpGet, tcpSocket, grpc, timeoutSeconds } = probe;
+    const action = JSON.parse(JSON.stringify({ exec, httpGet, tcpSocket, grpc, timeoutSeconds })) as object;
     const startupProbe = { ...action, periodSeconds: 10, failureThreshold: 90 };
     return {
       says: `${database.name} is restarted when it does not answer within ${seconds} s of its start: after a crash it may need longer`,
@@ -130,7 +158,7 @@ export const probeTimeout = check({
   id: 'probe-timeout',
   severity: 'risk',
   rule: {
-    text: 'A probe that takes longer than timeoutSeconds (1 when unsaid) has failed. Clients that start a runtime of their own need longer on a busy node.',
+    text: 'A probe that takes longer than timeoutSeconds (1 when unsaid) has failed. A client that has to start, connect and log in needs longer on a busy node.',
     source: 'spec.template.spec.containers[].livenessProbe.timeoutSeconds',
   },
   finds(asked) {
@@ -145,7 +173,7 @@ export const probeTimeout = check({
       const longer = Object.fromEntries(hasty.map((field) => [field, { timeoutSeconds: 10 }]));
       const then = first === 'livenessProbe' ? 'the database is restarted' : 'the member is not Ready';
       return {
-        says: `${first} of container ${container.name} gives ${program} ${container[first]!.timeoutSeconds ?? 1} s to start and answer: on a busy node it fails, and ${then}`,
+        says: `${first} of container ${container.name} gives ${program} ${container[first]!.timeoutSeconds ?? 1} s to start and answer: on a busy node it may fail, and ${then}`,
         ways: [inTemplate(asked, 'wait longer', { containers: [{ name: container.name, ...longer }] })],
       };
     }

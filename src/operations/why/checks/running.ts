@@ -1,8 +1,12 @@
 import { parseQuantity } from '../../../base/quantity.ts';
-import { check, edited, inTemplate, patched } from '../check.ts';
+import { labelSelectorMatcher } from '../../../schema/selectors.ts';
+import { risk } from '../chain.ts';
+import { type Asked, check, edited, inTemplate, patched } from '../check.ts';
 import { imageName } from '../facts/databases.ts';
 import { majorityOf } from '../facts/quorum.ts';
+import { commandLine, settingsOf, variablesOf } from '../facts/settings.ts';
 import { listed } from '../words.ts';
+import { configUnread } from './postgres.ts';
 
 export const noMemory = check({
   id: 'no-memory-request',
@@ -15,11 +19,12 @@ export const noMemory = check({
     const { database, main } = asked;
     const { requests, limits } = main.resources ?? {};
     if (database === null || (requests?.memory ?? limits?.memory) !== undefined) return null;
-    const resources = { requests: { cpu: '500m', memory: '1Gi' }, limits: { memory: '1Gi' } };
+    // No limit: a guessed one would kill a database that uses more.
+    const resources = { requests: { memory: '1Gi' } };
     return {
-      says: `${database.name} asks for no memory: it is the first to be killed when its node runs short`,
+      says: `${database.name} asks for no memory: it is among the first to be killed when its node runs short`,
       ways: [
-        inTemplate(asked, 'ask for what it uses (the figures are examples)', {
+        inTemplate(asked, 'ask for what it uses (the figure is an example)', {
           containers: [{ name: main.name, resources }],
         }),
       ],
@@ -27,7 +32,7 @@ export const noMemory = check({
   },
 });
 
-const HEAP = /-Xmx(\d+)([kmg])?\b/i;
+const HEAP = /(-Xmx|(?<!MIN|INITIAL)_HEAP_SIZE=)(\d+)([kmg])?\b/i;
 const UNIT: Readonly<Record<string, number>> = { k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
 
 export const heapTooLarge = check({
@@ -40,18 +45,16 @@ export const heapTooLarge = check({
   finds(asked) {
     for (const container of asked.spec.containers) {
       const limit = container.resources?.limits?.memory;
-      const words = [
-        ...(container.command ?? []),
-        ...(container.args ?? []),
-        ...(container.env ?? []).map(({ value }) => value ?? ''),
-      ];
-      const heap = HEAP.exec(words.join(' '));
+      const variables = [...variablesOf(container, asked.set, asked.world)].map((pair) => pair.join('='));
+      const heap = HEAP.exec([commandLine(container), ...variables].join(' '));
       if (limit === undefined || heap === null) continue;
-      const bytes = Number(heap[1]) * (UNIT[(heap[2] ?? '').toLowerCase()] ?? 1);
+      // Start scripts count in megabytes, Java in bytes.
+      const [, how, size, unit = how === '-Xmx' ? '' : 'm'] = heap;
+      const bytes = Number(size) * (UNIT[unit.toLowerCase()] ?? 1);
       const most = Number(parseQuantity(String(limit)).unscaled) * 10 ** parseQuantity(String(limit)).scale;
       if (bytes < most * 0.9) continue;
       return {
-        says: `container ${container.name} may fill a heap of ${heap[1]}${heap[2] ?? ''} within a limit of ${limit}: it is killed before the heap is full`,
+        says: `container ${container.name} may fill a heap of ${size}${unit} within a limit of ${limit}: it is killed before the heap is full`,
         ways: [edited(asked, 'make the heap half of the limit')],
       };
     }
@@ -69,12 +72,16 @@ export const imageMoves = check({
   },
   finds(asked) {
     const { name, tag, digest } = imageName(asked.main.image);
-    if (asked.database === null || digest || !/^\d+$/.test(tag)) return null;
+    // Releases of PostgreSQL have two numbers, those of the others three.
+    const [series] =
+      (asked.database?.name === 'PostgreSQL' ? /^\d+(?=-[a-z]|$)/ : /^\d+(\.\d+)?(?=-[a-z]|$)/).exec(tag) ?? [];
+    if (asked.database === null || digest || series === undefined) return null;
+    const image = `${asked.main.image?.slice(0, -tag.length)}${series}.RELEASE${tag.slice(series.length)}`;
     return {
       says: `${name}:${tag} is another release after each of its updates: a member that starts anew may run a newer one than its peers`,
       ways: [
         inTemplate(asked, 'name the release that runs', {
-          containers: [{ name: asked.main.name, image: `${asked.main.image}.RELEASE` }],
+          containers: [{ name: asked.main.name, image }],
         }),
       ],
     };
@@ -183,12 +190,21 @@ export const updatesByHand = check({
     if (asked.set.spec.updateStrategy?.type !== 'OnDelete') return null;
     return {
       says: 'a new version reaches a member when its pod is deleted, or its node drained: then at any time',
-      ways: [patched(asked, 'roll updates out', { spec: { updateStrategy: { type: 'RollingUpdate' } } })],
+      ways: [
+        patched(
+          asked,
+          'roll updates out, unless members need an order or a hand to come back',
+          { spec: { updateStrategy: { type: 'RollingUpdate' } } },
+          risk('outdated members restart at once, from the highest down, whoever leads'),
+        ),
+      ],
     };
   },
 });
 
-const SECRET = /(PASSWORD|PASSWD|SECRET_KEY|ACCESS_KEY|TOKEN)$/i;
+const SECRET = /(PASSWORD|PASSWD|SECRET_KEY|ACCESS_KEY|(?<!CLUSTER_|INITIAL_)TOKEN)$/i;
+/** A reference, a path, a switch or a list of options. */
+const NO_SECRET = /^(\$\(|\/|(yes|no|true|false|simple)?$|\w+,[\w-]+=)/i;
 
 export const passwordWritten = check({
   id: 'password-written',
@@ -200,10 +216,11 @@ export const passwordWritten = check({
   finds(asked) {
     for (const { name: container, env = [] } of [...(asked.spec.initContainers ?? []), ...asked.spec.containers]) {
       const open = env.filter(
-        ({ name, value = '' }) => SECRET.test(name) && !/ALLOW/.test(name) && value !== '' && !value.startsWith('$('),
+        ({ name, value = '' }) => SECRET.test(name) && !/ALLOW|RANDOM/.test(name) && !NO_SECRET.test(value),
       );
       if (open.length === 0) continue;
       const [first] = open;
+      const list = asked.spec.containers.some(({ name }) => name === container) ? 'containers' : 'initContainers';
       const valueFrom = { secretKeyRef: { name: asked.name, key: 'password' } };
       return {
         says: `${listed(open.map(({ name }) => name))} of container ${container} ${open.length === 1 ? 'stands' : 'stand'} in the manifest in plain text`,
@@ -211,8 +228,8 @@ export const passwordWritten = check({
           open.length > 1
             ? [edited(asked, 'take them from a Secret')]
             : [
-                inTemplate(asked, 'take it from a Secret', {
-                  containers: [{ name: container, env: [{ name: first!.name, value: null, valueFrom }] }],
+                inTemplate(asked, `put it into a Secret ${asked.name} first, and take it from there`, {
+                  [list]: [{ name: container, env: [{ name: first!.name, value: null, valueFrom }] }],
                 }),
               ],
       };
@@ -228,8 +245,22 @@ const OPEN: readonly (readonly [RegExp, RegExp])[] = [
     /^(MYSQL_|MARIADB_)?ALLOW_(EMPTY|ANONYMOUS)_(ROOT_)?(PASSWORD|LOGIN)$|^(MYSQL|MARIADB)_ALLOW_EMPTY_(ROOT_)?PASSWORD$/,
     /^(yes|true|1)$/i,
   ],
+  [/^(ALLOW_NONE_AUTHENTICATION|DISABLE_SECURITY_PLUGIN)$/, /^(yes|true)$/],
   [/^xpack\.security\.enabled$/, /^false$/],
 ];
+
+/** Whether NetworkPolicies are for its pods, and each of their rules names who may come in. */
+function isFenced({ world, namespace, set }: Asked): boolean {
+  const policies = (world.observed.beside ?? []).filter(
+    ({ kind, metadata, spec }) =>
+      kind === 'NetworkPolicy' &&
+      metadata.namespace === namespace &&
+      spec?.policyTypes?.includes('Ingress') &&
+      labelSelectorMatcher(spec.podSelector ?? {}).matches(set.spec.template.metadata?.labels),
+  );
+  const rules: readonly { from?: readonly object[] }[] = policies.flatMap(({ spec }) => spec.ingress ?? []);
+  return policies.length > 0 && rules.every(({ from = [] }) => from.length > 0);
+}
 
 export const openToAll = check({
   id: 'open-to-all',
@@ -242,7 +273,7 @@ export const openToAll = check({
     const open = asked.main.env?.find(({ name, value = '' }) =>
       OPEN.some(([key, to]) => key.test(name) && to.test(value)),
     );
-    if (open === undefined) return null;
+    if (open === undefined || isFenced(asked)) return null;
     return {
       says: `${open.name}=${open.value} lets everybody in the cluster read and write its data`,
       ways: [edited(asked, 'ask for a password')],
@@ -290,7 +321,10 @@ export const configFixed = check({
     text: 'A file that is mounted by subPath stays as it was when the container started; other mounts follow their ConfigMap.',
     source: 'kubernetes.io/docs/concepts/configuration/configmap, mounted ConfigMaps',
   },
-  finds({ main, spec }) {
+  finds({ main, spec, set, world }) {
+    // Charts restart the members when the file changes, by a checksum in the template.
+    const rolls = Object.keys(set.spec.template.metadata?.annotations ?? {}).some((key) => /checksum|hash/i.test(key));
+    if (rolls || configUnread.applies(set, world) !== null) return null;
     const maps = new Set(
       (spec.volumes ?? []).filter(({ configMap }) => configMap !== undefined).map(({ name }) => name),
     );
@@ -300,5 +334,26 @@ export const configFixed = check({
     );
     if (fixed === undefined) return null;
     return `a change of ${fixed.mountPath} reaches a member only when it starts anew: they may run with different settings`;
+  },
+});
+
+const UNSAFE =
+  /(?<![a-z])(fsync[ =:'"]+(off|false)|forceSync=no|unsafe[-_]no[-_]fsync(?!=false)|unclean[._]leader[._]election[._]enable *= *true)\b/i;
+
+export const durabilityOff = check({
+  id: 'durability-off',
+  severity: 'risk',
+  rule: {
+    text: 'These settings buy speed or availability with writes that were acknowledged.',
+    source: 'spec.template.spec.containers[].args, env, mounted ConfigMaps',
+  },
+  finds(asked) {
+    const { database, main, set, world } = asked;
+    const setting = database === null ? undefined : UNSAFE.exec(settingsOf(main, set, world))?.[0];
+    if (setting === undefined) return null;
+    return {
+      says: `with ${setting} ${database?.name} may lose acknowledged writes when a node fails`,
+      ways: [edited(asked, 'leave the setting out')],
+    };
   },
 });

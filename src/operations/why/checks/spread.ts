@@ -1,9 +1,10 @@
 import { labelSelectorMatcher } from '../../../schema/selectors.ts';
-import { risk, type Way } from '../chain.ts';
+import { risk, type Way, way } from '../chain.ts';
 import { type Asked, check, edited, inTemplate } from '../check.ts';
 import { kubectl } from '../commands.ts';
 import { budgetsOf } from '../facts/budget-facts.ts';
 import { ZONE_LABEL } from '../facts/node-facts.ts';
+import { membersIn, partnersOf, votingWith } from '../facts/part.ts';
 import { majorityOf } from '../facts/quorum.ts';
 import { setFacts } from '../facts/set-facts.ts';
 import type { PodDisruptionBudget } from '../observed.ts';
@@ -108,7 +109,7 @@ function budgetPatch({ namespace }: Asked, { metadata }: PodDisruptionBudget, do
 }
 
 /** The budget of the members, when there is exactly one. */
-function budgetOf({ set, world }: Asked): PodDisruptionBudget | undefined {
+function budgetOf({ set, world }: Pick<Asked, 'set' | 'world'>): PodDisruptionBudget | undefined {
   const pod = setFacts(set, world).members.find((member) => member.pod !== null)?.pod;
   const budgets = pod === undefined || pod === null ? [] : budgetsOf(pod, world);
   return budgets.length === 1 ? budgets[0] : undefined;
@@ -150,8 +151,10 @@ export const budgetShared = check({
     const budget = budgetOf(asked);
     if (budget === undefined) return null;
     const matcher = labelSelectorMatcher(budget.spec.selector);
+    // Sets that are one database do well to share one.
+    const partners = partnersOf(set, world);
     const others = world.observed.statefulSets
-      .filter((other) => other !== set && other.metadata.namespace === namespace)
+      .filter((other) => other !== set && !partners.includes(other) && other.metadata.namespace === namespace)
       .filter((other) => matcher.matches(other.spec.template.metadata?.labels))
       .map(({ metadata }) => metadata.name ?? '');
     if (others.length === 0) return null;
@@ -163,6 +166,35 @@ export const budgetShared = check({
           commands: [kubectl(namespace, 'edit', 'pdb', budget.metadata.name ?? '')],
           data: { kind: 'keeps' },
         },
+      ],
+    };
+  },
+});
+
+/** Voters in several sets, each with a budget that is right for it alone. */
+export const budgetsApart = check({
+  id: 'budgets-apart',
+  severity: 'risk',
+  rule: {
+    text: 'Each budget counts its own pods; a majority counts all that vote.',
+    source: 'PodDisruptionBudget spec.selector',
+  },
+  finds({ set, world, database, namespace }) {
+    const sets = votingWith(set, world);
+    // Told once, of the first by name.
+    if (sets.map(({ metadata }) => metadata.name).sort()[0] !== set.metadata.name) return null;
+    const budgets = [...new Set(sets.flatMap((each) => budgetOf({ set: each, world }) ?? []))];
+    const gone = budgets.reduce(
+      (sum, { status }) => sum + (status.expectedPods ?? 0) - (status.desiredHealthy ?? 0),
+      0,
+    );
+    const voters = membersIn(sets);
+    if (budgets.length < 2 || voters - gone >= majorityOf(voters)) return null;
+    const names = budgets.map(({ metadata }) => metadata.name ?? '');
+    return {
+      says: `budgets ${listed(names)} together let drains take ${gone} of ${voters} voters at once: ${database?.name} then has no majority`,
+      ways: [
+        way('have one budget select all voters, and delete the others', kubectl(namespace, 'edit', 'pdb', names[0]!)),
       ],
     };
   },

@@ -17,9 +17,10 @@ export const graceShort = check({
   },
   finds(asked) {
     const grace = asked.spec.terminationGracePeriodSeconds ?? DEFAULT_SECONDS;
-    if (asked.database === null || grace > DEFAULT_SECONDS || grace === 0) return null;
+    if (asked.database?.keepsData !== true || asked.database.stopsAtOnce || grace > DEFAULT_SECONDS || grace === 0)
+      return null;
     return {
-      says: `${asked.database.name} gets ${grace} s to stop: with much to write it is killed before it is done`,
+      says: `${asked.database.name} gets ${grace} s to stop: with much to write it may be killed before it is done`,
       ways: [inTemplate(asked, 'give it time', { terminationGracePeriodSeconds: ENOUGH_SECONDS * 2 })],
     };
   },
@@ -59,14 +60,20 @@ export const signalLost = check({
     source: 'POSIX sh, exec; spec.template.spec.containers[].command',
   },
   finds(asked) {
-    const deaf = asked.spec.containers.find((container) => {
-      const script = scriptOf(container)?.trim() ?? '';
-      // A single command takes the place of the shell by itself.
-      return /[\n;]|&&/.test(script) && !/\b(exec|trap)\s/.test(script);
-    });
-    if (deaf === undefined) return null;
+    const { main } = asked;
+    const script = scriptOf(main)?.trim() ?? '';
+    // A single command takes the place of the shell by itself, and a hook may stop the program in its own way.
+    if (!/[\n;]|&&/.test(script) || /\b(exec|trap)\s/.test(script)) return null;
+    // So does the last one in bash since 5.1, when it is a plain command.
+    const last =
+      script
+        .split(/[\n;]|&&/)
+        .at(-1)
+        ?.trim() ?? '';
+    if (/bash$/.test(main.command?.[0] ?? '') && !/[|<>&]|^(fi|done|esac|wait|tail|sleep)\b/.test(last)) return null;
+    if (/kill|stop|shutdown|drain|quit/i.test(main.lifecycle?.preStop?.exec?.command?.join(' ') ?? '')) return null;
     return {
-      says: `container ${deaf.name} runs its program below a shell, which does not tell it to stop`,
+      says: `container ${main.name} starts its program from a script without exec: a shell that stays above it does not tell it to stop`,
       ways: [edited(asked, 'write exec before the last command of the script')],
     };
   },

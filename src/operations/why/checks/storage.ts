@@ -2,6 +2,8 @@ import { risk, way } from '../chain.ts';
 import { type Asked, check, edited, inTemplate, patched, remade } from '../check.ts';
 import { kubectl } from '../commands.ts';
 import { imageName } from '../facts/databases.ts';
+import { outlivesPod } from '../facts/lasting.ts';
+import { variablesOf } from '../facts/settings.ts';
 import type { StorageClass } from '../observed.ts';
 import { listed } from '../words.ts';
 
@@ -11,12 +13,18 @@ const trimmed = (path: string): string => path.replace(/(.)\/+$/, '$1');
 /** Arguments that name another data folder than that of the image. */
 const ELSEWHERE = /--(dbpath|data-?dir|datadir|dir|path\.data)\b|^-D|config/;
 
+const DATA_VARIABLE = /^(PGDATA|\w+_DATA_?DIR|KAFKA_(CFG_)?LOG_DIRS|path\.data)$/;
+
 /** Mounts that hold the data of the database; null when it may lie elsewhere. */
-function dataMounts({ database, main }: Asked) {
-  const named = main.env?.find(({ name }) => name === 'PGDATA')?.value;
-  const folders = named === undefined ? (database?.data ?? []) : [named];
-  if (folders.length === 0 || [...(main.command ?? []), ...(main.args ?? [])].some((arg) => ELSEWHERE.test(arg)))
-    return null;
+function dataMounts({ database, main, set, world }: Asked) {
+  if (database?.keepsData !== true) return null;
+  const values = variablesOf(main, set, world);
+  const names = [...values.keys(), ...(main.env ?? []).map(({ name }) => name)];
+  const named = names.filter((name) => DATA_VARIABLE.test(name)).flatMap((name) => (values.get(name) ?? '').split(','));
+  if (named.some((path) => !path.startsWith('/')) || named.length + database.data.length === 0) return null;
+  if ([...(main.command ?? []), ...(main.args ?? [])].some((arg) => ELSEWHERE.test(arg))) return null;
+  // All images of Bitnami keep their data below one folder.
+  const folders = named.length > 0 ? named : [...database.data, '/bitnami'];
   return (main.volumeMounts ?? []).filter(({ mountPath }) =>
     folders.some((folder) => inside(folder, trimmed(mountPath)) || inside(trimmed(mountPath), folder)),
   );
@@ -33,21 +41,21 @@ export const dataNotKept = check({
   severity: 'warning',
   rule: CLAIMS,
   finds(asked) {
-    const mounts = dataMounts(asked);
-    if (mounts === null) return null;
     const { spec, database, main, set } = asked;
-    const claims = new Set((set.spec.volumeClaimTemplates ?? []).map(({ metadata }) => metadata.name));
-    const gone = mounts.filter(
-      ({ name }) => !claims.has(name) && spec.volumes?.find((volume) => volume.name === name)?.emptyDir !== undefined,
-    );
-    if (mounts.length > gone.length) return null;
-    const where = gone[0] === undefined ? 'the file system of the container' : `the emptyDir ${gone[0].name}`;
+    if (database?.keepsData !== true) return null;
+    const mounts = dataMounts(asked);
+    if ((mounts ?? main.volumeMounts ?? []).some(({ name }) => outlivesPod(name, set))) return null;
+    const scratch = mounts?.find(({ name }) => spec.volumes?.some((each) => each.name === name && each.emptyDir));
+    const own = mounts === null ? 'no volume that lasts' : 'the file system of the container';
+    const where = scratch === undefined ? own : `the emptyDir ${scratch.name}`;
     // Many a Redis is a cache.
     const severity = database?.name === 'Redis' ? 'risk' : 'warning';
     return {
       severity,
       says: `${database?.name} of container ${main.name} keeps its data in ${where}: it is gone when the pod is replaced`,
-      ways: [edited(asked, 'give it a volumeClaimTemplate, mounted where the data lies')],
+      ways: [
+        edited(asked, 'save the data, then make the set anew with a volumeClaimTemplate mounted where the data lies'),
+      ],
     };
   },
 });
@@ -65,7 +73,7 @@ export const dataOnMountPoint = check({
     const { name, tag } = imageName(main.image);
     if (database?.name !== 'PostgreSQL' || name === 'patroni' || name.startsWith('spilo')) return null;
     const claims = new Set((set.spec.volumeClaimTemplates ?? []).map(({ metadata }) => metadata.name));
-    const named = main.env?.find(({ name: variable }) => variable === 'PGDATA')?.value;
+    const named = variablesOf(main, set, asked.world).get('PGDATA');
     if (named === undefined && Number.parseInt(tag, 10) >= 18) return null;
     const data = trimmed(named ?? '/var/lib/postgresql/data');
     const mount = main.volumeMounts?.find(
@@ -104,7 +112,9 @@ export const sharedClaim = check({
         claim !== undefined &&
         !own.has(name) &&
         claim.readOnly !== true &&
-        asked.main.volumeMounts?.some((mount) => mount.name === name && mount.readOnly !== true && !mount.subPathExpr),
+        (dataMounts(asked) ?? asked.main.volumeMounts)?.some(
+          (mount) => mount.name === name && mount.readOnly !== true && !mount.subPathExpr,
+        ),
     );
     if (asked.replicas < 2 || asked.database === null || shared.length === 0) return null;
     const claims = listed(shared.map(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? ''));
@@ -348,12 +358,14 @@ export const classUnnamed = check({
     if (database === null || open.length === 0) return null;
     const names = listed(open.map(({ metadata }) => metadata.name ?? ''));
     return {
-      says: `${names} names no storage class: the default class of ${world.observed.written ? 'each cluster' : 'the cluster'} decides on speed and on what happens to deleted data`,
-      ways: [remade(asked, 'name the class', { spec: { volumeClaimTemplates: named(open) } })],
+      says: `${names} ${open.length === 1 ? 'names' : 'name'} no storage class: the default class of ${world.observed.written ? 'each cluster' : 'the cluster'} decides on speed and on what happens to deleted data`,
+      ways: [
+        remade(asked, 'name the class', { spec: { volumeClaimTemplates: named(set.spec.volumeClaimTemplates ?? []) } }),
+      ],
     };
   },
 });
 
 /** The whole templates: they are replaced as one list. */
 const named = (templates: readonly { readonly metadata: object; readonly spec?: object }[]): object[] =>
-  templates.map(({ metadata, spec }) => ({ metadata, spec: { ...spec, storageClassName: 'CLASS' } }));
+  templates.map(({ metadata, spec }) => ({ metadata, spec: { storageClassName: 'CLASS', ...spec } }));

@@ -12,82 +12,99 @@ export interface Database {
   readonly votes: boolean;
   /** What its members are told about each other stands in arguments or variables that match. */
   readonly peers?: RegExp;
+  /** It has nothing to write out when it stops. */
+  readonly stopsAtOnce?: true;
+  /** It answers probes while it recovers, or has nothing to recover. */
+  readonly answersAtOnce?: true;
+  /** It also runs without data of its own: a database only where its set has claims. */
+  readonly withClaims?: true;
 }
 
 const one = { leads: true, votes: false };
 const quorum = { leads: true, votes: true };
 const equals = { leads: false, votes: false };
 
+const MYSQL_PEERS = /replic|primary|master|slave|wsrep|galera|gtid|server.id|cluster/i;
+const light = { stopsAtOnce: true, answersAtOnce: true } as const;
+
 export const DATABASES: readonly Database[] = [
   {
     name: 'PostgreSQL',
-    images: /^(postgres|postgresql|postgis|timescaledb(-ha)?|pgvector|patroni|spilo-\d+)$/,
-    data: ['/var/lib/postgresql', '/bitnami/postgresql', '/home/postgres'],
+    images: /^(postgres|postgresql(-repmgr)?|postgis|timescaledb(-ha)?|pgvector|patroni|spilo-\d+)$/,
+    data: ['/var/lib/postgresql', '/home/postgres'],
     ...one,
     peers: /replic|primary|standby|master|slave|patroni|repmgr|basebackup|recovery/i,
   },
   {
     name: 'MySQL',
-    images: /^(mysql|mysql-server|mariadb|mariadb-galera|percona|percona-server|percona-xtradb-cluster)$/,
-    data: ['/var/lib/mysql', '/bitnami/mysql', '/bitnami/mariadb'],
+    images: /^(mysql|mysql-server|percona|percona-server|percona-xtradb-cluster)$/,
+    data: ['/var/lib/mysql'],
     ...one,
-    peers: /replic|primary|master|slave|wsrep|galera|gtid|server.id|cluster/i,
+    peers: MYSQL_PEERS,
   },
+  { name: 'MariaDB', images: /^mariadb(-galera)?$/, data: ['/var/lib/mysql'], ...one, peers: MYSQL_PEERS },
   {
     name: 'MongoDB',
     images: /^(mongo|mongodb|mongodb-(community|enterprise)-server|percona-server-mongodb)$/,
-    data: ['/data/db', '/bitnami/mongodb'],
+    data: ['/data/db'],
     ...quorum,
     peers: /repl|shardsvr|configsvr|\.conf|--config/i,
   },
   {
     name: 'Redis',
-    images: /^(redis|valkey|keydb|redis-stack(-server)?)$/,
-    data: ['/data', '/bitnami/redis', '/bitnami/valkey'],
+    images: /^((redis|valkey)(-cluster)?|keydb|redis-stack(-server)?)$/,
+    data: ['/data'],
     ...one,
     peers: /replica|slave|master|sentinel|cluster|\.conf/i,
+    answersAtOnce: true,
   },
-  { name: 'etcd', images: /^etcd$/, data: [], ...quorum },
+  { name: 'etcd', images: /^etcd$/, data: [], ...quorum, stopsAtOnce: true },
   {
     name: 'ZooKeeper',
     images: /^(zookeeper|kubernetes-zookeeper|cp-zookeeper)$/,
-    data: ['/data', '/datalog', '/var/lib/zookeeper', '/bitnami/zookeeper'],
+    data: ['/data', '/datalog', '/var/lib/zookeeper'],
     ...quorum,
+    stopsAtOnce: true,
   },
   {
     name: 'Elasticsearch',
-    images: /^(elasticsearch|elasticsearch-oss|opensearch)$/,
-    data: ['/usr/share/elasticsearch/data', '/usr/share/opensearch/data', '/bitnami/elasticsearch'],
+    images: /^(elasticsearch|elasticsearch-oss)$/,
+    data: ['/usr/share/elasticsearch/data'],
     leads: false,
     votes: true,
   },
+  { name: 'OpenSearch', images: /^opensearch$/, data: ['/usr/share/opensearch/data'], leads: false, votes: true },
   {
     name: 'Kafka',
     images: /^(kafka|cp-kafka|cp-server|kafka-native)$/,
-    data: ['/var/lib/kafka', '/tmp/kraft-combined-logs', '/tmp/kafka-logs', '/bitnami/kafka'],
+    data: ['/var/lib/kafka', '/tmp/kraft-combined-logs', '/tmp/kafka-logs'],
     leads: false,
     votes: true,
   },
   {
     name: 'RabbitMQ',
     images: /^rabbitmq$/,
-    data: ['/var/lib/rabbitmq', '/bitnami/rabbitmq'],
+    data: ['/var/lib/rabbitmq'],
     leads: false,
     votes: true,
   },
   {
     name: 'Cassandra',
     images: /^(cassandra|scylla|dse-server)$/,
-    data: ['/var/lib/cassandra', '/cassandra_data', '/var/lib/scylla', '/bitnami/cassandra'],
+    data: ['/var/lib/cassandra', '/cassandra_data', '/var/lib/scylla'],
     ...equals,
   },
   { name: 'CockroachDB', images: /^cockroach$/, data: ['/cockroach'], leads: false, votes: true },
-  { name: 'Consul', images: /^consul$/, data: ['/consul/data'], ...quorum },
+  { name: 'Consul', images: /^consul$/, data: ['/consul/data'], ...quorum, stopsAtOnce: true },
   { name: 'ClickHouse', images: /^(clickhouse|clickhouse-server)$/, data: ['/var/lib/clickhouse'], ...equals },
-  { name: 'MinIO', images: /^minio$/, data: [], ...equals },
+  { name: 'MinIO', images: /^minio$/, data: [], ...equals, ...light },
+  { name: 'ClickHouse Keeper', images: /^clickhouse-keeper$/, data: [], ...quorum, stopsAtOnce: true },
+  { name: 'Vault', images: /^vault$/, data: [], ...quorum, ...light, withClaims: true },
+  { name: 'NATS', images: /^nats$/, data: [], leads: false, votes: true, withClaims: true },
+  { name: 'Qdrant', images: /^qdrant$/, data: ['/qdrant/storage'], ...equals, stopsAtOnce: true },
   { name: 'InfluxDB', images: /^influxdb$/, data: ['/var/lib/influxdb', '/var/lib/influxdb2'], ...equals },
   { name: 'Neo4j', images: /^neo4j$/, data: ['/data'], ...quorum },
-  { name: 'CouchDB', images: /^couchdb$/, data: ['/opt/couchdb/data'], ...equals },
+  { name: 'CouchDB', images: /^couchdb$/, data: ['/opt/couchdb/data'], ...equals, ...light },
   { name: 'ledger-store', images: /^ledger-store$/, data: ['/var/lib/ledger-store'], ...one },
 ];
 
@@ -119,6 +136,7 @@ export function databaseOf(set: StatefulSet): { readonly database: Database; rea
     // Images of Kafka bring ZooKeeper too.
     const isKeeper = found?.name === 'Kafka' && /zookeeper/.test(`${container.command} ${container.args}`);
     const database = isKeeper ? DATABASES.find(({ images }) => images.test('zookeeper')) : found;
+    if (database?.withClaims && (set.spec.volumeClaimTemplates ?? []).length === 0) continue;
     if (database !== undefined) return { database, container };
   }
   return null;
