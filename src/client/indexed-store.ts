@@ -1,13 +1,20 @@
 import type { KubeObject } from '../schema/object.ts';
-import { keyOf, objectKey } from './meta.ts';
+import { keyOf } from './meta.ts';
 
 /** Values under which an object is found; most objects have none or one. */
 export type IndexFunction<T> = (object: T) => readonly string[];
 
+/** The newest version of an object. Indexes hold this, so a change that leaves their values alone does not touch them. */
+interface Slot<T> {
+  object: T;
+}
+
+/** The slot itself where it is the only one: many labels are of one object each, and a set takes ten times the memory. */
+type Bucket<T> = Slot<T> | Set<Slot<T>>;
+
 interface Index<T> {
   readonly of: IndexFunction<T>;
-  /** The object itself where it is the only one: many labels are of one object each, and a map takes ten times the memory. */
-  readonly buckets: Map<string, T | Map<string, T>>;
+  readonly buckets: Map<string, Bucket<T>>;
 }
 
 /** Name of the index every store has: objects by namespace. */
@@ -15,7 +22,7 @@ export const BY_NAMESPACE = 'namespace';
 
 /** Objects by key with secondary indexes kept at each change, so that no lookup scans. */
 export class IndexedStore<T extends KubeObject> {
-  readonly #objects = new Map<string, T>();
+  readonly #slots = new Map<string, Slot<T>>();
   readonly #indexes = new Map<string, Index<T>>();
 
   constructor() {
@@ -27,36 +34,37 @@ export class IndexedStore<T extends KubeObject> {
     if (this.#indexes.has(name)) return;
     const index: Index<T> = { of, buckets: new Map() };
     this.#indexes.set(name, index);
-    for (const [key, object] of this.#objects) for (const value of of(object)) place(index, value, key, object);
+    for (const slot of this.#slots.values()) for (const value of of(slot.object)) place(index, value, slot);
   }
 
   get size(): number {
-    return this.#objects.size;
+    return this.#slots.size;
   }
 
   get(key: string): T | undefined {
-    return this.#objects.get(key);
+    return this.#slots.get(key)?.object;
   }
 
-  values(): IterableIterator<T> {
-    return this.#objects.values();
+  /** A fresh array. */
+  values(): T[] {
+    return objectsOf(this.#slots.values());
   }
 
   /** A fresh array of the objects whose index function named `value`. */
   under(index: string, value: string): T[] {
     const bucket = this.#bucket(index, value);
     if (bucket === undefined) return [];
-    return bucket instanceof Map ? [...bucket.values()] : [bucket];
+    return bucket instanceof Set ? objectsOf(bucket) : [bucket.object];
   }
 
   /** Number of objects whose index function named `value`. */
   countUnder(index: string, value: string): number {
     const bucket = this.#bucket(index, value);
     if (bucket === undefined) return 0;
-    return bucket instanceof Map ? bucket.size : 1;
+    return bucket instanceof Set ? bucket.size : 1;
   }
 
-  #bucket(index: string, value: string): T | Map<string, T> | undefined {
+  #bucket(index: string, value: string): Bucket<T> | undefined {
     const found = this.#indexes.get(index);
     if (found === undefined) throw new Error(`no index ${index}`);
     return found.buckets.get(value);
@@ -65,49 +73,41 @@ export class IndexedStore<T extends KubeObject> {
   /** Returns the object that was there. */
   set(object: T): T | undefined {
     const key = keyOf(object);
-    const previous = this.#objects.get(key);
-    this.#objects.set(key, object);
-    for (const index of this.#indexes.values()) reindex(index, key, previous, object);
+    const known = this.#slots.get(key);
+    const previous = known?.object;
+    const slot = known ?? { object };
+    if (known === undefined) this.#slots.set(key, slot);
+    else known.object = object;
+    for (const index of this.#indexes.values()) reindex(index, slot, previous);
     return previous;
   }
 
   /** Returns the object that was there. */
   delete(key: string): T | undefined {
-    const previous = this.#objects.get(key);
-    if (previous === undefined) return undefined;
-    this.#objects.delete(key);
-    for (const index of this.#indexes.values()) for (const value of index.of(previous)) remove(index, value, key);
-    return previous;
+    const slot = this.#slots.get(key);
+    if (slot === undefined) return undefined;
+    this.#slots.delete(key);
+    for (const index of this.#indexes.values()) for (const value of index.of(slot.object)) remove(index, value, slot);
+    return slot.object;
   }
 }
 
-function reindex<T extends KubeObject>(index: Index<T>, key: string, previous: T | undefined, object: T): void {
-  const values = index.of(object);
-  if (previous !== undefined) {
-    for (const value of index.of(previous)) if (!values.includes(value)) remove(index, value, key);
-  }
-  for (const value of values) place(index, value, key, object);
+const objectsOf = <T>(slots: Iterable<Slot<T>>): T[] => [...slots].map(({ object }) => object);
+
+function reindex<T>(index: Index<T>, slot: Slot<T>, previous: T | undefined): void {
+  const before = previous === undefined ? [] : index.of(previous);
+  const now = index.of(slot.object);
+  for (const value of before) if (!now.includes(value)) remove(index, value, slot);
+  for (const value of now) if (!before.includes(value)) place(index, value, slot);
 }
 
-const isOf = ({ metadata }: KubeObject, key: string): boolean =>
-  key.endsWith(metadata.name ?? '') && key === objectKey(metadata.namespace, metadata.name ?? '');
-
-function place<T extends KubeObject>(index: Index<T>, value: string, key: string, object: T): void {
-  const bucket = index.buckets.get(value);
-  if (bucket instanceof Map) bucket.set(key, object);
-  else if (bucket === undefined || isOf(bucket, key)) index.buckets.set(value, object);
-  else
-    index.buckets.set(
-      value,
-      new Map([
-        [keyOf(bucket), bucket],
-        [key, object],
-      ]),
-    );
+function place<T>({ buckets }: Index<T>, value: string, slot: Slot<T>): void {
+  const bucket = buckets.get(value);
+  if (bucket instanceof Set) bucket.add(slot);
+  else buckets.set(value, bucket === undefined ? slot : new Set([bucket, slot]));
 }
 
-function remove<T extends KubeObject>(index: Index<T>, value: string, key: string): void {
-  const bucket = index.buckets.get(value);
-  if (bucket === undefined) return;
-  if (bucket instanceof Map ? bucket.delete(key) && bucket.size === 0 : isOf(bucket, key)) index.buckets.delete(value);
+function remove<T>({ buckets }: Index<T>, value: string, slot: Slot<T>): void {
+  const bucket = buckets.get(value);
+  if (bucket instanceof Set ? bucket.delete(slot) && bucket.size === 0 : bucket === slot) buckets.delete(value);
 }

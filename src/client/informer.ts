@@ -113,7 +113,7 @@ export class Informer<T extends KubeObject = KubeObject> implements AnyInformer 
 
   /** A fresh array of everything, or of one namespace. */
   list(namespace?: string): T[] {
-    return namespace === undefined ? [...this.#store.values()] : this.#store.under(BY_NAMESPACE, namespace);
+    return namespace === undefined ? this.#store.values() : this.#store.under(BY_NAMESPACE, namespace);
   }
 
   /** A fresh array of what the index holds under `value`. */
@@ -167,7 +167,7 @@ export class Informer<T extends KubeObject = KubeObject> implements AnyInformer 
 
   #replace(items: readonly T[], revision: number): void {
     const present = new Set(items.map(keyOf));
-    for (const object of [...this.#store.values()]) if (!present.has(keyOf(object))) this.#gone(object);
+    for (const object of this.#store.values()) if (!present.has(keyOf(object))) this.#gone(object);
     for (const object of items) this.#put(object);
     this.#revision = Math.max(this.#revision, revision);
   }

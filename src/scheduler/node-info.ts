@@ -6,12 +6,23 @@ import type { HostPort, PodInfo } from './pod-info.ts';
 
 const NO_TAINTS: readonly Taint[] = [];
 const NO_LABELS: Readonly<Record<string, string>> = {};
+const NO_IMAGES: ReadonlyMap<string, number> = new Map();
 const NONE: Amounts = zeroAmounts();
 
 const conflicts = (a: HostPort, b: HostPort): boolean =>
   a.port === b.port && a.protocol === b.protocol && (a.ip === b.ip || a.ip === '0.0.0.0' || b.ip === '0.0.0.0');
 
-/** A node with the sum of what its pods (bound and assumed) ask for. */
+function imageSizes(
+  held: readonly { names?: readonly string[] | null; sizeBytes?: number }[],
+): ReadonlyMap<string, number> {
+  if (held.length === 0) return NO_IMAGES;
+  return new Map(held.flatMap(({ names, sizeBytes = 0 }) => (names ?? []).map((name) => [name, sizeBytes] as const)));
+}
+
+/**
+ * A node with the sum of what its pods (bound and assumed) ask for. Hundreds of nodes are judged for each pod, so what is
+ * asked of every one is a field here rather than something to look up in the Node.
+ */
 export class NodeInfo {
   readonly name: string;
   /** Undefined: pods name it, the Node object is not there. */
@@ -21,6 +32,9 @@ export class NodeInfo {
   unschedulable = false;
   allocatable: Amounts = NONE;
   maxPods = 0;
+  podCount = 0;
+  /** Bytes of the images it holds, by each of their names. */
+  images = NO_IMAGES;
   readonly requested: Amounts = zeroAmounts();
   scoreCpu = 0;
   scoreMemory = 0;
@@ -39,6 +53,7 @@ export class NodeInfo {
     this.taints = node.spec?.taints ?? NO_TAINTS;
     this.unschedulable = node.spec?.unschedulable === true;
     this.allocatable = amountsOf(node.status?.allocatable);
+    this.images = imageSizes(node.status?.images ?? []);
     this.maxPods = node.status?.allocatable?.pods === undefined ? 0 : quantityValue(node.status.allocatable.pods);
   }
 
@@ -65,6 +80,7 @@ export class NodeInfo {
   }
 
   #count(pod: PodInfo, sign: 1 | -1): void {
+    this.podCount = this.pods.size;
     addAmounts(this.requested, pod.requests, sign);
     this.scoreCpu += sign * pod.scoreCpu;
     this.scoreMemory += sign * pod.scoreMemory;

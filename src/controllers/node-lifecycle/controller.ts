@@ -121,11 +121,10 @@ class NodeLifecycle implements Controller {
 
   /** All nodes are looked at again when the cluster has reached another size. */
   #counted(): void {
-    const nodes = this.#nodes.list();
-    const step = ttlStep(this.#ttlStep, nodes.length);
+    const step = ttlStep(this.#ttlStep, this.#nodes.size);
     if (step === this.#ttlStep) return;
     this.#ttlStep = step;
-    for (const node of nodes) this.#reconciler.queue.add(node.metadata.name ?? '');
+    for (const node of this.#nodes.list()) this.#reconciler.queue.add(node.metadata.name ?? '');
   }
 
   #hear(name: string, first: boolean): void {

@@ -3,9 +3,9 @@ import type { PodInfo } from '../pod-info.ts';
 import type { Filter, Verdict } from '../types.ts';
 
 /** Whether the pod fits; says it without looking for reasons, because most nodes of most clusters have room. */
-function fits({ requests }: PodInfo, { pods, maxPods, allocatable, requested }: NodeInfo): boolean {
+function fits({ requests }: PodInfo, { podCount, maxPods, allocatable, requested }: NodeInfo): boolean {
   return (
-    pods.size < maxPods &&
+    podCount < maxPods &&
     requests.extended === null &&
     (requests.milliCpu === 0 || requests.milliCpu <= allocatable.milliCpu - requested.milliCpu) &&
     (requests.memory === 0 || requests.memory <= allocatable.memory - requested.memory) &&
@@ -25,7 +25,7 @@ function shortage(pod: PodInfo, node: NodeInfo): Verdict | null {
     reasons.push(`Insufficient ${name}`);
     beyond ||= wanted > has;
   };
-  if (node.pods.size + 1 > node.maxPods) reasons = ['Too many pods'];
+  if (node.podCount + 1 > node.maxPods) reasons = ['Too many pods'];
   check('cpu', requests.milliCpu, allocatable.milliCpu, requested.milliCpu);
   check('memory', requests.memory, allocatable.memory, requested.memory);
   check('ephemeral-storage', requests.ephemeral, allocatable.ephemeral, requested.ephemeral);

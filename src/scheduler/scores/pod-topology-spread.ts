@@ -36,7 +36,9 @@ export const spreadPreference: Score = {
     const own: readonly SpreadConstraint[] = pod.pod.spec.topologySpreadConstraints ?? [];
     const soft = own.length > 0 ? own.filter((c) => c.whenUnsatisfiable === 'ScheduleAnyway') : defaultConstraints(pod);
     if (soft.length === 0) return null;
-    const prepared = soft.map((constraint) => spreadOf(constraint, [constraint.topologyKey], pod, world));
+    const prepared = soft
+      .map((constraint) => spreadOf(constraint, [constraint.topologyKey], pod, world))
+      .filter(({ counts }) => counts.size > 0);
     const weights = prepared.map(({ counts }) => Math.log(counts.size + 2));
     return spanned(nodes, (node) => {
       let cost = 0;
