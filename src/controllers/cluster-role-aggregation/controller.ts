@@ -18,9 +18,12 @@ export function createClusterRoleAggregation({ client, informers, clock, hooks }
     hooks,
     reconcile: async (name) => {
       const role = roles.byKey(name);
-      const rules = role === undefined ? null : aggregatedRules(role, roles.list());
+      if (role === undefined) return undefined;
+      const rules = aggregatedRules(role, roles.list());
       if (rules === null) return undefined;
-      const applied = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata: { name }, rules };
+      // Without the uid an apply would bring back a role that has been deleted meanwhile.
+      const metadata = { name, uid: role.metadata.uid };
+      const applied = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata, rules };
       await client.patch(CLUSTER_ROLES, name, 'apply', applied, undefined, { fieldManager: MANAGER, force: true });
       return undefined;
     },

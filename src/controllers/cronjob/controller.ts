@@ -9,6 +9,7 @@ import { controllerOf, keyOf } from '../../client/meta.ts';
 import { CRON_JOBS, JOBS } from '../../client/resources.ts';
 import { isStatus } from '../../schema/status.ts';
 import { type Controller, type ReconcileResult, Reconciler } from '../framework/controller.ts';
+import { deleteObserved } from '../framework/delete-observed.ts';
 import type { Job } from '../framework/jobs.ts';
 import type { ControllerOptions } from '../framework/options.ts';
 import { BY_CONTROLLER, controllerReference, controllerUidIndex } from '../framework/owners.ts';
@@ -105,7 +106,7 @@ class CronJobController {
     if (cron === undefined) return undefined;
     const { uid = '' } = cron.metadata;
     const decision = decide(cron, this.#jobs.byIndex(BY_CONTROLLER, uid), this.#clock.now());
-    for (const { metadata } of decision.expired) await this.#delete(cron, metadata.name ?? '');
+    for (const { metadata } of decision.expired) await this.#delete(cron, metadata);
     const { status, error } = await this.#start(cron, decision);
     await this.#crons.setStatus(cron, status);
     for (const { type, reason, message } of decision.remarks) this.#recorder.event(cron, type, reason, message);
@@ -121,9 +122,9 @@ class CronJobController {
     if (start === null) return { status, error: null };
     let { active = [] } = status;
     try {
-      for (const { name = '', uid } of replace) {
-        await this.#delete(cron, name);
-        active = active.filter((job) => job.uid !== uid);
+      for (const replaced of replace) {
+        await this.#delete(cron, replaced);
+        active = active.filter((job) => job.uid !== replaced.uid);
       }
       const job = await this.#create(cron, start);
       if (controllerOf(job)?.uid !== cron.metadata.uid) return { status, error: null };
@@ -156,16 +157,15 @@ class CronJobController {
     }
   }
 
-  async #delete(cron: CronJob, name: string): Promise<void> {
+  async #delete(cron: CronJob, metadata: { readonly name?: string; readonly uid?: string }): Promise<void> {
+    const { name = '' } = metadata;
     const job = this.#jobs.get(cron.metadata.namespace, name);
     try {
-      await this.#client.delete(this.#target(cron), name, { propagationPolicy: 'Background' });
-      this.#recorder.event(cron, 'Normal', 'SuccessfulDelete', `Deleted job ${name}`);
+      if (await deleteObserved(this.#client, this.#target(cron), { metadata }, { propagationPolicy: 'Background' }))
+        this.#recorder.event(cron, 'Normal', 'SuccessfulDelete', `Deleted job ${name}`);
     } catch (error) {
-      if (!isStatus(error, 'NotFound')) {
-        this.#recorder.event(cron, 'Warning', 'FailedDelete', `Deleted job: ${(error as Error).message}`);
-        throw error;
-      }
+      this.#recorder.event(cron, 'Warning', 'FailedDelete', `Deleted job: ${(error as Error).message}`);
+      throw error;
     }
     if (job !== undefined) this.#crons.tracker.recordDelete(cron.metadata.uid ?? '', this.#jobs, job);
   }

@@ -3,6 +3,7 @@ import type { Informer } from '../../client/informer.ts';
 import { CONTROLLER_REVISIONS, DAEMON_SETS } from '../../client/resources.ts';
 import type { WriteTracker } from '../../client/write-tracker.ts';
 import { isStatus } from '../../schema/status.ts';
+import { deleteObserved } from '../framework/delete-observed.ts';
 import { controllerReference } from '../framework/owners.ts';
 import { decideClaims, Ownership } from '../framework/ownership.ts';
 import {
@@ -102,11 +103,7 @@ export class History {
     if (excess <= 0) return;
     const unused = old.filter(({ metadata }) => !live.has(metadata.labels?.[REVISION_LABEL] ?? ''));
     for (const revision of unused.sort((a, b) => a.revision - b.revision).slice(0, excess)) {
-      try {
-        await this.#client.delete(this.#target(set), revision.metadata.name ?? '');
-      } catch (error) {
-        if (!isStatus(error, 'NotFound')) throw error;
-      }
+      await deleteObserved(this.#client, this.#target(set), revision);
       this.#tracker.recordDelete(set.metadata.uid ?? '', this.#revisions, revision);
     }
   }

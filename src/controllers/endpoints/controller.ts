@@ -3,8 +3,8 @@ import { keyOf, splitKey } from '../../client/meta.ts';
 import { ENDPOINTS, PODS, SERVICES } from '../../client/resources.ts';
 import { WriteTracker } from '../../client/write-tracker.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { isStatus } from '../../schema/status.ts';
 import { type Controller, Reconciler, StaleCache } from '../framework/controller.ts';
+import { deleteObserved } from '../framework/delete-observed.ts';
 import type { Pod } from '../framework/objects.ts';
 import type { ControllerOptions } from '../framework/options.ts';
 import { podNetworkChanged } from '../framework/pod-changes.ts';
@@ -34,16 +34,13 @@ export function createEndpointsController({ client, informers, clock, hooks }: C
 
   async function reconcile(key: string): Promise<undefined> {
     const service = services.byKey(key);
-    const { namespace, name } = splitKey(key);
+    const { namespace } = splitKey(key);
     const target = { ...ENDPOINTS, namespace };
     const current = endpoints.byKey(key);
     if (service === undefined) {
       triggers.forget(key);
       // Whoever made it: what keeps its state in the Endpoints of a Service, as Patroni does, begins anew with the next one.
-      if (current === undefined) return undefined;
-      await client.delete(target, name).catch((error) => {
-        if (!isStatus(error, 'NotFound')) throw error;
-      });
+      if (current !== undefined) await deleteObserved(client, target, current);
       return undefined;
     }
     if (service.spec.selector === undefined || service.spec.type === 'ExternalName') return undefined;

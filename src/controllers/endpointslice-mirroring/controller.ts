@@ -2,8 +2,8 @@ import { keyOf, objectKey } from '../../client/meta.ts';
 import { ENDPOINT_SLICES, ENDPOINTS, SERVICES } from '../../client/resources.ts';
 import { WriteTracker } from '../../client/write-tracker.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { isStatus } from '../../schema/status.ts';
 import { type Controller, Reconciler, StaleCache } from '../framework/controller.ts';
+import { deleteObserved } from '../framework/delete-observed.ts';
 import type { ControllerOptions } from '../framework/options.ts';
 import type { Service } from '../framework/services.ts';
 import { type Endpoints, isMirrored, MANAGED_BY_LABEL, MANAGER, planMirror, SERVICE_NAME_LABEL } from './mirror.ts';
@@ -29,11 +29,7 @@ export function createEndpointSliceMirroring({ client, informers, clock, hooks }
     const target = { ...ENDPOINT_SLICES, namespace: key.slice(0, key.indexOf('/')) };
     for (const slice of plan.create) tracker.record(key, slices, await client.create(target, slice));
     for (const slice of plan.update) tracker.record(key, slices, await client.update(target, slice));
-    for (const slice of plan.remove) {
-      await client.delete(target, slice.metadata.name ?? '').catch((error) => {
-        if (!isStatus(error, 'NotFound')) throw error;
-      });
-    }
+    for (const slice of plan.remove) await deleteObserved(client, target, slice);
     return undefined;
   }
 

@@ -2,8 +2,8 @@ import type { Informer } from '../../client/informer.ts';
 import { keyOf, objectKey } from '../../client/meta.ts';
 import { ENDPOINT_SLICES, NODES, PODS, SERVICES } from '../../client/resources.ts';
 import { WriteTracker } from '../../client/write-tracker.ts';
-import { isStatus } from '../../schema/status.ts';
 import { type Controller, Reconciler, StaleCache } from '../framework/controller.ts';
+import { deleteObserved } from '../framework/delete-observed.ts';
 import type { Node, Pod } from '../framework/objects.ts';
 import type { ControllerOptions } from '../framework/options.ts';
 import { podNetworkChanged } from '../framework/pod-changes.ts';
@@ -47,13 +47,7 @@ export function createEndpointSliceController({ client, informers, clock, hooks 
       tracker.record(key, slices, await client.create(target, triggered(slice, trigger)));
     for (const slice of plan.update)
       tracker.record(key, slices, await client.update(target, triggered(slice, trigger)));
-    for (const slice of plan.remove) {
-      try {
-        await client.delete(target, slice.metadata.name ?? '');
-      } catch (error) {
-        if (!isStatus(error, 'NotFound')) throw error;
-      }
-    }
+    for (const slice of plan.remove) await deleteObserved(client, target, slice);
     return undefined;
   }
 

@@ -256,9 +256,9 @@ class HorizontalPodAutoscaler {
     const current = scale.spec.replicas ?? 0;
     const size = `New size: ${desired}; reason: ${reason}`;
     try {
-      const { name = '' } = scale.metadata;
+      const { name = '', uid } = scale.metadata;
       // Of the whole scale only this is ours to say.
-      await this.#client.patch(target, name, 'merge', { spec: { replicas: desired } }, 'scale');
+      await this.#client.patch(target, name, 'merge', { metadata: { uid }, spec: { replicas: desired } }, 'scale');
     } catch (error) {
       const { message } = error as Error;
       this.#recorder.event(autoscaler, 'Warning', 'FailedRescale', `${size}; error: ${message}`);

@@ -280,8 +280,8 @@ class JobController {
 
   async #release(job: Job, pod: Pod): Promise<void> {
     if (!isTracked(pod)) return;
-    const { namespace, name = '' } = pod.metadata;
-    const patch = { metadata: { '$deleteFromPrimitiveList/finalizers': [TRACKING] } };
+    const { namespace, name = '', uid } = pod.metadata;
+    const patch = { metadata: { uid, '$deleteFromPrimitiveList/finalizers': [TRACKING] } };
     try {
       const answer = await this.#client.patch<Pod>({ ...PODS, namespace: namespace! }, name, 'strategic', patch);
       this.#jobs.tracker.record(job.metadata.uid ?? '', this.#pods, answer);

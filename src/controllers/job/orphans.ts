@@ -51,8 +51,8 @@ export function createOrphanedJobPods({ client, informers, clock, hooks }: Contr
     reconcile: async (key) => {
       const pod = pods.byKey(key);
       if (pod === undefined || !isOrphan(pod) || !(await isGone(pod))) return undefined;
-      const { namespace, name = '' } = pod.metadata;
-      const patch = { metadata: { '$deleteFromPrimitiveList/finalizers': [TRACKING] } };
+      const { namespace, name = '', uid } = pod.metadata;
+      const patch = { metadata: { uid, '$deleteFromPrimitiveList/finalizers': [TRACKING] } };
       try {
         await client.patch({ ...PODS, namespace: namespace! }, name, 'strategic', patch);
       } catch (error) {

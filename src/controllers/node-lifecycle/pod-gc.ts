@@ -5,6 +5,7 @@ import { keyOf } from '../../client/meta.ts';
 import { NODES, PODS } from '../../client/resources.ts';
 import { isStatus } from '../../schema/status.ts';
 import { type Controller, Reconciler } from '../framework/controller.ts';
+import { deleteObserved } from '../framework/delete-observed.ts';
 import type { Node, Pod } from '../framework/objects.ts';
 import type { ControllerOptions } from '../framework/options.ts';
 import { OUT_OF_SERVICE, readyStatus } from './health.ts';
@@ -31,7 +32,7 @@ export function createPodGarbageCollector(
 
   async function fail(pod: Pod, orphaned: boolean): Promise<void> {
     const target = { ...PODS, namespace: pod.metadata.namespace! };
-    const name = pod.metadata.name ?? '';
+    const { name = '', uid } = pod.metadata;
     try {
       if (!isFinished(pod)) {
         const condition = {
@@ -42,12 +43,9 @@ export function createPodGarbageCollector(
           lastTransitionTime: rfc3339(clock.now()),
         };
         const status = { phase: 'Failed', ...(orphaned ? { conditions: [condition] } : {}) };
-        await client.patch(target, name, 'strategic', { status }, 'status');
+        await client.patch(target, name, 'strategic', { metadata: { uid }, status }, 'status');
       }
-      await client.delete(target, name, {
-        gracePeriodSeconds: 0,
-        ...(pod.metadata.uid === undefined ? {} : { preconditions: { uid: pod.metadata.uid } }),
-      });
+      await deleteObserved(client, target, pod, { gracePeriodSeconds: 0 });
     } catch (error) {
       if (!isStatus(error, 'NotFound')) throw error;
     }

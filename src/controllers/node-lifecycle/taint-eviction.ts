@@ -5,6 +5,7 @@ import { keyOf } from '../../client/meta.ts';
 import { NODES, PODS } from '../../client/resources.ts';
 import { isStatus } from '../../schema/status.ts';
 import { type Controller, Reconciler } from '../framework/controller.ts';
+import { deleteObserved } from '../framework/delete-observed.ts';
 import type { Node, Pod, Taint } from '../framework/objects.ts';
 import type { ControllerOptions } from '../framework/options.ts';
 import { toleratedMs } from './tolerations.ts';
@@ -69,15 +70,11 @@ export function createTaintEvictionController({
           target,
           pod.metadata.name ?? '',
           'strategic',
-          { status: { conditions: [condition] } },
+          { metadata: { uid: pod.metadata.uid }, status: { conditions: [condition] } },
           'status',
         );
       }
-      await client.delete(
-        target,
-        pod.metadata.name ?? '',
-        pod.metadata.uid === undefined ? {} : { preconditions: { uid: pod.metadata.uid } },
-      );
+      await deleteObserved(client, target, pod);
     } catch (error) {
       if (!isStatus(error, 'NotFound')) throw error;
     }

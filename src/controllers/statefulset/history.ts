@@ -4,6 +4,7 @@ import { controllerOf } from '../../client/meta.ts';
 import { CONTROLLER_REVISIONS } from '../../client/resources.ts';
 import type { WriteTracker } from '../../client/write-tracker.ts';
 import { isStatus } from '../../schema/status.ts';
+import { deleteObserved } from '../framework/delete-observed.ts';
 import { BY_CONTROLLER, controllerReference, ORPHANS } from '../framework/owners.ts';
 import type { ControllerRevision } from '../framework/revision-data.ts';
 import { selects } from '../framework/selector.ts';
@@ -78,11 +79,7 @@ export class History {
   /** `live`: names that must stay. */
   async truncate(set: StatefulSet, sorted: readonly ControllerRevision[], live: ReadonlySet<string>): Promise<void> {
     for (const revision of superfluousRevisions(set, sorted, live)) {
-      try {
-        await this.#client.delete(this.#target(set), revision.metadata.name ?? '');
-      } catch (error) {
-        if (!isStatus(error, 'NotFound')) throw error;
-      }
+      await deleteObserved(this.#client, this.#target(set), revision);
       this.#tracker.recordDelete(keyOfSet(set), this.#revisions, revision);
     }
   }

@@ -1,11 +1,11 @@
 import { systemRandom } from '../../base/random.ts';
+import type { Client } from '../../client/client.ts';
 import { EventBroadcaster } from '../../client/events.ts';
 import { InformerFactory } from '../../client/informer-factory.ts';
 import type { ManualClock } from '../../client/testing/manual-clock.ts';
-import type { MemoryClient } from '../../client/testing/memory-client.ts';
 
 /** What a controller under test gets beside its objects in memory and its time. */
-export const testOptions = <C extends MemoryClient>(clock: ManualClock, client: C) => ({
+export const testOptions = <C extends Client>(clock: ManualClock, client: C) => ({
   client,
   clock,
   informers: new InformerFactory(client, clock),

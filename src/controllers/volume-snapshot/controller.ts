@@ -6,6 +6,7 @@ import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES } from '../../client/resou
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import { Reconciler } from '../framework/controller.ts';
+import { deleteObserved } from '../framework/delete-observed.ts';
 import type { PersistentVolumeClaim } from '../framework/objects.ts';
 import type { ControllerOptions } from '../framework/options.ts';
 import {
@@ -166,7 +167,7 @@ export class VolumeSnapshots {
         });
         return;
       case 'delete-content':
-        await client.delete(VOLUME_SNAPSHOT_CONTENTS, step.content.metadata.name ?? '');
+        await deleteObserved(client, VOLUME_SNAPSHOT_CONTENTS, step.content);
         return;
       case 'set-status':
         await this.#setStatus(snapshot, step.status);
