@@ -1,4 +1,5 @@
-// The command line as one script, for which V8 keeps what it compiled (tools/compile-ahead.mjs makes both files): a fifth of a start.
+// Runs the command line as one script (made by tools/build.mjs) with V8's cache of its compiled code (made by
+// tools/compile-ahead.mjs), which saves a fifth of a start.
 const { existsSync, readFileSync } = require('node:fs');
 const { createRequire } = require('node:module');
 const { dirname, join, resolve } = require('node:path');
