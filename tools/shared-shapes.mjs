@@ -11,7 +11,7 @@ export const sharedShapes = {
   name: 'shared-shapes',
   setup(build) {
     build.onLoad({ filter: /[\\/]src[\\/].*\.ts$/ }, async ({ path }) => ({
-      contents: (await readFile(path, 'utf8')).replace(/\{(\s*)\.\.\.(?=[\w$([])/g, '{$1...null, ...'),
+      contents: (await readFile(path, 'utf8')).replace(/\{(\s*)\.\.\.(?=[\w$([{])/g, '{$1...null, ...'),
       loader: 'ts',
     }));
   },

@@ -1,16 +1,19 @@
 const pad = (value: number, width: number): string => String(value).padStart(width, '0');
 
-let lastSecond = Number.NaN;
-let lastText = '';
+/** By second. Objects are written with the times of their last few minutes, again and again, and can share the texts. */
+const texts = new Map<number, string>();
+const MOST_TEXTS = 1024;
 
 /** RFC 3339 with seconds: `2026-01-02T03:04:05Z`. */
 export function rfc3339(ms: number): string {
   const second = Math.floor(ms / 1000);
-  if (second !== lastSecond) {
-    lastText = `${new Date(second * 1000).toISOString().slice(0, 19)}Z`;
-    lastSecond = second;
+  let text = texts.get(second);
+  if (text === undefined) {
+    if (texts.size >= MOST_TEXTS) texts.clear();
+    text = `${new Date(second * 1000).toISOString().slice(0, 19)}Z`;
+    texts.set(second, text);
   }
-  return lastText;
+  return text;
 }
 
 function withFraction(ms: number, digits: number): string {

@@ -60,7 +60,7 @@ function machineCapacity(): Readonly<Record<string, string>> {
 
 /** From so many nodes on, memory is dearer than the time to collect garbage: pods may take gigabytes. */
 const MANY_NODES = 1_000;
-const HEAP_GROWTH = '--heap-growing-percent=25';
+const HEAP_GROWTH = '--heap-growing-percent=50';
 
 /** Starts the agent of one node; resolves once it is registered. */
 type Launch = (index: number) => Promise<unknown>;

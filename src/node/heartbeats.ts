@@ -112,7 +112,12 @@ export class Heartbeats {
     const sentAt = this.#clock.monotonic();
     const annotations = withChanges(known?.metadata.annotations ?? {}, { ...terms.sending(), [GIVEN_UP]: null });
     const ownerReferences = [{ apiVersion: 'v1', kind: 'Node', name, uid: node.metadata.uid ?? '' }];
-    const { annotations: _, ...rest } = known?.metadata ?? { name, namespace: 'kube-node-lease' };
+    // Field managers that are left out stay as they are, and the server need not read them.
+    const {
+      annotations: _,
+      managedFields: _managers,
+      ...rest
+    } = known?.metadata ?? { name, namespace: 'kube-node-lease' };
     const metadata = { ...rest, ownerReferences, ...(Object.keys(annotations).length === 0 ? {} : { annotations }) };
     const renewTime = rfc3339Micro(this.#clock.now());
     const spec = { holderIdentity: name, leaseDurationSeconds: Math.ceil(this.leaseMs / 1000), renewTime };
