@@ -48,3 +48,23 @@ tests:
           - exp_labels: { severity: warning, namespace: n, pod: db-1 }
             exp_annotations: { summary: n/db-1 is 500 behind its leader }
       - { eval_time: 10m, alertname: ReplicationLag, exp_alerts: [] }
+
+  # db-1 is cut off and reports no lag; db-2 is only scraped earlier than its leader; new-0 belongs to another set.
+  - interval: 1m
+    input_series:
+      - { series: 'ledger_store_last_index{namespace="n",pod="db-0"}', values: "1000+1000x12" }
+      - { series: 'ledger_store_last_index{namespace="n",pod="db-1"}', values: "1000x7 9000+1000x4" }
+      - { series: 'ledger_store_last_index{namespace="n",pod="db-2"}', values: "800+1000x12" }
+      - { series: 'ledger_store_last_index{namespace="n",pod="new-0"}', values: "0x12" }
+      - { series: 'ledger_store_replication_lag_entries{namespace="n",pod="db-1"}', values: "0x12" }
+      - { series: 'kube_pod_owner{namespace="n",pod="db-0",owner_kind="StatefulSet",owner_name="db"}', values: "1x12" }
+      - { series: 'kube_pod_owner{namespace="n",pod="db-1",owner_kind="StatefulSet",owner_name="db"}', values: "1x12" }
+      - { series: 'kube_pod_owner{namespace="n",pod="db-2",owner_kind="StatefulSet",owner_name="db"}', values: "1x12" }
+      - { series: 'kube_pod_owner{namespace="n",pod="new-0",owner_kind="StatefulSet",owner_name="new"}', values: "1x12" }
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: ReplicationLag
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: n, pod: db-1, owner_name: db }
+            exp_annotations: { summary: n/db-1 is 5000 behind its leader }
+      - { eval_time: 10m, alertname: ReplicationLag, exp_alerts: [] }

@@ -34,8 +34,21 @@ groups:
           summary: "{{ $labels.container }} of member {{ $labels.namespace }}/{{ $labels.pod }} was started again"
           description: "kubectl -n {{ $labels.namespace }} logs {{ $labels.pod }} -c {{ $labels.container }} --previous"
 
+      - record: member:ledger_store_last_index
+        expr: >-
+          ledger_store_last_index * on (namespace, pod) group_left (owner_name)
+          max by (namespace, pod, owner_name) (kube_pod_owner{owner_kind="StatefulSet"})
+
+      # A member that is cut off from its leader does not know that it is behind. So the last part counts the entries
+      # it lacks of those that its set had a while ago (not now: members are scraped at different moments).
       - alert: ReplicationLag
-        expr: pg_replication_lag_seconds > 30 or ledger_store_replication_lag_entries > 100
+        expr: >-
+          pg_replication_lag_seconds > 30
+          or ledger_store_replication_lag_entries > 100
+          or on (namespace, pod) (
+            max by (namespace, owner_name) (member:ledger_store_last_index offset 30s)
+            - on (namespace, owner_name) group_right member:ledger_store_last_index
+          ) > 0
         for: 1m
         labels: { severity: warning }
         annotations:

@@ -44,7 +44,13 @@ describe.skipIf(!has('prometheus') || !has('promtool'))('examples/monitoring', (
     const config = readFileSync(join(HERE, 'prometheus.yml'), 'utf8');
     writeFileSync(join(folder, 'prometheus.yml'), config.replaceAll('127.0.0.1:6443', host).replaceAll('15s', '1s'));
     const rules = readFileSync(join(HERE, 'rules.yml'), 'utf8');
-    writeFileSync(join(folder, 'rules.yml'), rules.replace(/for: \dm/g, 'for: 2s').replace('[10m]', '[20s]'));
+    writeFileSync(
+      join(folder, 'rules.yml'),
+      rules
+        .replace(/for: \dm/g, 'for: 2s')
+        .replace('[10m]', '[20s]')
+        .replace('offset 30s', 'offset 2s'),
+    );
     port = await new Promise((resolve) => {
       const server = createServer().listen(0, '127.0.0.1', () => {
         const address = server.address() as { port: number };
@@ -111,10 +117,20 @@ describe.skipIf(!has('prometheus') || !has('promtool'))('examples/monitoring', (
       metadata: { name: 'lost' },
       spec: { accessModes: ['ReadWriteOnce'], storageClassName: 'none', resources: { requests: { storage: '1Gi' } } },
     });
+    // Without the Service the member that starts again cannot find its leader, and misses what is written.
+    kubectl('delete', 'service/ledger-store');
     kubectl('exec', 'ledger-store-1', '--', 'sh', '-c', 'kill 1');
-    const wanted = ['ClaimUnbound', 'MemberRestarted', 'PodPending'];
-    await until('all three fire', async () => (await firing()).sort().join() === wanted.join(), 60_000);
+    await until('the restart is noticed', async () => (await firing()).includes('MemberRestarted'), 60_000);
+    const entries = '/api/v1/namespaces/default/pods/ledger-store-0:8080/proxy/entries';
+    execFileSync('kubectl', ['--kubeconfig', perdure.kubeconfig, 'create', '--raw', entries, '-f', '-'], {
+      input: 'missed',
+    });
+    const wanted = ['ClaimUnbound', 'MemberRestarted', 'PodPending', 'ReplicationLag'];
+    await until('all four fire', async () => (await firing()).sort().join() === wanted.join(), 60_000);
+    const behind = await query('ALERTS{alertname="ReplicationLag"}');
+    expect(behind.map(({ metric }) => metric.pod)).toEqual(['ledger-store-1']);
     kubectl('delete', 'pod/lost', 'pvc/lost');
+    kubectl('apply', '--server-side', '-f', join(root, 'examples', 'ledger-store', 'ledger-store.yaml'));
     await until('none fires', async () => (await firing()).length === 0, 60_000);
   });
 });
