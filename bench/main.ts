@@ -8,6 +8,7 @@ import { idle } from './scenarios/idle.ts';
 import { imageStarts } from './scenarios/images.ts';
 import { jobs } from './scenarios/jobs.ts';
 import { latency } from './scenarios/latency.ts';
+import { replicas } from './scenarios/replicas.ts';
 import { scheduling } from './scenarios/scheduling.ts';
 import { type Server, startPerdure } from './server.ts';
 
@@ -17,6 +18,7 @@ const SCENARIOS: readonly Scenario[] = [
   list,
   watch,
   ...bringUps,
+  ...replicas,
   latency,
   hundred,
   scheduling,
@@ -27,7 +29,7 @@ const SCENARIOS: readonly Scenario[] = [
 const HELP = `usage: npm run bench -- [SCENARIO…] [--server URL --token T | --cert F --key F] [--rounds N] [--json]
 
 Each scenario gets a fresh Perdure of its own, or the server of the URL. Figures are medians over the rounds.
-${SCENARIOS.map(({ name, what }) => `  ${name.padEnd(16)} ${what}`).join('\n')}
+${SCENARIOS.map(({ name, what }) => `  ${name.padEnd(30)} ${what}`).join('\n')}
 `;
 
 const { values, positionals } = parseArgs({
@@ -90,7 +92,7 @@ if (values.help) {
       results.push(figure);
       if (!values.json)
         process.stdout.write(
-          `${figure.name.padEnd(36)} ${figure.value.toFixed(figure.unit === '/s' ? 0 : 2).padStart(12)} ${figure.unit}\n`,
+          `${figure.name.padEnd(50)} ${figure.value.toFixed(figure.unit === '/s' ? 0 : 2).padStart(12)} ${figure.unit}\n`,
         );
     }
   }

@@ -65,21 +65,6 @@ export function statefulSet(name: string, { replicas, policy, claims }: SetOptio
   });
 }
 
-export function deployment(name: string, replicas: number): string {
-  const labels = { app: name };
-  const spec = { terminationGracePeriodSeconds: 1, automountServiceAccountToken: false };
-  return JSON.stringify({
-    apiVersion: 'apps/v1',
-    kind: 'Deployment',
-    metadata: { name },
-    spec: {
-      replicas,
-      selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec: { ...spec, containers: [{ name: 'c', image: 'nginx:1.25' }] } },
-    },
-  });
-}
-
 /** A pod of one application among many: even over zones, hosts filled evenly by all, no two members on one host. */
 export function placedPod(index: number, app: number): string {
   const labels = { app: `app-${app}`, 'part-of': 'bench' };

@@ -1,12 +1,11 @@
-import { drive, open, waitFor } from '../load.ts';
-import { deployment, type SetOptions, statefulSet } from '../objects.ts';
+import { open, waitFor } from '../load.ts';
+import { type SetOptions, statefulSet } from '../objects.ts';
 import type { RawClient } from '../raw-client.ts';
-import type { Figure, Scenario } from '../scenario.ts';
-import { peakMiB, usage } from '../server.ts';
+import type { Scenario } from '../scenario.ts';
+import { collection, create, ready, workloads } from '../workloads.ts';
 
-const APPS = '/apis/apps/v1/namespaces/default';
-export const SETS = `${APPS}/statefulsets`;
-const DEPLOYMENTS = `${APPS}/deployments`;
+const STATEFUL_SETS = collection('apps/v1', 'statefulsets');
+export const SETS = STATEFUL_SETS('default');
 
 /** Ready replicas over all objects of a kind, from one list. */
 export async function readyReplicas(client: RawClient, path: string): Promise<number> {
@@ -16,57 +15,16 @@ export async function readyReplicas(client: RawClient, path: string): Promise<nu
   return total;
 }
 
-interface Workloads {
-  readonly count: number;
-  readonly replicas: number;
-  readonly path: string;
-  readonly manifest: (name: string) => string;
-  readonly nodes?: number;
-}
-
-function bringUp(name: string, what: string, { count, replicas, path, manifest, nodes = 30 }: Workloads): Scenario {
-  return {
-    name,
-    what: `${count} ${what}, durable store`,
-    args: ['--runtime', 'simulated', '--nodes', String(nodes)],
-    async run(server) {
-      const clients = await open(server.endpoint, 8);
-      const start = performance.now();
-      await drive(clients, count, (client, i) => client.request('POST', path, manifest(`s${i}`)), [201]);
-      const wanted = count * replicas;
-      // Answering costs the server too: seldom enough not to be what is measured.
-      const everyMs = Math.max(20, wanted / 10);
-      await waitFor(async () => (await readyReplicas(clients[0]!, path)) >= wanted, 1_800_000, everyMs);
-      const figures: Figure[] = [{ name: `${name}: all Ready`, value: (performance.now() - start) / 1000, unit: 's' }];
-      if (server.pid !== 0) {
-        // Says more than wall time where others use the machine too.
-        figures.push({ name: `${name}: CPU of the server`, value: usage(server.pid).cpuSeconds, unit: 's' });
-        figures.push({ name: `${name}: peak memory`, value: peakMiB(server.pid), unit: 'MiB' });
-      }
-      for (const client of clients) client.close();
-      return figures;
-    },
-  };
-}
-
-function sets(name: string, count: number, options: SetOptions): Scenario {
+function sets(name: string, count: number, options: SetOptions, nodes = 30): Scenario {
   const { replicas, policy, claims } = options;
-  const what = `StatefulSets x ${replicas}, ${policy}${claims ? ', a claim per pod' : ''}`;
-  return bringUp(name, what, { count, replicas, path: SETS, manifest: (each) => statefulSet(each, options) });
+  const what = `StatefulSets x ${replicas} on ${nodes} nodes, ${policy}${claims ? ', a claim per pod' : ''}`;
+  const timed = [create(STATEFUL_SETS, (each) => statefulSet(each, options)), ready(STATEFUL_SETS, replicas)];
+  return workloads({ name, what, count, nodes, timed });
 }
 
-/** Kubernetes' own limits: 5,000 nodes and 150,000 pods. `share` of both. */
-export function limits(share: number): Scenario {
-  const [count, nodes, replicas] = [5_000 * share, 5_000 * share, 30];
-  const manifest = (name: string): string => statefulSet(name, { replicas, policy: 'Parallel', claims: false });
-  return bringUp(`${nodes}-nodes`, `StatefulSets x ${replicas} on ${nodes} nodes`, {
-    count,
-    replicas,
-    path: SETS,
-    manifest,
-    nodes,
-  });
-}
+/** Kubernetes' own limits are 5,000 nodes and 150,000 pods. */
+const large = (nodes: number): Scenario =>
+  sets(`${nodes}-nodes`, nodes, { replicas: 30, policy: 'Parallel', claims: false }, nodes);
 
 const ordered = (claims: boolean): SetOptions => ({ replicas: 3, policy: 'OrderedReady', claims });
 
@@ -77,14 +35,8 @@ export const bringUps: readonly Scenario[] = [
   sets('1000x3-parallel', 1000, { ...ordered(false), policy: 'Parallel' }),
   sets('100x3-claims', 100, ordered(true)),
   sets('1000x3-claims', 1000, ordered(true)),
-  bringUp('1000x3-deployments', 'Deployments x 3', {
-    count: 1000,
-    replicas: 3,
-    path: DEPLOYMENTS,
-    manifest: (name) => deployment(name, 3),
-  }),
-  limits(1 / 5),
-  limits(1),
+  large(1000),
+  large(5000),
 ];
 
 const REPLICAS = 100;
