@@ -1,5 +1,6 @@
 # Every night a backup of sts/ledger-store, of which two weeks are kept, and every Sunday a restore of the newest one that reads its data
 # and measures. A job that fails is there to see, and "perdure check" tells of backups that are late or never tested.
+# examples/patroni/backups.yaml also saves the log of its database, every five minutes.
 # Perdure has the image; for another cluster it is yours: Node.js with the package perdure in it.
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -77,14 +78,17 @@ rules:
     resources: [statefulsets]
     verbs: [get]
   - apiGroups: [""]
-    resources: [configmaps, secrets]
+    resources: [configmaps, secrets, serviceaccounts]
     verbs: [get]
   - apiGroups: [""]
     resources: [pods, services]
     verbs: [list]
-  - apiGroups: [policy]
-    resources: [poddisruptionbudgets]
-    verbs: [list]
+  - apiGroups: [policy, networking.k8s.io, rbac.authorization.k8s.io, perdure.dev]
+    resources: [poddisruptionbudgets, networkpolicies, roles, rolebindings, datapolicies]
+    verbs: [get, list]
+  - apiGroups: [perdure.dev]
+    resources: [backups, restores]
+    verbs: [list, create, patch, delete]
   - apiGroups: [""]
     resources: [pods/exec, pods/proxy]
     verbs: [get, create]
@@ -100,10 +104,14 @@ kind: Role
 metadata: { name: backups, namespace: restore-tests }
 rules:
   - apiGroups: [""]
-    resources: [namespaces, serviceaccounts]
+    resources: [namespaces]
     verbs: [get]
-  - apiGroups: ["", apps, policy]
-    resources: [configmaps, persistentvolumeclaims, poddisruptionbudgets, pods, secrets, services, statefulsets]
+  # A test can give the set only rights that stand here.
+  - apiGroups: [""]
+    resources: [configmaps, endpoints, persistentvolumeclaims, pods, secrets, serviceaccounts, services]
+    verbs: [get, list, watch, create, update, patch, delete]
+  - apiGroups: [apps, policy, networking.k8s.io, rbac.authorization.k8s.io]
+    resources: [statefulsets, poddisruptionbudgets, networkpolicies, roles, rolebindings]
     verbs: [get, list, create, patch, delete]
   - apiGroups: [""]
     resources: [pods/exec, pods/proxy]
@@ -119,8 +127,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: { name: backups }
 rules:
-  - apiGroups: [storage.k8s.io]
-    resources: [storageclasses]
+  - apiGroups: [storage.k8s.io, scheduling.k8s.io, rbac.authorization.k8s.io]
+    resources: [storageclasses, priorityclasses, clusterroles]
     verbs: [get]
   - apiGroups: [perdure.dev]
     resources: [dataprofiles]

@@ -74,19 +74,23 @@ spec:
                   description: "Asks the leader to hand over; {leader} and {candidate} stand for the names of the pods, {id} for the fact id of the candidate. One of http, exec and sql, as above."
                   type: object
                   properties: &request
-                    http:
+                    http: &http
                       type: object
                       required: [port, path]
                       properties:
                         port: { type: integer, minimum: 1, maximum: 65535 }
                         path: { type: string }
                         post: { type: object, x-kubernetes-preserve-unknown-fields: true }
-                    exec:
+                    exec: &exec
                       type: object
                       required: [command]
                       properties:
                         command: { type: array, minItems: 1, items: { type: string } }
                     sql: { type: string }
+                    otherwise:
+                      description: What is asked when `http` is refused with a status of 4xx.
+                      type: object
+                      properties: { http: *http, exec: *exec, sql: { type: string } }
                 leave:
                   description: "Asks a member that stays to strike one off that leaves for good; {leaving} and {id} stand for its pod and its fact id."
                   type: object
@@ -112,3 +116,46 @@ spec:
                       description: Prints all data that the running database can read.
                       type: array
                       items: { type: string }
+                    recover:
+                      description: "Replays what was loaded along {term} and until {at}, before any member runs; prints time, position and notes as JSON."
+                      type: array
+                      items: { type: string }
+                    log:
+                      description: For a restore to any moment (docs/backups.md); needs recover.
+                      type: object
+                      required: [mark, save, load]
+                      properties:
+                        mark:
+                          description: Writes the time into the log, and prints where that stands as JSON.
+                          type: array
+                          items: { type: string }
+                        save:
+                          description: "Prints the log from {from} of {fromTerm} to {to} of {term}."
+                          type: array
+                          items: { type: string }
+                        load:
+                          description: Takes what save has printed, one piece after the other.
+                          type: array
+                          items: { type: string }
+                        keptBy: { type: string, description: The setting that says how much log a member keeps. }
+                    rewrite:
+                      description: Regular expressions that are replaced in the commands, variables and configuration of a restored set.
+                      type: array
+                      items:
+                        type: object
+                        required: [match, to]
+                        properties: { match: { type: string }, to: { type: string } }
+                    shares:
+                      description: Regular expressions that show in those that a restored set would meet its source.
+                      type: array
+                      items:
+                        type: object
+                        required: [match, says]
+                        properties: { match: { type: string }, says: { type: string } }
+                    namespaceVariable: { type: string, description: Is set to the namespace of a restored member. }
+                    stateAnnotations:
+                      description: ConfigMaps and Endpoints with the labels of the members and one of these are deleted before a restore.
+                      type: array
+                      items: { type: string }
+                  x-kubernetes-validations:
+                    - { rule: "!has(self.log) || has(self.recover)", message: log needs recover }

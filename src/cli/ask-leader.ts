@@ -7,8 +7,9 @@ import type { Pod, StatefulSet } from '../operations/why/observed.ts';
 import type { KubeObject } from '../schema/object.ts';
 import { UserError } from './output.ts';
 
-interface Asked {
+export interface Asked {
   readonly set: KubeObject;
+  readonly pods: readonly Pod[];
   readonly profile: DataProfile;
   readonly leader: { readonly pod: Pod; readonly facts: MemberFacts };
 }
@@ -18,13 +19,14 @@ export async function askLeader(
   client: Client,
   connection: Connection,
   { namespace, name }: { readonly namespace: string; readonly name: string },
+  known?: DataProfile,
 ): Promise<Asked> {
   const { askMembers, doorOf, profileFor, profilesIn, runningOf } = await import('../operations/data/index.ts');
   const set = await client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name).catch((error: Error) => {
     throw new UserError(error.message);
   });
   const typed = set as unknown as StatefulSet;
-  const profile = profileFor(typed, await profilesIn(client));
+  const profile = known ?? profileFor(typed, await profilesIn(client));
   if (profile?.backup === undefined)
     throw new UserError(
       `no profile says how ${namespace}/${name} is backed up${profile === undefined ? '' : ` (${profile.name} does not)`}: see docs/backups.md`,
@@ -40,5 +42,5 @@ export async function askLeader(
     throw new UserError(
       `${leaders.length} members of ${namespace}/${name} say that they lead: perdure why sts/${name}`,
     );
-  return { set, profile, leader: { pod, facts } };
+  return { set, pods, profile, leader: { pod, facts } };
 }

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import type { Backup } from '../operations/backup/index.ts';
 import type { Pruned } from './backups/in-store.ts';
+import { Report } from './backups/report.ts';
 import { isDataDirNamed, withCommon } from './common.ts';
 import { UserError } from './output.ts';
 import { type ReachOptions, reach } from './reach.ts';
@@ -9,6 +10,7 @@ interface BackupOptions extends ReachOptions {
   readonly namespace?: string;
   readonly withSecrets?: boolean;
   readonly keyFile?: string;
+  readonly log?: boolean;
   readonly keep?: number;
 }
 
@@ -21,6 +23,7 @@ export function registerBackup(program: Command): void {
       .argument('<store>', 'where backups are kept: a directory, or s3://BUCKET/PREFIX'),
   )
     .option('-n, --namespace <namespace>', 'its namespace; default: that of the context')
+    .option('--log', 'copy only what it has logged since the last time, for a restore to any moment')
     .option('--with-secrets', 'also copy the Secrets it needs; whoever reads the backup reads them')
     .option('--key-file <file>', 'encrypt it for the keys in this file, which "age-keygen" makes')
     .option(
@@ -33,11 +36,14 @@ export function registerBackup(program: Command): void {
     .action(async (subject: string, address: string, options: BackupOptions, command: Command) => {
       const name = /^(?:sts|statefulsets?)\/([a-z0-9.-]+)$/.exec(subject)?.[1];
       if (name === undefined) throw new UserError(`${subject} is no StatefulSet: say sts/NAME.`);
-      const [{ prune }, { openStore }, { backUp }, { readKeys }] = await Promise.all([
+      if (options.log && (options.keep !== undefined || options.withSecrets))
+        throw new UserError('--keep and --with-secrets are for whole backups: leave them out, or --log.');
+      const [{ prune }, { openStore }, { backUp, backUpLog }, { readKeys }, { Records }] = await Promise.all([
         import('./backups/in-store.ts'),
         import('./backups/stores/index.ts'),
         import('./save-set.ts'),
         import('./backups/age/keys.ts'),
+        import('./backups/records.ts'),
       ]);
       const { withSecrets = false, keyFile, keep } = options;
       const recipients = keyFile === undefined ? null : readKeys(keyFile).recipients;
@@ -45,14 +51,18 @@ export function registerBackup(program: Command): void {
       const reached = await reach({ ...options, dataDirNamed: isDataDirNamed(command) });
       try {
         const place = { namespace: options.namespace ?? reached.connection.namespace, name };
-        const backup = await backUp(reached, place, store, { withSecrets, recipients });
+        const report = new Report(options.output);
+        const records = new Records(reached.client, report.warn);
+        const order = { ...reached, place, store, recipients, records, warn: report.warn };
+        const backup = await (options.log ? backUpLog(order) : backUp(order, withSecrets));
         const path = store.address(backup.metadata.name);
         const pruned = keep === undefined ? null : await prune(store, backup, keep);
-        process.stdout.write(
-          options.output === 'json'
-            ? `${JSON.stringify({ path, ...backup, ...pruned })}\n`
-            : `${[summary(path, backup), ...(pruned === null ? [] : fates(pruned))].join('\n')}\n`,
-        );
+        await records.deleted(place.namespace, pruned?.deleted ?? []);
+        report.end({ path, ...backup, ...pruned }, [
+          summary(path, backup),
+          ...(options.log ? [] : [`It is proved by a restore: perdure restore ${path} --test`]),
+          ...(pruned === null ? [] : fates(pruned)),
+        ]);
       } finally {
         reached.client.close();
       }
@@ -64,10 +74,11 @@ function countOf(text: string): number {
   throw new UserError(`--keep takes a whole number from 1, not "${text}".`);
 }
 
-const fates = ({ deleted, left }: Pruned): readonly string[] => [
+const fates = ({ deleted, left, deletedLogPieces }: Pruned): readonly string[] => [
   ...deleted.map((path) => `deleted ${path}`),
+  ...(deletedLogPieces > 0 ? [`deleted the log before the backups that stay (pieces: ${deletedLogPieces})`] : []),
   ...left.map((path) => `left ${path}: it has files that perdure did not put there`),
 ];
 
 const summary = (path: string, { spec, status }: Backup): string =>
-  `${path}: ${status.bytes} bytes from ${spec.member}, all data until ${status.holdsUntil}\nIt is proved by a restore: perdure restore ${path} --test`;
+  `${path}: ${status.bytes} bytes from ${spec.member}, all data until ${status.holdsUntil}`;

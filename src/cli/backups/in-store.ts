@@ -1,6 +1,7 @@
 import { type Backup, byAge, newestBefore, outdated } from '../../operations/backup/index.ts';
 import { UserError } from '../output.ts';
 import { describedIn } from './description.ts';
+import { pruneLog, type SetOfLog } from './log-pieces.ts';
 import { type BackupStore, DESCRIPTION } from './stores/index.ts';
 
 /** Each of these, as it is or encrypted. */
@@ -54,10 +55,18 @@ export async function nameOf(store: BackupStore, given: string, moment?: string)
   );
 }
 
+/** The backups of one set, and not of another of its name; the newest first. */
+export async function backupsOfVery(store: BackupStore, { statefulSet, uid }: SetOfLog): Promise<readonly Backup[]> {
+  return byAge(
+    (await backupsOf(store, statefulSet)).map(({ backup }) => backup).filter(({ spec }) => spec.uid === uid),
+  );
+}
+
 export interface Pruned {
   readonly deleted: readonly string[];
   /** Would have gone, but for files that are not ours. */
   readonly left: readonly string[];
+  readonly deletedLogPieces: number;
 }
 
 /** Deletes what is outdated of the very set that this backup is of. */
@@ -77,5 +86,7 @@ export async function prune(store: BackupStore, { metadata, spec }: Backup, keep
     if (!isShared) await store.remove(name, files);
     (isShared ? left : deleted).push(store.address(name));
   }
-  return { deleted, left };
+  // One that stays only for having been proved holds back no log: that would grow for as long as tests fail.
+  const newest = byAge(same.map(({ backup }) => backup)).slice(0, keep);
+  return { deleted, left, deletedLogPieces: await pruneLog(store, spec, newest) };
 }

@@ -57,7 +57,10 @@ export class KeptBackup {
    */
   static async open(address: string, keyFile: string | undefined, moment?: string): Promise<KeptBackup> {
     const { store, name: given } = await storeOf(address);
-    const name = await nameOf(store, given, moment);
+    return KeptBackup.named(store, await nameOf(store, given, moment), keyFile);
+  }
+
+  static async named(store: BackupStore, name: string, keyFile: string | undefined): Promise<KeptBackup> {
     const fail = (what: string) => (error: Error) => {
       throw new UserError(`${store.address(name)}${what}: ${error.message}`);
     };
@@ -73,6 +76,10 @@ export class KeptBackup {
       return new KeptBackup(place, backup, manifests);
     };
     return read().catch(fail(' cannot be restored'));
+  }
+
+  get store(): BackupStore {
+    return this.#place.store;
   }
 
   /** Fails at the end where they are others than those that were saved. */
@@ -94,11 +101,12 @@ export class KeptBackup {
   }
 
   /** Its data were read in a database. */
-  async verified(restoreSeconds: number): Promise<void> {
+  async verified(restoreSeconds: number): Promise<Backup> {
     const { store, name } = this.#place;
     const status = { ...this.backup.status, verifiedAt: rfc3339(systemClock.now()), restoreSeconds };
     // What was deleted meanwhile must not look like a backup again.
     if (!(await store.list(name)).has(name)) throw new UserError(`${this.address} was deleted during its test`);
     await store.replace(name, DESCRIPTION, stringify({ ...this.backup, status }));
+    return { ...this.backup, status };
   }
 }

@@ -1,47 +1,66 @@
-import { systemClock } from '../../base/clock.ts';
-import type { Client } from '../../client/client.ts';
-import type { Connection } from '../../client/kubeconfig.ts';
-import { applyManifests, type Manifest } from '../../client/manifests/index.ts';
+import type { Client, Target } from '../../client/client.ts';
 import {
+  CONFIG_MAPS,
+  ENDPOINTS,
   NAMESPACES,
   PERSISTENT_VOLUME_CLAIMS,
+  PERSISTENT_VOLUMES,
   PODS,
   SECRETS,
   SERVICE_ACCOUNTS,
   STATEFUL_SETS,
-  STORAGE_CLASSES,
 } from '../../client/resources.ts';
 import { targetOf } from '../../client/target-of.ts';
-import { firstClaims, loaderName, namesNeeded } from '../../operations/backup/index.ts';
-import type { StatefulSet } from '../../operations/why/observed.ts';
-import type { ResourceId } from '../../schema/object.ts';
+import {
+  firstMember,
+  isMissing,
+  isStateOf,
+  loaderName,
+  namesNeeded,
+  nullIfMissing,
+} from '../../operations/backup/index.ts';
+import { DATA_PROFILES } from '../../operations/data/profile.ts';
+import { DATA_POLICIES } from '../../operations/policy/policy.ts';
+import type { KubeObject, ResourceId } from '../../schema/object.ts';
+import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import { isStatus } from '../../schema/status.ts';
 import { UserError } from '../output.ts';
-import type { KeptBackup } from './kept.ts';
+import type { Task } from './task.ts';
 import { POD_MS, until } from './until.ts';
 
 /** What marks a namespace in which a test may overwrite and delete. */
 const FOR_TESTS = 'perdure.dev/restore-test';
+/** Others may depend on these: like all that belongs to the cluster, they are taken as they are where they exist. */
+const SHARED = ['ServiceAccount', 'Role', 'RoleBinding', 'NetworkPolicy'];
+const fieldManager = 'perdure-restore';
 
-/** Where a restore goes. */
-export interface Task {
-  readonly client: Client;
-  readonly connection: Connection;
-  readonly namespace: string;
-  readonly kept: KeptBackup;
-  readonly test: boolean;
+interface Placed {
+  readonly target: Target;
+  readonly object: KubeObject;
 }
 
-/** Nothing is written where something is: neither a set, nor a claim with data of another. */
-export async function checkPlace({ client, namespace, kept }: Task, set: StatefulSet): Promise<void> {
-  const exists = (target: ResourceId, name: string): Promise<boolean> =>
-    client.get({ ...target, namespace }, name).then(
-      () => true,
-      (error: unknown) => {
-        if (isStatus(error, 'NotFound')) return false;
-        throw error;
-      },
-    );
+/** The objects of Kubernetes' own kinds. */
+const placed = ({ objects, namespace }: Task): readonly Placed[] =>
+  objects.flatMap((object) => {
+    const target = targetOf({ ...object, metadata: { namespace } });
+    return target === null ? [] : { target, object };
+  });
+
+/** Where members of such a set noted who leads. */
+async function stateIn({ client, namespace, set, profile }: Task): Promise<readonly Placed[]> {
+  if (profile.backup?.stateAnnotations === undefined) return [];
+  const found: Placed[] = [];
+  for (const target of [CONFIG_MAPS, ENDPOINTS].map((resource): Target => ({ ...resource, namespace })))
+    for (const object of (await client.list<KubeObject>(target)).items)
+      if (isStateOf(set, profile, object)) found.push({ target, object });
+  return found;
+}
+
+/** Nothing is written where something is: neither a set, nor a claim with data of another, nor a pod that would be taken for a member. */
+export async function checkPlace(task: Task): Promise<void> {
+  const { client, namespace, set, objects } = task;
+  const exists = async (target: ResourceId, name: string): Promise<boolean> =>
+    (await client.get({ ...target, namespace }, name).catch(nullIfMissing)) !== null;
   const taken = [`statefulset ${set.metadata.name}`];
   if (!(await exists(STATEFUL_SETS, set.metadata.name ?? ''))) taken.length = 0;
   const { items } = await client.list({ ...PERSISTENT_VOLUME_CLAIMS, namespace });
@@ -49,12 +68,20 @@ export async function checkPlace({ client, namespace, kept }: Task, set: Statefu
     for (const { metadata } of items)
       if (metadata.name?.startsWith(`${template.metadata?.name}-${set.metadata.name}-`))
         taken.push(`pvc ${metadata.name}`);
+  const peers = (await stateIn(task)).map(({ object }) =>
+    labelSelectorMatcher({ matchLabels: object.metadata.labels ?? {} }),
+  );
+  for (const { metadata } of (await client.list({ ...PODS, namespace })).items)
+    if (
+      [loaderName(set), firstMember(set)].includes(metadata.name ?? '') ||
+      peers.some((each) => each.matches(metadata.labels))
+    )
+      taken.push(`pod ${metadata.name}`);
   if (taken.length > 0)
     throw new UserError(
       `${namespace} has ${taken.join(', ')} already: nothing was changed. Name another namespace with -n.`,
     );
-  const secrets = kept.manifests.filter(({ object }) => object.kind === 'Secret');
-  const saved = new Set(secrets.map(({ object }) => object.metadata.name));
+  const saved = new Set(objects.filter(({ kind }) => kind === 'Secret').map(({ metadata }) => metadata.name));
   for (const secret of namesNeeded(set).secrets)
     if (!saved.has(secret) && !(await exists(SECRETS, secret)))
       throw new UserError(
@@ -62,13 +89,10 @@ export async function checkPlace({ client, namespace, kept }: Task, set: Statefu
       );
 }
 
-/** All but the set itself. Classes of the cluster are taken as they are. */
-export async function prepare({ client, namespace, kept, test }: Task): Promise<void> {
-  const missing = (error: unknown): boolean => {
-    if (isStatus(error, 'NotFound')) return true;
-    throw error;
-  };
-  if (await client.get(NAMESPACES, namespace).then(() => false, missing))
+/** All that the set needs before it starts. */
+export async function prepare(task: Task): Promise<void> {
+  const { client, namespace, changed, test, warn } = task;
+  if ((await client.get(NAMESPACES, namespace).catch(nullIfMissing)) === null)
     await client.create(NAMESPACES, {
       ...{ apiVersion: 'v1', kind: 'Namespace' },
       metadata: { name: namespace, ...(test ? { labels: { [FOR_TESTS]: 'true' } } : {}) },
@@ -76,16 +100,38 @@ export async function prepare({ client, namespace, kept, test }: Task): Promise<
   await until('the namespace has its service account', POD_MS, () =>
     client.get({ ...SERVICE_ACCOUNTS, namespace }, 'default').then(() => true),
   );
-  const others: Manifest[] = [];
-  for (const manifest of kept.manifests) {
-    const { object } = manifest;
-    if (object.kind === 'StatefulSet') continue;
-    if (object.kind !== 'StorageClass')
-      others.push({ ...manifest, object: { ...object, metadata: { ...object.metadata, namespace } } });
-    else if (await client.get(STORAGE_CLASSES, object.metadata.name ?? '').then(() => false, missing))
-      others.push(manifest);
+  for (const { target, object } of await stateIn(task)) {
+    await client.delete(target, object.metadata.name ?? '').catch(nullIfMissing);
+    warn(`deleted ${target.resource}/${object.metadata.name}, which members that are gone had left`);
   }
-  await applyManifests(others, { client, clock: systemClock, fieldManager: 'perdure-restore' });
+  for (const { target, object } of placed(task)) {
+    const { name = '' } = object.metadata;
+    const isShared = target.namespace === undefined || SHARED.includes(object.kind ?? '');
+    try {
+      if (isShared && (await client.get(target, name).catch(nullIfMissing)) !== null) continue;
+      await client.patch(target, name, 'apply', object, undefined, { fieldManager, force: true });
+    } catch (error) {
+      const text = `${object.kind} ${name} was refused: ${(error as Error).message}`;
+      // Who may not grant rights can restore where somebody else has.
+      if (isShared && isStatus(error, 'Forbidden')) warn(text);
+      else throw new UserError(text);
+    }
+  }
+  if (changed.length > 0 && !test) warn(`changed, to keep it apart from its source: ${changed.join(', ')}`);
+}
+
+/** Its DataProfile and DataPolicy, unless they are there. The set runs without them. */
+export async function applyPolicy({ client, namespace, objects, warn }: Task): Promise<void> {
+  for (const [kind, target] of Object.entries({
+    DataProfile: DATA_PROFILES,
+    DataPolicy: { ...DATA_POLICIES, namespace },
+  }))
+    for (const object of objects.filter((each) => each.kind === kind))
+      await client.create(target, object, { fieldManager }).catch((error: unknown) => {
+        if (isStatus(error, 'AlreadyExists')) return;
+        const why = isMissing(error) ? 'this cluster lacks the definition of its kind' : (error as Error).message;
+        warn(`${kind} ${object.metadata.name} was not restored: ${why}`);
+      });
 }
 
 export async function checkSetAside(client: Client, namespace: string): Promise<void> {
@@ -98,15 +144,47 @@ export async function checkSetAside(client: Client, namespace: string): Promise<
     );
 }
 
-/** All that a restore makes in a namespace. What is gone, or cannot be deleted, is no reason to leave the rest. */
-export async function takeAway({ client, namespace, kept }: Task, set: StatefulSet): Promise<void> {
-  const remove = (target: ResourceId, name = ''): Promise<unknown> =>
-    client.delete({ ...target, namespace }, name, { propagationPolicy: 'Background' }).catch(() => null);
-  await remove(STATEFUL_SETS, set.metadata.name);
-  await remove(PODS, loaderName(set));
-  for (const { metadata } of firstClaims(set)) await remove(PERSISTENT_VOLUME_CLAIMS, metadata.name);
-  for (const { object } of kept.manifests) {
-    const target = object.kind === 'StorageClass' ? null : targetOf(object);
-    if (target !== null) await remove(target, object.metadata.name);
+export const untilGone = ({ client, namespace }: Task, target: ResourceId, name: string): Promise<void> =>
+  until(
+    `${target.resource}/${name} in ${namespace} is gone`,
+    POD_MS,
+    async () => (await client.get({ ...target, namespace }, name).catch(nullIfMissing)) === null,
+  );
+
+/** What is gone, or cannot be deleted, is no reason to leave the rest. */
+const remove = ({ client, namespace }: Task, target: ResourceId, name = ''): Promise<unknown> =>
+  client.delete({ ...target, namespace }, name, { propagationPolicy: 'Background' }).catch(() => null);
+
+/** Takes away the data that a restore has loaded. A class that retains volumes would keep a copy of the database for each test. */
+export async function unload(task: Task): Promise<void> {
+  const { client, namespace, set, objects, scratch, warn } = task;
+  if (scratch.size > 0) await remove(task, PODS, loaderName(set));
+  for (const name of scratch) {
+    const claim = await client.get<KubeObject>({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name).catch(() => null);
+    const { volumeName, storageClassName } = claim?.spec ?? {};
+    const isRetained = objects.some(
+      (each) => each.metadata.name === storageClassName && each.reclaimPolicy === 'Retain',
+    );
+    // Only one that was made for this very claim.
+    if (isRetained && volumeName === `pvc-${claim?.metadata.uid}`)
+      await client
+        .patch(PERSISTENT_VOLUMES, volumeName, 'merge', { spec: { persistentVolumeReclaimPolicy: 'Delete' } })
+        .catch(() =>
+          warn(
+            `PersistentVolume ${volumeName} stays with a copy of the data, since its class retains it. --storage-class names another.`,
+          ),
+        );
+    await remove(task, PERSISTENT_VOLUME_CLAIMS, name);
   }
+}
+
+/** All that a restore makes in a namespace, and what its member made there. */
+export async function takeAway(task: Task): Promise<void> {
+  const { set, profile } = task;
+  await remove(task, STATEFUL_SETS, set.metadata.name);
+  await unload(task);
+  // It writes its state until it has ended, and needs its rights for that.
+  if (profile.backup?.stateAnnotations !== undefined) await untilGone(task, PODS, firstMember(set)).catch(() => null);
+  for (const { target, object } of [...placed(task).toReversed(), ...(await stateIn(task).catch(() => []))])
+    if (target.namespace !== undefined) await remove(task, target, object.metadata.name);
 }

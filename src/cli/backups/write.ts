@@ -1,5 +1,6 @@
 import { PassThrough, Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
 import { stringify } from 'yaml';
 import type { Backup } from '../../operations/backup/index.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -15,6 +16,8 @@ interface Content {
   readonly manifests: readonly KubeObject[];
   /** Who can read it; null: everybody who may read the store. */
   readonly recipients: readonly Buffer[] | null;
+  /** With gzip. */
+  readonly compress?: boolean;
   /** Writes all data, and leaves the stream open. */
   save(output: Writable): Promise<void>;
   describe(written: Written): Backup;
@@ -25,7 +28,7 @@ const yaml = (objects: readonly object[]): string => objects.map((object) => str
 /** Puts a backup into a store; what fails half-way leaves nothing that looks like one. */
 export async function writeBackup(
   store: BackupStore,
-  { name, manifests, recipients, save, describe }: Content,
+  { name, manifests, recipients, compress = false, save, describe }: Content,
 ): Promise<Backup> {
   const draft = await store.begin(name);
   const write = async (file: string, content: AsyncIterable<Buffer>): Promise<Written> => {
@@ -34,7 +37,7 @@ export async function writeBackup(
     else await draft.write(`${file}.age`, digest.through(encrypt(content, recipients)));
     return digest.result();
   };
-  const output = new PassThrough();
+  const output = compress ? createGzip({ level: 1 }) : new PassThrough();
   const stop = (): unknown => output.destroy(new Error('it was interrupted'));
   for (const signal of SIGNALS) process.on(signal, stop);
   try {

@@ -1,3 +1,5 @@
+import type { LogSpan } from './log.ts';
+
 /** What stands beside the data of a backup: enough for another cluster. */
 export interface Backup {
   readonly apiVersion: 'perdure.dev/v1alpha1';
@@ -24,6 +26,8 @@ export interface BackupStatus {
   readonly position: number | null;
   readonly version: string | null;
   readonly format: string | null;
+  /** Which part of the log it spans. A piece of the log is described as a backup is. */
+  readonly log?: LogSpan;
   /** Of the data as they lie in the store. */
   readonly bytes: number;
   readonly sha256: string;

@@ -31,7 +31,7 @@ export function loader(set: StatefulSet, profile: DataProfile): KubeObject {
   const container = containerFor(set, profile)!;
   const templates = (set.spec.volumeClaimTemplates ?? []).map(({ metadata }) => metadata?.name ?? '');
   const mounts = (container.volumeMounts ?? []).filter(({ name }) => templates.includes(name));
-  const { name, image, imagePullPolicy, env, envFrom, securityContext } = container;
+  const { name, image, imagePullPolicy, env, envFrom, resources, securityContext } = container;
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -40,12 +40,15 @@ export function loader(set: StatefulSet, profile: DataProfile): KubeObject {
       restartPolicy: 'Never',
       terminationGracePeriodSeconds: 1,
       securityContext: spec?.securityContext,
+      serviceAccountName: spec?.serviceAccountName,
+      automountServiceAccountToken: false,
+      affinity: { nodeAffinity: spec?.affinity?.nodeAffinity },
       imagePullSecrets: spec?.imagePullSecrets,
       nodeSelector: spec?.nodeSelector,
       tolerations: spec?.tolerations,
       containers: [
         {
-          ...{ name, image, imagePullPolicy, env, envFrom, securityContext },
+          ...{ name, image, imagePullPolicy, env, envFrom, resources, securityContext },
           command: ['sh', '-c', 'trap "exit 0" TERM; while :; do sleep 1; done'],
           volumeMounts: mounts,
         },

@@ -1,11 +1,25 @@
-import type { Client } from '../../client/client.ts';
+import type { Client, Target } from '../../client/client.ts';
 import { asWritten } from '../../client/manifests/index.ts';
-import { CONFIG_MAPS, POD_DISRUPTION_BUDGETS, SECRETS, SERVICES, STORAGE_CLASSES } from '../../client/resources.ts';
+import {
+  CLUSTER_ROLES,
+  CONFIG_MAPS,
+  NETWORK_POLICIES,
+  POD_DISRUPTION_BUDGETS,
+  SECRETS,
+  SERVICE_ACCOUNTS,
+  SERVICES,
+  STORAGE_CLASSES,
+} from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
-import { isStatus } from '../../schema/status.ts';
-import { AT_REST } from '../policy/policy.ts';
-import type { Container, StatefulSet } from '../why/observed.ts';
+import { isStatus, StatusError } from '../../schema/status.ts';
+import { DATA_PROFILES } from '../data/profile.ts';
+import { AT_REST, DATA_POLICIES, LET_GO_ANNOTATION } from '../policy/policy.ts';
+import type { Container, Pod, StatefulSet } from '../why/observed.ts';
+
+const ROLES = { ...CLUSTER_ROLES, resource: 'roles' };
+const ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'rolebindings' };
+const PRIORITY_CLASSES = { group: 'scheduling.k8s.io', version: 'v1', resource: 'priorityclasses' };
 
 interface Names {
   readonly configMaps: ReadonlySet<string>;
@@ -41,50 +55,134 @@ export function namesNeeded({ spec }: StatefulSet): Names {
   return { configMaps: named(configMaps), secrets: named(secrets) };
 }
 
-/** A set with all it needs to run elsewhere, what others need first; Secrets only where they are asked for. */
-export async function manifestsFor(client: Client, set: KubeObject, withSecrets: boolean): Promise<KubeObject[]> {
-  const { namespace = '' } = set.metadata;
-  const typed = set as unknown as StatefulSet;
-  const { configMaps, secrets } = namesNeeded(typed);
-  const labels = typed.spec.template.metadata?.labels;
-  const classes = (typed.spec.volumeClaimTemplates ?? []).flatMap(({ spec }) => spec?.storageClassName ?? []);
-  const get = async (target: Parameters<Client['get']>[0], names: Iterable<string>): Promise<KubeObject[]> => {
-    const found = [...new Set(names)].map((name) => client.get<KubeObject>(target, name).catch(nullIfMissing));
-    return (await Promise.all(found)).flatMap((object) => object ?? []);
-  };
-  const [services, budgets, ...others] = await Promise.all([
-    client.list<KubeObject>({ ...SERVICES, namespace }),
-    client.list<KubeObject>({ ...POD_DISRUPTION_BUDGETS, namespace }),
-    get(STORAGE_CLASSES, classes),
-    get({ ...CONFIG_MAPS, namespace }, configMaps),
-    withSecrets ? get({ ...SECRETS, namespace }, secrets) : [],
-  ]);
-  const itsServices = services.items.filter(
-    ({ metadata, spec }) =>
-      metadata.name === typed.spec.serviceName ||
-      (spec?.selector !== undefined && labelSelectorMatcher({ matchLabels: spec.selector }).matches(labels)),
-  );
-  const itsBudgets = budgets.items.filter(
-    ({ spec }) => spec?.selector !== undefined && labelSelectorMatcher(spec.selector).matches(labels),
-  );
-  return [...others.flat(), ...itsServices, ...itsBudgets, ownPartitionLeftOut(set)].map(asWritten).map(placeless);
+interface Wanted {
+  readonly set: KubeObject;
+  readonly pods: readonly Pod[];
+  readonly profile: string;
+  readonly withSecrets: boolean;
 }
 
-const nullIfMissing = (error: unknown): null => {
-  if (isStatus(error, 'NotFound')) return null;
+/**
+ * A set with all it needs to run elsewhere; Secrets only where they are asked for. What a restore can do without, and may not be read,
+ * is named in `unread`: a backup without it is better than none.
+ */
+export async function manifestsFor(
+  client: Client,
+  { set, pods, profile, withSecrets }: Wanted,
+): Promise<{ readonly manifests: readonly KubeObject[]; readonly unread: readonly string[] }> {
+  const { namespace = '', name = '' } = set.metadata;
+  const typed = set as unknown as StatefulSet;
+  const { template, volumeClaimTemplates = [] } = typed.spec;
+  const here = (target: Target): Target => ({ ...target, namespace });
+  const read = async (target: Target, names?: Iterable<string | undefined>): Promise<readonly KubeObject[]> => {
+    if (names === undefined) return (await client.list<KubeObject>(target).catch(nullIfMissing))?.items ?? [];
+    const found = [...new Set(names)].map((each) =>
+      each ? client.get<KubeObject>(target, each).catch(nullIfMissing) : null,
+    );
+    return (await Promise.all(found)).flatMap((object) => object ?? []);
+  };
+  const unread: string[] = [];
+  const tryRead: typeof read = (target, names) =>
+    read(target, names).catch((error: unknown) => {
+      if (!isStatus(error, 'Forbidden')) throw error;
+      unread.push(target.resource);
+      return [];
+    });
+  const selectsBy =
+    (field: string) =>
+    ({ spec }: KubeObject): boolean =>
+      spec?.[field] !== undefined && labelSelectorMatcher(spec[field]).matches(template.metadata?.labels);
+
+  const account = template.spec.serviceAccountName || 'default';
+  // Every namespace has its own "default", and every account its own tokens.
+  const accounts = (await tryRead(here(SERVICE_ACCOUNTS), account === 'default' ? [] : [account])).map(
+    ({ secrets: _, ...rest }) => rest as KubeObject,
+  );
+  const bindings = (await tryRead(here(ROLE_BINDINGS))).flatMap((binding) => bindingFor(account, binding));
+  const bound = (kind: string): string[] =>
+    bindings.map(({ roleRef }) => roleRef as Reference).flatMap((role) => (role.kind === kind ? role.name : []));
+  const pulls = accounts.flatMap(({ imagePullSecrets = [] }) =>
+    (imagePullSecrets as Reference[]).map((each) => each.name),
+  );
+  const { configMaps, secrets } = namesNeeded(typed);
+  const policies = await tryRead(here(DATA_POLICIES), [name]);
+  const objects = [
+    ...(await read(
+      STORAGE_CLASSES,
+      volumeClaimTemplates.map(({ spec }) => spec?.storageClassName),
+    )),
+    ...(await tryRead(PRIORITY_CLASSES, [template.spec.priorityClassName])),
+    ...(await tryRead(DATA_PROFILES)).filter(({ metadata }) => metadata.name === profile),
+    ...accounts,
+    ...(await tryRead(CLUSTER_ROLES, bound('ClusterRole'))),
+    ...(await tryRead(here(ROLES), bound('Role'))),
+    ...bindings,
+    ...(await read(here(CONFIG_MAPS), configMaps)),
+    ...(await read(here(SECRETS), withSecrets ? [...secrets, ...pulls] : [])),
+    ...(await read(here(SERVICES))).filter((service) => isServiceOf(typed, pods, service)),
+    ...(await read(here(POD_DISRUPTION_BUDGETS))).filter(selectsBy('selector')),
+    // Those for all pods are the namespace's, and would shut in whatever else runs where the set is restored.
+    ...(await tryRead(here(NETWORK_POLICIES)))
+      .filter(selectsBy('podSelector'))
+      .filter(({ spec }) => !labelSelectorMatcher(spec.podSelector).matches({})),
+    ownPartitionLeftOut(set, policies.length > 0),
+    ...policies,
+  ];
+  return { manifests: objects.map(asWritten).map(placeless), unread };
+}
+
+/** Also where its whole kind is: that is answered without a reason. */
+export const isMissing = (error: unknown): boolean => error instanceof StatusError && error.code === 404;
+
+export const nullIfMissing = (error: unknown): null => {
+  if (isMissing(error)) return null;
   throw error;
 };
 
+interface Reference {
+  readonly kind?: string;
+  readonly name: string;
+  readonly namespace?: string;
+}
+
+/** For this account alone. Without a namespace it is that of the binding, so the source gets no rights where its copy runs. */
+function bindingFor(account: string, binding: KubeObject): readonly KubeObject[] {
+  const own = binding.metadata.namespace;
+  const isBound = ((binding.subjects ?? []) as Reference[]).some(
+    ({ kind, name, namespace }) => kind === 'ServiceAccount' && name === account && (namespace || own) === own,
+  );
+  return isBound ? [{ ...binding, subjects: [{ kind: 'ServiceAccount', name: account }] }] : [];
+}
+
+function isServiceOf(set: StatefulSet, pods: readonly Pod[], { metadata, spec }: KubeObject): boolean {
+  // Its policy makes it again.
+  if (metadata.ownerReferences?.some(({ kind }) => kind === 'DataPolicy')) return false;
+  if (metadata.name === set.spec.serviceName) return true;
+  const labels = set.spec.template.metadata?.labels ?? {};
+  const selector = Object.entries<string>(spec?.selector ?? {});
+  // The database writes its endpoints.
+  if (selector.length === 0)
+    return metadata.name === set.metadata.name || labelSelectorMatcher(set.spec.selector).matches(metadata.labels);
+  const worn = pods.map((pod) => pod.metadata.labels ?? {});
+  if (worn.some((each) => selector.every(([key, value]) => each[key] === value))) return true;
+  // For a role that no member has just now.
+  return (
+    selector.some(([key]) => key in labels) &&
+    selector.every(([key, value]) => (key in labels ? labels[key] === value : worn.some((each) => key in each)))
+  );
+}
+
 /** A DataPolicy of the other cluster writes its own. */
-function ownPartitionLeftOut(set: KubeObject): KubeObject {
+function ownPartitionLeftOut(set: KubeObject, hasPolicy: boolean): KubeObject {
   const { updateStrategy = {}, ...spec } = set.spec ?? {};
-  if (updateStrategy.rollingUpdate?.partition !== AT_REST) return set;
-  const { partition: _, ...rollingUpdate } = updateStrategy.rollingUpdate;
+  const { partition, ...rollingUpdate } = updateStrategy.rollingUpdate ?? {};
+  if (partition === undefined || (partition !== AT_REST && !hasPolicy)) return set;
   return { ...set, spec: { ...spec, updateStrategy: { ...updateStrategy, rollingUpdate } } };
 }
 
-/** The namespace is chosen when it is restored. */
+/** The namespace is chosen when it is restored. There an owner that is missing would get it deleted, and nobody ends a finalizer. */
 function placeless(object: KubeObject): KubeObject {
-  const { namespace: _, ...metadata } = object.metadata;
-  return { ...object, metadata };
+  const { namespace: _, ownerReferences: __, finalizers: ___, annotations, ...metadata } = object.metadata;
+  const kept = Object.entries(annotations ?? {}).filter(([key]) => key !== LET_GO_ANNOTATION);
+  return { ...object, metadata: { ...metadata, ...(kept.length > 0 && { annotations: Object.fromEntries(kept) }) } };
 }

@@ -1,3 +1,4 @@
+import { parseTime } from '../../base/time.ts';
 import type { Backup } from './backup.ts';
 
 /** The newest first. */
@@ -6,7 +7,7 @@ export const byAge = (backups: readonly Backup[]): Backup[] =>
 
 /** The newest that has nothing of after a moment (RFC 3339, UTC). One that does not say when its copy ended counts as of its beginning. */
 export const newestBefore = (backups: readonly Backup[], moment: string): Backup | undefined =>
-  byAge(backups).find(({ status }) => (status.endedAt ?? status.holdsUntil) <= moment);
+  byAge(backups).find(({ status }) => parseTime(status.endedAt ?? status.holdsUntil) <= parseTime(moment));
 
 /** Backups of a set that may go: all but the newest, and the newest of those whose data were read again. */
 export function outdated(backups: readonly Backup[], keep: number): readonly Backup[] {

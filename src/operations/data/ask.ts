@@ -1,3 +1,4 @@
+import { StatusError } from '../../schema/status.ts';
 import { databaseOf, imageName } from '../why/facts/databases.ts';
 import type { Container, Pod, StatefulSet } from '../why/observed.ts';
 import { extract } from './extract.ts';
@@ -75,8 +76,12 @@ export async function askFor(
   });
   await answerTo(JSON.parse(text) as Request, pod, containerFor(set, profile)?.name ?? '', door, ACT_WITHIN_MS).catch(
     (error: unknown) => {
+      // After any other failure the act may be under way.
+      if (act.otherwise !== undefined && error instanceof StatusError && error.code >= 400 && error.code < 500)
+        return askFor(act.otherwise, names, set, pod, profile, door);
       // Its answer is not read, so it need not be JSON.
-      if (!(error instanceof SyntaxError)) throw error;
+      if (error instanceof SyntaxError) return undefined;
+      throw error;
     },
   );
 }

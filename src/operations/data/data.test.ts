@@ -126,7 +126,7 @@ describe('facts', () => {
     [
       'patroni',
       { role: 'primary', server_version: 150018, xlog: { location: 50331648 }, timeline: 1 },
-      { role: 'leader', term: '1', received: '50331648', applied: '50331648', version: '150018' },
+      { role: 'leader', term: '1', received: '50331648', applied: '50331648', version: '150018', format: '15' },
     ],
     [
       'patroni',
@@ -136,7 +136,7 @@ describe('facts', () => {
         xlog: { received_location: 50331648, replayed_location: 50331000, replayed_timestamp: null, paused: false },
         timeline: 1,
       },
-      { role: 'follower', term: '1', received: '50331648', applied: '50331000', version: '150018' },
+      { role: 'follower', term: '1', received: '50331648', applied: '50331000', version: '150018', format: '15' },
     ],
     [
       'zookeeper',
@@ -233,6 +233,20 @@ describe('asking', () => {
       await expect(strikeOff(id)).rejects.toThrow('is no name');
     await strikeOff('10276657743932975437');
     expect(posts).toEqual([{ ID: '10276657743932975437' }]);
+  });
+
+  it('lets Patroni choose when it refuses the candidate, and only then', async () => {
+    const patroni = PROFILES.find(({ name }) => name === 'patroni');
+    const names = { leader: 'db-2', candidate: 'db-0' };
+    const posted = async (error) => {
+      const posts = [];
+      const door = { http: (_pod, _port, _path, post) => posts.push(post) && Promise.reject(error) };
+      await expect(askFor(patroni.handOver, names, set(), pod(2), patroni, door)).rejects.toBe(error);
+      return posts;
+    };
+    expect(await posted(new StatusError(412, '', 'no'))).toEqual([names, { leader: 'db-2' }]);
+    for (const error of [new NoAnswer(), new StatusError(503, '', 'unknown')])
+      expect(await posted(error)).toEqual([names]);
   });
 
   it('does not take a server that fails for one without profiles', async () => {

@@ -31,6 +31,8 @@ export interface Request {
   readonly exec?: { readonly command: readonly string[] };
   /** Run by psql in the container of the database, as its user. */
   readonly sql?: string;
+  /** Of an act: what is asked when `http` is refused with a status of 4xx. */
+  readonly otherwise?: Request;
 }
 
 /** One question to a member, and the facts in its answer. */
@@ -57,11 +59,40 @@ export interface DataProfile {
   readonly leave?: Request;
   /** Where each member counts the others for itself: asks one to forget `{leaving}`, which is gone, until it tells of fewer `voters`. */
   readonly forget?: Request;
-  /**
-   * Commands in the container of the database: `save` prints all its data as files, `load` takes that where no data are yet, and `read`
-   * prints all a running database can read, to prove that it can.
-   */
-  readonly backup?: Readonly<Record<'save' | 'load' | 'read', readonly string[]>>;
+  readonly backup?: BackupProfile;
+}
+
+/** Run in the container of the database. An argument that is a name in braces stands for its value, or for nothing. */
+type Command = readonly string[];
+
+/** How a database is copied, made anew, and kept apart from the one it was copied from. See docs/backups.md. */
+export interface BackupProfile {
+  /** Prints all data as files. */
+  readonly save: Command;
+  /** Takes that where no data are yet. */
+  readonly load: Command;
+  /** Replays what was loaded, along `{term}` and until `{at}`, before any member runs. Prints what it found as JSON. */
+  readonly recover?: Command;
+  /** Prints all a running database can read, to prove that it can. */
+  readonly read: Command;
+  readonly log?: {
+    /** Writes the time into the log, and prints where that stands as JSON. */
+    readonly mark: Command;
+    /** Prints the log from `{from}` of `{fromTerm}` to `{to}` of `{term}`. */
+    readonly save: Command;
+    /** Takes what `save` printed, one piece after the other; they may overlap. */
+    readonly load: Command;
+    /** The setting that says how much log a member keeps. */
+    readonly keptBy?: string;
+  };
+  /** Replaced in the commands, variables and configuration of a restored set. */
+  readonly rewrite?: readonly { readonly match: string; readonly to: string }[];
+  /** Signs in those that a restored set would meet its source. */
+  readonly shares?: readonly { readonly match: string; readonly says: string }[];
+  /** Tells a member in which namespace it finds the others. */
+  readonly namespaceVariable?: string;
+  /** ConfigMaps and Endpoints with the labels of the members and one of these say who leads. */
+  readonly stateAnnotations?: readonly string[];
 }
 
 /** The profile in a DataProfile object; its structure is checked by the definition (examples/data-profile). */

@@ -1,4 +1,12 @@
 import type { DataProfile } from '../profile.ts';
+import { postgresqlBackup } from './postgresql-backup.ts';
+
+/** Without the data directory a backup could be made, and not restored. */
+const VARIABLES = `export PGDATA="\${PATRONI_POSTGRESQL_DATA_DIR:-\${PGDATA:?set it, or PATRONI_POSTGRESQL_DATA_DIR, in the container}}"
+export PGUSER="\${PATRONI_SUPERUSER_USERNAME:-postgres}" PGPASSWORD="\${PATRONI_SUPERUSER_PASSWORD:-$PGPASSWORD}"
+PATH="\${PATRONI_POSTGRESQL_BIN_DIR:+$PATRONI_POSTGRESQL_BIN_DIR:}$PATH"`;
+
+const switchover = (post: object) => ({ http: { port: 8008, path: 'switchover', post } });
 
 export const patroni: DataProfile = {
   name: 'patroni',
@@ -24,9 +32,28 @@ export const patroni: DataProfile = {
         received: { json: ['.xlog.location', '.xlog.received_location', '.xlog.replayed_location'] },
         applied: { json: ['.xlog.location', '.xlog.replayed_location'] },
         version: { json: '.server_version' },
+        format: { json: '.server_version', match: '^(\\d+)\\d{4}$' },
       },
     },
   ],
   // Members are called as their pods are, as Patroni's own manifests for Kubernetes do.
-  handOver: { http: { port: 8008, path: 'switchover', post: { leader: '{leader}', candidate: '{candidate}' } } },
+  handOver: {
+    ...switchover({ leader: '{leader}', candidate: '{candidate}' }),
+    // In synchronous mode it takes none but its synchronous standby.
+    otherwise: switchover({ leader: '{leader}' }),
+  },
+  backup: {
+    ...postgresqlBackup(VARIABLES),
+    // Left out, it is "default", wherever the pod runs.
+    namespaceVariable: 'PATRONI_KUBERNETES_NAMESPACE',
+    stateAnnotations: ['initialize', 'config', 'leader', 'optime', 'acquireTime', 'sync_standby', 'member'],
+    shares: [
+      {
+        match:
+          '\\b(PATRONI_)?(ETCD3?|CONSUL|ZOOKEEPER|EXHIBITOR|RAFT)_(HOSTS?|URL|PROXY|SRV|DISCOVERY_DOMAIN|PARTNER_ADDRS)\\b|(^|[{,])\\s*"?(etcd3?|consul|zookeeper|exhibitor|raft)"?:(\\s|\\{)',
+        says: 'Patroni keeps its leader lock outside of the namespace',
+      },
+      { match: '^\\s*standby_cluster:', says: 'it follows a primary elsewhere' },
+    ],
+  },
 };

@@ -1,4 +1,5 @@
-import { type DataProfile, shell } from '../profile.ts';
+import type { DataProfile } from '../profile.ts';
+import { postgresqlBackup } from './postgresql-backup.ts';
 
 /**
  * One row, whether the member leads or follows. The end of the log is `received`, what queries see is `applied`. A leader's term is
@@ -15,15 +16,6 @@ const POSTGRES = `select json_build_object(
     then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end, '0/0'),
   'version', current_setting('server_version'),
   'format', current_setting('server_version_num')::int / 10000)`;
-
-/**
- * A base backup with the log that makes it whole, as one archive. A member made of it leads: it is the first of a new set.
- * https://www.postgresql.org/docs/current/app-pgbasebackup.html
- */
-const SAVE_POSTGRES = `exec pg_basebackup -U "\${POSTGRES_USER:-postgres}" --pgdata=- --format=tar --wal-method=fetch --checkpoint=fast`;
-const LOAD_POSTGRES = `set -e; umask 077; mkdir -p "$PGDATA"; [ -z "$(ls -A "$PGDATA")" ]
-tar -xf - -C "$PGDATA"; rm -f "$PGDATA/standby.signal" "$PGDATA/recovery.signal"; sync`;
-const READ_POSTGRES = `exec pg_dumpall -U "\${POSTGRES_USER:-postgres}"`;
 
 export const postgresql: DataProfile = {
   name: 'postgresql',
@@ -43,5 +35,5 @@ export const postgresql: DataProfile = {
       },
     },
   ],
-  backup: { save: shell(SAVE_POSTGRES), load: shell(LOAD_POSTGRES), read: shell(READ_POSTGRES) },
+  backup: postgresqlBackup(`export PGUSER="\${POSTGRES_USER:-postgres}"`),
 };

@@ -1,0 +1,173 @@
+# A backup of sts/pg every night, its log every five minutes, and every Sunday a restore of both that reads the data.
+# Any moment of the last 13 days can be restored. The log follows a backup, so take the first one at once:
+#   kubectl create job --from=cronjob/backup first
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: backups }
+spec:
+  accessModes: [ReadWriteOnce]
+  resources: { requests: { storage: 200Gi } }
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata: { name: backup }
+spec:
+  schedule: "0 2 * * *"
+  timeZone: Etc/UTC
+  concurrencyPolicy: Forbid
+  startingDeadlineSeconds: 3600
+  jobTemplate:
+    spec:
+      backoffLimit: 2
+      template:
+        spec:
+          serviceAccountName: backups
+          restartPolicy: Never
+          securityContext: { runAsUser: 65532, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
+          volumes:
+            - { name: store, persistentVolumeClaim: { claimName: backups } }
+          containers:
+            - name: perdure
+              image: example/perdure
+              # A store that outlives the cluster: s3://BUCKET/PREFIX here and below, with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and
+              # AWS_REGION or AWS_ENDPOINT_URL by envFrom. Then no volume is needed.
+              command: [perdure, backup, sts/pg, /backups, --with-secrets, --keep, "14"]
+              volumeMounts: [{ name: store, mountPath: /backups }]
+              securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata: { name: backup-log }
+spec:
+  schedule: "*/5 * * * *"
+  timeZone: Etc/UTC
+  concurrencyPolicy: Forbid
+  startingDeadlineSeconds: 300
+  jobTemplate:
+    spec:
+      backoffLimit: 2
+      activeDeadlineSeconds: 1800
+      template:
+        spec:
+          serviceAccountName: backups
+          restartPolicy: Never
+          securityContext: { runAsUser: 65532, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
+          volumes:
+            - { name: store, persistentVolumeClaim: { claimName: backups } }
+          containers:
+            - name: perdure
+              image: example/perdure
+              command: [perdure, backup, sts/pg, /backups, --log]
+              volumeMounts: [{ name: store, mountPath: /backups }]
+              securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata: { name: restore-test }
+spec:
+  schedule: "0 4 * * 0"
+  timeZone: Etc/UTC
+  concurrencyPolicy: Forbid
+  startingDeadlineSeconds: 3600
+  jobTemplate:
+    spec:
+      backoffLimit: 0
+      template:
+        spec:
+          serviceAccountName: backups
+          restartPolicy: Never
+          securityContext: { runAsUser: 65532, fsGroup: 65532, seccompProfile: { type: RuntimeDefault } }
+          volumes:
+            - { name: store, persistentVolumeClaim: { claimName: backups } }
+          containers:
+            - name: perdure
+              image: example/perdure
+              command: [perdure, restore, /backups/pg, --test-in, restore-tests, --storage-class, patroni-scratch]
+              volumeMounts: [{ name: store, mountPath: /backups }]
+              securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+---
+# The class of the members retains its volumes; those of tests are to go.
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata: { name: patroni-scratch }
+provisioner: perdure.dev/local
+volumeBindingMode: WaitForFirstConsumer
+---
+# Set aside for tests: these overwrite and delete what is in it.
+apiVersion: v1
+kind: Namespace
+metadata: { name: restore-tests, labels: { perdure.dev/restore-test: "true" } }
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: { name: backups }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: { name: backups }
+rules:
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [configmaps, secrets, serviceaccounts]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [pods, services]
+    verbs: [list]
+  - apiGroups: [policy, networking.k8s.io, rbac.authorization.k8s.io, perdure.dev]
+    resources: [poddisruptionbudgets, networkpolicies, roles, rolebindings, datapolicies]
+    verbs: [get, list]
+  - apiGroups: [perdure.dev]
+    resources: [backups, restores]
+    verbs: [list, create, patch, delete]
+  - apiGroups: [""]
+    resources: [pods/exec, pods/proxy]
+    verbs: [get, create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: { name: backups }
+subjects: [{ kind: ServiceAccount, name: backups, namespace: default }]
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: backups }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: { name: backups, namespace: restore-tests }
+rules:
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get]
+  # A test can give the set only rights that stand here.
+  - apiGroups: [""]
+    resources: [configmaps, endpoints, persistentvolumeclaims, pods, secrets, serviceaccounts, services]
+    verbs: [get, list, watch, create, update, patch, delete]
+  - apiGroups: [apps, policy, networking.k8s.io, rbac.authorization.k8s.io]
+    resources: [statefulsets, poddisruptionbudgets, networkpolicies, roles, rolebindings]
+    verbs: [get, list, create, patch, delete]
+  - apiGroups: [""]
+    resources: [pods/exec, pods/proxy]
+    verbs: [get, create]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: { name: backups, namespace: restore-tests }
+subjects: [{ kind: ServiceAccount, name: backups, namespace: default }]
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: backups }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: backups }
+rules:
+  - apiGroups: [storage.k8s.io, scheduling.k8s.io, rbac.authorization.k8s.io]
+    resources: [storageclasses, priorityclasses, clusterroles]
+    verbs: [get]
+  - apiGroups: [perdure.dev]
+    resources: [dataprofiles]
+    verbs: [list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: { name: backups }
+subjects: [{ kind: ServiceAccount, name: backups, namespace: default }]
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: backups }

@@ -1,0 +1,133 @@
+import type { KubeObject } from '../../schema/object.ts';
+import { labelSelectorMatcher } from '../../schema/selectors.ts';
+import { containerFor, type DataProfile } from '../data/index.ts';
+import type { Container, StatefulSet } from '../why/observed.ts';
+
+interface Move {
+  /** Namespaces. */
+  readonly from: string;
+  readonly to: string;
+  readonly profile: DataProfile;
+  readonly test: boolean;
+}
+
+interface Apart {
+  readonly objects: readonly KubeObject[];
+  /** Where something was rewritten; never what, which may be secret. */
+  readonly changed: readonly string[];
+  /** Why it would meet its source all the same. */
+  readonly shares: readonly string[];
+}
+
+/** The objects of a backup as a copy needs them that neither joins nor disturbs its source. */
+export function setApart(saved: readonly KubeObject[], { from, to, profile, test }: Move): Apart {
+  const { rewrite = [], shares: signs = [], namespaceVariable } = profile.backup ?? {};
+  const rules = [...rewrite, ...addressRules(saved, from, to)];
+  const [changed, shares] = [new Set<string>(), new Set<string>()];
+  const edit: Edit = (text, key, where) => {
+    for (const { match, says } of signs)
+      if (new RegExp(match, 'm').test(`${key}\n${text}`)) shares.add(`${says} (${where})`);
+    const edited =
+      text === from && /namespace$|(^|_)ns$/i.test(key)
+        ? to
+        : rules.reduce((all, rule) => all.replace(new RegExp(rule.match, 'gm'), rule.to), text);
+    if (edited !== text) changed.add(where);
+    return edited;
+  };
+  const objects = saved
+    .map((object) => withTexts(object, edit))
+    .map((object) => {
+      if (object.kind === 'Service' && test) return unpublished(object);
+      const isTold = object.kind === 'StatefulSet' && namespaceVariable !== undefined && shares.size === 0;
+      return isTold ? withNamespaceIn(namespaceVariable, object, profile) : object;
+    });
+  return { objects, changed: [...changed], shares: [...shares] };
+}
+
+/** `db-0.db.shop.svc`, `db.shop:5432`, `$(SERVICE).shop.svc`. Other Services of that namespace stay where they are. */
+function addressRules(
+  saved: readonly KubeObject[],
+  from: string,
+  to: string,
+): readonly { match: string; to: string }[] {
+  // Names of Services and namespaces have no character that means something in an expression.
+  const services = saved.filter(({ kind }) => kind === 'Service').map(({ metadata }) => `(?<![\\w-])${metadata.name}`);
+  return [
+    { match: `(?<=(?:[)}]|\\$\\w+)\\.)${from}(?=\\.svc\\b)`, to },
+    ...services.map((service) => ({ match: `(?<=${service}\\.)${from}(?=\\.svc\\b|[^\\w.-]|$)`, to })),
+  ];
+}
+
+type Edit = (text: string, key: string, where: string) => string;
+
+/** Goes through all that configures a member. */
+function withTexts(object: KubeObject, edit: Edit): KubeObject {
+  const { kind, metadata } = object;
+  if (kind === 'StatefulSet')
+    return withContainers(object, (container) => {
+      const { name, command, args, env } = container;
+      const word = (text: string): string => edit(text, '', `the command of container ${name}`);
+      const variables = env?.map((each) => {
+        const value = edit(each.value ?? '', each.name, `variable ${each.name}`);
+        return each.value === undefined ? each : { ...each, value };
+      });
+      return {
+        ...container,
+        ...(command && { command: command.map(word) }),
+        ...(args && { args: args.map(word) }),
+        ...(variables && { env: variables }),
+      };
+    });
+  if ((kind !== 'ConfigMap' && kind !== 'Secret') || object.data === undefined) return object;
+  const entries = Object.entries(object.data as Record<string, string>).map(([key, value]) => {
+    const where = `${key} of ${kind} ${metadata.name}`;
+    if (kind === 'ConfigMap') return [key, edit(value, key, where)];
+    // A key store has names in it too, and is signed.
+    return [key, atob(value).includes('\0') ? value : btoa(edit(atob(value), key, where))];
+  });
+  return { ...object, data: Object.fromEntries(entries) };
+}
+
+function withContainers(set: KubeObject, change: (container: Container) => Container): KubeObject {
+  const { template } = set.spec;
+  const { containers, initContainers } = template.spec;
+  const spec = {
+    ...template.spec,
+    containers: containers.map(change),
+    ...(initContainers && { initContainers: initContainers.map(change) }),
+  };
+  return { ...set, spec: { ...set.spec, template: { ...template, spec } } };
+}
+
+function withNamespaceIn(name: string, set: KubeObject, profile: DataProfile): KubeObject {
+  const database = containerFor(set as unknown as StatefulSet, profile);
+  const own = { name, valueFrom: { fieldRef: { apiVersion: 'v1', fieldPath: 'metadata.namespace' } } };
+  return withContainers(set, (container) => {
+    if (container !== database) return container;
+    const { env = [] } = container;
+    const isSet = env.some((each) => each.name === name);
+    return { ...container, env: isSet ? env.map((each) => (each.name === name ? own : each)) : [...env, own] };
+  });
+}
+
+/** A test takes no address, load balancer or DNS name that clients know the source by. */
+function unpublished(service: KubeObject): KubeObject {
+  if (service.spec.type === 'ExternalName') return service;
+  const { annotations: _, ...metadata } = service.metadata;
+  const inside = ['clusterIP', 'ports', 'publishNotReadyAddresses', 'selector'];
+  return {
+    ...service,
+    metadata,
+    spec: Object.fromEntries(Object.entries(service.spec).filter(([key]) => inside.includes(key))),
+  };
+}
+
+/** Whether members of such a set noted in this object who leads. A restored one would wait for that leader, or follow it. */
+export function isStateOf(set: StatefulSet, profile: DataProfile, { metadata }: KubeObject): boolean {
+  const { labels = {}, annotations = {} } = metadata;
+  return (
+    (profile.backup?.stateAnnotations ?? []).some((key) => key in annotations) &&
+    Object.keys(labels).length > 0 &&
+    labelSelectorMatcher({ matchLabels: labels }).matches(set.spec.template.metadata?.labels)
+  );
+}

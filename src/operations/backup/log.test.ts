@@ -1,0 +1,44 @@
+import { expect, it } from 'vitest';
+import { chainOf, type LogSpan, nextPiece } from './log.ts';
+
+const timeAt = (second: number): string => new Date(second * 1000).toISOString();
+/** One position a second; `ends`: where terms 1, 2 … ended. */
+const span = (from: number, to: number, ...ends: readonly number[]): LogSpan => ({
+  ...{ database: 'd', from, to, marked: to, time: timeAt(to), term: ends.length + 1 },
+  termEnds: Object.fromEntries(ends.map((end, index) => [index + 1, end])),
+});
+const backup = span(10, 20);
+const stranger = { ...span(40, 50, 25), term: 3 };
+
+it.each([
+  ['all of them', [span(5, 30), span(30, 40)], undefined, 2, 'end'],
+  ['no further than the moment', [span(10, 30), span(30, 40), span(45, 50)], 40, 2, 'moment'],
+  ['not to a later moment', [span(10, 30)], 31, 1, 'end'],
+  ['not over one that is missing', [span(10, 30), span(31, 40)], 35, 1, 'gap'],
+  ['not where the first is missing', [span(30, 40)], undefined, 0, 'gap'],
+  ['over two that overlap', [span(10, 30), span(10, 31)], undefined, 2, 'end'],
+  ['not into the backup', [span(5, 15)], undefined, 0, 'end'],
+  ['through one taken during the backup', [span(5, 15), span(15, 30)], undefined, 2, 'end'],
+  ['over two switchovers', [span(10, 30), span(30, 50, 35, 40)], undefined, 2, 'end'],
+  ['back to where a failover forked', [span(10, 30), span(25, 28, 25)], undefined, 2, 'end'],
+  ['not past a fork whose piece is missing', [span(10, 30), span(28, 40, 25)], undefined, 1, 'gap'],
+  ['not along a fork within the backup', [span(10, 40, 15)], undefined, 0, 'gap'],
+  ['not from a term that was given up', [span(10, 40, 30), stranger], undefined, 1, 'gap'],
+])('pieces lead on from a backup: %s', (_, pieces, moment, count, endsAt) => {
+  expect(chainOf(backup, pieces, moment === undefined ? undefined : timeAt(moment))).toEqual({ count, endsAt });
+});
+
+const after = (to: number, skips = false) => ({ after: { term: 1, to }, skips });
+
+it.each([
+  ['at the backup', undefined, span(0, 50), after(10)],
+  ['at the last one', span(10, 30), span(30, 50), after(30)],
+  ['at the last one, though a backup came since', span(0, 5), span(0, 50), after(5)],
+  ['where a failover forked', span(10, 30), span(0, 50, 25), after(25)],
+  ['at the backup after a gap', span(0, 5), span(8, 50), after(10, true)],
+  ['nowhere once the log is dropped', span(10, 30), span(31, 50), { broken: 'dropped' }],
+  ['nowhere when the backup has what was lost', span(10, 30), span(0, 50, 15), { broken: 'diverged' }],
+  ['nowhere when the database went back', span(10, 30), span(0, 25), { broken: 'rewound' }],
+])('the next piece begins %s', (_, last, has, next) => {
+  expect(nextPiece(backup, last, { ...has, oldest: has.from, position: has.to })).toEqual(next);
+});
