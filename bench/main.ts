@@ -5,6 +5,7 @@ import { api, list, watch } from './scenarios/api.ts';
 import { bringUps, hundred } from './scenarios/bring-up.ts';
 import { coldStart } from './scenarios/cold-start.ts';
 import { idle } from './scenarios/idle.ts';
+import { idlePolicy } from './scenarios/idle-policy.ts';
 import { imageStarts } from './scenarios/images.ts';
 import { jobs } from './scenarios/jobs.ts';
 import { latency } from './scenarios/latency.ts';
@@ -24,6 +25,7 @@ const SCENARIOS: readonly Scenario[] = [
   scheduling,
   ...jobs,
   idle,
+  idlePolicy,
   imageStarts,
 ];
 const HELP = `usage: npm run bench -- [SCENARIO…] [--server URL --token T | --cert F --key F] [--rounds N] [--json]

@@ -49,4 +49,12 @@ describe.skipIf(!kubectl || !older || !newer)('examples/redis under write load',
     await db.drainLeader();
     await db.nothingIsLost();
   });
+
+  it('comes back after a stop of all', async () => {
+    await db.kube.ok(['scale', 'sts/redis', '--replicas=0']);
+    await soon(db.pods).toEqual([]);
+    await db.kube.ok(['scale', 'sts/redis', '--replicas=3']);
+    await db.settled(3, NEW);
+    await db.nothingIsLost();
+  });
 });

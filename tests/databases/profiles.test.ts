@@ -1,0 +1,95 @@
+import { existsSync } from 'node:fs';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { has } from '../e2e/support/kubectl.ts';
+import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
+import { Operated, soon } from './support/operated.ts';
+import { imagesOf } from './support/releases.ts';
+
+const JARS = ['zookeeper', 'jetty9-server', 'jetty9-servlet', 'jetty9-security', 'jackson-databind'].map(
+  (name) => `/usr/share/java/${name}.jar`,
+);
+
+/** Debian's programs, for the profiles that no example has. */
+describe.skipIf(kubectl === undefined)('the profile of', () => {
+  let cluster: Cluster;
+  let db: Operated;
+  beforeAll(async () => {
+    cluster = await startCluster({ images: imagesOf('profiles', { mariadb: '/bin/sh', zookeeper: '/bin/sh' }) });
+  });
+  afterEach(async ({ task }) => {
+    await db.tellOf(task);
+    await db.kube.ok(['delete', 'sts', db.name]);
+  });
+  afterAll(() => cluster?.remove());
+
+  async function start(name, replicas, script) {
+    db = await Operated.in(cluster, name);
+    const labels = { 'app.kubernetes.io/name': name };
+    const command = ['sh', '-ec', `cd /data; n=$(hostname | sed 's/.*-//')\n${script}`];
+    const containers = [{ name, image: name, command, volumeMounts: [{ name: 'data', mountPath: '/data' }] }];
+    const template = { metadata: { labels }, spec: { containers, volumes: [{ name: 'data', emptyDir: {} }] } };
+    const items = [
+      ['v1', 'Service', { clusterIP: 'None', selector: labels, publishNotReadyAddresses: true }],
+      ['apps/v1', 'StatefulSet', { serviceName: name, replicas, selector: { matchLabels: labels }, template }],
+      ['perdure.dev/v1alpha1', 'DataPolicy', { labelRoles: true, observeSeconds: 2 }],
+    ].map(([apiVersion, kind, spec]) => ({ apiVersion, kind, metadata: { name }, spec }));
+    await db.kube.ok(['apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) });
+  }
+  const run = (ordinal, ...command) => db.kube.ok(['exec', `${db.name}-${ordinal}`, '--', ...command]);
+  const refusal = async (ordinal) =>
+    (await db.kube.try(['delete', 'pod', `${db.name}-${ordinal}`, '--dry-run=server'])).stderr;
+
+  it.skipIf(!has('redis-server'))('Redis without Sentinel knows a replica that is cut off', async () => {
+    await start(
+      'redis',
+      2,
+      'exec redis-server --protected-mode no $([ $n = 0 ] || echo --replicaof redis-0.redis 6379)',
+    );
+    await soon(() => run(1, 'redis-cli', 'ROLE')).toContain('connected');
+    await run(0, 'redis-cli', 'SET', 'a', '1');
+    await soon(() => db.facts('role')).toEqual(['leader', 'follower']);
+    await soon(() => refusal(0)).toBe('');
+    await run(1, 'redis-cli', 'REPLICAOF', '127.0.0.1', '1');
+    await run(0, 'redis-cli', 'SET', 'a', '2');
+    expect(await refusal(0)).toMatch(/it holds the only copy of the last \d+ bytes/);
+  });
+
+  it.skipIf(!has('mariadb-install-db'))('MariaDB tells what is not applied from what is not received', async () => {
+    await start(
+      'mariadb',
+      2,
+      `mkdir -p /run/mysqld
+      mariadb-install-db --no-defaults --datadir=/data/db --skip-test-db
+      exec /usr/sbin/mariadbd --no-defaults --user=root --datadir=/data/db --log-bin --skip-name-resolve --server-id=1$n`,
+    );
+    const sql = (ordinal, text) => run(ordinal, 'mariadb', '-e', text);
+    await soon(() => db.facts('role')).toEqual(['leader', 'leader']);
+    await sql(0, "grant replication slave on *.* to copy identified by 'copy'");
+    const source = "master_host='mariadb-0.mariadb', master_user='copy', master_password='copy'";
+    await sql(1, `change master to ${source}, master_use_gtid=slave_pos; start slave`);
+    await soon(() => db.why()).toMatch(/mariadb-1 follower \? 0 0 \d+\.\d+\.\d+ \d+\.\d+ yes/);
+    await sql(1, 'stop slave sql_thread');
+    await sql(0, 'create database a; set gtid_domain_id=7; create database b');
+    await soon(() => db.why()).toContain('mariadb-1 follower ? 0 2 ');
+    expect(await refusal(0)).toBe('');
+    await sql(1, 'stop slave io_thread');
+    await sql(0, 'create database c');
+    expect(await refusal(0)).toMatch(/it holds the only copy of the last \d transactions/);
+  });
+
+  it.skipIf(!JARS.every(existsSync))('ZooKeeper counts the voters of the ensemble, not the pods', async () => {
+    await start(
+      'zookeeper',
+      2,
+      `echo 1$n > myid
+      printf '%s\\n' dataDir=/data clientPort=2181 tickTime=2000 initLimit=20 syncLimit=10 quorumListenOnAllIPs=true > zoo.cfg
+      for i in 0 1 2; do echo "server.1$i=zookeeper-$i.zookeeper:2888:3888"; done >> zoo.cfg
+      exec java -Xmx64m -XX:TieredStopAtLevel=1 -cp ${JARS.join(':')} org.apache.zookeeper.server.quorum.QuorumPeerMain zoo.cfg`,
+    );
+    await soon(async () => (await db.facts('role')).sort()).toEqual(['follower', 'leader']);
+    expect(await refusal(0)).toContain('2 of 3 voters answer, and all of them are needed');
+    await db.kube.ok(['scale', 'sts/zookeeper', '--replicas=3']);
+    await soon(() => db.facts('mayStop')).toEqual([true, true, true]);
+    expect(await refusal(0)).toBe('');
+  });
+});
