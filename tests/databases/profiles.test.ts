@@ -5,7 +5,8 @@ import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
 import { Operated, soon } from './support/operated.ts';
 import { imagesOf } from './support/releases.ts';
 
-const JARS = ['zookeeper', 'jetty9-server', 'jetty9-servlet', 'jetty9-security', 'jackson-databind'].map(
+const JETTY = ['server', 'servlet', 'security', 'util', 'http', 'io'].map((part) => `jetty9-${part}`);
+const JARS = ['zookeeper', ...JETTY, 'servlet-api', 'jackson-databind', 'jackson-core', 'jackson-annotations'].map(
   (name) => `/usr/share/java/${name}.jar`,
 );
 

@@ -3,6 +3,8 @@ import { request } from 'node:http';
 import { createInterface } from 'node:readline';
 
 const RETRY_MS = 500;
+/** A few heartbeats. The address of a pod that is gone does not even refuse a connection. */
+const SILENCE_MS = 5000;
 
 export class Follower {
   constructor(self, log, version, host, port) {
@@ -40,8 +42,9 @@ export class Follower {
       host: this.host,
       port: this.port,
       path: `/replicate?${query}`,
-      localAddress: undefined,
+      timeout: SILENCE_MS,
     })
+      .on('timeout', () => this.stream.destroy())
       .on('response', (response) => this.#read(response).catch(() => response.destroy()))
       .on('error', () => {})
       .on('close', () => setTimeout(() => this.#connect(), RETRY_MS))

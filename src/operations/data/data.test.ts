@@ -252,6 +252,7 @@ describe('asking', () => {
   it('does not take a server that fails for one without profiles', async () => {
     const failing = (code) => ({ list: () => Promise.reject(new StatusError(code, '', 'no')) });
     expect([await profilesIn(failing(404)), await profilesIn(failing(403))]).toEqual([PROFILES, PROFILES]);
+    await expect(profilesIn(failing(403), { strictly: true })).rejects.toThrow('no');
     await expect(profilesIn(failing(503))).rejects.toThrow('no');
   });
 });

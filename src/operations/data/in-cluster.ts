@@ -5,11 +5,15 @@ import type { Pod, StatefulSet } from '../why/observed.ts';
 import { DATA_PROFILES, type DataProfile, profileOf } from './profile.ts';
 import { PROFILES } from './profiles/index.ts';
 
-/** The profiles of a cluster, and after them those that come with Perdure. */
-export async function profilesIn(client: Client): Promise<readonly DataProfile[]> {
-  // Few clusters have the kind, and few users may list it. Any other failure must not pass for "no profile": nobody would be asked.
+/**
+ * The profiles of a cluster, and after them those that come with Perdure. Few clusters have the kind, and few users may list it; no
+ * other failure passes for "none", since nobody would be asked then. `strictly`: nor does a lack of rights, which an API server that has
+ * just started tells everybody.
+ */
+export async function profilesIn(client: Client, { strictly = false } = {}): Promise<readonly DataProfile[]> {
+  const meansNone = strictly ? [404] : [403, 404];
   const own = await client.list(DATA_PROFILES).catch((error: unknown) => {
-    if (error instanceof StatusError && [403, 404].includes(error.status.code ?? 0)) return { items: [] };
+    if (error instanceof StatusError && meansNone.includes(error.status.code ?? 0)) return { items: [] };
     throw error;
   });
   return [...own.items.flatMap((item) => profileOf(item) ?? []), ...PROFILES];

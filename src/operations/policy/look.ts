@@ -62,7 +62,7 @@ export class Look {
         { ...PODS, namespace },
         { labelSelector: labelSelectorMatcher(set.spec?.selector).toString() },
       ),
-      profilesIn(client),
+      profilesIn(client, { strictly: true }),
     ]);
     const pods = (items as unknown as readonly Pod[]).filter((pod) => isOwnedBy(pod, typed));
     const now = clock.now();

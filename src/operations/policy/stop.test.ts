@@ -156,3 +156,14 @@ describe('a member that had leave to be updated, and is still there', () => {
     expect(decide(seen), 'it is on its way').toMatchObject({ permit: { member: 'web-2' } });
   });
 });
+
+it('needs one override for a delete by force, however often the API server asks', () => {
+  const force = (metadata, reason) => {
+    const member = { ...pod(2), metadata: { ...pod(2).metadata, ...metadata } };
+    const status = { permit: permit('web-2', { uid: member.metadata.uid, reason }) };
+    return judge(see({ pods: [pod(0), pod(1), member], status }), 2, { force: true }).kind;
+  };
+  const ending = (deletionGracePeriodSeconds) => ({ deletionTimestamp: ago(1), deletionGracePeriodSeconds });
+  expect([force({}, 'LetGo'), force(ending(0), 'LetGo')]).toEqual(['allowed', 'allowed']);
+  expect([force({}, 'Stop'), force(ending(30), 'LetGo')]).toEqual(['refused', 'refused']);
+});

@@ -44,11 +44,14 @@ export function judgeUnasked(pod: Pod, seen: Omit<Seen, 'data'>, { byController,
   const name = pod.metadata.name ?? '';
   // A set that is deleted, or scaled to 0, stops as a whole; its volumes stay.
   if (facts.set.metadata.deletionTimestamp !== undefined || facts.replicas === 0) return ALLOWED;
+  // Upstream's API server asks twice about a delete by force: before it marks the pod, and before it removes it.
+  if (pod.metadata.deletionGracePeriodSeconds === 0) return ALLOWED;
   if (letGo === name) return { ...allowedWith(pod, seen, 'LetGo'), letGone: true };
   const { permit } = status;
   if (isTerminating(pod) && !force) return ALLOWED;
   const leave = leaveOf(pod, seen);
-  if (leave !== undefined && !force && !isOld(leave, seen)) return ALLOWED;
+  if (leave !== undefined && (!force || (leave.reason === 'LetGo' && !isTerminating(pod))) && !isOld(leave, seen))
+    return ALLOWED;
   if (isBroken(pod, seen)) return profile === undefined || !comesBackChanged(pod, seen) ? goes(pod, seen) : null;
   if (!isTerminating(pod) && leave === undefined) {
     const ofSet = facts.condemned.includes(pod) || revisionLabel(pod) !== facts.updateRevision;
