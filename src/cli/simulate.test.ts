@@ -106,3 +106,11 @@ it.each([
 ])('says what is wrong with %j', async (args, message) => {
   await expect(run(...args.map((arg) => (arg === 'MANIFEST' ? manifest : arg)))).rejects.toThrow(message);
 });
+
+it('ends with 2 when writes are lost, and leaves out no policy that is not there', async () => {
+  const { text, status } = await run('-f', manifest, '--scenario', 'lag web-1 then leader web-1');
+  expect(text).toMatch(/without a DataPolicy: writes never stopped; \d+ acknowledged\s+writes\s+lost/);
+  expect(text).toMatch(/^writes +0─+ +0─+ +1─+$/m);
+  expect(status).toBe(2);
+  await expect(run('-f', manifest, '--scenario', 'start', '--without-policies')).rejects.toThrow('no DataPolicy');
+});

@@ -1,6 +1,9 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { systemClock } from '../base/clock.ts';
 import { parseGoDuration } from '../base/time.ts';
+import { packageDirectory } from '../cluster/package-directory.ts';
 import type { Report } from '../simulator/what-if/report.ts';
 import type { Scenario } from '../simulator/what-if/scenario.ts';
 import type { Stage } from '../simulator/what-if/stage.ts';
@@ -22,6 +25,7 @@ interface SimulateOptions extends CommonOptions {
   readonly startDelay: number;
   readonly readyAfter: number;
   readonly limit: number;
+  readonly withoutPolicies?: boolean;
   readonly html?: string;
 }
 
@@ -84,25 +88,33 @@ export function registerSimulate(program: Command): void {
       option('--ready-after <duration>', 'until it is ready, where no readiness probe says so', duration, 5_000, '5s'),
     )
     .addOption(option('--limit <duration>', 'how long a step may go on changing things', duration, 900_000, '15m'))
+    .option('--without-policies', 'play the same members and writes without their DataPolicies, to compare')
     .option('--html <file>', 'also write the report as one HTML file')
     .addHelpText(
       'after',
       `
 Steps: roll [set=S] IMAGE [never-ready=K|crash=K], undo, scale N, delete [cascade=orphan|foreground],
-  delete-pod POD, drain NODE [timeout=T], uncordon NODE, lose-node NODE, restore-node NODE, lose-zone ZONE,
+  delete-pod POD [force=true], drain NODE [timeout=T], uncordon NODE, lose-node NODE, restore-node NODE, lose-zone ZONE,
   restore-zone ZONE, partition NODE, annotate KEY=VALUE, followers-need-leader, wait T; joined by "then".
-Exit status: 0 when everything is as wanted at the end, 2 when something is stuck, 1 for errors.`,
+Steps about data: leader POD, lag POD[,POD], catch-up POD[,POD], roll IMAGE format=NAME, let-go POD|SET,
+  database [failover=T|never] [replication=sync|async].
+Exit status: 0 when everything is as wanted at the end, 2 when something is stuck or writes are lost, 1 for errors.`,
     )
     .action(simulate);
 }
 
 async function simulate(options: SimulateOptions, command: Command): Promise<void> {
-  const { whatIf, WhatIfError } = await import('../simulator/what-if/index.ts');
+  const { playsData, whatIf, WhatIfError } = await import('../simulator/what-if/index.ts');
   let report: Report;
   try {
     const scenario = await readScenarioOption(options.scenario);
-    const stage = await stageOf(options, isDataDirNamed(command));
-    const { seed, startDelay, readyAfter, limit } = options;
+    const stage = await stageOf(options, scenario, isDataDirNamed(command));
+    const { seed, startDelay, readyAfter, limit, withoutPolicies = false } = options;
+    if (withoutPolicies && stage.data.policies.length === 0)
+      throw new UserError('--without-policies: there is no DataPolicy to leave out.');
+    const files = ['data-policy', 'data-profile'].map((kind) =>
+      join(packageDirectory(), 'examples', kind, 'definition.yaml'),
+    );
     report = await whatIf({
       stage,
       scenario,
@@ -110,13 +122,15 @@ async function simulate(options: SimulateOptions, command: Command): Promise<voi
       startDelayMs: startDelay,
       readyAfterMs: readyAfter,
       limitMs: limit,
+      withoutPolicies,
+      definitions: playsData({ stage, scenario }) ? await readManifests(files) : [],
     });
   } catch (error) {
     if (error instanceof WhatIfError) throw new UserError(error.message);
     throw error;
   }
   await print(report, options);
-  if (report.outcome === 'stuck') process.exitCode = STUCK;
+  if (report.outcome !== 'as wanted') process.exitCode = STUCK;
 }
 
 async function print(report: Report, { output, html }: SimulateOptions): Promise<void> {
@@ -154,13 +168,15 @@ async function readScenarioOption(words: readonly string[]): Promise<Scenario> {
   return scenario;
 }
 
-async function stageOf(options: SimulateOptions, dataDirNamed: boolean): Promise<Stage> {
+async function stageOf(options: SimulateOptions, scenario: Scenario, dataDirNamed: boolean): Promise<Stage> {
   const { file, fromKubeconfig, nodes, zones } = options;
   if ((file === undefined) === (fromKubeconfig === undefined))
     throw new UserError(
       'simulate begins either with manifests (-f PATH) or with a live cluster (--from-kubeconfig CONTEXT).',
     );
-  const { readSnapshot, stageOfManifests, stageOfSnapshot } = await import('../simulator/what-if/index.ts');
+  const { readSnapshot, stageOfManifests, stageOfSnapshot, withMembers } = await import(
+    '../simulator/what-if/index.ts'
+  );
   if (file !== undefined) return stageOfManifests(await readManifests(file), { count: nodes, zones });
   const { kubeconfig, namespace, allNamespaces } = options;
   const { client, connection } = await reach({
@@ -172,7 +188,9 @@ async function stageOf(options: SimulateOptions, dataDirNamed: boolean): Promise
   });
   try {
     const wanted = allNamespaces === true ? null : (namespace ?? connection.namespace);
-    return stageOfSnapshot(await readSnapshot(client, wanted, Date.now()));
+    const { doorOf } = await import('../operations/data/index.ts');
+    const snapshot = await readSnapshot(client, wanted, Date.now());
+    return stageOfSnapshot(await withMembers(snapshot, scenario, doorOf(client, connection, systemClock)));
   } catch (error) {
     const { WhatIfError } = await import('../simulator/what-if/index.ts');
     if (error instanceof WhatIfError) throw error;

@@ -1,6 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import type { Clock } from '../base/clock.ts';
 import type { Random } from '../base/random.ts';
 import type { Client } from '../client/client.ts';
@@ -26,6 +25,7 @@ import type { DataDirectory } from './data-directory.ts';
 import { imageStoreOf } from './image-store.ts';
 import { machineInfo } from './machine-info.ts';
 import type { ClusterOptions } from './options.ts';
+import { packageDirectory } from './package-directory.ts';
 import { openRegistries } from './registries.ts';
 
 /** What nodes of real processes are made of. */
@@ -44,12 +44,6 @@ export interface ProcessNodesOptions {
   readonly stage: (volume: string) => Promise<void>;
   /** Takes lines about downloads. */
   readonly tell: (text: string) => void;
-}
-
-/** The installed package: `dist/` and `src/cluster/` both stand below it. */
-function packageDirectory(): string {
-  const here = dirname(fileURLToPath(import.meta.url));
-  return here.endsWith(join('src', 'cluster')) ? dirname(dirname(here)) : dirname(here);
 }
 
 function imageCatalog(file: string | null): { readonly catalog: ImageCatalog; readonly settings: RegistrySettings } {

@@ -1,6 +1,6 @@
-import type { Journal, JournalEntry } from '../observe/journal.ts';
 import type { VirtualClock } from '../time/virtual-clock.ts';
 import type { Dialect } from './dialects.ts';
+import { HARDY, type Nature } from './nature.ts';
 
 /** What a member keeps on its disk: it outlives its pods. */
 interface Copy {
@@ -30,35 +30,46 @@ interface MemberFacts {
 }
 
 const MS_PER_ENTRY = 10;
-/** How often members look at each other: who is behind catches up, and who is missed is replaced. */
-const LOOK_MS = 2_000;
-const ELECT_AFTER_MS = 6_000;
-/** So long the members wait for one that has more than they: then they go on without what only it has. */
-const GIVE_UP_AFTER_MS = 90_000;
 
-/** What the API says of the set. */
-export interface Wanted {
+/** A database that was there before. */
+interface Beginning {
+  readonly leader: string;
+  readonly term: number;
+  readonly format: number;
+  /** More than there are members where some are gone with their votes. */
+  readonly voters: number;
+  /** Its members, and how many entries each lacks: one that does goes on lagging. */
+  readonly lags: ReadonlyMap<string, number>;
+}
+
+/** What the API says of the set, and who hears of the database. */
+export interface Surroundings {
   /** Version of the program in a pod, by the tag of its image. */
   versionOf(member: string, podUid: string): number;
   /** Whether the API still knows a pod: one that was forgotten by force may go on running. */
   isKnown(member: string, podUid: string): boolean;
   replicas(): number;
+  tell(what: string, detail: string): void;
+  /** After anything that may have stopped or lost writes. */
+  judged?(database: Database): void;
 }
 
 /**
  * The database whose members a set runs, as the truth has it: copies of one log under a steady write load, terms, votes, formats. It
- * elects its leaders by itself. A write is acknowledged when every member that keeps up has it.
+ * elects its leaders by itself. A write is acknowledged when every member that keeps up has it, and those are enough.
  */
 export class Database {
   readonly set: string;
   readonly dialect: Dialect;
   leader: string | null = null;
   term = 0;
+  nature: Nature;
+  /** Acknowledged writes that were given up. */
+  lost = 0;
   /** Ids of who has a vote; a member that was struck off comes back under another. */
   readonly voters = new Set<string>();
   readonly #clock: VirtualClock;
-  readonly #journal: Journal;
-  readonly #wanted: Wanted;
+  readonly #around: Surroundings;
   readonly #copies = new Map<string, Copy>();
   readonly #ids = new Map<string, string>();
   /** Entries up to `#sinceMs`; null: nothing is written now. */
@@ -69,15 +80,31 @@ export class Database {
   #leadsSinceMs = 0;
   readonly #neededSinceMs = new Map<string, number>();
   #idsGiven = 0;
+  /** Where the acknowledged part of the log ends; null: with the log. */
+  #acknowledged: number | null = 0;
+  #handsOver = false;
 
-  constructor(set: string, dialect: Dialect, clock: VirtualClock, journal: Journal, wanted: Wanted) {
+  constructor(set: string, dialect: Dialect, clock: VirtualClock, around: Surroundings, nature = HARDY) {
     this.set = set;
     this.dialect = dialect;
     this.#clock = clock;
-    this.#journal = journal;
-    this.#wanted = wanted;
-    journal.on((entry) => this.#on(entry));
-    this.#look();
+    this.nature = nature;
+    this.#around = around;
+    this.#keepLooking();
+  }
+
+  begin({ leader, term, format, voters, lags }: Beginning): void {
+    this.leader = leader;
+    this.term = term;
+    // Nobody is there yet to miss it.
+    this.missedSinceMs = null;
+    this.#written = Math.max(0, ...lags.values());
+    for (const [name, lag] of lags) {
+      const lagsUntilMs = lag > 0 ? Number.POSITIVE_INFINITY : 0;
+      this.#join(Object.assign(this.#copyOf(name), { term, format, end: this.#written - lag, lagsUntilMs }));
+    }
+    while (this.voters.size < voters) this.voters.add(`m${++this.#idsGiven}`);
+    this.#judge();
   }
 
   isMember = (pod: string): boolean => pod.replace(/-\d+$/, '') === this.set;
@@ -106,6 +133,66 @@ export class Database {
     return { role, term, version, format, position: this.#endOf(copy), id: this.idOf(member) };
   }
 
+  /** Those that get what the leader writes. */
+  followers(): readonly string[] {
+    const now = this.#clock.monotonic();
+    return this.#running()
+      .filter(({ name, lagsUntilMs }) => name !== this.leader && lagsUntilMs <= now)
+      .map(({ name }) => name);
+  }
+
+  /** Null while writes are acknowledged. */
+  whyNoWrites(): string | null {
+    const { leader, voters } = this;
+    if (leader === null) return 'nobody leads';
+    if (!this.runs(leader)) return `${leader}, the leader, is away${this.#whyNoSuccessor()}`;
+    if (this.#handsOver) return 'the leader hands over';
+    const followers = this.followers();
+    const votes = [leader, ...followers].filter((name) => voters.has(this.idOf(name))).length;
+    if (!this.#hasMajority(votes)) return `only ${votes} of ${voters.size} voters can acknowledge`;
+    return this.nature.synchronous && followers.length === 0 ? 'no follower can acknowledge' : null;
+  }
+
+  /** What keeps those that run from electing one of them, as a clause; empty where nothing does. */
+  #whyNoSuccessor(): string {
+    const { electsByMajority, synchronous, mayLose } = this.nature;
+    const { length } = this.#running();
+    if (length === 0) return ', and no other member runs';
+    if ((this.dialect.votes || electsByMajority) && length <= this.voters.size / 2)
+      return `, and ${length} of ${this.voters.size} voters cannot elect another`;
+    return this.stranded() > (synchronous ? 0 : mayLose) ? ', and the others lack too much to take over' : '';
+  }
+
+  /** Acknowledged writes that no running member has. */
+  stranded(): number {
+    return this.#beyond(Math.max(0, ...this.#running().map((copy) => this.#endOf(copy))));
+  }
+
+  catchUp(member: string): void {
+    this.#copyOf(member).lagsUntilMs = 0;
+    this.look();
+  }
+
+  /** The disk of a member that does not run is gone. */
+  wipe(member: string): void {
+    Object.assign(this.#copyOf(member), { end: 0, format: 1 });
+    const leads = member === this.leader;
+    // Where nobody else can lead it comes back empty, and the others copy that.
+    const leadsOn = leads && !Number.isFinite(this.nature.electAfterMs);
+    if (leads && !leadsOn) this.leader = null;
+    if (this.#sinceMs === null) this.#cutAt(Math.max(...[...this.#copies.values()].map((copy) => this.#endOf(copy))));
+    this.#judge();
+  }
+
+  /** Makes a member the leader whatever it lacks, as a person can; voters elect only one that has what was acknowledged. */
+  promote(member: string): boolean {
+    const copy = this.#copyOf(member);
+    if (copy.podUid === null || !this.#hasMajority(this.#running().length)) return false;
+    if (this.dialect.votes && this.#beyond(this.#endOf(copy)) > 0) return false;
+    if (member !== this.leader) this.#lead(copy);
+    return true;
+  }
+
   /** Falls behind for a while. */
   lag(member: string, forMs: number): void {
     const copy = this.#copyOf(member);
@@ -119,16 +206,31 @@ export class Database {
   heal(): void {
     for (const copy of this.#copies.values()) copy.lagsUntilMs = 0;
     for (const [name, id] of this.#ids) {
-      if (Number(name.split('-').at(-1)) >= this.#wanted.replicas() && !this.runs(name)) this.voters.delete(id);
+      if (Number(name.split('-').at(-1)) >= this.#around.replicas() && !this.runs(name)) this.voters.delete(id);
     }
     this.#judge();
   }
 
   /** Asked to hand over; throws an Error where it cannot. */
   handOver(from: string, to: string): object {
-    this.#tell('asked to hand over', `${from} to ${to}`);
+    this.#around.tell('asked to hand over', `${from} to ${to}`);
     if (from !== this.leader || !this.moveTo(to)) throw new Error('412: no good candidate');
+    if (this.nature.handOverMs === 0) return {};
+    const pause = (on: boolean): void => {
+      this.#handsOver = on;
+      this.look();
+    };
+    pause(true);
+    this.#clock.setTimer(this.nature.handOverMs, () => pause(false));
     return {};
+  }
+
+  /** A member is told to stop. */
+  stopping(member: string): void {
+    const { stepsDown, electAfterMs } = this.nature;
+    if (member !== this.leader || !stepsDown || !Number.isFinite(electAfterMs) || this.#sinceMs === null) return;
+    const next = this.followers().find((name) => this.behindSinceMs(name) === undefined);
+    if (next !== undefined) this.handOver(member, next);
   }
 
   /** Makes a member the leader that has everything; false where it has not. */
@@ -142,7 +244,7 @@ export class Database {
 
   strikeOff(id: string): object {
     if (this.#sinceMs === null) throw new Error('503: no leader');
-    if (this.voters.delete(id)) this.#tell('struck off', id);
+    if (this.voters.delete(id)) this.#around.tell('struck off', id);
     this.#judge();
     return {};
   }
@@ -170,23 +272,36 @@ export class Database {
     return this.#written + (since === null ? 0 : Math.floor((this.#clock.monotonic() - since) / MS_PER_ENTRY));
   }
 
-  #on(entry: JournalEntry): void {
-    if (entry.kind !== 'started' && entry.kind !== 'exited') return;
-    const { pod, podUid, init } = entry.container;
-    const name = pod.slice(pod.indexOf('/') + 1);
-    if (init || !this.isMember(name)) return;
-    const copy = this.#copyOf(name);
-    if (entry.kind === 'started') this.#started(copy, podUid);
-    else if (copy.podUid === podUid) this.#ended(copy);
+  #running(): readonly Copy[] {
+    return [...this.#copies.values()].filter(({ podUid }) => podUid !== null);
   }
 
-  #started(copy: Copy, podUid: string): void {
+  /** How many acknowledged writes a log lacks that ends here. */
+  #beyond(end: number): number {
+    return Math.max(0, (this.#acknowledged ?? this.#end()) - end);
+  }
+
+  /** Gives up all that was written after this entry. */
+  #cutAt(end: number): void {
+    this.lost += this.#beyond(end);
+    if (this.#acknowledged !== null) this.#acknowledged = Math.min(this.#acknowledged, end);
+    this.#written = end;
+    if (this.#sinceMs !== null) this.#sinceMs = this.#clock.monotonic();
+    for (const other of this.#copies.values()) if (other.end !== null) other.end = Math.min(other.end, end);
+  }
+
+  started(member: string, podUid: string): void {
+    const copy = this.#copyOf(member);
     // Whoever is known has the data open, and keeps them.
-    if (copy.podUid !== null && !this.#wanted.isKnown(copy.name, podUid)) return;
+    if (copy.podUid !== null && !this.#around.isKnown(copy.name, podUid)) return;
     copy.podUid = podUid;
-    copy.version = this.#wanted.versionOf(copy.name, podUid);
+    copy.version = this.#around.versionOf(copy.name, podUid);
     if (copy.version < copy.format)
-      this.#tell('spoilt', `${copy.name} of version ${copy.version} has data of format ${copy.format}`);
+      this.#around.tell('spoilt', `${copy.name} of version ${copy.version} has data of format ${copy.format}`);
+    if (this.#sinceMs === null) {
+      this.missedSinceMs ??= this.#clock.monotonic();
+      if (member === this.leader) this.#cutAt(this.#endOf(copy));
+    }
     this.#join(copy);
     this.#judge();
   }
@@ -199,7 +314,9 @@ export class Database {
   }
 
   /** What was written until now every member has that kept up, and none of them gets more from one that is gone. */
-  #ended(copy: Copy): void {
+  ended(member: string, podUid: string): void {
+    const copy = this.#copyOf(member);
+    if (copy.podUid !== podUid) return;
     this.#fallBehind(copy);
     copy.podUid = null;
     this.#judge();
@@ -207,7 +324,7 @@ export class Database {
 
   /** Writes go on while there is a leader and, where members vote, a majority. */
   #judge(): void {
-    const running = [...this.#copies.values()].filter(({ podUid }) => podUid !== null);
+    const running = this.#running();
     const leads = running.some(({ name }) => name === this.leader) && this.#hasMajority(running.length);
     const now = this.#clock.monotonic();
     if (leads !== (this.#sinceMs !== null)) {
@@ -224,61 +341,70 @@ export class Database {
       if (copy.podUid === null || !isNeeded) this.#neededSinceMs.delete(copy.name);
       else if (!this.#neededSinceMs.has(copy.name)) this.#neededSinceMs.set(copy.name, now);
     }
+    this.#acknowledged = this.whyNoWrites() === null ? null : (this.#acknowledged ?? end);
+    this.#around.judged?.(this);
   }
 
   #hasMajority(count: number): boolean {
     return !this.dialect.votes || count > this.voters.size / 2;
   }
 
-  #look(): void {
-    this.#clock.setTimer(LOOK_MS, () => {
-      const now = this.#clock.monotonic();
-      const running = [...this.#copies.values()].filter(({ podUid }) => podUid !== null);
-      if (this.#sinceMs === null) this.#elect(running, now - (this.missedSinceMs ?? now));
-      if (this.#sinceMs !== null) {
-        for (const copy of running) {
-          // Struck off, and to stay after all.
-          if (Number(copy.name.split('-').at(-1)) < this.#wanted.replicas()) this.#join(copy);
-          if (copy.lagsUntilMs > now) continue;
-          copy.end = null;
-          copy.term = this.term;
-        }
-        // Once all can read it, the data become newer.
-        const format = Math.min(...running.map(({ version }) => version));
-        for (const copy of running.length >= this.#wanted.replicas() ? running : [])
-          copy.format = Math.max(copy.format, format);
-      }
-      this.#judge();
-      this.#look();
+  #keepLooking(): void {
+    this.#clock.setTimer(this.nature.lookMs, () => {
+      this.look();
+      this.#keepLooking();
     });
   }
 
+  /** The members look at each other. */
+  look(): void {
+    const now = this.#clock.monotonic();
+    const running = this.#running();
+    if (this.#sinceMs === null) this.#elect(running, now - (this.missedSinceMs ?? now));
+    if (this.#sinceMs !== null) {
+      for (const copy of running) {
+        // Struck off, and to stay after all.
+        if (Number(copy.name.split('-').at(-1)) < this.#around.replicas()) this.#join(copy);
+        if (copy.lagsUntilMs > now) continue;
+        copy.end = null;
+        copy.term = this.term;
+      }
+      if (running.length >= this.#around.replicas()) this.#convert(running);
+    }
+    this.#judge();
+  }
+
+  /** Once all can read it, the data become newer. */
+  #convert(running: readonly Copy[]): void {
+    const format = Math.min(...running.map(({ version }) => version));
+    if (running.every((copy) => copy.format < format)) this.#around.tell('converted', `${format}`);
+    for (const copy of running) copy.format = Math.max(copy.format, format);
+  }
+
   #elect(running: readonly Copy[], missedMs: number): void {
-    if (running.length === 0 || !this.#hasMajority(running.length)) return;
+    const { electAfterMs, giveUpAfterMs } = this.nature;
+    if (this.#whyNoSuccessor() !== '') return;
     const old = running.find(({ name }) => name === this.leader);
     const best = running.reduce((one, other) => (this.#endOf(other) > this.#endOf(one) ? other : one));
     const hasAll = this.#endOf(best) === this.#end();
     if (old !== undefined && this.#endOf(old) === this.#end()) this.#lead(old);
-    else if (missedMs > GIVE_UP_AFTER_MS || (hasAll && (missedMs > ELECT_AFTER_MS || this.term === 0)))
-      this.#lead(best);
+    else if (missedMs > giveUpAfterMs || (hasAll && (missedMs > electAfterMs || this.term === 0))) this.#lead(best);
   }
 
   #lead(copy: Copy): void {
     const end = this.#endOf(copy);
     const lost = this.#end() - end;
-    this.#written = end;
-    if (this.#sinceMs !== null) this.#sinceMs = this.#clock.monotonic();
-    for (const other of this.#copies.values()) if (other.end !== null) other.end = Math.min(other.end, end);
+    this.#cutAt(end);
     copy.end = null;
+    copy.lagsUntilMs = 0;
     if (this.leader !== copy.name) this.#leadsSinceMs = this.#clock.monotonic();
     this.leader = copy.name;
     copy.term = ++this.term;
     copy.ledTerm = this.term;
-    this.#tell('leads', `${copy.name} in term ${this.term}${lost > 0 ? `, without the last ${lost} entries` : ''}`);
+    this.#around.tell(
+      'leads',
+      `${copy.name} in term ${this.term}${lost > 0 ? `, without the last ${lost} entries` : ''}`,
+    );
     this.#judge();
-  }
-
-  #tell(what: string, detail: string): void {
-    this.#journal.add({ kind: 'data', what, detail });
   }
 }

@@ -19,7 +19,7 @@ const PAUSE_MS = 100;
 const SILENT_AFTER_MS = 5_000;
 
 export function databaseOf(dialect: Dialect, { clock, journal, history }: World): Database {
-  return new Database(DATABASE, dialect, clock, journal, {
+  const database = new Database(DATABASE, dialect, clock, {
     versionOf(member, podUid) {
       const pods = history.versions(`core/pods/default/${member}`).map(({ object }) => object);
       const pod = pods.findLast((each) => each?.metadata.uid === podUid);
@@ -27,11 +27,23 @@ export function databaseOf(dialect: Dialect, { clock, journal, history }: World)
     },
     isKnown: (member, podUid) => history.now(`core/pods/default/${member}`)?.metadata.uid === podUid,
     replicas: () => history.now(SET_KEY)?.spec.replicas ?? 0,
+    tell: (what, detail) => journal.add({ kind: 'data', what, detail }),
   });
+  journal.on((entry) => {
+    if (entry.kind !== 'started' && entry.kind !== 'exited') return;
+    const { pod, podUid, init } = entry.container;
+    if (init || !database.isMember(pod)) return;
+    if (entry.kind === 'started') database.started(pod, podUid);
+    else database.ended(pod, podUid);
+  });
+  return database;
 }
 
+/** The database that a pod is a member of. */
+export type DatabaseOfPod = (namespace: string, pod: string) => Database | undefined;
+
 /** How a program reaches the members: over the API server and their nodes, each of which may be away. */
-function doorOf(program: Program, database: Database, world: World, isCut: () => boolean): Door {
+function doorOf(program: Program, members: DatabaseOfPod, world: World, isCut: () => boolean): Door {
   const { clock, random } = program;
   const silence = async (): Promise<never> => {
     await sleep(clock, SILENT_AFTER_MS);
@@ -42,8 +54,9 @@ function doorOf(program: Program, database: Database, world: World, isCut: () =>
     async http({ metadata, spec }, _port, path, post) {
       await sleep(clock, random.int(1, 20));
       if (isCut() || world.machines.get(spec.nodeName ?? '')?.endpoint === null) return silence();
-      const { name = '', uid = '' } = metadata;
-      if (!database.runsAs(name, uid)) throw new Error('connection refused');
+      const { name = '', namespace = '', uid = '' } = metadata;
+      const database = members(namespace, name);
+      if (!database?.runsAs(name, uid)) throw new Error('connection refused');
       const answer = database.dialect.answer(database, name, path, post);
       await sleep(clock, random.int(1, 20));
       return isCut() ? silence() : answer;
@@ -53,12 +66,12 @@ function doorOf(program: Program, database: Database, world: World, isCut: () =>
 }
 
 /** Puts the guard of DataPolicies into an API server that has started, as Perdure has it. */
-export function guardData(server: ApiServer, program: Program, database: Database, world: World): void {
+export function guardData(server: ApiServer, program: Program, members: DatabaseOfPod, world: World): void {
   const { clock } = program;
   const user = { name: 'system:perdure-data-policy', groups: ['system:masters'] };
   const client = program.guard(new LocalClient(server.resources, user));
   const informers = new InformerFactory(client, clock);
-  const guard = new Guard({ client, informers, clock, door: doorOf(program, database, world, () => false) });
+  const guard = new Guard({ client, informers, clock, door: doorOf(program, members, world, () => false) });
   const loaded = informers
     .informer(DATA_POLICIES)
     .start()
@@ -70,13 +83,13 @@ interface PoliciesOptions {
   readonly program: Program;
   readonly informers: InformerFactory;
   readonly client: Client;
-  readonly database: Database;
+  readonly members: DatabaseOfPod;
   readonly world: World;
 }
 
 /** Carries out DataPolicies from outside of the API server, as `perdure operator` does. */
-export function carryOutPolicies({ program, informers, client, database, world }: PoliciesOptions): void {
-  const door = doorOf(program, database, world, () => !world.server.up || world.policies?.link.cut !== 'none');
+export function carryOutPolicies({ program, informers, client, members, world }: PoliciesOptions): void {
+  const door = doorOf(program, members, world, () => !world.server.up || world.policies?.link.cut !== 'none');
   const policies = new DataPolicies({
     client,
     informers,

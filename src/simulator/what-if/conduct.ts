@@ -19,7 +19,7 @@ interface Misconduct {
   readonly set: string;
   readonly ordinal: number;
   /** Only with this image, or of this revision. */
-  readonly of: { readonly image: string } | { readonly revision: string };
+  readonly of: { readonly image: string; readonly container: number } | { readonly revision: string };
   readonly annotations: Readonly<Record<string, string>>;
 }
 
@@ -92,7 +92,7 @@ export const CRASHING = { [`${SIMULATE}crash-loop`]: 'true', [`${SIMULATE}exit-a
 export const pullFails = (text: string): Readonly<Record<string, string>> => ({ [`${SIMULATE}image-error`]: text });
 
 function isOf(pod: PodView, of: Misconduct['of']): boolean {
-  if ('image' in of) return pod.spec?.containers?.[0]?.image === of.image;
+  if ('image' in of) return pod.spec?.containers?.[of.container]?.image === of.image;
   return pod.metadata.labels?.[REVISION] === of.revision;
 }
 

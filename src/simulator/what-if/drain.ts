@@ -25,6 +25,8 @@ export interface Refusal {
   readonly budget: string;
 }
 
+type OnRefusal = (pod: KubeObject, error: Error) => void;
+
 const nameOf = ({ metadata }: KubeObject): string => `${metadata.namespace}/${metadata.name}`;
 
 function podsOn(world: World, node: string): readonly KubeObject[] {
@@ -35,7 +37,13 @@ function podsOn(world: World, node: string): readonly KubeObject[] {
 }
 
 /** Cordons a node and evicts its pods, again and again every 5 s, until it is empty, the time is over or `stopped` says so. */
-export async function drain(world: World, node: string, timeoutMs: number, stopped: () => boolean): Promise<Drained> {
+export async function drain(
+  world: World,
+  node: string,
+  timeoutMs: number,
+  stopped: () => boolean,
+  onRefusal: OnRefusal,
+): Promise<Drained> {
   const { clock, client } = world;
   await client.patch(NODES, node, 'merge', { spec: { unschedulable: true } });
   const evicted: string[] = [];
@@ -50,7 +58,8 @@ export async function drain(world: World, node: string, timeoutMs: number, stopp
     if (uids.size === 0 || clock.monotonic() >= deadlineMs || stopped()) break;
     if (clock.monotonic() >= nextMs) {
       nextMs = clock.monotonic() + RETRY_MS;
-      for (const pod of left) if (pod.metadata.deletionTimestamp === undefined) await evict(world, pod, refused);
+      for (const pod of left)
+        if (pod.metadata.deletionTimestamp === undefined) await evict(world, pod, refused, onRefusal);
     }
     await new Promise<void>((resolve) => clock.setTimer(LOOK_MS, resolve));
   }
@@ -62,7 +71,12 @@ export async function drain(world: World, node: string, timeoutMs: number, stopp
   };
 }
 
-async function evict(world: World, pod: KubeObject, refused: Map<string, Refusal>): Promise<void> {
+async function evict(
+  world: World,
+  pod: KubeObject,
+  refused: Map<string, Refusal>,
+  onRefusal: OnRefusal,
+): Promise<void> {
   const { namespace = '', name = '' } = pod.metadata;
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } };
   try {
@@ -71,7 +85,10 @@ async function evict(world: World, pod: KubeObject, refused: Map<string, Refusal
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     if (error.reason === 'NotFound') return;
-    const cause = error.status.details?.causes?.[0]?.message ?? '';
+    onRefusal(pod, error);
+    const [first] = error.status.details?.causes ?? [];
+    // That of a policy stands in the message already.
+    const cause = first?.reason === 'DataPolicy' ? '' : (first?.message ?? '');
     const budget = /disruption budget (\S+)/.exec(cause)?.[1] ?? '';
     refused.set(nameOf(pod), { pod: nameOf(pod), why: `${error.message} ${cause}`.trim(), budget });
   }

@@ -1,3 +1,5 @@
+export { playsData } from './data/play.ts';
+export { withMembers } from './live/data.ts';
 export { readSnapshot } from './live/snapshot.ts';
 export { stageOfSnapshot } from './live/stage.ts';
 export { type Machines, stageOfManifests } from './manifests.ts';

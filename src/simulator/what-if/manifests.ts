@@ -1,3 +1,4 @@
+import type { Target } from '../../client/client.ts';
 import { inOrder, type Manifest, removedVersion, writtenManifests } from '../../client/manifests/index.ts';
 import { NAMESPACES, NODES } from '../../client/resources.ts';
 import { targetOf } from '../../client/target-of.ts';
@@ -57,7 +58,12 @@ export function stageOfManifests(given: readonly Manifest[], machines: Machines)
     throw new WhatIfError('there is no StatefulSet in the manifests; name those of one with -f.');
   const nodes = objects.filter(({ kind }) => kind === 'Node');
   const rest = manifests.filter(({ object }) => object.kind !== 'Node');
-  const unknown = rest.filter(({ object }) => targetOf(object) === null);
+  const ours = (kind: string): Manifest[] =>
+    rest.filter(({ object }) => object.kind === kind && object.apiVersion === 'perdure.dev/v1alpha1');
+  const data = { policies: ours('DataPolicy'), profiles: ours('DataProfile') };
+  const unknown = rest.filter(
+    (each) => targetOf(each.object) === null && !data.policies.includes(each) && !data.profiles.includes(each),
+  );
   const standIns = standInsFor(objects);
   const known = inOrder([
     ...standIns.objects.map((object) => ({ source: 'stand-in', object })),
@@ -74,6 +80,7 @@ export function stageOfManifests(given: readonly Manifest[], machines: Machines)
           `${source}: ${object.kind} ${object.metadata.name} is left out: ${object.apiVersion} is not a built-in API`,
       ),
     ],
+    data,
     async prepare(world) {
       for (const node of nodes) await createNode(world, node);
     },
@@ -94,21 +101,24 @@ export async function createNode(world: World, { metadata, spec }: KubeObject): 
 }
 
 async function applyAll(world: World, manifests: readonly Manifest[]): Promise<void> {
-  const { client } = world;
   const namespaces = new Set(manifests.flatMap(({ object }) => targetOf(object)?.namespace ?? []));
   for (const name of namespaces) await ensureNamespace(world, name);
   await accounts(world, namespaces);
-  for (const { source, object } of manifests) {
-    const target = targetOf(object);
-    if (target === null) continue;
-    const { name = object.metadata.generateName ?? '' } = object.metadata;
-    try {
-      const options = { fieldManager: 'perdure-simulate', force: true };
-      if (object.metadata.name === undefined) await client.create(target, object, options);
-      else await client.patch(target, name, 'apply', object, undefined, options);
-    } catch (error) {
-      throw new WhatIfError(`${source}: ${object.kind} ${name} was refused: ${(error as Error).message}`);
-    }
+  for (const manifest of manifests) {
+    const target = targetOf(manifest.object);
+    if (target !== null) await apply(world, target, manifest);
+  }
+}
+
+/** Throws WhatIfError for what the API refuses. */
+export async function apply({ client }: World, target: Target, { source, object }: Manifest): Promise<void> {
+  const { name = object.metadata.generateName ?? '' } = object.metadata;
+  try {
+    const options = { fieldManager: 'perdure-simulate', force: true };
+    if (object.metadata.name === undefined) await client.create(target, object, options);
+    else await client.patch(target, name, 'apply', object, undefined, options);
+  } catch (error) {
+    throw new WhatIfError(`${source}: ${object.kind} ${name} was refused: ${(error as Error).message}`);
   }
 }
 

@@ -23,5 +23,9 @@ const LISTS: readonly (readonly [keyof Objects, string])[] = [
 export function observedIn(world: World): Observed {
   const lists = Object.fromEntries(LISTS.map(([list, resource]) => [list, [...world.history.all(resource).values()]]));
   // The API server vouches for the shape of what it stores.
-  return { ...NOTHING_OBSERVED, ...(lists as Partial<Objects>) };
+  return {
+    ...NOTHING_OBSERVED,
+    ...(lists as Partial<Objects>),
+    policies: [...world.history.all('perdure.dev/datapolicies').values()],
+  };
 }

@@ -3,18 +3,16 @@ import { present } from '../operations/lookup.ts';
 import { isMaterial } from '../run/quiet.ts';
 import { World } from '../world/world.ts';
 import { Conduct, type ConductOptions, readyMs } from './conduct.ts';
+import { type DataOptions, DataPlay, playsData } from './data/play.ts';
 import { isCrashing, MemberLines } from './members.ts';
 import { quorumsOf, type Wanted } from './quorum.ts';
-import type { Report, StepReport } from './report.ts';
-import { describeStep, type Scenario, type ScenarioStep } from './scenario.ts';
-import { setKey, setsOf, stuckIn } from './sets.ts';
-import type { Stage } from './stage.ts';
+import { isWrong, type Report, type StepReport } from './report.ts';
+import { describeStep, type ScenarioStep } from './scenario.ts';
+import { POLICIES, setKey, setsOf, stuckIn } from './sets.ts';
 import { DONE, type Done, perform } from './steps.ts';
 import { WhatIfError } from './what-if-error.ts';
 
-export interface WhatIfOptions extends ConductOptions {
-  readonly stage: Stage;
-  readonly scenario: Scenario;
+export interface WhatIfOptions extends ConductOptions, DataOptions {
   readonly seed: number;
   /** Longest virtual time for a step that does not come to rest. */
   readonly limitMs: number;
@@ -47,6 +45,7 @@ const PEACEFUL: ReadonlySet<number> = new Set([0, 137, 143, 255]);
 export async function whatIf(options: WhatIfOptions): Promise<Report> {
   const { stage, seed } = options;
   const conduct = new Conduct(options);
+  const data = playsData(options) ? new DataPlay(options) : undefined;
   const world = await World.start(
     {
       seed,
@@ -55,13 +54,14 @@ export async function whatIf(options: WhatIfOptions): Promise<Report> {
       events: true,
       everyKind: true,
       temper: conduct,
+      ...(data && { members: data.databaseOf }),
       provisionerAliases: stage.provisionerAliases,
       ...(stage.startMs === undefined ? {} : { startMs: stage.startMs }),
     },
-    (unstarted) => stage.prepare(unstarted, conduct),
+    (unstarted) => (data ?? stage).prepare(unstarted, conduct),
   );
   try {
-    return await new WhatIf(options, world, conduct).go();
+    return await new WhatIf(options, world, conduct, data).go();
   } finally {
     world.stop();
   }
@@ -77,6 +77,7 @@ class WhatIf {
   readonly #o: WhatIfOptions;
   readonly #world: World;
   readonly #conduct: Conduct;
+  readonly #data: DataPlay | undefined;
   readonly #lines = new MemberLines();
   readonly #wanted = new Map<string, Wanted[]>();
   readonly #crashes = new Map<string, number>();
@@ -84,7 +85,8 @@ class WhatIf {
   #originMs = 0;
   #changedMs = 0;
 
-  constructor(options: WhatIfOptions, world: World, conduct: Conduct) {
+  constructor(options: WhatIfOptions, world: World, conduct: Conduct, data: DataPlay | undefined) {
+    this.#data = data;
     this.#o = options;
     this.#world = world;
     this.#conduct = conduct;
@@ -103,17 +105,20 @@ class WhatIf {
     for (const step of steps) await this.#step(step);
     const members = this.#lines.lines(this.#originMs, world.clock.monotonic());
     const quorums = quorumsOf(members, this.#wanted);
-    const stuck = this.#steps.some(({ failed }) => failed) || (this.#steps.at(-1)?.stuck.length ?? 0) > 0;
+    const stuck = this.#steps.some(({ failed }) => failed) || isWrong(this.#steps.at(-1)!);
+    const data = this.#data?.report(this.#originMs);
+    const unlost = stuck ? 'stuck' : 'as wanted';
     return {
       scenario: scenario.name,
       seed,
       nodes: [...world.machines.values()].map(({ name, zone }) => ({ name, zone })),
-      notes: stage.notes,
+      notes: [...stage.notes, ...(this.#data?.notes() ?? [])],
       steps: this.#steps,
       members,
       quorumLosses: quorums.losses,
       neverQuorate: quorums.never,
-      outcome: stuck ? 'stuck' : 'as wanted',
+      ...(data && { data }),
+      outcome: data?.some(({ lostWrites }) => lostWrites > 0) ? 'writes lost' : unlost,
     };
   }
 
@@ -126,7 +131,8 @@ class WhatIf {
         this.#crashes.set(pod, (this.#crashes.get(pod) ?? 0) + 1);
       }
       if (entry.kind !== 'write') return;
-      if (isMaterial(entry.event)) this.#changedMs = entry.atMs;
+      // A policy that holds writes down a growing lag for ever; what is news in it is told.
+      if (isMaterial(entry.event) && !entry.event.key.startsWith(POLICIES)) this.#changedMs = entry.atMs;
       const { key, type, entry: stored } = entry.event;
       const { namespace = '', name = '' } = stored.value.metadata;
       if (key.startsWith('core/pods/')) this.#conduct.seen(namespace, name, type === 'delete' ? null : stored.value);
@@ -137,9 +143,16 @@ class WhatIf {
         return !on || (history.now(`core/nodes/${name}`) !== null && !taints?.some(({ key }) => key === NOT_READY));
       }) && history.now('core/serviceaccounts/default/default') !== null;
     await clock.run(clock.now() + BOOT_MS, usable);
-    if (this.#o.stage.bringUp === null) await this.#untilRest(SETTLED_MS, MOST_SETTLED_MS);
+    // What a policy has under way goes on at once, and must not happen unseen.
+    if (this.#o.stage.bringUp === null && this.#data === undefined) await this.#untilRest(SETTLED_MS, MOST_SETTLED_MS);
     this.#originMs = clock.monotonic();
     this.#follow();
+    if (this.#data === undefined) return;
+    // What was told before time began to count is left out.
+    this.#data.takeEvents(this.#originMs);
+    this.#data.onNews = () => {
+      this.#changedMs = clock.monotonic();
+    };
   }
 
   #follow(): void {
@@ -168,10 +181,15 @@ class WhatIf {
       for (const step of early) await this.#perform(step, stopped);
       return DONE;
     });
+    if (this.#data !== undefined) await this.#world.clock.settle(this.#data.release());
   }
 
   #perform(step: ScenarioStep, stopped: () => boolean): Promise<Done> {
-    return perform({ world: this.#world, conduct: this.#conduct, lines: this.#lines, stopped }, step);
+    const data = this.#data;
+    const done = perform({ world: this.#world, conduct: this.#conduct, lines: this.#lines, data, stopped }, step);
+    // A link that is cut or mended leaves no trace in the journal.
+    for (const set of data?.sets.values() ?? []) set.refresh();
+    return done;
   }
 
   async #step(step: ScenarioStep): Promise<void> {
@@ -217,6 +235,7 @@ class WhatIf {
       failed: done.failed,
       notes: [...done.notes, ...this.#crashNotes()],
       stuck: stuckIn(this.#world, done.budgets),
+      ...(this.#data && { events: this.#data.takeEvents(this.#originMs), unwritable: this.#data.unwritable() }),
     });
   }
 
@@ -244,6 +263,6 @@ class WhatIf {
       const readyAfter = readyMs({ metadata: {}, spec: spec?.template?.spec }) ?? 0;
       return readyAfter + Number(spec?.minReadySeconds ?? 0) * 1000;
     });
-    return startDelayMs + readyAfterMs + Math.max(0, ...ofSets);
+    return startDelayMs + readyAfterMs + Math.max(0, ...ofSets) + (this.#data?.slownessMs() ?? 0);
   }
 }

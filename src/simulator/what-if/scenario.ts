@@ -1,8 +1,22 @@
 import { parseGoDuration } from '../../base/time.ts';
 import { WhatIfError } from './what-if-error.ts';
 
+/** Steps about the data of members. */
+export type DataStep =
+  | { readonly do: 'leader' | 'lag' | 'catch-up'; readonly pods: readonly string[] }
+  /** How the database behaves, where that is not as assumed. An infinite `failoverMs`: never. */
+  | {
+      readonly do: 'database';
+      readonly set?: string;
+      readonly failoverMs?: number;
+      readonly replication?: 'async' | 'sync';
+    }
+  /** The one-time override of a DataPolicy, for a member or a set. */
+  | { readonly do: 'let-go'; readonly name: string };
+
 /** One thing done to the simulated cluster. Sets and pods are `name` or `namespace/name`; a set may be left out where there is only one. */
 export type ScenarioStep =
+  | DataStep
   /** Brings up what the manifests say; always the first, said or not. */
   | { readonly do: 'start' }
   /** A new image; `neverReady`: the pod of this ordinal never gets ready with it, `crash`: it crashes. */
@@ -12,12 +26,14 @@ export type ScenarioStep =
       readonly image: string;
       readonly neverReady?: number;
       readonly crash?: number;
+      /** The data format that it brings. */
+      readonly format?: string;
     }
   /** `kubectl rollout undo`. */
   | { readonly do: 'undo'; readonly set?: string }
   | { readonly do: 'scale'; readonly set?: string; readonly replicas: number }
   | { readonly do: 'delete'; readonly set?: string; readonly cascade: 'background' | 'foreground' | 'orphan' }
-  | { readonly do: 'delete-pod'; readonly pod: string }
+  | { readonly do: 'delete-pod'; readonly pod: string; readonly force?: true }
   /** Cordon, then evictions until the node is empty or `timeoutMs` is over. */
   | { readonly do: 'drain'; readonly node: string; readonly timeoutMs: number }
   | { readonly do: 'uncordon'; readonly node: string }
@@ -137,6 +153,18 @@ function durationMs(text: string): number | null {
 
 type Read = (reader: StepReader) => ScenarioStep;
 
+function readDatabase(r: StepReader): ScenarioStep {
+  const [set, failover, replication] = ['set', 'failover', 'replication'].map((name) => r.optionalText(name));
+  return {
+    do: 'database',
+    ...(set !== undefined && { set }),
+    ...(failover !== undefined && {
+      failoverMs: failover === 'never' ? Number.POSITIVE_INFINITY : r.duration('failover'),
+    }),
+    ...(replication !== undefined && { replication: r.oneOf('replication', ['async', 'sync'] as const, 'async') }),
+  };
+}
+
 /** Every step by name, with the field a bare value stands for. */
 const STEPS: Readonly<Record<string, readonly [bare: string, read: Read]>> = {
   start: ['', () => ({ do: 'start' })],
@@ -149,6 +177,7 @@ const STEPS: Readonly<Record<string, readonly [bare: string, read: Read]>> = {
         set: r.optionalText('set'),
         neverReady: r.optionalNumber('never-ready'),
         crash: r.optionalNumber('crash'),
+        format: r.optionalText('format'),
       }) as ScenarioStep,
   ],
   undo: ['set', (r) => ({ do: 'undo', set: r.optionalText('set') }) as ScenarioStep],
@@ -165,7 +194,14 @@ const STEPS: Readonly<Record<string, readonly [bare: string, read: Read]>> = {
         set: r.optionalText('set'),
       }) as ScenarioStep,
   ],
-  'delete-pod': ['pod', (r) => ({ do: 'delete-pod', pod: r.text('pod') })],
+  'delete-pod': [
+    'pod',
+    (r) => ({
+      do: 'delete-pod',
+      pod: r.text('pod'),
+      ...(r.oneOf('force', ['true', 'false'], 'false') === 'true' && { force: true }),
+    }),
+  ],
   drain: ['node', (r) => ({ do: 'drain', node: r.text('node'), timeoutMs: r.duration('timeout', DRAIN_TIMEOUT_MS) })],
   uncordon: ['node', (r) => ({ do: 'uncordon', node: r.text('node') })],
   'lose-node': [
@@ -188,6 +224,11 @@ const STEPS: Readonly<Record<string, readonly [bare: string, read: Read]>> = {
     (r) => ({ do: 'followers-need-leader', set: r.optionalText('set') }) as ScenarioStep,
   ],
   wait: ['for', (r) => ({ do: 'wait', forMs: r.duration('for') })],
+  leader: ['pod', (r) => ({ do: 'leader', pods: [r.text('pod')] })],
+  lag: ['pods', (r) => ({ do: 'lag', pods: r.text('pods').split(/\s*,\s*/) })],
+  'catch-up': ['pods', (r) => ({ do: 'catch-up', pods: r.text('pods').split(/\s*,\s*/) })],
+  database: ['set', readDatabase],
+  'let-go': ['name', (r) => ({ do: 'let-go', name: r.text('name') })],
 };
 
 /** What a step may be called. */
@@ -265,20 +306,38 @@ export function scenarioOfWords(words: string): Scenario | null {
 
 const nameOfSet = (set: string | undefined): string => (set === undefined ? '' : ` ${set}`);
 
+function describeDatabase({ set, failoverMs, replication }: Extract<DataStep, { do: 'database' }>): string {
+  const parts = [`database${nameOfSet(set)}`];
+  if (failoverMs !== undefined)
+    parts.push(Number.isFinite(failoverMs) ? `failover after ${failoverMs / 1000}s` : 'no failover');
+  if (replication !== undefined) parts.push(`${replication}hronous replication`);
+  return parts.join(', ');
+}
+
 /** A step as one would say it, for headings. */
 export function describeStep(step: ScenarioStep): string {
   switch (step.do) {
     case 'roll': {
       const never = step.neverReady === undefined ? '' : `, ordinal ${step.neverReady} never gets ready with it`;
       const crash = step.crash === undefined ? '' : `, ordinal ${step.crash} crashes with it`;
-      return `roll${nameOfSet(step.set)} to ${step.image}${never}${crash}`;
+      const format = step.format === undefined ? '' : `, which brings data format ${step.format}`;
+      return `roll${nameOfSet(step.set)} to ${step.image}${format}${never}${crash}`;
     }
+    case 'leader':
+      return `make ${step.pods[0]} the leader`;
+    case 'lag':
+    case 'catch-up':
+      return `let ${step.pods.join(', ')} ${step.do.replace('-', ' ')}`;
+    case 'let-go':
+      return `let ${step.name} go all the same`;
+    case 'database':
+      return describeDatabase(step);
     case 'scale':
       return `scale${nameOfSet(step.set)} to ${step.replicas}`;
     case 'delete':
       return `delete${nameOfSet(step.set)}${step.cascade === 'background' ? '' : ` (cascade ${step.cascade})`}`;
     case 'delete-pod':
-      return `delete pod ${step.pod}`;
+      return `delete pod ${step.pod}${step.force ? ' by force' : ''}`;
     case 'drain':
     case 'uncordon':
       return `${step.do} ${step.node}`;

@@ -11,6 +11,25 @@ export const setKey = ({ metadata }: KubeObject): string => `${metadata.namespac
 
 export const setsOf = (world: World): readonly KubeObject[] => present(world, 'apps/statefulsets');
 
+/** How the keys of DataPolicies begin. */
+export const POLICIES = 'perdure.dev/datapolicies/';
+export const hasPolicy = (world: World, set: KubeObject): boolean => world.history.now(POLICIES + setKey(set)) !== null;
+
+/** `shop/db-2` → `shop/db`. */
+export const setOfMember = (pod: string): string => pod.replace(/-\d+$/, '');
+
+/** The pod a step means: `name` or `namespace/name`. */
+export function resolvePod(world: World, named: string, step: string): KubeObject {
+  const [name = '', namespace] = named.split('/').reverse();
+  const [pod, other] = present(world, 'core/pods').filter(
+    ({ metadata }) => metadata.name === name && (namespace === undefined || metadata.namespace === namespace),
+  );
+  if (pod === undefined) throw new WhatIfError(`${step}: there is no pod "${named}" at this point.`);
+  if (other !== undefined)
+    throw new WhatIfError(`${step}: pods of this name are in several namespaces; write NAMESPACE/${name}.`);
+  return pod;
+}
+
 /** The set a step means: the one named (`name` or `namespace/name`), or the only one there is. */
 export function resolveSet(world: World, named: string | undefined): KubeObject {
   const sets = setsOf(world);
@@ -38,7 +57,8 @@ function isAsWanted(world: World, set: KubeObject): boolean {
   if (pods.length !== replicas || !pods.every((pod) => isReady(pod) && !pod.metadata.deletionTimestamp)) return false;
   if (status?.observedGeneration !== set.metadata.generation) return false;
   if (spec?.updateStrategy?.type === 'OnDelete') return true;
-  const partition: number = spec?.updateStrategy?.rollingUpdate?.partition ?? 0;
+  // The partition of a policy is not the wish of its user.
+  const partition: number = hasPolicy(world, set) ? 0 : (spec?.updateStrategy?.rollingUpdate?.partition ?? 0);
   const outdated = pods.filter(({ metadata }) => metadata.labels?.[REVISION] !== status?.updateRevision);
   return outdated.length <= partition;
 }

@@ -1,5 +1,6 @@
 import { optInsOf } from '../../api/apps/stateful-set-opt-ins.ts';
 import { isReady } from '../../api/shared/pod-state.ts';
+import { sleep } from '../../base/clock.ts';
 import { CONTROLLER_REVISIONS, NODES, PODS, STATEFUL_SETS } from '../../client/resources.ts';
 import type { Subject } from '../../operations/why/index.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -7,10 +8,12 @@ import { present } from '../operations/lookup.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
 import { type Conduct, CRASHING, NEVER_READY } from './conduct.ts';
+import type { DataPlay } from './data/play.ts';
+import { performOnData } from './data/steps.ts';
 import { drain } from './drain.ts';
 import type { MemberLines } from './members.ts';
 import type { LostNodes, ScenarioStep } from './scenario.ts';
-import { podsOf, resolveSet, setKey } from './sets.ts';
+import { podsOf, resolvePod, resolveSet, setKey, setOfMember } from './sets.ts';
 import { WhatIfError } from './what-if-error.ts';
 
 /** What a step works on. */
@@ -18,6 +21,8 @@ export interface Scene {
   readonly world: World;
   readonly conduct: Conduct;
   readonly lines: MemberLines;
+  /** Undefined where no data are played. */
+  readonly data?: DataPlay | undefined;
   /** Nobody waits for the step any more. */
   readonly stopped: () => boolean;
 }
@@ -31,6 +36,10 @@ export interface Done {
 }
 
 export const DONE: Done = { notes: [], failed: false, budgets: [] };
+const FAILED: Done = { ...DONE, failed: true };
+/** Who is told to try again in a few seconds does, so often. */
+const TRIES = 6;
+const AGAIN_MS = 5_000;
 const PROPAGATION = { background: 'Background', foreground: 'Foreground', orphan: 'Orphan' } as const;
 
 /** Does one step; resolves when the API has answered, or a drain has ended. Throws WhatIfError and what the API answers. */
@@ -43,11 +52,11 @@ export async function perform(scene: Scene, step: ScenarioStep): Promise<Done> {
     case 'roll':
       return roll(scene, step);
     case 'undo':
-      return undo(world, resolveSet(world, step.set));
+      return undo(scene, resolveSet(world, step.set));
     case 'scale':
-      return patchSet(world, resolveSet(world, step.set), { spec: { replicas: step.replicas } });
+      return patchSet(scene, resolveSet(world, step.set), { spec: { replicas: step.replicas } });
     case 'annotate':
-      return patchSet(world, resolveSet(world, step.set), { metadata: { annotations: step.annotations } });
+      return patchSet(scene, resolveSet(world, step.set), { metadata: { annotations: step.annotations } });
     case 'delete': {
       const { metadata } = resolveSet(world, step.set);
       await world.client.delete({ ...STATEFUL_SETS, namespace: metadata.namespace! }, metadata.name!, {
@@ -56,7 +65,13 @@ export async function perform(scene: Scene, step: ScenarioStep): Promise<Done> {
       return DONE;
     }
     case 'delete-pod':
-      return deletePod(world, step.pod);
+      return deletePod(scene, step);
+    case 'leader':
+    case 'lag':
+    case 'catch-up':
+    case 'database':
+    case 'let-go':
+      return { ...DONE, notes: await performOnData(world, scene.data?.sets ?? new Map(), step) };
     case 'followers-need-leader':
       return needLeader(scene, resolveSet(world, step.set));
     default:
@@ -94,22 +109,34 @@ async function toNodes(scene: Scene, step: NodeStep): Promise<Done> {
   }
 }
 
-async function patchSet(world: World, { metadata }: KubeObject, patch: object): Promise<Done> {
-  await world.client.patch({ ...STATEFUL_SETS, namespace: metadata.namespace! }, metadata.name!, 'strategic', patch);
-  return DONE;
+async function patchSet({ world, data }: Scene, set: KubeObject, patch: object): Promise<Done> {
+  const { namespace = '', name = '' } = set.metadata;
+  try {
+    await world.client.patch({ ...STATEFUL_SETS, namespace }, name, 'strategic', patch);
+    return DONE;
+  } catch (error) {
+    if (data?.refused(setKey(set), `change ${name}`, error as Error)) return FAILED;
+    throw error;
+  }
 }
 
-async function roll({ world, conduct }: Scene, step: Extract<ScenarioStep, { do: 'roll' }>): Promise<Done> {
+async function roll(scene: Scene, step: Extract<ScenarioStep, { do: 'roll' }>): Promise<Done> {
+  const { world, conduct, data } = scene;
   const set = resolveSet(world, step.set);
-  const container: { name: string; image: string } = set.spec?.template?.spec?.containers?.[0];
+  const played = data?.sets.get(setKey(set));
+  const containers: readonly { name: string; image: string }[] = set.spec.template.spec.containers;
+  const container = containers.find(({ name }) => name === played?.container) ?? containers[0]!;
   const { image, neverReady, crash: crashing } = step;
   for (const ordinal of [neverReady, crashing]) if (ordinal !== undefined) requireMember(set, ordinal);
-  const who = { set: setKey(set), of: { image } };
+  const who = { set: setKey(set), of: { image, container: containers.indexOf(container) } };
   if (neverReady !== undefined) conduct.misbehave({ ...who, ordinal: neverReady, annotations: NEVER_READY });
   if (crashing !== undefined) conduct.misbehave({ ...who, ordinal: crashing, annotations: CRASHING });
   const same = container.image === image;
-  await patchSet(world, set, { spec: { template: { spec: { containers: [{ name: container.name, image }] } } } });
-  return same ? { ...DONE, notes: [`${set.metadata.name} has image ${image} already: nothing to roll`] } : DONE;
+  played?.formats.introduce(image, step.format, container.image);
+  const done = await patchSet(scene, set, {
+    spec: { template: { spec: { containers: [{ name: container.name, image }] } } },
+  });
+  return same ? { ...DONE, notes: [`${set.metadata.name} has image ${image} already: nothing to roll`] } : done;
 }
 
 function requireMember(set: KubeObject, ordinal: number): void {
@@ -121,7 +148,8 @@ function requireMember(set: KubeObject, ordinal: number): void {
 }
 
 /** As `kubectl rollout undo`: back to the newest revision before the one that is being rolled out. */
-async function undo(world: World, set: KubeObject): Promise<Done> {
+async function undo(scene: Scene, set: KubeObject): Promise<Done> {
+  const { world } = scene;
   const own = present(world, 'apps/controllerrevisions')
     .filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === set.metadata.uid))
     .sort((a, b) => Number(a.revision) - Number(b.revision));
@@ -131,24 +159,21 @@ async function undo(world: World, set: KubeObject): Promise<Done> {
   }
   const { name = '', namespace = '' } = last.metadata;
   const { data } = await world.client.get<KubeObject & { data?: object }>({ ...CONTROLLER_REVISIONS, namespace }, name);
-  return patchSet(world, set, data ?? {});
+  return patchSet(scene, set, data ?? {});
 }
 
-async function deletePod(world: World, named: string): Promise<Done> {
-  const [name = '', namespace] = named.split('/').reverse();
-  const found = present(world, 'core/pods').filter(
-    ({ metadata }) => metadata.name === name && (namespace === undefined || metadata.namespace === namespace),
-  );
-  const pod = found[0];
-  if (pod === undefined || found.length > 1) {
-    throw new WhatIfError(
-      pod === undefined
-        ? `delete-pod: there is no pod "${named}" at this point.`
-        : `delete-pod: pods of this name are in several namespaces; write NAMESPACE/${name}.`,
-    );
+async function deletePod({ world, data }: Scene, step: Extract<ScenarioStep, { do: 'delete-pod' }>): Promise<Done> {
+  const { namespace = '', name = '' } = resolvePod(world, step.pod, step.do).metadata;
+  for (let attempt = 1; ; attempt++) {
+    try {
+      await world.client.delete({ ...PODS, namespace }, name, step.force && { gracePeriodSeconds: 0 });
+      return DONE;
+    } catch (error) {
+      if (!data?.refused(`${namespace}/${setOfMember(name)}`, `delete ${name}`, error as Error)) throw error;
+      if (attempt === TRIES || !(error as Error).message.includes('try again')) return FAILED;
+      await sleep(world.clock, AGAIN_MS);
+    }
   }
-  await world.client.delete({ ...PODS, namespace: pod.metadata.namespace! }, name);
-  return DONE;
 }
 
 async function needLeader({ world, conduct }: Scene, set: KubeObject): Promise<Done> {
@@ -158,8 +183,10 @@ async function needLeader({ world, conduct }: Scene, set: KubeObject): Promise<D
   return DONE;
 }
 
-async function drained({ world, stopped }: Scene, node: string, timeoutMs: number): Promise<Done> {
-  const { evicted, refused, left } = await drain(world, node, timeoutMs, stopped);
+async function drained({ world, stopped, data }: Scene, node: string, timeoutMs: number): Promise<Done> {
+  const { evicted, refused, left } = await drain(world, node, timeoutMs, stopped, (pod, error) =>
+    data?.refused(setOfMember(setKey(pod)), `evict ${pod.metadata.name}`, error),
+  );
   const notes = [
     evicted.length === 0 ? `nothing was evicted from ${node}` : `evicted: ${evicted.join(', ')}`,
     ...refused.map(

@@ -10,7 +10,7 @@ import { createScheduler } from '../../scheduler/scheduler.ts';
 import type { FeatureGates } from '../../schema/kind.ts';
 import type { Database } from '../database/database.ts';
 import type { Dialect } from '../database/dialects.ts';
-import { carryOutPolicies, databaseOf, guardData } from '../database/in-world.ts';
+import { carryOutPolicies, type DatabaseOfPod, databaseOf, guardData } from '../database/in-world.ts';
 import { SimulatedDisk, SOUND_DISK } from '../disk/simulated-disk.ts';
 import { Link } from '../network/link.ts';
 import { type Call, NetworkClient } from '../network/network-client.ts';
@@ -63,6 +63,8 @@ interface WorldOptions {
   readonly signsOfLife?: SignsOfLife;
   /** A database that the set `database` runs, operated by a DataPolicy; default: none. */
   readonly database?: Dialect | null;
+  /** Databases in other sets than that; DataPolicies are carried out for them too. */
+  readonly members?: DatabaseOfPod;
 }
 
 /** An ordinary disk: a sync takes a moment. */
@@ -122,6 +124,7 @@ export class World {
     const { disk } = this;
     const database = options.database ? databaseOf(options.database, this) : null;
     this.database = database;
+    const members = options.members ?? (database === null ? null : () => database);
     this.server = new SimulatedServer({
       clock,
       random,
@@ -132,7 +135,7 @@ export class World {
       managedFields: options.managedFields ?? true,
       outside,
       nodes: (name) => this.agents(name),
-      beside: database === null ? null : (started, program) => guardData(started, program, database, this),
+      beside: members === null ? null : (started, program) => guardData(started, program, members, this),
     });
     const { server } = this;
     const addresses = new AddressPool();
@@ -190,10 +193,10 @@ export class World {
     this.scheduler = this.#scheduler();
     this.#standIns = options.everyKind === true ? this.#playStandIns(heartbeatMs) : null;
     this.policies =
-      database === null
+      members === null
         ? null
         : this.#service('data-policies', (program, informers, client) =>
-            carryOutPolicies({ program, informers, client, database, world: this }),
+            carryOutPolicies({ program, informers, client, members, world: this }),
           );
     this.supervisor = this.#supervisor();
     const administrator = new Program('administrator', clock, random.fork('administrator'));

@@ -12,6 +12,8 @@ import {
   STATEFUL_SETS,
   STORAGE_CLASSES,
 } from '../../../client/resources.ts';
+import { DATA_PROFILES } from '../../../operations/data/profile.ts';
+import { DATA_POLICIES, type PolicyStatus } from '../../../operations/policy/index.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { StatusError } from '../../../schema/status.ts';
 import { WhatIfError } from '../what-if-error.ts';
@@ -41,6 +43,10 @@ export interface Snapshot {
   readonly classes: readonly KubeObject[];
   readonly priorityClasses: readonly KubeObject[];
   readonly nodes: readonly KubeObject[];
+  readonly policies: readonly KubeObject[];
+  readonly profiles: readonly KubeObject[];
+  /** By `namespace/name` of a set: what is known of its members (`withMembers`). */
+  readonly found: ReadonlyMap<string, PolicyStatus>;
   /** By node: room that pods of others need. */
   readonly taken: ReadonlyMap<string, Taken>;
   readonly notes: readonly string[];
@@ -70,6 +76,8 @@ export async function readSnapshot(client: Client, namespace: string | null, tak
       return await listAll(client, target);
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
+      // Few clusters have our own kinds.
+      if (target.group === DATA_POLICIES.group && error.status.code === 404) return [];
       const what = `${target.resource}${target.namespace === undefined ? '' : ` in ${target.namespace}`}`;
       if (needed) throw new WhatIfError(`cannot list ${what}: ${error.message}. Ask with a user who may.`);
       notes.push(`${what} could not be read and are left out: ${error.message}`);
@@ -116,6 +124,9 @@ export async function readSnapshot(client: Client, namespace: string | null, tak
     classes,
     priorityClasses: priorityClasses.filter(({ metadata }) => !metadata.name?.startsWith('system-')),
     nodes,
+    policies: await list({ ...DATA_POLICIES, ...place }),
+    profiles: await list(DATA_PROFILES),
+    found: new Map(),
     taken: takenBy(others),
     notes,
   };

@@ -24,6 +24,11 @@ export function stageOfSnapshot(snapshot: Snapshot): Stage {
     ),
     startMs: snapshot.takenMs,
     notes: snapshot.notes,
+    data: {
+      policies: snapshot.policies.map((object) => ({ source: 'the cluster', object })),
+      profiles: snapshot.profiles.map((object) => ({ source: 'the cluster', object: fresh(object) })),
+      live: snapshot,
+    },
     prepare: (world, conduct) => new Restoration(snapshot, world, conduct).go(),
     bringUp: null,
   };
@@ -49,7 +54,10 @@ class Restoration {
     await this.#classes();
     const namespaces = new Set([...sets, ...this.#o.pods].map(({ metadata }) => metadata.namespace ?? 'default'));
     for (const namespace of namespaces) await this.#namespace(namespace);
-    for (const service of services) await this.#create(serviceOf(service));
+    // Those of a policy it makes again.
+    for (const service of services)
+      if (!service.metadata.ownerReferences?.some(({ kind }) => kind === 'DataPolicy'))
+        await this.#create(serviceOf(service));
     for (const budget of budgets) await this.#create(fresh(budget));
     for (const set of sets) await this.#set(set);
     for (const revision of revisions) await this.#create(this.#revision(revision));

@@ -1,11 +1,13 @@
 import { dataText } from '../../../operations/why/index.ts';
-import type { Report, StepReport } from '../report.ts';
+import type { DataEvent, DataReport } from '../data/report.ts';
+import { isWrong, type Report, type StepReport } from '../report.ts';
 import type { Stuck } from '../sets.ts';
 import { condensed } from './chain-lines.ts';
 import { escaped } from './escaped.ts';
 import { durationText, endOf, endText, lossText, panelsOf } from './panels.ts';
 import { STYLE } from './style.ts';
 import { legendSvg, timelineSvg } from './svg.ts';
+import { isBadNews, writesText } from './writes.ts';
 
 /** The report as one HTML page that needs nothing else; every text of the user is escaped. */
 export function printHtml(report: Report): string {
@@ -15,7 +17,9 @@ export function printHtml(report: Report): string {
   const timelines = sets.map((set) => {
     const lines = members.filter((line) => line.set === set);
     const losses = report.quorumLosses.filter((loss) => loss.set === set);
-    return `<section><h2>${escaped(set)}</h2><div class="scroll">${timelineSvg(lines, panels, losses)}</div>${quorumHtml(report, set)}</section>`;
+    const data = report.data?.find((each) => each.set === set);
+    const events = steps.flatMap((step) => step.events ?? []).filter((event) => event.set === set);
+    return `<section><h2>${escaped(set)}</h2><div class="scroll">${timelineSvg(lines, panels, losses, data && { ...data, events })}</div>${data ? writesHtml(data, endOf(report)) : ''}${quorumHtml(report, set)}</section>`;
   });
   const machines = nodes.map(({ name, zone }) => escaped(zone === '' ? name : `${name} (${zone})`)).join(', ');
   return `<!doctype html>
@@ -29,7 +33,7 @@ export function printHtml(report: Report): string {
 <body>
 <header>
 <h1>What if: ${escaped(scenario)}</h1>
-<p><span class="badge ${outcome === 'stuck' ? 'bad' : 'good'}">${outcome} at the end</span> after ${durationText(endOf(report))} of virtual time, seed ${seed}</p>
+<p><span class="badge ${outcome === 'as wanted' ? 'good' : 'bad'}">${outcome} at the end</span> after ${durationText(endOf(report))} of virtual time, seed ${seed}</p>
 <p class="dim">${nodes.length} nodes: ${machines}</p>
 ${notes.map((note) => `<p class="note">${escaped(note)}</p>`).join('\n')}
 </header>
@@ -43,6 +47,17 @@ ${steps.map(stepHtml).join('\n')}
 `;
 }
 
+const writesHtml = (data: DataReport, endMs: number): string =>
+  `<p${data.lostWrites > 0 ? ' class="bad"' : ''}>Played ${escaped(writesText(data, endMs))}.</p><p class="dim">Assumed: ${escaped(data.assumed)}.</p>`;
+
+function eventsHtml(events: readonly DataEvent[]): string {
+  const items = events.map(
+    (event) =>
+      `<li${isBadNews(event) ? ' class="bad"' : ''}><span class="dim">${durationText(event.atMs)} ${escaped(event.set)}</span> ${escaped(event.says)}</li>`,
+  );
+  return items.length === 0 ? '' : `<ul>${items.join('')}</ul>`;
+}
+
 function quorumHtml(report: Report, set: string): string {
   const losses = report.quorumLosses.filter((loss) => loss.set === set);
   if (losses.length === 0)
@@ -52,11 +67,11 @@ function quorumHtml(report: Report, set: string): string {
 }
 
 function stepHtml(step: StepReport): string {
-  const wrong = step.failed || step.stuck.length > 0;
+  const wrong = isWrong(step);
   const badge = `<span class="badge ${wrong ? 'bad' : 'good'}">${wrong ? 'not as wanted' : 'as wanted'}</span>`;
   const notes = step.notes.map((note) => `<p class="note">${escaped(note)}</p>`).join('');
   return `<li><p><strong>${escaped(step.step)}</strong> ${badge}</p>
-<p class="dim">at ${durationText(step.fromMs)}: ${escaped(endText(step))}</p>${notes}${step.stuck.map(stuckHtml).join('')}</li>`;
+<p class="dim">at ${durationText(step.fromMs)}: ${escaped(endText(step))}</p>${eventsHtml(step.events ?? [])}${notes}${step.stuck.map(stuckHtml).join('')}</li>`;
 }
 
 function stuckHtml({ subject, chain }: Stuck): string {

@@ -1,3 +1,4 @@
+import type { DataEvent, DataReport, Span } from '../data/report.ts';
 import { type MemberLine, type MemberState, memberName } from '../members.ts';
 import type { QuorumLoss } from '../quorum.ts';
 import { escaped } from './escaped.ts';
@@ -14,6 +15,8 @@ const CHARACTER = 7.4;
 /** A bar that nobody would see says nothing. */
 const THINNEST = 1.5;
 const LEGEND: readonly MemberState[] = ['pending', 'starting', 'not-ready', 'ready', 'crashing', 'leaving', 'lost'];
+
+type Writes = DataReport & { readonly events: readonly DataEvent[] };
 
 interface Placed {
   readonly panel: Panel;
@@ -47,26 +50,36 @@ export function timelineSvg(
   lines: readonly MemberLine[],
   panels: readonly Panel[],
   losses: readonly QuorumLoss[],
+  writes?: Writes,
 ): string {
-  const left = Math.max(...lines.map((line) => memberName(line).length)) * CHARACTER + 16;
+  const rows = [...lines.map(memberName), ...(writes === undefined ? [] : ['writes'])];
+  const left = Math.max(...rows.map(({ length }) => length)) * CHARACTER + 16;
   const places = placed(panels, left);
   const last = places.at(-1);
   const width = last === undefined ? WIDTH : last.x + last.width + 2;
-  const height = HEAD + lines.length * ROW + FOOT;
-  const names = lines.map((line, row) => text(0, HEAD + row * ROW + BAR - 4, memberName(line), 'class="name"'));
-  const body = places.map((place) => panelSvg(place, lines, losses));
+  const height = HEAD + rows.length * ROW + FOOT;
+  const names = rows.map((name, row) => text(0, HEAD + row * ROW + BAR - 4, name, 'class="name"'));
+  const body = places.map(
+    (place) =>
+      panelSvg(place, lines, losses, rows.length) + (writes ? writesSvg(place, writes, HEAD + lines.length * ROW) : ''),
+  );
   const label = `What became of ${lines.length} members`;
   return `<svg role="img" aria-label="${label}" width="${number(width)}" height="${height}" viewBox="0 0 ${number(width)} ${height}">${names.join('')}${body.join('')}</svg>`;
 }
 
-function panelSvg({ panel, x, width }: Placed, lines: readonly MemberLine[], losses: readonly QuorumLoss[]): string {
+function panelSvg(
+  { panel, x, width }: Placed,
+  lines: readonly MemberLine[],
+  losses: readonly QuorumLoss[],
+  rows: number,
+): string {
   const { fromMs, toMs, title } = panel;
   const perMs = width / (toMs - fromMs);
   const at = (ms: number): number => x + (ms - fromMs) * perMs;
   const letters = Math.floor(width / 6.5);
   const head = `${panel.number}. ${title}`;
   const short = head.length > letters ? `${head.slice(0, letters - 1)}…` : head;
-  const height = lines.length * ROW;
+  const height = rows * ROW;
   const parts = [
     `<g><title>${escaped(head)}</title>${text(x, 16, short)}</g>`,
     rect(x, HEAD - 6, width, height + 4, 'class="frame"'),
@@ -90,6 +103,32 @@ function panelSvg({ panel, x, width }: Placed, lines: readonly MemberLine[], los
     }
   });
   return parts.join('');
+}
+
+/** Who takes writes, where nobody does, and below that a mark for each hold, refusal and loss. */
+function writesSvg({ panel, x, width }: Placed, { leaders, outages, events }: Writes, y: number): string {
+  const perMs = width / (panel.toMs - panel.fromMs);
+  const at = (ms: number): number => x + (ms - panel.fromMs) * perMs;
+  const bar = (span: Span, style: string, tip: string, label = ''): string => {
+    const [from, to] = [Math.max(span.fromMs, panel.fromMs), Math.min(span.toMs, panel.toMs)];
+    if (to <= from) return '';
+    const wide = Math.max((to - from) * perMs, THINNEST);
+    const fits = label !== '' && wide > label.length * CHARACTER + 8;
+    return (
+      rect(at(from), y, wide, BAR, `class="${style}"`, `<title>${escaped(tip)}</title>`) +
+      (fits ? text(at(from) + 4, y + BAR - 4, label) : '')
+    );
+  };
+  const marked = events.filter(
+    ({ kind, atMs }) => ['held', 'refused', 'lost'].includes(kind) && atMs >= panel.fromMs && atMs < panel.toMs,
+  );
+  return [
+    ...leaders.map((span) => bar(span, 's-ready', `${span.member} takes writes`, span.member)),
+    ...outages.map((span) => bar(span, 'loss', `no writes for ${durationText(span.toMs - span.fromMs)}: ${span.why}`)),
+    ...marked.map(({ atMs, says }) =>
+      rect(at(atMs), y + BAR + 1, 6, 6, 'class="s-not-ready"', `<title>${escaped(says)}</title>`),
+    ),
+  ].join('');
 }
 
 /** What the colours mean. */

@@ -1,7 +1,8 @@
 import { dataText, type Paint } from '../../../operations/why/index.ts';
 import { wrapped } from '../../../operations/why/print.ts';
+import type { DataEvent, DataReport, Span } from '../data/report.ts';
 import { type MemberLine, type MemberState, memberName } from '../members.ts';
-import type { Report, StepReport } from '../report.ts';
+import { isWrong, type Report, type StepReport } from '../report.ts';
 import type { Stuck } from '../sets.ts';
 import { condensed } from './chain-lines.ts';
 import {
@@ -16,6 +17,7 @@ import {
   stateAt,
   within,
 } from './panels.ts';
+import { isBadNews, writesText } from './writes.ts';
 
 export interface TextOptions {
   /** Columns; at least 60. */
@@ -34,6 +36,7 @@ const SIGN: Readonly<Record<MemberState, string>> = {
   lost: '!',
 };
 const ORDER: readonly MemberState[] = ['pending', 'starting', 'not-ready', 'ready', 'crashing', 'leaving', 'lost'];
+const WRITES = 'writes';
 const GAP = '  ';
 const BETWEEN = '   ';
 const NARROWEST = 12;
@@ -60,6 +63,7 @@ export function printReport(report: Report, options: TextOptions): string {
     barsOf(report, options),
     ...report.steps.map((step, index) => stepText(step, index + 1, report.steps[index - 1], options)),
     quorumText(report, options),
+    dataBlock(report, options),
     verdict(report, options),
   ];
   return `${blocks.filter((block) => block !== '').join('\n\n')}\n`;
@@ -68,16 +72,20 @@ export function printReport(report: Report, options: TextOptions): string {
 function barsOf(report: Report, { width, paint }: TextOptions): string {
   const { members } = report;
   if (members.length === 0) return '';
-  const label = Math.max(...members.map((line) => memberName(line).length), 4) + 2;
+  const label =
+    Math.max(...members.map((line) => memberName(line).length), report.data?.length ? WRITES.length : 4) + 2;
   const panels = panelsOf(report);
   const most = Math.max(1, Math.floor((width - label + GAP.length) / (NARROWEST + GAP.length)));
   const bands: string[] = [];
   const rows = Math.ceil(panels.length / most);
   const each = Math.ceil(panels.length / rows);
   for (let from = 0; from < panels.length; from += each) {
-    bands.push(band(members, panels.slice(from, from + each), label, width, paint));
+    bands.push(band(report, panels.slice(from, from + each), label, width, paint));
   }
-  return [...bands, legend(label, width, paint)].join('\n\n');
+  const more = report.data?.length
+    ? `\n${' '.repeat(label)}${WRITES}: 0── taken by this ordinal   ${paint.bad('×')} stopped`
+    : '';
+  return [...bands, legend(label, width, paint) + more].join('\n\n');
 }
 
 function legend(indent: number, width: number, paint: Paint): string {
@@ -97,7 +105,7 @@ function legend(indent: number, width: number, paint: Paint): string {
 }
 
 function band(
-  members: readonly MemberLine[],
+  { members, data = [] }: Report,
   panels: readonly Panel[],
   label: number,
   width: number,
@@ -118,6 +126,9 @@ function band(
     set = line.set;
     const bars = panels.map((panel) => bar(line, panel, cells, paint));
     lines.push(`${memberName(line).padEnd(label)}${bars.join(GAP)}`);
+    const writes = data.find((each) => each.set === set);
+    if (writes !== undefined && line === members.findLast((each) => each.set === set))
+      lines.push(WRITES.padEnd(label) + panels.map((panel) => writesBar(writes, panel, cells, paint)).join(GAP));
   }
   return lines.map((text) => text.trimEnd()).join('\n');
 }
@@ -138,6 +149,36 @@ function bar(line: MemberLine, { fromMs, toMs }: Panel, cells: number, paint: Pa
   return text;
 }
 
+/** However short an outage is, it shows. */
+function writesBar({ leaders, outages }: DataReport, { fromMs, toMs }: Panel, cells: number, paint: Paint): string {
+  const stepMs = (toMs - fromMs) / cells;
+  let [text, last] = ['', ''];
+  while (text.length < cells) {
+    const atMs = fromMs + text.length * stepMs;
+    const touches = (span: Span): boolean => span.fromMs < atMs + stepMs && span.toMs > atMs;
+    const sign = outages.some(touches) ? '×' : (leaders.findLast(touches)?.member.split('-').at(-1) ?? ' ');
+    text += sign === last && /\d/.test(sign) ? '─' : sign;
+    last = sign;
+  }
+  return text.slice(0, cells).replace(/×+/g, (stopped) => paint.bad(stopped));
+}
+
+function eventLines(events: readonly DataEvent[], { width, paint }: TextOptions): readonly string[] {
+  const several = new Set(events.map(({ set }) => set)).size > 1;
+  return events.map((event) => {
+    const time = (isBadNews(event) ? paint.warn : paint.dim)(durationText(event.atMs).padStart(6));
+    return wrapped(several ? `${event.set}: ${event.says}` : event.says, width, `   ${time}  `, ' '.repeat(11));
+  });
+}
+
+function dataBlock(report: Report, { width, paint }: TextOptions): string {
+  const lines = (report.data ?? []).flatMap((data) => [
+    wrapped(`${data.set}, ${writesText(data, endOf(report))}`, width, '  ', '    '),
+    paint.dim(wrapped(`assumed: ${data.assumed}`, width, '    ', '      ')),
+  ]);
+  return lines.length === 0 ? '' : [paint.bold('Writes'), ...lines].join('\n');
+}
+
 /** What lasted longest; being ready gives way to whatever else happened. */
 function cellState(line: MemberLine, fromMs: number, toMs: number): MemberState {
   const shares = new Map<MemberState, number>();
@@ -154,11 +195,12 @@ function stepText(
   before: StepReport | undefined,
   { width, paint }: TextOptions,
 ): string {
-  const wrong = step.stuck.length > 0 || step.failed;
+  const wrong = isWrong(step);
   const end = endText(step);
   const lines = [
     wrapped(step.step, width, `${paint.bold(`${number}`)}  `, '   '),
     `   ${paint.dim(`at ${durationText(step.fromMs)}: `)}${end}; ${wrong ? paint.bad('not as wanted') : paint.good('as wanted')}`,
+    ...eventLines(step.events ?? [], { width, paint }),
     ...step.notes.map((note) => wrapped(note, width, '   · ', '     ')),
     ...step.stuck.map((one) => stuckText(one, before, width, paint)),
   ];
@@ -210,6 +252,6 @@ function verdict(report: Report, { paint }: TextOptions): string {
     const rest = members.length - told.length;
     return rest === 0 ? texts : [...texts, `  ${set}: ${rest}${told.length === 0 ? '' : ' others'} ready`];
   });
-  const word = report.outcome === 'stuck' ? paint.bad('stuck') : paint.good('as wanted');
+  const word = (report.outcome === 'as wanted' ? paint.good : paint.bad)(report.outcome);
   return [`${paint.bold(`At the end (${durationText(endMs)})`)}: ${word}`, ...last].join('\n');
 }

@@ -1,0 +1,61 @@
+import type { DataProfile, Request } from '../../operations/data/index.ts';
+import type { Database } from './database.ts';
+import type { Dialect } from './dialects.ts';
+
+const request = (path: string, post?: object): Request => ({ http: { port: 1, path, ...(post && { post }) } });
+
+const factsTold = ({ observe }: DataProfile): readonly string[] =>
+  observe.flatMap(({ facts }) => Object.keys(facts ?? {}));
+
+/**
+ * The spec of a profile that learns the same facts and knows the same acts as this one, in words that simulated members understand.
+ * A policy decides by those alone, so it does with the stand-in what it would with the original.
+ */
+export function standInFor(profile: DataProfile): Omit<DataProfile, 'name'> {
+  const { images, unit, votes, handOver, leave, forget } = profile;
+  const facts = Object.fromEntries(factsTold(profile).map((name) => [name, { json: `.${name}` }]));
+  const namesCandidate = /\{(candidate|id)\}/.test(JSON.stringify(handOver ?? {}));
+  return {
+    images,
+    unit,
+    votes,
+    observe: [{ ...request('facts'), facts }],
+    ...(handOver && { handOver: request('hand-over', namesCandidate ? { member: '{candidate}' } : {}) }),
+    ...(leave && { leave: request('leave', { member: '{leaving}' }) }),
+    ...(forget && { forget: request('leave', { member: '{leaving}' }) }),
+  };
+}
+
+/** How far one write moves a position of this profile. */
+export const unitsPerWrite = (profile: DataProfile | undefined): number => (profile?.unit === 'bytes' ? 1024 : 1);
+
+interface Speech {
+  readonly profile: DataProfile | undefined;
+  readonly votes: boolean;
+  /** Nobody is elected: members know neither terms nor voters. */
+  readonly hasFixedLeader: boolean;
+  formatName(format: number): string;
+}
+
+/** Answers what `standInFor` asks. */
+export function standInDialect({ profile, votes, hasFixedLeader, formatName }: Speech): Dialect {
+  const told = profile === undefined ? [] : factsTold(profile);
+  const factsOf = (database: Database, member: string): object => {
+    const { role, term, position, format, id } = database.facts(member);
+    const received = position * unitsPerWrite(profile);
+    const elected = hasFixedLeader ? {} : { term, voters: database.voters.size };
+    return { role, id, received, applied: received, format: formatName(format), ...elected };
+  };
+  return {
+    image: profile?.images[0] ?? '',
+    votes,
+    handsOver: profile?.handOver !== undefined && told.includes('term') && !hasFixedLeader,
+    tellsFormat: told.includes('format'),
+    answer(database, member, path, post) {
+      if (path === 'facts') return factsOf(database, member);
+      const named = (post as { readonly member?: string }).member;
+      if (path === 'leave') return database.strikeOff(database.idOf(named ?? ''));
+      return database.handOver(member, named ?? database.followers()[0] ?? member);
+    },
+  };
+}

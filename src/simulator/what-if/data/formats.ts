@@ -1,0 +1,31 @@
+import type { SeenFormat } from '../../../operations/policy/policy.ts';
+
+/** Data formats by their age, from 1, and the newest that each image reads. */
+export class Formats {
+  readonly #names: string[];
+  readonly #ofImages = new Map<string, number>();
+  /** What an image reads of which nothing is known: the data that were found. */
+  readonly found: number;
+
+  constructor(onDisk: readonly string[], seen: readonly SeenFormat[]) {
+    const names = new Set([...onDisk, ...seen.flatMap(({ formats }) => formats)]);
+    this.#names = names.size === 0 ? ['1'] : [...names].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+    this.found = this.#newest(onDisk.length > 0 ? onDisk : this.#names);
+    for (const { image, formats } of seen) this.#ofImages.set(image, this.#newest(formats));
+  }
+
+  #newest(names: readonly string[]): number {
+    return Math.max(1, ...names.map((name) => this.#names.indexOf(name) + 1));
+  }
+
+  nameOf = (format: number): string => this.#names[format - 1] ?? '';
+  readBy = (image: string): number => this.#ofImages.get(image) ?? this.found;
+
+  /** A name that is new is the newest format. Without a name, a new image reads what the one before it does. */
+  introduce(image: string, name: string | undefined, before: string): void {
+    this.#ofImages.set(before, this.readBy(before));
+    if (name !== undefined && !this.#names.includes(name)) this.#names.push(name);
+    const unsaid = this.#ofImages.get(image) ?? this.readBy(before);
+    this.#ofImages.set(image, name === undefined ? unsaid : this.#newest([name]));
+  }
+}

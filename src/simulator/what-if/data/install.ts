@@ -1,0 +1,62 @@
+import { sleep } from '../../../base/clock.ts';
+import type { Target } from '../../../client/client.ts';
+import type { Manifest } from '../../../client/manifests/index.ts';
+import { targetOf } from '../../../client/target-of.ts';
+import { type DataProfile, profilesIn } from '../../../operations/data/index.ts';
+import { DATA_PROFILES } from '../../../operations/data/profile.ts';
+import { DATA_POLICIES, type DataPolicy } from '../../../operations/policy/index.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { standInFor } from '../../database/stand-in.ts';
+import type { World } from '../../world/world.ts';
+import { fresh } from '../live/objects.ts';
+import { apply, ensureNamespace } from '../manifests.ts';
+
+/** A kind is served a moment after its definition is stored. */
+const SERVED_MS = 100;
+
+/** Serves both kinds and puts a stand-in in the place of every profile. Returns the originals, as the API has checked them. */
+export async function installProfiles(
+  world: World,
+  definitions: readonly Manifest[],
+  own: readonly Manifest[],
+): Promise<readonly DataProfile[]> {
+  const { client, clock } = world;
+  for (const definition of definitions) await apply(world, targetOf(definition.object)!, definition);
+  await sleep(clock, SERVED_MS);
+  for (const profile of own) await apply(world, DATA_PROFILES, profile);
+  const all = await profilesIn(client);
+  const profiles = all.filter((profile) => all.find(({ name }) => name === profile.name) === profile);
+  // Stored profiles are tried in the order of their names: no built-in one may take an image from a user's.
+  const taken = new Set<string>();
+  for (const profile of profiles) {
+    const spec = { ...standInFor(profile), images: profile.images.filter((image) => !taken.has(image)) };
+    for (const image of profile.images) taken.add(image);
+    const object = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataProfile', metadata: { name: profile.name }, spec };
+    await apply(world, DATA_PROFILES, { source: 'stand-in', object });
+  }
+  return profiles;
+}
+
+/** `livePods`: those of the cluster that the policy was read from; it then goes on where it was. */
+export async function installPolicy(
+  world: World,
+  { source, object }: Manifest,
+  livePods: readonly KubeObject[] | undefined,
+): Promise<void> {
+  const { name = '', namespace = 'default' } = object.metadata;
+  const target: Target = { ...DATA_POLICIES, namespace };
+  await ensureNamespace(world, namespace);
+  await apply(world, target, { source, object: fresh(object) });
+  const { status } = object as DataPolicy;
+  if (status === undefined || livePods === undefined) return;
+  const { permit } = status;
+  const isThere = livePods.some(({ metadata }) => metadata.uid === permit?.uid);
+  const uid = world.history.now(`core/pods/${namespace}/${permit?.member}`)?.metadata.uid;
+  await world.client.patch(
+    target,
+    name,
+    'merge',
+    { status: isThere ? { ...status, permit: { ...permit, uid } } : status },
+    'status',
+  );
+}

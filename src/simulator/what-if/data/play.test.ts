@@ -1,0 +1,186 @@
+import { readFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { readObjects } from '../../../client/manifests/index.ts';
+import { STATEFUL_SETS } from '../../../client/resources.ts';
+import type { Door } from '../../../operations/data/index.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { World } from '../../world/world.ts';
+import { Conduct } from '../conduct.ts';
+import {
+  DEFAULTS,
+  type Report,
+  readSnapshot,
+  type Stage,
+  scenarioOfWords,
+  stageOfManifests,
+  stageOfSnapshot,
+  whatIf,
+  withMembers,
+} from '../index.ts';
+import { printHtml } from '../print/index.ts';
+import { set } from '../testing.ts';
+import { DataPlay } from './play.ts';
+
+const read = (kind: string) =>
+  readObjects(readFileSync(new URL(`../../../../examples/${kind}/definition.yaml`, import.meta.url), 'utf8'), kind);
+const definitions = [...(await read('data-policy')), ...(await read('data-profile'))];
+
+const ours = (kind: string, name: string, spec: object): KubeObject => ({
+  apiVersion: 'perdure.dev/v1alpha1',
+  kind,
+  metadata: { name },
+  spec,
+});
+const policy = ours('DataPolicy', 'db', {});
+const db = (image: string, replicas = 3): KubeObject =>
+  set('db', {
+    replicas,
+    claims: 'standard',
+    podSpec: {
+      containers: [
+        { name: 'exporter', image: 'exporter:1' },
+        { name: 'db', image },
+      ],
+    },
+  });
+const facts = Object.fromEntries(
+  ['role', 'term', 'received', 'applied'].map((name) => [name, { match: `${name}=(.*)` }]),
+);
+const own = ours('DataProfile', 'own', {
+  images: ['own'],
+  observe: [{ exec: { command: ['status'] }, facts }],
+  handOver: { exec: { command: ['yield', '{candidate}'] } },
+});
+
+const stageOf = (...objects: KubeObject[]): Stage =>
+  stageOfManifests(
+    objects.map((object) => ({ source: 'test.yaml', object })),
+    { count: 3, zones: ['a', 'b', 'c'] },
+  );
+const play = (stage: Stage, words: string, withoutPolicies = false): Promise<Report> =>
+  whatIf({ ...DEFAULTS, limitMs: 240_000, stage, scenario: scenarioOfWords(words)!, definitions, withoutPolicies });
+const both = async (stage: Stage, words: string) => [await play(stage, words), await play(stage, words, true)] as const;
+const told = ({ steps }: Report, kind: string): string =>
+  steps.flatMap(({ events = [] }) => events.filter((event) => event.kind === kind).map(({ says }) => says)).join('\n');
+const leaders = ({ data }: Report): string[] => data![0]!.leaders.map(({ member }) => member);
+
+describe('with and without a policy', () => {
+  it('scales away a leader whose followers lag, by a profile of the user', async () => {
+    const [kept, plain] = await both(
+      stageOf(db('own:1'), own, policy),
+      'leader db-2 then lag db-0,db-1 then scale 2 then catch-up db-0,db-1',
+    );
+    expect(told(kept, 'held')).toMatch(/^held: db-2 is next to leave, but db-0 lacks the last \d+ positions$/);
+    expect(leaders(kept)).toEqual(['db-0', 'db-2', 'db-0']);
+    expect(kept).toMatchObject({ outcome: 'as wanted', data: [{ policy: true, lostWrites: 0, stoppedMs: 1000 }] });
+    expect(plain.outcome).toBe('writes lost');
+    const { lostWrites, outages } = plain.data![0]!;
+    expect(lostWrites).toBeCloseTo((outages[0]!.fromMs - plain.steps[2]!.fromMs) / 10, -1);
+    expect(plain.steps[0]).toEqual(kept.steps[0]);
+    expect(printHtml(plain)).toContain(`${lostWrites} acknowledged writes lost`);
+  });
+
+  it('undoes a rollout that changed the format', async () => {
+    const [kept, plain] = await both(stageOf(db('postgres:16'), policy), 'roll postgres:17 format=<b> then undo');
+    expect(told(kept, 'refused')).toContain('have data of format <b>, and postgres:16 was seen with format 1 only');
+    expect(kept.steps.at(-1)).toMatchObject({ failed: true, stuck: [] });
+    expect(printHtml(kept)).not.toContain('<b>');
+    expect(told(plain, 'database')).toContain('db-2 crashes: postgres:16 cannot read data of format <b>');
+    expect(plain.outcome).toBe('stuck');
+  });
+
+  it('shrinks five voters to two', async () => {
+    const [kept, plain] = await both(stageOf(db('etcd:3', 5), policy), 'scale 2');
+    expect(kept).toMatchObject({ outcome: 'as wanted', data: [{ outages: [] }] });
+    expect(plain).toMatchObject({
+      outcome: 'stuck',
+      data: [{ outages: [{ why: 'only 2 of 5 voters can acknowledge' }] }],
+    });
+  });
+});
+
+it('refuses to evict the only copy until its user insists', async () => {
+  const stage = stageOf(db('patroni:1'), policy);
+  const node = (await play(stage, 'start')).members[0]!.intervals.at(-1)!.node;
+  const report = await play(
+    stage,
+    `lag db-1,db-2 then drain ${node} timeout=20s then let-go db-0 then delete-pod db-0`,
+  );
+  expect(told(report, 'refused')).toMatch(/^refused to evict db-0: it holds the only copy of the last \d+ bytes$/);
+  expect(told(report, 'stopped')).toContain('the others lack too much to take over');
+  expect(report.data![0]!.strandedWrites).toBeGreaterThan(0);
+});
+
+it('loses no acknowledged write with a leader where writes wait for others', async () => {
+  const node = (await play(stageOf(db('etcd:3')), 'database')).members[0]!.intervals.at(-1)!.node;
+  const voters = await play(stageOf(db('etcd:3')), `lag db-1,db-2 then partition ${node} then catch-up db-1,db-2`);
+  const waiting = await play(
+    stageOf(db('own:1'), own),
+    'database replication=sync failover=1s then lag db-1,db-2 then delete-pod db-0',
+  );
+  for (const report of [voters, waiting]) {
+    expect(report.data).toMatchObject([
+      { lostWrites: 0, outages: [{ fromMs: report.steps.find(({ step }) => step.endsWith('lag'))!.fromMs }] },
+    ]);
+    expect(leaders(report)).toEqual(['db-0', 'db-1']);
+  }
+});
+
+it('loses all when a leader without a volume comes back empty', async () => {
+  const { data } = await play(stageOf(set('db')), 'database then delete-pod db-0');
+  const { fromMs, toMs } = data![0]!.leaders[0]!;
+  expect(data![0]!.lostWrites).toBeCloseTo((toMs - fromMs) / 10, -1);
+});
+
+it('says nothing of data unasked', async () => {
+  expect(JSON.stringify(await play(stageOf(db('etcd:3')), 'start'))).not.toMatch(/"(data|events|unwritable)":/);
+});
+
+it.each([
+  ['lag db-0', [db('etcd:3')], 'lag: db-0 leads at this point'],
+  ['lag db-1 then leader db-1', [db('etcd:3')], 'leader: db-1 cannot lead'],
+  ['leader db-1', [db('cassandra:5')], 'Cassandra has no single leader'],
+  ['start', [db('etcd:3'), ours('DataPolicy', 'db', { observeSeconds: 0 })], 'test.yaml: DataPolicy db was refused'],
+])('refuses %s', async (words, objects, says) => {
+  await expect(play(stageOf(...objects), words)).rejects.toThrow(says);
+});
+
+it('begins a live cluster with the leader that its members name, else its policy', async () => {
+  const scenario = scenarioOfWords('roll own:2')!;
+  const stage = stageOf(db('own:1'), own, ours('DataPolicy', 'db', { labelRoles: true }));
+  const data = new DataPlay({ stage, scenario, definitions });
+  const options = { seed: 1, nodes: stage.nodes, controllerManagers: 1, everyKind: true, members: data.databaseOf };
+  const world = await World.start(options, (unstarted) => data.prepare(unstarted, new Conduct(DEFAULTS)));
+  const { clock } = world;
+  await clock.settle(stage.bringUp!(world));
+  await clock.run(clock.now() + 60_000, () => false);
+  data.databaseOf('default', 'db-2')!.promote('db-2');
+  await clock.run(clock.now() + 20_000, () => false);
+  const take = async () => ({
+    ...(await clock.settle(readSnapshot(world.client, 'default', clock.now()))),
+    profiles: [own],
+  });
+  const atRest = await take();
+  await clock.settle(
+    world.client.patch({ ...STATEFUL_SETS, namespace: 'default' }, 'db', 'merge', { spec: { replicas: 2 } }),
+  );
+  const shrinking = await take();
+  world.stop();
+  const silent = () => Promise.reject(new Error('forbidden'));
+  const found = async (exec: Door['exec'], snapshot = atRest) =>
+    stageOfSnapshot(await withMembers(snapshot, scenario, { http: silent, exec }));
+
+  const [kept, plain] = await both(await found(silent), 'roll own:2');
+  expect([kept.outcome, ...leaders(kept)]).toEqual(['as wanted', 'db-2', 'db-0', 'db-2']);
+  expect(plain.data).toMatchObject([{ outages: [{ why: 'db-2, the leader, is away' }] }]);
+
+  expect(leaders(await play(await found(silent, shrinking), 'wait 1m'))).toEqual(['db-2', 'db-0']);
+
+  const answering = await found(
+    async ({ metadata: { name } }) =>
+      `role=${name === 'db-1' ? 'leader' : 'follower'}\nterm=7\nreceived=${name === 'db-0' ? 5 : 9}`,
+  );
+  const behind = await play(answering, 'roll own:2');
+  expect(leaders(behind)).toEqual(['db-1']);
+  expect(told(behind, 'held')).toContain('db-0 lacks');
+});

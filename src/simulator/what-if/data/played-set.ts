@@ -1,0 +1,212 @@
+import { isReady } from '../../../api/shared/pod-state.ts';
+import { containerFor, type DataProfile } from '../../../operations/data/index.ts';
+import type { PolicyStatus } from '../../../operations/policy/index.ts';
+import { outlivesPod } from '../../../operations/why/facts/lasting.ts';
+import type { StatefulSet } from '../../../operations/why/observed.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { Database } from '../../database/database.ts';
+import { standInDialect, unitsPerWrite } from '../../database/stand-in.ts';
+import type { ContainerFact, JournalEntry } from '../../observe/journal.ts';
+import type { World } from '../../world/world.ts';
+import { type Conduct, CRASHING, NEVER_READY, REVISION } from '../conduct.ts';
+import { assumedText, assumptionsFor } from './assumptions.ts';
+import { Formats } from './formats.ts';
+import type { DataEvent, DataReport } from './report.ts';
+import { WriteLine } from './writes.ts';
+
+interface PlayedSetOptions {
+  readonly set: StatefulSet;
+  readonly profile: DataProfile | undefined;
+  /** What is known of a set in a live cluster; undefined for a new one. */
+  readonly found: PolicyStatus | undefined;
+  readonly world: World;
+  readonly conduct: Conduct;
+  tell(kind: DataEvent['kind'], says: string): void;
+}
+
+interface Process extends ContainerFact {
+  readonly image: string;
+  wasReady: boolean;
+}
+
+/**
+ * Ties a simulated database to the pods of a user's set. A member takes part from when its pod is Ready until its container ends or
+ * its machine is cut off, and has its data for as long as its claim, or without one its pod.
+ */
+export class PlayedSet {
+  readonly database: Database;
+  readonly formats: Formats;
+  /** Name of the container that keeps the data. */
+  readonly container: string;
+  readonly #o: PlayedSetOptions;
+  readonly #namespace: string;
+  readonly #processes = new Map<string, Process>();
+  readonly #writes = new WriteLine();
+  #lost = 0;
+
+  constructor(options: PlayedSetOptions) {
+    this.#o = options;
+    const { set, profile, found, world } = options;
+    const { name = '', namespace = '' } = set.metadata;
+    const said = found?.members ?? [];
+    this.#namespace = namespace;
+    this.container = containerFor(set, profile)?.name ?? '';
+    this.formats = new Formats(
+      said.flatMap(({ format }) => format ?? []),
+      found?.formats ?? [],
+    );
+    const { nature, ...traits } = assumptionsFor(set, profile, said);
+    const dialect = standInDialect({ profile, ...traits, formatName: this.formats.nameOf });
+    this.database = new Database(
+      name,
+      dialect,
+      world.clock,
+      {
+        versionOf: (member) => this.formats.readBy(this.#processes.get(member)?.image ?? ''),
+        isKnown: (member, uid) => this.#pod(member)?.metadata.uid === uid,
+        replicas: () => this.replicas,
+        tell: (what, detail) => this.#heard(what, detail),
+        judged: (database) => this.#judged(database),
+      },
+      nature,
+    );
+    this.#begin();
+  }
+
+  get replicas(): number {
+    const set = this.#o.world.history.now(`apps/statefulsets/${this.#namespace}/${this.#o.set.metadata.name}`);
+    return set === null || set.metadata.deletionTimestamp !== undefined ? 0 : set.spec.replicas;
+  }
+
+  #begin(): void {
+    const { set, profile, found } = this.#o;
+    const nameAt = (index: number): string => `${set.metadata.name}-${(set.spec.ordinals?.start ?? 0) + index}`;
+    const said = found?.members ?? [];
+    const lags = new Map(
+      Array.from({ length: found === undefined ? 0 : this.replicas }, (_, index) => [nameAt(index), 0]),
+    );
+    for (const { name, lagReceived = 0 } of said) lags.set(name, Math.ceil(lagReceived / unitsPerWrite(profile)));
+    this.database.begin({
+      leader: found?.leader?.member ?? nameAt(0),
+      term: found?.leader?.term ?? 1,
+      format: this.formats.found,
+      voters: Math.max(0, ...said.map(({ voters = 0 }) => voters)),
+      lags,
+    });
+  }
+
+  #pod(member: string): KubeObject | null {
+    return this.#o.world.history.now(`core/pods/${this.#namespace}/${member}`);
+  }
+
+  on(entry: JournalEntry): void {
+    if (entry.kind === 'started' || entry.kind === 'exited') {
+      const { namespace, pod, container, id } = entry.container;
+      if (namespace !== this.#namespace || container !== this.container || !this.database.isMember(pod)) return;
+      if (entry.kind === 'started') this.#started(entry.container);
+      else if (this.#processes.get(pod)?.id === id) this.#exited(entry.container, entry.why);
+    } else if (entry.kind === 'write') {
+      const { kind, metadata } = entry.event.entry.value;
+      if (metadata.namespace !== this.#namespace) return;
+      if (entry.event.type === 'delete') this.#deleted(kind, metadata.name ?? '');
+      else if (kind === 'Pod') this.refresh();
+    }
+  }
+
+  #started(fact: ContainerFact): void {
+    const pod = this.#pod(fact.pod);
+    if (pod === null || pod.metadata.uid !== fact.podUid) return;
+    const before = this.#processes.get(fact.pod);
+    if (before !== undefined) this.#ended(fact.pod, before.podUid);
+    const image: string = pod.spec.containers.find(({ name }: { name: string }) => name === this.container).image;
+    const { format } = this.database.facts(fact.pod);
+    if (this.formats.readBy(image) >= format) {
+      this.#processes.set(fact.pod, { ...fact, image, wasReady: false });
+      this.refresh();
+    } else if (fact.attempt === 0) {
+      this.#o.tell(
+        'database',
+        `${fact.pod} crashes: ${image} cannot read data of format ${this.formats.nameOf(format)}`,
+      );
+      this.#o.conduct.misbehave({
+        set: `${this.#namespace}/${this.database.set}`,
+        ordinal: Number(fact.pod.split('-').at(-1)),
+        of: { revision: pod.metadata.labels?.[REVISION] ?? '' },
+        annotations: { ...CRASHING, ...NEVER_READY },
+      });
+    }
+  }
+
+  #exited({ pod, podUid }: ContainerFact, why: string): void {
+    if (why !== 'power lost' && this.#pod(pod)?.metadata.deletionTimestamp !== undefined) this.database.stopping(pod);
+    this.#ended(pod, podUid);
+  }
+
+  #ended(member: string, podUid: string): void {
+    this.#processes.delete(member);
+    this.database.ended(member, podUid);
+  }
+
+  #deleted(kind: string, name: string): void {
+    const { set } = this.#o;
+    const prefixes = (set.spec.volumeClaimTemplates ?? []).map(({ metadata }) => `${metadata.name}-`);
+    const lasts =
+      prefixes.length > 0 || set.spec.template.spec.volumes?.some((volume) => outlivesPod(volume.name, set));
+    if (kind !== (lasts ? 'PersistentVolumeClaim' : 'Pod')) return;
+    const members = lasts
+      ? prefixes.filter((prefix) => name.startsWith(prefix)).map(({ length }) => name.slice(length))
+      : [name];
+    for (const member of members.filter(this.database.isMember)) {
+      this.#ended(member, this.#processes.get(member)?.podUid ?? '');
+      this.database.wipe(member);
+    }
+  }
+
+  /** Looks again who takes part. */
+  refresh(): void {
+    const { database } = this;
+    for (const [member, process] of this.#processes) {
+      const { podUid, node } = process;
+      const pod = this.#pod(member);
+      process.wasReady ||= pod !== null && pod.metadata.uid === podUid && isReady(pod);
+      const takesPart = process.wasReady && this.#o.world.machines.get(node)?.link.cut === 'none';
+      if (!takesPart) database.ended(member, podUid);
+      else if (!database.runsAs(member, podUid)) {
+        database.started(member, podUid);
+        database.look();
+      }
+    }
+  }
+
+  #heard(what: string, detail: string): void {
+    const { tell } = this.#o;
+    if (what === 'leads') tell('database', `${this.database.leader} leads`);
+    if (what === 'converted') tell('database', `the data are now of format ${this.formats.nameOf(Number(detail))}`);
+  }
+
+  #judged(database: Database): void {
+    const { world, tell } = this.#o;
+    if (database.lost > this.#lost) tell('lost', `${database.lost - this.#lost} acknowledged writes are lost`);
+    this.#lost = database.lost;
+    const why = database.whyNoWrites();
+    const news = this.#writes.add({
+      fromMs: world.clock.monotonic(),
+      member: why === null ? database.leader : null,
+      why: why ?? '',
+    });
+    if (news === 'stopped') tell('stopped', `writes stop: ${why}`);
+    if (news === 'stay stopped') tell('stopped', `writes stay stopped: ${why}`);
+    if (news === 'resumed') tell('database', 'writes go on');
+  }
+
+  report(originMs: number): Omit<DataReport, 'set' | 'policy'> {
+    const { database } = this;
+    const { profile, world, found } = this.#o;
+    return {
+      assumed: assumedText(profile, database.dialect, database.nature),
+      ...this.#writes.spans(originMs, world.clock.monotonic(), found === undefined),
+      lostWrites: database.lost,
+      strandedWrites: database.stranded(),
+    };
+  }
+}

@@ -1,0 +1,72 @@
+import { DATA_POLICIES, LET_GO_ANNOTATION } from '../../../operations/policy/index.ts';
+import { databaseOf } from '../../../operations/why/facts/databases.ts';
+import type { StatefulSet } from '../../../operations/why/observed.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import type { World } from '../../world/world.ts';
+import type { DataStep, Scenario, ScenarioStep } from '../scenario.ts';
+import { hasPolicy, resolvePod, resolveSet, setKey, setOfMember, setsOf } from '../sets.ts';
+import { WhatIfError } from '../what-if-error.ts';
+import { failingOverAfter, NEVER } from './assumptions.ts';
+import type { PlayedSet } from './played-set.ts';
+
+/** The sets of whose data a step speaks, as it names them; undefined stands for the only one. */
+function setsNamedBy(step: ScenarioStep): readonly (string | undefined)[] {
+  if (step.do === 'leader' || step.do === 'lag' || step.do === 'catch-up') return step.pods.map(setOfMember);
+  return step.do === 'database' || (step.do === 'roll' && step.format !== undefined) ? [step.set] : [];
+}
+
+/** Whether a scenario speaks of the data of this set, or of any. */
+export const speaksOfData = ({ steps }: Scenario, set?: KubeObject): boolean =>
+  steps
+    .flatMap(setsNamedBy)
+    .some((named) => set === undefined || [undefined, set.metadata.name, setKey(set)].includes(named));
+
+type Played = ReadonlyMap<string, PlayedSet>;
+
+function databaseFor(sets: Played, set: KubeObject, step: string) {
+  const { database } = sets.get(setKey(set))!;
+  const known = databaseOf(set as unknown as StatefulSet)?.database;
+  if (known?.leads === false && database.dialect.image === '')
+    throw new WhatIfError(`${step}: ${known.name} has no single leader and log; its data cannot be played.`);
+  return database;
+}
+
+/** Does a step about data; returns what there is to note. Throws WhatIfError. */
+export async function performOnData(world: World, sets: Played, step: DataStep): Promise<readonly string[]> {
+  if (step.do === 'let-go') return letGo(world, step.name);
+  if (step.do === 'database') {
+    const database = databaseFor(sets, resolveSet(world, step.set), step.do);
+    if (step.replication !== undefined && database.dialect.votes)
+      throw new WhatIfError(`database: the members of ${database.set} vote, so a write always waits for a majority.`);
+    database.nature = {
+      ...database.nature,
+      ...(step.failoverMs !== undefined && failingOverAfter(step.failoverMs)),
+      ...(step.replication !== undefined && { synchronous: step.replication === 'sync' }),
+    };
+    return [];
+  }
+  for (const named of step.pods) {
+    const { name = '', namespace } = resolvePod(world, named, step.do).metadata;
+    const database = databaseFor(sets, resolveSet(world, `${namespace}/${setOfMember(name)}`), step.do);
+    if (step.do === 'lag' && name === database.leader)
+      throw new WhatIfError(`lag: ${name} leads at this point; only followers lag.`);
+    if (step.do === 'lag') database.lag(name, NEVER);
+    else if (step.do === 'catch-up') database.catchUp(name);
+    else if (!database.promote(name))
+      throw new WhatIfError(
+        `leader: ${name} cannot lead at this point: it is not Ready, is cut off, or would not get a majority.`,
+      );
+  }
+  return [];
+}
+
+/** The one-time override, for a member or for a change of the set itself. */
+async function letGo(world: World, named: string): Promise<readonly string[]> {
+  const isSet = setsOf(world).some((set) => [set.metadata.name, setKey(set)].includes(named));
+  const set = resolveSet(world, isSet ? named : setOfMember(named));
+  if (!hasPolicy(world, set)) return [`${setKey(set)} has no DataPolicy: nothing holds it`];
+  const { namespace = '', name = '' } = set.metadata;
+  const annotations = { [LET_GO_ANNOTATION]: named.split('/').at(-1) };
+  await world.client.patch({ ...DATA_POLICIES, namespace }, name, 'merge', { metadata: { annotations } });
+  return [];
+}

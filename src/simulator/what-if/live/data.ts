@@ -1,0 +1,62 @@
+import { askMembers, type Door, PROFILES, profileFor, runningOf } from '../../../operations/data/index.ts';
+import { lagsOf } from '../../../operations/data/may-stop.ts';
+import { profileOf } from '../../../operations/data/profile.ts';
+import type { DataPolicy, MemberStatus, PolicyStatus } from '../../../operations/policy/policy.ts';
+import type { Pod, StatefulSet } from '../../../operations/why/observed.ts';
+import { listed } from '../../../operations/why/words.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { speaksOfData } from '../data/steps.ts';
+import type { Scenario } from '../scenario.ts';
+import { setKey } from '../sets.ts';
+import type { Snapshot } from './snapshot.ts';
+
+async function answersOf(
+  object: KubeObject,
+  { pods, profiles, takenMs }: Snapshot,
+  door: Door,
+): Promise<readonly MemberStatus[]> {
+  const set = object as unknown as StatefulSet;
+  const profile = profileFor(set, [...profiles.flatMap((each) => profileOf(each) ?? []), ...PROFILES]);
+  if (profile === undefined) return [];
+  const data = await askMembers(set, runningOf(set, pods as unknown as readonly Pod[]), profile, door, () => takenMs);
+  return data.members.map((member) => {
+    const { name, role, term, format, voters } = member;
+    const facts = Object.entries({ role, term, format, voters, lagReceived: lagsOf(member, data).received });
+    return { name, observedAt: '', ...Object.fromEntries(facts.filter(([, value]) => value !== null)) };
+  });
+}
+
+function leaderAmong(members: readonly MemberStatus[]): PolicyStatus['leader'] {
+  const [newest] = members.filter(({ role }) => role === 'leader').sort((a, b) => (b.term ?? 0) - (a.term ?? 0));
+  return newest && { member: newest.name, ...(newest.term !== undefined && { term: newest.term }) };
+}
+
+/** The snapshot with who leads and who lags in the sets whose data are played: by their members, else by their policy. Others are not asked. */
+export async function withMembers(snapshot: Snapshot, scenario: Scenario, door: Door): Promise<Snapshot> {
+  const found = new Map<string, PolicyStatus>();
+  const notes = [...snapshot.notes];
+  for (const set of snapshot.sets) {
+    const key = setKey(set);
+    const policy: DataPolicy | undefined = snapshot.policies.find((each) => setKey(each) === key);
+    if (policy === undefined && !speaksOfData(scenario, set)) continue;
+    const status = policy?.status ?? {};
+    const answers = await answersOf(set, snapshot, door);
+    const isFresh = leaderAmong(answers) !== undefined;
+    // A lag in the status may be long over, unless the policy is looking.
+    const stored = (status.members ?? []).map((member) =>
+      status.phase === 'Settled' ? { ...member, lagReceived: 0 } : member,
+    );
+    const members = isFresh ? answers : stored;
+    const leader = leaderAmong(members) ?? status.leader;
+    found.set(key, { ...status, members, ...(leader && { leader }) });
+    const source = isFresh ? 'as its members say' : 'as its DataPolicy last saw';
+    notes.push(
+      leader === undefined
+        ? `${key}: nothing tells who leads; the first member is taken to`
+        : `${key}: ${leader.member} leads, ${source}`,
+    );
+    const behind = members.filter(({ lagReceived = 0 }) => lagReceived > 0).map(({ name }) => name);
+    if (behind.length > 0) notes.push(`${key}: found behind, and lagging until a step catch-up: ${listed(behind)}`);
+  }
+  return { ...snapshot, found, notes };
+}

@@ -1,0 +1,21 @@
+import { counted } from '../../../operations/why/words.ts';
+import type { DataEvent, DataReport } from '../data/report.ts';
+import { durationText } from './panels.ts';
+
+export const isBadNews = ({ kind }: DataEvent): boolean => kind !== 'policy' && kind !== 'database';
+
+/** `with its DataPolicy: writes stopped for 2s (2 times, at most 1s); no acknowledged write lost`. */
+export function writesText(
+  { policy, outages, stoppedMs, lostWrites, strandedWrites }: DataReport,
+  endMs: number,
+): string {
+  const longest = durationText(Math.max(0, ...outages.map(({ fromMs, toMs }) => toMs - fromMs)));
+  const often = outages.length > 1 ? ` (${outages.length} times, at most ${longest})` : '';
+  const still = (outages.at(-1)?.toMs ?? -1) >= endMs ? ', and have not resumed' : '';
+  const parts = [
+    outages.length === 0 ? 'writes never stopped' : `writes stopped for ${durationText(stoppedMs)}${often}${still}`,
+    lostWrites === 0 ? 'no acknowledged write lost' : `${counted(lostWrites, 'acknowledged write')} lost`,
+    ...(strandedWrites === 0 ? [] : [`${strandedWrites} are only on members that do not run`]),
+  ];
+  return `${policy ? 'with its' : 'without a'} DataPolicy: ${parts.join('; ')}`;
+}
