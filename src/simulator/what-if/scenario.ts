@@ -119,7 +119,7 @@ class StepReader {
     const text = this.optionalText(name);
     if (text === undefined && fallbackMs !== undefined) return fallbackMs;
     const ms = text === undefined ? null : durationMs(text);
-    if (ms === null)
+    if (ms === null || ms < 0)
       throw new ScenarioError(
         `${this.#where}: "${name}" wants a duration such as 90s or 10m, not ${JSON.stringify(text)}`,
       );

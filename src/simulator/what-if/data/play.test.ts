@@ -137,6 +137,7 @@ it('says nothing of data unasked', async () => {
 });
 
 it.each([
+  ['let-go db-9', [db('etcd:3'), policy], 'let-go: there is no pod'],
   ['lag db-0', [db('etcd:3')], 'lag: db-0 leads at this point'],
   ['lag db-1 then leader db-1', [db('etcd:3')], 'leader: db-1 cannot lead'],
   ['leader db-1', [db('cassandra:5')], 'Cassandra has no single leader'],

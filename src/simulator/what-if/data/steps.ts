@@ -66,6 +66,7 @@ async function letGo(world: World, named: string): Promise<readonly string[]> {
   const set = resolveSet(world, isSet ? named : setOfMember(named));
   if (!hasPolicy(world, set)) return [`${setKey(set)} has no DataPolicy: nothing holds it`];
   const { namespace = '', name = '' } = set.metadata;
+  if (!isSet) resolvePod(world, named, 'let-go');
   const annotations = { [LET_GO_ANNOTATION]: named.split('/').at(-1) };
   await world.client.patch({ ...DATA_POLICIES, namespace }, name, 'merge', { metadata: { annotations } });
   return [];
