@@ -28,9 +28,10 @@ const SCENARIOS: readonly Scenario[] = [
   idlePolicy,
   imageStarts,
 ];
-const HELP = `usage: npm run bench -- [SCENARIO…] [--server URL --token T | --cert F --key F] [--rounds N] [--json]
+const HELP = `usage: npm run bench -- [SCENARIO…] [--server URL --token T | --cert F --key F] [--keep] [--rounds N] [--json]
 
 Each scenario gets a fresh Perdure of its own, or the server of the URL. Figures are medians over the rounds.
+--keep leaves the namespaces of workloads on that server: deleting them can take longer than the scenario.
 ${SCENARIOS.map(({ name, what }) => `  ${name.padEnd(30)} ${what}`).join('\n')}
 `;
 
@@ -42,6 +43,7 @@ const { values, positionals } = parseArgs({
     cert: { type: 'string' },
     key: { type: 'string' },
     rounds: { type: 'string', default: '1' },
+    keep: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
@@ -57,6 +59,7 @@ function given(url: string): Server {
   return {
     endpoint: { host: hostname, port: Number(port || 443), ...token, ...identity },
     pid: 0,
+    tidy: !values.keep,
     startedAt: performance.now(),
     apiReadyMs: 0,
     stop: () => {},

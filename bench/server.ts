@@ -13,6 +13,8 @@ export interface Server {
   readonly endpoint: Endpoint;
   /** Process id whose CPU and memory count; 0 when the server is not ours. */
   readonly pid: number;
+  /** Whether workloads are deleted after they are measured. */
+  readonly tidy: boolean;
   readonly startedAt: number;
   readonly apiReadyMs: number;
   stop(): void;
@@ -64,6 +66,7 @@ export async function startPerdure(
   return {
     endpoint,
     pid: child.pid!,
+    tidy: false,
     startedAt,
     apiReadyMs,
     stop() {

@@ -75,7 +75,7 @@ interface Workloads {
   readonly end?: string;
 }
 
-/** Times what controllers do for many objects, in a namespace of its own, which it takes away from a server that is not ours. */
+/** Times what controllers do for many objects, in a namespace of its own. */
 export function workloads({
   name,
   what,
@@ -89,7 +89,7 @@ export function workloads({
     name,
     what: `${count} ${what}`,
     args: ['--runtime', 'simulated', '--nodes', String(nodes)],
-    async run({ endpoint, pid }) {
+    async run({ endpoint, pid, tidy }) {
       const clients = await open(endpoint, 8);
       const client = clients[0]!;
       const answers = (path: string, status: number) =>
@@ -110,7 +110,7 @@ export function workloads({
         }
         return figures;
       } finally {
-        if (pid === 0) {
+        if (tidy) {
           await ask(client, 'DELETE', home);
           await answers(home, 404);
         }

@@ -47,7 +47,7 @@ const daemons = (count: number): Scenario =>
     ],
   });
 
-/** Scaling up to `minReplicas` takes no metrics, so it runs on a server without them. */
+/** Includes the 15 s until an autoscaler is first looked at. Scaling to `minReplicas` also works on a server without metrics. */
 function autoscaled(count: number, by: 'cpu' | 'minimum'): Scenario {
   const autoscaler = (name: string): string =>
     JSON.stringify({
