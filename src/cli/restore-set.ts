@@ -10,6 +10,7 @@ import { runnerIn, sink } from './backups/in-member.ts';
 import { KeptBackup } from './backups/kept.ts';
 import { logAfter } from './backups/kept-log.ts';
 import { type Found, load } from './backups/load.ts';
+import { piecesOfLog } from './backups/log-pieces.ts';
 import { applyPolicy, checkPlace, checkSetAside, prepare, takeAway, unload } from './backups/place.ts';
 import { Records } from './backups/records.ts';
 import { storeOf } from './backups/stores/index.ts';
@@ -77,7 +78,10 @@ export async function restoreFrom(
     records.restored(test ? metadata.namespace : namespace, order, { startedAt, ...status });
   try {
     const isNamed = kept.address === kept.store.address((await storeOf(address)).name);
-    const pieces = isNamed ? [] : await logAfter(kept, keyFile, at);
+    const isAlone = isNamed && at === undefined;
+    const pieces = isAlone ? [] : await logAfter(kept, keyFile, at);
+    if (isAlone && (await piecesOfLog(kept.store, kept.backup)).length > 0)
+      warn('the log in the store is not replayed on a backup that is named: leave out its time, or add --at');
     // A copy that is damaged must not become a database.
     for (const each of [kept, ...pieces]) await each.check();
     const task = await taskOf(

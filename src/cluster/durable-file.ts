@@ -21,7 +21,7 @@ export function writeDurably(path: string, text: string, mode = 0o600): void {
   syncDirectory(dirname(path));
 }
 
-function syncDirectory(path: string): void {
+export function syncDirectory(path: string): void {
   const directory = openSync(path, 'r');
   try {
     fsyncSync(directory);

@@ -1,6 +1,8 @@
-import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Kube } from '../e2e/support/kubectl.ts';
 import { root, until } from '../e2e/support/perdure.ts';
@@ -113,7 +115,8 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
   });
 
   it('restores a backup that is named as it was', async () => {
-    const { holdsUntil } = await restore(within('named'), base.path);
+    const { holdsUntil, warnings } = await restore(within('named'), base.path);
+    expect(warnings.join()).toContain('is not replayed');
     expect(await rows(within('named'))).toBe('10|10');
     expect(Date.parse(holdsUntil)).toBeLessThan(Date.parse(await committed(11)));
     await kube.ok(['delete', 'namespace', 'moment', 'all', 'named', '--wait=false']);
@@ -125,10 +128,30 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
     renameSync(pieces[1]!.path, join(home, 'lost'));
     await expect(restore(kube, `${store}/db`, '--test')).rejects.toThrow(new RegExp(`has a gap .* --at ${first}`));
     expect(await kube.ok(['get', 'namespaces', '-o', 'name'])).not.toMatch(/\/no\n|restore-test/);
-    expect(await restore(kube, `${store}/db`, '--test', '--at', first!)).toMatchObject({ logPieces: 1 });
+    expect(await restore(kube, base.path, '--test', '--at', first!)).toMatchObject({ logPieces: 1 });
     const phases = await kube.ok(['get', 'restores', '--sort-by=.status.startedAt', '-o', 'jsonpath={..phase}']);
     expect(phases).toBe('Failed Succeeded');
     renameSync(join(home, 'lost'), pieces[1]!.path);
+  });
+
+  it('fails, and leaves no data behind, where the log was damaged before it was saved', async () => {
+    const [data, description] = [join(pieces[1]!.path, 'data'), join(pieces[1]!.path, 'backup.yaml')];
+    const log = gunzipSync(readFileSync(data));
+    // Within a row, past the page that the piece before has too.
+    log[log.indexOf('x'.repeat(100), 20_000)] = 0;
+    writeFileSync(data, gzipSync(log));
+    const sum = createHash('sha256').update(readFileSync(data)).digest('hex');
+    writeFileSync(description, readFileSync(description, 'utf8').replace(/sha256: .*/, `sha256: ${sum}`));
+    for (const [at, says] of [
+      [[], 'could be replayed only until'],
+      [['--at', await committed(200)], 'recovery ended before configured recovery target'],
+    ] as const) {
+      await expect(restore(within('damaged'), `${store}/db`, ...at)).rejects.toThrow(says);
+      await until(
+        'nothing is left',
+        async () => (await within('damaged').ok(['get', 'sts,pods,pvc', '-o', 'name'])) === '',
+      );
+    }
   });
 
   it('warns before the server drops log, fails once it has, and goes on from the next backup', async () => {

@@ -37,7 +37,8 @@ async function backupsOf(store: BackupStore, set: string): Promise<readonly Foun
 export async function nameOf(store: BackupStore, given: string, moment?: string): Promise<string> {
   if ((await store.list(given)).has(given)) {
     if (moment === undefined) return given;
-    throw new UserError(`${store.address(given)} is one backup: leave out its time, or --at.`);
+    if (newestBefore([await describedIn(store, given)], moment) !== undefined) return given;
+    throw new UserError(`${store.address(given)} has data from after ${moment}: leave out its time, or --at.`);
   }
   const backups = byAge((await backupsOf(store, given)).map(({ backup }) => backup));
   const namespaces = [...new Set(backups.map(({ metadata }) => metadata.namespace))];

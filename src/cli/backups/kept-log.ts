@@ -1,5 +1,6 @@
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
+import { parseTime } from '../../base/time.ts';
 import { chainOf, isAfter, type LogSpan, startOf } from '../../operations/backup/index.ts';
 import { UserError } from '../output.ts';
 import { KeptBackup } from './kept.ts';
@@ -20,7 +21,6 @@ export async function logAfter(
   if (log === undefined || all.length === 0) return [];
   const pieces: KeptBackup[] = [];
   const spans: LogSpan[] = [];
-  let chain = chainOf(log, spans, moment);
   // No further than needed: what is damaged after the moment does not matter.
   for (const { name } of all.filter((each) => isAfter(each, startOf(log)))) {
     const piece = await KeptBackup.named(store, name, keyFile);
@@ -29,14 +29,14 @@ export async function logAfter(
       throw new UserError(`${piece.address} is no piece of this log`);
     pieces.push(piece);
     spans.push(status.log);
-    chain = chainOf(log, spans, moment);
-    if (chain.endsAt !== 'end') break;
+    if (isAfter(status.log, log) && parseTime(status.log.time) >= parseTime(moment)) break;
   }
+  const chain = chainOf(log, spans, moment);
   if (chain.endsAt === (moment === undefined ? 'end' : 'moment')) return pieces.slice(0, chain.count);
   const reach = spans[chain.count - 1]?.time;
   const what =
     chain.endsAt === 'gap'
-      ? `has a gap after ${reach ?? holdsUntil}, before ${pieces.at(-1)?.address}`
+      ? `has a gap after ${reach ?? holdsUntil}, before ${pieces[chain.count]?.address}`
       : `ends at ${reach ?? holdsUntil}, before ${moment}`;
   const way = reach === undefined ? `perdure restore ${address}` : `--at ${reach}`;
   throw new UserError(

@@ -1,9 +1,9 @@
 import { createReadStream, createWriteStream, type Dirent } from 'node:fs';
 import { mkdir, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { writeDurably } from '../../../cluster/durable-file.ts';
+import { syncDirectory, writeDurably } from '../../../cluster/durable-file.ts';
 import { type BackupStore, DESCRIPTION, type Draft, descriptionFirst } from './store.ts';
 
 async function entriesOf(path: string): Promise<readonly Dirent[]> {
@@ -48,7 +48,10 @@ export class DirectoryStore implements BackupStore {
         pipeline(Readable.from(content), createWriteStream(join(part, file), { mode: 0o600, flush: true })),
       async finish(description) {
         await writeFile(join(part, DESCRIPTION), description, { mode: 0o600, flush: true });
+        syncDirectory(part);
         await rename(part, path);
+        // Older backups are deleted on the strength of this one.
+        syncDirectory(dirname(path));
       },
       discard: () => rm(part, { recursive: true, force: true }),
     };
