@@ -40,6 +40,11 @@ data:
     min-replicas-to-write 1
     EOF
     [ "$leader" = "$self" ] || echo "replicaof $leader 6379" >> /data/redis.conf
+    # Restored from a backup. With its log turned on Redis would pass over the dump, and start empty.
+    if [ -e /data/dump.rdb ] && [ ! -e /data/appendonlydir/appendonly.aof.manifest ]; then
+      echo 'appendonly no' >> /data/redis.conf
+      (until [ "$(redis-cli PING 2>&1)" = PONG ]; do sleep 1; done; redis-cli CONFIG SET appendonly yes) &
+    fi
     exec redis-server /data/redis.conf
   # A Sentinel keeps its id, its votes and its peers in this file: it is written once.
   sentinel.sh: |

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { Kube } from '../e2e/support/kubectl.ts';
 import { root } from '../e2e/support/perdure.ts';
 import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
-import { backUp, perdure, psqlIn, restore, type Saved } from './support/postgresql.ts';
+import { backUp, perdure, psqlIn, restore, type Saved } from './support/commands.ts';
 import { fromConda } from './support/releases.ts';
 
 const EXAMPLE = join(root, 'examples', 'patroni');

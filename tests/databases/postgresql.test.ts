@@ -9,7 +9,7 @@ import { root, until } from '../e2e/support/perdure.ts';
 import { hasPostgres } from '../e2e/support/postgres.ts';
 import { S3, s3Lacks } from '../e2e/support/s3.ts';
 import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
-import { backUp, psqlIn, restore, type Saved } from './support/postgresql.ts';
+import { backUp, psqlIn, restore, type Saved } from './support/commands.ts';
 
 const KEY = 'AGE-SECRET-KEY-1EGTZVFFV20835NWYV6270LXYVK2VKNX2MMDKWYKLMGR48UAWX40Q2P2LM0';
 

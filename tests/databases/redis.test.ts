@@ -1,5 +1,9 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
+import { backUp, restore } from './support/commands.ts';
 import { Operated, soon } from './support/operated.ts';
 import { fromConda, imagesOf } from './support/releases.ts';
 
@@ -48,6 +52,21 @@ describe.skipIf(!kubectl || !older || !newer)('examples/redis under write load',
   it('hands over when the node of the leader is drained', async () => {
     await db.drainLeader();
     await db.nothingIsLost();
+  });
+
+  it('is restored beside itself, and keeps a log again', async ({ onTestFinished }) => {
+    const store = mkdtempSync(join(tmpdir(), 'perdure-redis-'));
+    onTestFinished(() => rmSync(store, { recursive: true }));
+    const numbers = (await cli(await db.leader(), 'GET', 'numbers')).trim();
+    await backUp(db.kube, 'sts/redis', store, '--with-secrets');
+    const copy = await Operated.in(cluster, 'redis', 'copy');
+    await restore(copy.kube, `${store}/redis`);
+    await copy.settled(3, NEW);
+    const inCopy = (pod, ...words) => copy.kube.ok(['exec', pod, '-c', 'redis', '--', 'redis-cli', ...words]);
+    await soon(() => inCopy('redis-2', 'GET', 'numbers')).toContain(numbers);
+    await soon(() => inCopy('redis-0', 'INFO', 'persistence')).toContain('aof_enabled:1');
+    expect(await db.facts('voters')).toEqual([3, 3, 3]);
+    await copy.kube.ok(['delete', 'sts', 'redis']);
   });
 
   it('comes back after a stop of all', async () => {

@@ -1,7 +1,5 @@
-import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { expect } from 'vitest';
 import { HttpClient } from '../../../src/client/http.ts';
 import { parseKubeconfig } from '../../../src/client/kubeconfig.ts';
@@ -10,6 +8,7 @@ import { DATA_POLICIES } from '../../../src/operations/policy/policy.ts';
 import { Kube } from '../../e2e/support/kubectl.ts';
 import { root } from '../../e2e/support/perdure.ts';
 import type { Cluster } from './cluster.ts';
+import { perdure } from './commands.ts';
 
 export const soon = (look, timeout = 240_000) => expect.poll(look, { timeout, interval: 500 });
 
@@ -63,8 +62,9 @@ export class Operated {
 
   async why() {
     const { kubeconfig, namespace } = this.kube;
-    const args = [join(root, 'bin', 'perdure'), 'why', `sts/${this.name}`, '--kubeconfig', kubeconfig, '-n', namespace];
-    const { stdout } = await promisify(execFile)(process.execPath, args).catch((failed) => failed);
+    const stdout = await perdure('why', `sts/${this.name}`, '--kubeconfig', kubeconfig, '-n', namespace).catch(
+      (failed) => failed.stdout,
+    );
     return stdout.replace(/\s+/g, ' ');
   }
 
