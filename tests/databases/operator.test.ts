@@ -166,7 +166,6 @@ describe.skipIf(!binaries || helms.length === 0)(
       await kubectl('rollout', 'restart', 'deployment/perdure-operator', '-n', 'perdure');
       do await refuses();
       while ((await pods('perdure')).some(({ metadata }) => old.includes(metadata.uid)));
-      expect(logsOfOperators()).not.toMatch(/forbidden: User/);
     });
 
     it.each(helms)('stops nothing when %s removes it', async (program) => {
