@@ -72,3 +72,15 @@ it('reaches the API however many questions a silent pod leaves open', async () =
   for (let i = 0; i < 70; i++) client.get(PODS, 'a:80', 'proxy/status').catch(() => undefined);
   expect(await client.get(PODS, 'a')).toEqual({ kind: 'Pod' });
 });
+
+it('asks a busy server again ten times, but not for an eviction', async () => {
+  let busy = 10;
+  const { client } = await served((_, response) =>
+    busy-- > 0 ? response.writeHead(429, { 'retry-after': '0' }).end('Too many requests') : response.end('{}'),
+  );
+  expect(await client.get(PODS, 'a')).toEqual({});
+  busy = 11;
+  await expect(client.get(PODS, 'a')).rejects.toMatchObject({ code: 429, message: 'Too many requests' });
+  busy = 1;
+  await expect(client.createSub(PODS, 'a', 'eviction', {})).rejects.toMatchObject({ code: 429 });
+});

@@ -1,5 +1,6 @@
 import { type ClientRequest, type IncomingMessage, Agent as PlainAgent, request as plainRequest } from 'node:http';
 import { Agent, request } from 'node:https';
+import { sleep, systemClock } from '../base/clock.ts';
 import type { KubeObject } from '../schema/object.ts';
 import { isStatus, type Status, StatusError } from '../schema/status.ts';
 import type {
@@ -20,6 +21,9 @@ const MAX_SOCKETS = 64;
 /** An API server answers within a minute, if only to say that it gives up; a pod behind its proxy may never. */
 const SILENCE_MS = 70_000;
 const PROXIED = /\/(pods|services|nodes)\/[^/]+\/proxy\b/;
+const EVICTION = /\/pods\/[^/]+\/eviction\b/;
+/** As client-go. */
+const MAX_RETRIES = 10;
 const MAX_WATCH_LINE = 64 * 1024 * 1024;
 
 interface Call {
@@ -27,6 +31,16 @@ interface Call {
   readonly path: string;
   readonly body?: unknown;
   readonly contentType?: string;
+}
+
+/** 429 with `Retry-After`: the server has too much to do, or its cache of a kind is not filled yet. Nothing was carried out. */
+class Busy extends StatusError {
+  readonly waitMs: number;
+
+  constructor({ status }: StatusError, waitMs: number) {
+    super(429, status.reason ?? '', status.message ?? '', status.details);
+    this.waitMs = waitMs;
+  }
 }
 
 /** `Client` over HTTP, for any Kubernetes API server. Objects returned are this call's own. */
@@ -159,7 +173,20 @@ export class HttpClient implements Client {
     };
   }
 
-  #call<T>(call: Call): Promise<T> {
+  async #call<T>(call: Call): Promise<T> {
+    for (let retries = 0; ; retries++) {
+      try {
+        return await this.#send<T>(call);
+      } catch (error) {
+        // From a pod or a disruption budget it is an answer, which the caller wants to hear.
+        const isAnswer = PROXIED.test(call.path) || EVICTION.test(call.path);
+        if (!(error instanceof Busy) || isAnswer || retries === MAX_RETRIES) throw error;
+        await sleep(systemClock, Math.min(error.waitMs, SILENCE_MS));
+      }
+    }
+  }
+
+  #send<T>(call: Call): Promise<T> {
     return this.#withToken(async (token) => {
       const body = Buffer.from(call.body === undefined ? '' : JSON.stringify(call.body));
       const outgoing = this.#open(call, PROXIED.test(call.path) ? this.#watchAgent : this.#agent, token);
@@ -203,8 +230,10 @@ async function answerTo(outgoing: ClientRequest): Promise<IncomingMessage> {
     outgoing.on('response', resolve).on('error', reject);
   });
   const code = response.statusCode ?? 0;
-  if (code < 200 || code > 299) throw toError(code, await readText(response));
-  return response;
+  if (code >= 200 && code <= 299) return response;
+  const error = toError(code, await readText(response));
+  const seconds = Number(response.headers['retry-after']);
+  throw code === 429 && seconds >= 0 ? new Busy(error, seconds * 1000) : error;
 }
 
 async function readText(response: IncomingMessage): Promise<string> {
