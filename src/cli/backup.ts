@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import type { Backup } from '../operations/backup/index.ts';
+import { shellQuote } from '../operations/why/words.ts';
 import type { Pruned } from './backups/in-store.ts';
 import { Report } from './backups/report.ts';
 import { isDataDirNamed, withCommon } from './common.ts';
@@ -60,7 +61,7 @@ export function registerBackup(program: Command): void {
         await records.deleted(place.namespace, pruned?.deleted ?? []);
         report.end({ path, ...backup, ...pruned }, [
           summary(path, backup),
-          ...(options.log ? [] : [`It is proved by a restore: perdure restore ${path} --test`]),
+          ...(options.log ? [] : [`It is proved by a restore: perdure restore ${shellQuote(path)} --test`]),
           ...(pruned === null ? [] : fates(pruned)),
         ]);
       } finally {

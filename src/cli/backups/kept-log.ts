@@ -2,6 +2,7 @@ import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { parseTime } from '../../base/time.ts';
 import { chainOf, isAfter, type LogSpan, startOf } from '../../operations/backup/index.ts';
+import { shellQuote } from '../../operations/why/words.ts';
 import { UserError } from '../output.ts';
 import { KeptBackup } from './kept.ts';
 import { piecesOfLog } from './log-pieces.ts';
@@ -38,7 +39,7 @@ export async function logAfter(
     chain.endsAt === 'gap'
       ? `has a gap after ${reach ?? holdsUntil}, before ${pieces[chain.count]?.address}`
       : `ends at ${reach ?? holdsUntil}, before ${moment}`;
-  const way = reach === undefined ? `perdure restore ${address}` : `--at ${reach}`;
+  const way = reach === undefined ? `perdure restore ${shellQuote(address)}` : `--at ${reach}`;
   throw new UserError(
     `the log of ${backup.spec.statefulSet} ${what}: nothing was changed. For the data until then: ${way}`,
   );
