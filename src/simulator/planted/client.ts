@@ -8,7 +8,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
     id: 'index-not-updated',
     title: 'an object stays under its old index values',
     file: 'src/client/indexed-store.ts',
-    search: 'for (const value of index.of(previous)) if (!values.includes(value)) remove(index, value, key);',
+    search: 'for (const value of before) if (!now.includes(value)) remove(index, value, slot);',
     replace: '',
     breaks: 'S14',
     note: 'needs an object that changes its owner, node or labels',
