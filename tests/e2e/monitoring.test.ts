@@ -130,7 +130,13 @@ describe.skipIf(!has('prometheus') || !has('promtool'))('examples/monitoring', (
     const behind = await query('ALERTS{alertname="ReplicationLag"}');
     expect(behind.map(({ metric }) => metric.pod)).toEqual(['ledger-store-1']);
     kubectl('delete', 'pod/lost', 'pvc/lost');
-    kubectl('apply', '--server-side', '-f', join(root, 'examples', 'ledger-store', 'ledger-store.yaml'));
+    kubectl(
+      'apply',
+      '--server-side',
+      '--force-conflicts',
+      '-f',
+      join(root, 'examples', 'ledger-store', 'ledger-store.yaml'),
+    );
     await until('none fires', async () => (await firing()).length === 0, 60_000);
   });
 });
