@@ -10,7 +10,7 @@ export const CLIENT_BUGS: readonly PlantedBug[] = [
     file: 'src/client/indexed-store.ts',
     search: 'for (const value of before) if (!now.includes(value)) remove(index, value, slot);',
     replace: '',
-    breaks: 'S14',
+    breaks: 'S12',
     note: 'needs an object that changes its owner, node or labels',
   },
   {
