@@ -152,7 +152,8 @@ describe.skipIf(kubectl === undefined || lacks !== '')(`Patroni in three zones, 
     await patronictl('edit-config', '-s', 'synchronous_node_count=4');
     await eventually(() => field(kube, 'configmap pg-sync', '.metadata.annotations.sync_standby')).toContain('pg-4');
     await patronictl('switchover', '--candidate', 'pg-4');
-    await patronictl('edit-config', '-s', 'synchronous_node_count=1');
+    // The new leader writes to the same ConfigMap, and patronictl gives up at a conflict.
+    await eventually(async () => (await patronictl('edit-config', '-s', 'synchronous_node_count=1')).code).toBe(0);
     await settled(kube, 5);
     expect(await leader(kube)).toBe('pg-4');
     moment = new Date().toISOString();

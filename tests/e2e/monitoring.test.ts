@@ -4,10 +4,35 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { noLoopDevices } from '../support/loop-devices.ts';
 import { Perdure, root, until } from './support/perdure.ts';
 
 const has = (program: string) => spawnSync(program, ['--version']).error === undefined;
 const HERE = join(root, 'examples', 'monitoring');
+
+const hasSizes = noLoopDevices() === null;
+/** A pod that is Ready once it has filled a volume with a size of its own. */
+const FULL = `
+{ apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: { name: sized }, provisioner: perdure.dev/local, parameters: { enforce: loop } }
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: { name: full }
+spec: { storageClassName: sized, accessModes: [ReadWriteOnce], resources: { requests: { storage: 32Mi } } }
+---
+apiVersion: v1
+kind: Pod
+metadata: { name: full }
+spec:
+  terminationGracePeriodSeconds: 0
+  volumes: [{ name: data, persistentVolumeClaim: { claimName: full } }]
+  containers:
+    - name: c
+      image: busybox
+      command: [sleep, "9999"]
+      lifecycle: { postStart: { exec: { command: [sh, -c, "head -c 32M /dev/zero > /data/file; true"] } } }
+      volumeMounts: [{ name: data, mountPath: /data }]
+`;
 
 interface Sample {
   readonly metric: Readonly<Record<string, string>>;
@@ -36,8 +61,10 @@ describe.skipIf(!has('prometheus') || !has('promtool'))('examples/monitoring', (
       .filter((name) => name !== 'VolumeFilling');
 
   beforeAll(async () => {
-    await perdure.up('-f', join(root, 'examples', 'ledger-store'), '--wait');
     folder = mkdtempSync(join(tmpdir(), 'perdure-monitoring-'));
+    const full = join(folder, 'full.yaml');
+    writeFileSync(full, FULL);
+    await perdure.up('-f', join(root, 'examples', 'ledger-store'), ...(hasSizes ? ['-f', full] : []), '--wait');
     cpSync(HERE, folder, { recursive: true });
     // As it is, but for the port this Perdure got, and patience.
     const { host } = new URL(perdure.state.server);
@@ -102,6 +129,13 @@ describe.skipIf(!has('prometheus') || !has('promtool'))('examples/monitoring', (
     }
   });
 
+  const filling = async () =>
+    (await query('ALERTS{alertname="VolumeFilling",alertstate="firing",persistentvolumeclaim="full"}')).length;
+  it.skipIf(!hasSizes)('tells of a volume that is full', async () => {
+    await expect.poll(filling, { timeout: 120_000 }).toBe(1);
+    kubectl('exec', 'full', '--', 'rm', '/data/file');
+  });
+
   it('tells of real faults, and no longer when they are mended', async () => {
     expect(await firing()).toEqual([]);
     const container = { name: 'c', image: 'busybox', command: ['sleep', '9999'] };
@@ -138,5 +172,10 @@ describe.skipIf(!has('prometheus') || !has('promtool'))('examples/monitoring', (
       join(root, 'examples', 'ledger-store', 'ledger-store.yaml'),
     );
     await until('none fires', async () => (await firing()).length === 0, 60_000);
+  });
+
+  // Last: what was measured of a volume is kept for a minute.
+  it.skipIf(!hasSizes)('no longer tells of the volume once there is room', async () => {
+    await expect.poll(filling, { timeout: 120_000 }).toBe(0);
   });
 });
