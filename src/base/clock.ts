@@ -35,7 +35,7 @@ export function nextTurn(clock: Clock): Promise<void> | null {
 
 const MAX_TIMER_MS = 2 ** 31 - 1;
 /** Share of a turn: what a request from outside waits for is a few of them. */
-const TURN_MS = 4;
+const TURN_MS = 3;
 
 let turnBegan: number | null = null;
 const deferred: (() => void)[] = [];

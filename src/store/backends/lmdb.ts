@@ -32,8 +32,8 @@ interface Kept {
 const ADDRESS_SPACE = 2 ** 34;
 /** Batches up to this size may be committed in place, */
 const IN_PLACE_WRITES = 256;
-/** as long as the disk takes less than this. */
-const IN_PLACE_MS = 1.5;
+/** as long as the disk takes less than this: about one busy turn of the event loop, of which the writer thread costs several. */
+const IN_PLACE_MS = 4;
 const OLDEST = 'oldest';
 const REVISION = 'revision';
 /** Who may write: each process that opens the database puts its own token there. */
