@@ -1,9 +1,10 @@
 // A controller decides from its cache. What it writes must reach the object it saw: neither bring that back, nor hit its successor.
 import { expect, it, onTestFinished, vi } from 'vitest';
 import type { Target } from '../src/client/client.ts';
-import { CLUSTER_ROLES, ENDPOINTS, NODES, PODS } from '../src/client/resources.ts';
+import { CLUSTER_ROLES, CRON_JOBS, ENDPOINTS, JOBS, NODES, PODS } from '../src/client/resources.ts';
 import { ManualClock } from '../src/client/testing/manual-clock.ts';
 import { createClusterRoleAggregation } from '../src/controllers/cluster-role-aggregation/controller.ts';
+import { createCronJobController } from '../src/controllers/cronjob/controller.ts';
 import { createEndpointsController } from '../src/controllers/endpoints/controller.ts';
 import type { Controller } from '../src/controllers/framework/controller.ts';
 import { TRACKING } from '../src/controllers/framework/jobs.ts';
@@ -95,4 +96,52 @@ it.each(CASES)('$what', async ({ create, target, seen, successor }) => {
 
   expect(writes.flatMap(({ mock }) => mock.calls.map(([, name]) => name))).toContain(NAME);
   expect((await list(target, { fieldSelector: `metadata.name=${NAME}` })).items).toEqual(present);
+});
+
+it('a delete that waited for admission does not hit the successor', async () => {
+  const { client, server } = await testServer();
+  await client.create(pods, pod('well'));
+  server.judgeBy(async () => {
+    server.judgeBy(null);
+    await client.delete(pods, NAME, { gracePeriodSeconds: 0 });
+    await client.create(pods, pod('other'));
+  });
+  await expect(client.delete(pods, NAME, { gracePeriodSeconds: 0 })).rejects.toThrow('not found');
+  expect((await client.get(pods, NAME)).spec.nodeName).toBe('other');
+});
+
+it('a CronJob does not delete again a Job that is to leave its pods behind', async () => {
+  const { client } = await testServer();
+  const jobs = { ...JOBS, namespace: 'default' };
+  const spec = { template: { spec: { ...pod('well').spec, restartPolicy: 'Never' } } };
+  const { apiVersion, kind, metadata } = await client.create(
+    { ...CRON_JOBS, namespace: 'default' },
+    {
+      metadata: { name: NAME },
+      spec: { schedule: '@daily', suspend: true, failedJobsHistoryLimit: 0, jobTemplate: { spec } },
+    },
+  );
+  const ownerReferences = [{ apiVersion, kind, name: NAME, uid: metadata.uid, controller: true }];
+  const conditions = ['FailureTarget', 'Failed'].map((type) => ({ type, status: 'True' }));
+  for (const [index, name] of ['orphaning', 'plain'].entries()) {
+    await client.create(jobs, { metadata: { name, ownerReferences }, spec });
+    await client.patch(
+      jobs,
+      name,
+      'merge',
+      { status: { conditions, startTime: `202${index}-01-01T00:00:00Z` } },
+      'status',
+    );
+  }
+  await client.delete(jobs, 'orphaning', { propagationPolicy: 'Orphan' });
+  const clock = new ManualClock();
+  const controller = createCronJobController(testOptions(clock, client));
+  onTestFinished(() => controller.stop());
+  await controller.start();
+  const names = async () => {
+    await clock.advance(100);
+    return (await client.list(jobs)).items.map((job) => job.metadata.name);
+  };
+  await expect.poll(names).not.toContain('plain');
+  expect(await names()).toEqual(['orphaning']);
 });

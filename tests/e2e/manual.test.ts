@@ -123,7 +123,8 @@ describe.skipIf(kubectl === undefined)('commands of the manual', () => {
     rmSync(home, { recursive: true, force: true });
   });
 
-  it.for(snippets)('$page: $text', async ({ text }, { skip }) => {
+  it.for(snippets)('$page: $text', async ({ page, text }, { skip }) => {
+    skip(page === 'docs/operator.md', 'needs a cluster that is not Perdure: tests/databases/operator.test.ts');
     skip(text.includes('s3://') && s3Lacks !== null, `S3 ${s3Lacks}`);
     skip(text.includes('age-keygen') && !has('age-keygen'), 'age is not installed');
     const lines = PLACES.reduce((all, [what, here]) => all.replace(what, here), text)

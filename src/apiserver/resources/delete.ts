@@ -67,9 +67,12 @@ export function deletionOf(json: unknown): Deletion {
 /** DELETE of one object (k8s.io/apiserver pkg/registry/rest/delete.go). */
 export async function remove(core: Core, call: Call, deletion: Deletion): Promise<Answer> {
   const key = objectKey(call.kind, call.namespace, call.name);
+  let meant: string | undefined;
   for (;;) {
     const entry = core.store.getPending<KubeObject>(key);
-    if (entry === null) throw notFound(call.kind.subject, call.name);
+    meant ??= entry?.value.metadata.uid;
+    // What took its name while admission was asked is another object.
+    if (entry === null || entry.value.metadata.uid !== meant) throw notFound(call.kind.subject, call.name);
     try {
       return await removeOnce(core, call, key, entry, deletion);
     } catch (error) {

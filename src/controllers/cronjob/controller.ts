@@ -160,6 +160,8 @@ class CronJobController {
   async #delete(cron: CronJob, metadata: { readonly name?: string; readonly uid?: string }): Promise<void> {
     const { name = '' } = metadata;
     const job = this.#jobs.get(cron.metadata.namespace, name);
+    // A second delete would overrule how the first one wanted its pods treated.
+    if (job?.metadata.deletionTimestamp !== undefined) return;
     try {
       if (await deleteObserved(this.#client, this.#target(cron), { metadata }, { propagationPolicy: 'Background' }))
         this.#recorder.event(cron, 'Normal', 'SuccessfulDelete', `Deleted job ${name}`);

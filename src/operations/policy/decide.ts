@@ -5,7 +5,7 @@ import { counted } from '../why/words.ts';
 import { type Decision, handsOver, held, overdue, permitFor, type Under } from './decision.ts';
 import { forget } from './forget.ts';
 import { updateGate } from './gates.ts';
-import { judgePermit } from './permit.ts';
+import { type Judged, judgePermit } from './permit.ts';
 import { AT_REST, type Permit } from './policy.ts';
 import { away, isObserved, type Seen } from './seen.ts';
 import { shrink } from './shrink.ts';
@@ -27,9 +27,22 @@ const outdatedOf = ({ members, updateRevision }: Seen['facts']): readonly Member
  * back and well. A member is updated by a partition that is lowered to it; at rest the partition is above all.
  */
 export function decide(seen: Seen): Decision {
+  const judged = judgePermit(seen);
+  const decision = nextStep(seen, judged);
+  // Whatever becomes of the permit, those that are away beside it are not forgotten.
+  const [first, ...others] = judged.permit?.beside ?? [];
+  if (first === undefined) return decision;
+  const { permit } = decision;
+  return {
+    ...decision,
+    permit:
+      permit === undefined ? permitFor(first, null, 'Stop', seen, others) : { ...permit, beside: [first, ...others] },
+  };
+}
+
+function nextStep(seen: Seen, { permit, waits, tells }: Judged): Decision {
   const { facts, spec, status } = seen;
   const { partition, currentRevision, updateRevision } = facts;
-  const { permit, waits, tells } = judgePermit(seen);
   const base: Under = { permit, tells, ...(permit === undefined ? {} : { againMs: againMs(permit, seen) }) };
   if (facts.onDelete)
     return { ...base, phase: 'Held', message: 'the set is updated OnDelete: it has no order that could be kept' };

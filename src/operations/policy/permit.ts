@@ -1,5 +1,5 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
-import { isTerminating, revisionLabel } from '../why/facts/pod-facts.ts';
+import { isReady, isTerminating, revisionLabel } from '../why/facts/pod-facts.ts';
 import { permitFor } from './decision.ts';
 import { untilForgotten } from './forget.ts';
 import type { Permit } from './policy.ts';
@@ -8,7 +8,7 @@ import { type Seen, unwell } from './seen.ts';
 /** A pod that has leave to stop and is still there after this long will not go: somebody else refused it. */
 const LEAVE_ENDS_MS = 60_000;
 
-interface Judged {
+export interface Judged {
   readonly permit?: Permit | undefined;
   /** What the others wait for; null without a permit. */
   readonly waits: string | null;
@@ -43,7 +43,13 @@ function judgeMember(seen: Seen): Judged {
       return { permit: stays, waits: `${name} is still counted`, tells: [] };
     }
     // Scaled away after it had leave for something else: it goes in its turn, which may come after that of others.
-    if (!isTerminating(surplus) && surplus !== facts.condemned[0]) return ENDED;
+    if (!isTerminating(surplus) && surplus !== facts.condemned[0]) {
+      if (isReady(surplus)) return ENDED;
+      // Still away by our will, should the scale-down be taken back.
+      const first = facts.condemned[0]?.metadata.name ?? '';
+      const beside = [name, ...(kept.beside ?? [])].filter((each) => each !== first);
+      return { permit: permitFor(first, null, 'Stop', seen, beside), waits: `${first} is leaving`, tells: [] };
+    }
     return { permit: kept, waits: `${name} is leaving`, tells: [] };
   }
   const { pod } = member;

@@ -27,7 +27,12 @@ export function shrink(seen: Seen, waits: string | null, after: Under): Decision
   if (goes !== null) return { ...leaving, ...goes };
   const under = isPermitted ? { ...after, permit: undefined } : after;
   const leaves = { ...leaving, ...under };
-  const go = { ...leaves, permit: permitFor(name, pod, 'Leave', seen), tells: [...under.tells, `${name} leaves`] };
+  const voters = under.permit?.voters;
+  const go = {
+    ...leaves,
+    permit: { ...permitFor(name, pod, 'Leave', seen), ...(voters && { voters }) },
+    tells: [...under.tells, `${name} leaves`],
+  };
   if (letGo === name)
     return {
       ...go,
@@ -73,7 +78,7 @@ function struckOff(name: string, seen: Seen, leaves: Decision): Decision | null 
   if (voters <= others || voters < before) return null;
   const id = saidBy(name, seen)?.id ?? null;
   if (id === null) return held(name, WHAT, 'it does not say who it is to the others', seen, leaves);
-  const asked = leaves.permit !== undefined;
+  const asked = leaves.permit?.voters !== undefined;
   return {
     ...leaves,
     permit: { ...(leaves.permit ?? permitFor(name, null, 'Leave', seen)), voters: before },
@@ -84,9 +89,15 @@ function struckOff(name: string, seen: Seen, leaves: Decision): Decision | null 
   };
 }
 
-/** The same of one that had leave before: who was struck off is no member any more, whatever became of the others. */
-export const leaveGateAgain = (pod: Pod, seen: Seen): string | HandOver | null =>
-  seen.profile?.leave === undefined ? leaveGate(pod, seen) : null;
+/**
+ * The same of one that had leave before: who was struck off is no member any more, whatever became of the others. Unless it was
+ * restarted meanwhile, with a start script that adds it again.
+ */
+export function leaveGateAgain(pod: Pod, seen: Seen): string | HandOver | null {
+  if (seen.profile?.leave === undefined) return leaveGate(pod, seen);
+  const { voters = 0, others = 0 } = votersOf(pod.metadata.name ?? '', seen) ?? {};
+  return voters > others && voters >= (seen.status.permit?.voters ?? 0) ? 'it has a vote again' : null;
+}
 
 /** Why a member may not leave for good, but for its vote; null: it may. */
 export function leaveGate(pod: Pod, seen: Seen): string | HandOver | null {

@@ -167,3 +167,19 @@ it('needs one override for a delete by force, however often the API server asks'
   expect([force({}, 'LetGo'), force(ending(0), 'LetGo')]).toEqual(['allowed', 'allowed']);
   expect([force({}, 'Stop'), force(ending(30), 'LetGo')]).toEqual(['refused', 'refused']);
 });
+
+it('keeps a member that was struck off and has added itself again', () => {
+  const status = { permit: permit('web-2', { uid: pod(2).metadata.uid, reason: 'Leave', voters: 3 }) };
+  const counting = (voters) =>
+    see({ replicas: 2, profile: ETCD, status, members: { 'web-0': { voters }, 'web-2': { id: 'new' } } });
+  expect(judge(counting(2), 2).kind).toBe('allowed');
+  expect(judge(counting(3), 2).why).toBe('it has a vote again');
+  expect(decide(counting(3)).strikeOff).toEqual({ member: 'web-2', id: 'new', by: 'web-0' });
+});
+
+it('remembers who is away through a scale-down that is taken back', () => {
+  const pods = [pod(0), pod(1), pod(2, unready(5)), pod(3)];
+  const down = decide(see({ replicas: 2, pods, status: { permit: permit('web-2') } }));
+  expect(down.permit).toMatchObject({ member: 'web-3', reason: 'Leave', beside: ['web-2'] });
+  expect(decide(see({ pods: pods.slice(0, 3), status: { permit: down.permit } })).permit.member).toBe('web-2');
+});

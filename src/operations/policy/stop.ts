@@ -119,5 +119,6 @@ function allowedWith(
   const { permit } = seen.status;
   const away = permit === undefined ? [] : [permit.member, ...(permit.beside ?? [])];
   const beside = away.filter((each) => each !== name);
-  return { kind: 'allowed', permit: permitFor(name, pod, reason, seen, beside) };
+  const voters = leaveOf(pod, seen)?.voters;
+  return { kind: 'allowed', permit: { ...permitFor(name, pod, reason, seen, beside), ...(voters && { voters }) } };
 }

@@ -79,6 +79,7 @@ export class Database {
   missedSinceMs: number | null = 0;
   #leadsSinceMs = 0;
   readonly #neededSinceMs = new Map<string, number>();
+  readonly #rejoinedMs = new Map<string, number>();
   #idsGiven = 0;
   /** Where the acknowledged part of the log ends; null: with the log. */
   #acknowledged: number | null = 0;
@@ -112,6 +113,8 @@ export class Database {
   runsAs = (member: string, podUid: string): boolean => this.#copies.get(member)?.podUid === podUid;
   idOf = (member: string): string => this.#ids.get(member) ?? '';
   memberOf = (id: string): string => [...this.#ids].find(([, its]) => its === id)?.[0] ?? '';
+  /** When it last added itself again after it was struck off. */
+  rejoinedMs = (member: string): number | undefined => this.#rejoinedMs.get(member);
   ledTermOf = (member: string): number => this.#copies.get(member)?.ledTerm ?? 0;
   /** Since when nobody else has what it has, or the others would have no majority; undefined while it can be spared. */
   neededSinceMs = (member: string): number | undefined => this.#neededSinceMs.get(member);
@@ -308,6 +311,7 @@ export class Database {
 
   #join({ name }: Copy): void {
     if (this.voters.has(this.idOf(name))) return;
+    if (this.#ids.has(name)) this.#rejoinedMs.set(name, this.#clock.monotonic());
     const given = `m${++this.#idsGiven}`;
     this.#ids.set(name, given);
     this.voters.add(given);

@@ -5,6 +5,7 @@ import { NO_EVENTS } from '../../client/events.ts';
 import { InformerFactory } from '../../client/informer-factory.ts';
 import { LocalClient } from '../../client/local.ts';
 import { judgeWith } from '../../cluster/data-guard.ts';
+import { NoAnswer } from '../../operations/data/ask.ts';
 import type { Door } from '../../operations/data/index.ts';
 import { DATA_POLICIES, DataPolicies, Guard } from '../../operations/policy/index.ts';
 import type { Program } from '../world/program.ts';
@@ -47,7 +48,7 @@ function doorOf(program: Program, members: DatabaseOfPod, world: World, isCut: (
   const { clock, random } = program;
   const silence = async (): Promise<never> => {
     await sleep(clock, SILENT_AFTER_MS);
-    throw new Error(`no answer within ${SILENT_AFTER_MS / 1000} s`);
+    throw new NoAnswer(`no answer within ${SILENT_AFTER_MS / 1000} s`);
   };
   return {
     pause: () => sleep(clock, PAUSE_MS),

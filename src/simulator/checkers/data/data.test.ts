@@ -21,6 +21,7 @@ function benchOf(id: string, truth: Partial<Database> = {}, policy: Draft = {}, 
     idOf: (name: string) => name,
     neededSinceMs: () => undefined,
     behindSinceMs: () => undefined,
+    rejoinedMs: () => undefined,
     ledForMs: () => 0,
     ledTermOf: () => 1,
     missedSinceMs: null,
@@ -109,6 +110,8 @@ test('D3: a leader leaves for good, or a voter with its vote', () => {
   expect(leave({ ledForMs: () => MINUTE_MS })).toEqual(['database-2 was stopped, and it leads']);
   expect(leave({ dialect: etcd! })).toEqual([]);
   expect(leave({ dialect: etcd!, voters: new Set(['database-2']) })[0]).toContain('counts for the majority for ever');
+  const rejoined = (ms: number) => leave({ dialect: etcd!, voters: new Set(['database-2']), rejoinedMs: () => ms });
+  expect([rejoined(MINUTE_MS).length, rejoined(2 * MINUTE_MS).length]).toEqual([1, 0]);
 });
 
 test('D4: a member that lacks data is to lead, or anybody after a failure', () => {

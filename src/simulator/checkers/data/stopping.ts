@@ -57,9 +57,11 @@ export const D2 = whenStopped(
 export const D3 = whenStopped(
   'D3',
   'who leaves for good neither leads nor votes any more',
-  () =>
+  ({ clock }) =>
     ({ name, leaves }, { database }) => {
       if (!leaves) return null;
+      // It did so after the members were asked.
+      if (clock.monotonic() - (database.rejoinedMs(name) ?? Number.NEGATIVE_INFINITY) <= JUDGED_WITHIN_MS) return null;
       if (database.dialect.votes)
         return database.voters.has(database.idOf(name)) ? 'it counts for the majority for ever' : null;
       return database.ledForMs(name) > JUDGED_WITHIN_MS ? 'it leads' : null;

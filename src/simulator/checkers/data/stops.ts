@@ -8,6 +8,8 @@ import { isReady, isTerminating, ordinalOf, replicasOf, setKey } from '../facts.
 
 /** So old may be what a stop was judged by: members were asked, and who has leave was stored, before it came. */
 export const JUDGED_WITHIN_MS = 20_000;
+/** So long a delete may be under way: a silent member is asked again after each conflict. */
+const REQUEST_MS = 60_000;
 const PODS = 'core/pods/default/';
 const LET_GO = 'perdure.dev/let-go';
 export const POLICY_KEY = `perdure.dev/datapolicies/default/${DATABASE}`;
@@ -135,7 +137,7 @@ export class Stops {
     this.#context.evaluated();
     const leaves = ordinalOf(pod) >= replicasOf(set) && !this.#isWithin(this.#scaledAtMs, JUDGED_WITHIN_MS);
     const isReached = (this.#context.world.machines.get(pod.spec.nodeName)?.endpoint ?? null) !== null;
-    const forgotten = !isReached && this.#isWithin(this.#forcedAtMs.get(name), JUDGED_WITHIN_MS);
+    const forgotten = !isReached && this.#isWithin(this.#forcedAtMs.get(name), REQUEST_MS);
     this.#onStop({ pod, name, leaves, forgotten });
   }
 }
