@@ -32,6 +32,8 @@ export function adoptContainers(host: PodHost, worker: PodState, states: readonl
     record.resources = resourcesOf(worker, record);
     if (newest.phase === 'running') watchContainer(host, worker, record);
   }
+  // The agent before may have ended after a loss of power, while it was starting them again.
+  recallContainers(host, worker);
 }
 
 /** What a container engine says of one that the machine took down with it. */
@@ -44,12 +46,13 @@ const LOST = { exitCode: 255, reason: 'Unknown' };
 export function recallContainers(host: PodHost, worker: PodState): void {
   const { containerStatuses = [], initContainerStatuses = [] } = worker.pod.status ?? {};
   const once = worker.pod.spec.restartPolicy === 'Never';
-  for (const { name, containerID, image, imageID = '', restartCount = 0, state } of [
+  for (const { name, containerID, image, imageID = '', restartCount = 0, state, lastState } of [
     ...initContainerStatuses,
     ...containerStatuses,
   ]) {
     const record = worker.records.find((each) => each.name === name);
-    if (record === undefined || (containerID ?? '') === '') continue;
+    const hasRun = (containerID ?? '') !== '' || restartCount > 0 || lastState?.terminated !== undefined;
+    if (record === undefined || record.begun || !hasRun) continue;
     record.attempt = restartCount;
     const ended = state?.terminated;
     const startedAt = parseTime((ended ?? state?.running)?.startedAt);
