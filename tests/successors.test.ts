@@ -145,3 +145,25 @@ it('a CronJob does not delete again a Job that is to leave its pods behind', asy
   await expect.poll(names).not.toContain('plain');
   expect(await names()).toEqual(['orphaning']);
 });
+
+it('taint eviction pauses before it takes a successor that was sent to the same node', async () => {
+  const clock = new ManualClock();
+  const { client } = await testServer();
+  await client.create(NODES, { metadata: { name: 'tainted' }, spec: { taints: [{ key: 'k', effect: 'NoExecute' }] } });
+  const send = (name) => client.create(pods, pod('tainted', { name }));
+  const isEvicted = async (name, afterMs = 0) => {
+    await clock.advance(afterMs);
+    return (await client.get(pods, name)).metadata.deletionTimestamp !== undefined;
+  };
+  await send(NAME);
+  const controller = createTaintEvictionController(testOptions(clock, client));
+  onTestFinished(() => controller.stop());
+  await controller.start();
+  await expect.poll(() => isEvicted(NAME)).toBe(true);
+  await client.delete(pods, NAME, { gracePeriodSeconds: 0 });
+  await send(NAME);
+  await send('later');
+  await expect.poll(() => isEvicted('later')).toBe(true);
+  expect(await isEvicted(NAME)).toBe(false);
+  await expect.poll(() => isEvicted(NAME, 250)).toBe(true);
+});

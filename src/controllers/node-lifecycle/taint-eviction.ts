@@ -4,7 +4,7 @@ import { rfc3339 } from '../../base/time.ts';
 import { keyOf } from '../../client/meta.ts';
 import { NODES, PODS } from '../../client/resources.ts';
 import { isStatus } from '../../schema/status.ts';
-import { type Controller, Reconciler } from '../framework/controller.ts';
+import { type Controller, type ReconcileResult, Reconciler } from '../framework/controller.ts';
 import { deleteObserved } from '../framework/delete-observed.ts';
 import type { Node, Pod, Taint } from '../framework/objects.ts';
 import type { ControllerOptions } from '../framework/options.ts';
@@ -14,6 +14,8 @@ const BY_NODE = 'node';
 const WORKERS = 8;
 /** Timers may fire a little early by the monotonic clock: what is left then is nothing. */
 const MOMENT_MS = 1;
+/** Between two pods of one name: a scheduler that has not heard of a taint yet sends each successor back at once. */
+const PAUSE_MS = 250;
 
 const noExecute = (node: Node | undefined): readonly Taint[] =>
   (node?.spec.taints ?? []).filter(({ effect }) => effect === 'NoExecute');
@@ -31,6 +33,7 @@ export function createTaintEvictionController({
   pods.addIndex(BY_NODE, (pod) => (pod.spec.nodeName === undefined ? [] : [pod.spec.nodeName]));
   const recorder = events.recorder({ component: 'taint-eviction-controller' });
   const pending = new Map<string, { readonly uid: string; readonly timer: Timer }>();
+  const justEvicted = new Set<string>();
 
   /**
    * By the node as it is: a cache that still has a taint which is gone would take each pod that the scheduler sends there, as fast as
@@ -46,7 +49,7 @@ export function createTaintEvictionController({
     }
   }
 
-  async function evict(key: string): Promise<undefined> {
+  async function evict(key: string): Promise<ReconcileResult | undefined> {
     const pod = pods.byKey(key);
     if (pod === undefined || isTerminating(pod)) return undefined;
     if (remainingMs(pod) !== 0) {
@@ -54,6 +57,7 @@ export function createTaintEvictionController({
       consider(pod);
       return undefined;
     }
+    if (justEvicted.has(key)) return { requeueAfterMs: PAUSE_MS };
     if (!(await isTaintedFor(pod))) return undefined;
     const target = { ...PODS, namespace: pod.metadata.namespace! };
     recorder.event(pod, 'Normal', 'TaintManagerEviction', `Marking for deletion Pod ${key}`);
@@ -75,6 +79,8 @@ export function createTaintEvictionController({
         );
       }
       await deleteObserved(client, target, pod);
+      justEvicted.add(key);
+      clock.setTimer(PAUSE_MS, () => justEvicted.delete(key));
     } catch (error) {
       if (!isStatus(error, 'NotFound')) throw error;
     }
