@@ -109,6 +109,11 @@ export class ApiServer {
   readonly #customResources: CustomResources;
   readonly #events: EventExpiry | null;
   readonly #otherMetrics: ((text: MetricsText) => void)[] = [];
+  readonly #requests = new RequestMetrics(({ group, version, resource, subresource }) => {
+    const kind = this.core.kinds.find(group, version, resource);
+    if (kind === null) return false;
+    return subresource === '' || subresourcesOf(kind).some(([name]) => name === subresource);
+  });
   #listener: Listener | null = null;
   #endAnnouncing: (() => void) | null = null;
   #started = false;
@@ -152,11 +157,7 @@ export class ApiServer {
 
   #makeHandler(): RequestHandler {
     const { core } = this;
-    const requests = new RequestMetrics(({ group, version, resource, subresource }) => {
-      const kind = core.kinds.find(group, version, resource);
-      if (kind === null) return false;
-      return subresource === '' || subresourcesOf(kind).some(([name]) => name === subresource);
-    });
+    const requests = this.#requests;
     const metrics: ServerMetrics = { requests, process: this.#options.processStats, others: this.#otherMetrics };
     const wellbeing = {
       storeWorks: () => !this.#storeFailed,
@@ -215,6 +216,11 @@ export class ApiServer {
     this.#listener = await Opened.open(this.#handler, options);
     this.#endAnnouncing = announceGroups(this.core, (error) => this.#options.onUnexpected?.(error, 'APIServices'));
     return this.#listener.port;
+  }
+
+  /** Whether a client outside this process waits for the answer to a write. */
+  get isWriteAwaited(): boolean {
+    return this.#requests.inFlight.mutating > 0;
   }
 
   /** Adds metrics of another part of the process to those of the server. */

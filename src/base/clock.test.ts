@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { nextTurn, systemClock } from './clock.ts';
+import { isBehind, nextTurn, systemClock } from './clock.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
@@ -31,6 +31,13 @@ it('shares turns out: deferred work keeps its order, and what came later from ou
   await all;
   expect(seen.filter((name) => name !== 'outside')).toEqual(names);
   expect(seen.at(-1)).not.toBe('outside');
+});
+
+it('is behind from the turn that leaves work over until the last of it begins', async () => {
+  timeFlies(1_000);
+  expect(isBehind()).toBe(false);
+  const look = () => new Promise((resolve) => systemClock.defer(() => resolve(isBehind())));
+  expect((await Promise.all([look(), look(), look()])).slice(1)).toEqual([true, false]);
 });
 
 it('keeps nothing that could not be deferred', async () => {

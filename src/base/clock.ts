@@ -40,6 +40,10 @@ const TURN_MS = 3;
 let turnBegan: number | null = null;
 const deferred: (() => void)[] = [];
 let served = 0;
+let behind = false;
+
+/** Whether deferred work has had to wait for a later turn, and some is still in line. */
+export const isBehind = (): boolean => behind;
 
 function isTurnOver(): boolean {
   const now = performance.now();
@@ -54,11 +58,13 @@ function isTurnOver(): boolean {
 /** One step for each callback, with all that follows from it before the next; what the turn has no time for keeps its place. */
 function serve(): void {
   if (isTurnOver()) {
+    behind = true;
     setImmediate(serve);
     return;
   }
   const callback = deferred[served]!;
   served++;
+  if (served === deferred.length) behind = false;
   if (served === deferred.length || served === 1024) {
     deferred.splice(0, served);
     served = 0;

@@ -1,6 +1,6 @@
 import type { ListenOptions } from '../apiserver/http/listener.ts';
 import { type ApiServer, firstAddress } from '../apiserver/server.ts';
-import { type Clock, systemClock } from '../base/clock.ts';
+import { type Clock, isBehind, systemClock } from '../base/clock.ts';
 import { type Random, systemRandom } from '../base/random.ts';
 import { rfc3339 } from '../base/time.ts';
 import type { Client } from '../client/client.ts';
@@ -15,6 +15,7 @@ import { addressesOf, outerAddresses } from './addresses.ts';
 import { MASTERS, makeServer, type Parts, rangesOf, signingKeys } from './api-server.ts';
 import { publishApi } from './api-service.ts';
 import { ensureStorageClasses } from './bootstrap-classes.ts';
+import { commitPace } from './commit-pace.ts';
 import { credentials, kubeconfig } from './credentials.ts';
 import { DataDirectory, explained, processNamespace, startTicks } from './data-directory.ts';
 import { checkObjects } from './directory-mark.ts';
@@ -148,7 +149,11 @@ export async function startCluster(
     opening.catch(() => undefined);
     const store = await MemoryStore.open({
       backend: options.ephemeral ? new MemoryBackend() : stored,
-      schedule: setImmediate,
+      schedule: commitPace({
+        monotonic: () => clock.monotonic(),
+        afterTurn: setImmediate,
+        mayLinger: () => planes !== null && isBehind() && !api.isWriteAwaited,
+      }),
       onTrouble: (error) =>
         warn(error === null ? 'writes are taken again' : `no writes are taken for now, reads go on: ${error.message}`),
       onFailure: (error) => {

@@ -28,10 +28,6 @@ interface Entry {
 
 const podsIn = (namespace: string): Target => ({ group: '', version: 'v1', resource: 'pods', namespace });
 
-/**
- * Brings pod status to the API: changes of one turn become one write, one write a pod at a time; confirms deletions
- * once nothing of the pod is left on the node (killContainer in pkg/kubelet/kuberuntime/kuberuntime_container.go).
- */
 /** How the pod ended stands in the API, and its containers were gone before this agent began: there is nothing to add. */
 function isLongOver({ pod, records, verdict }: PodState): boolean {
   const phase = pod.status?.phase;
@@ -39,6 +35,10 @@ function isLongOver({ pod, records, verdict }: PodState): boolean {
   return records.every(({ state, last }) => state === null && last === null);
 }
 
+/**
+ * Brings pod status to the API: changes of one turn become one write, one write a pod at a time; confirms deletions
+ * once nothing of the pod is left on the node (killContainer in pkg/kubelet/kuberuntime/kuberuntime_container.go).
+ */
 export class StatusWriter {
   readonly #client: Client;
   readonly #clock: Clock;

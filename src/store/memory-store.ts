@@ -27,7 +27,7 @@ interface PendingWrite {
 interface StoreOptions {
   readonly backend: Backend;
   readonly history?: HistoryLimits;
-  /** Starts a commit; default: at the end of the turn. A cluster passes `clock.defer`, so that one batch takes all of a turn. */
+  /** Starts a commit; default: at the end of the turn. A cluster waits longer, so that one batch takes more writes. */
   readonly schedule?: (commit: () => void) => void;
   /** Told once when the backend failed; every later write is refused. */
   readonly onFailure?: (error: Error) => void;
