@@ -34,16 +34,20 @@ export function mayStop({ name, role, received }: MemberFacts, data: DataOfSet, 
   return !neededMembers(data, maxLag).some((needed) => needed.name === name);
 }
 
-function neededVoters({ members }: DataOfSet): readonly Needed[] {
-  const known = members.filter(({ role }) => role !== null);
+/** Why those that answer are no majority once `fewer` of them stop; null: they are one. */
+export function withoutMajority({ members }: DataOfSet, fewer: 0 | 1): string | null {
+  const known = members.filter(({ role }) => role !== null).length;
   const voters = Math.max(members.length, ...members.map(({ voters: count }) => count ?? 0));
   const majority = Math.floor(voters / 2) + 1;
-  if (voters < 2 || known.length > majority || known.length === 0) return [];
-  const says =
-    known.length < majority
-      ? `only ${known.length} of ${counted(voters, 'voter')} answer, and ${majority} are needed`
-      : `${known.length} of ${counted(voters, 'voter')} answer, and all of them are needed`;
-  return known.map(({ name }) => ({ name, says }));
+  if (voters < 2 || known - fewer >= majority) return null;
+  return known < majority
+    ? `only ${known} of ${counted(voters, 'voter')} answer, and ${majority} are needed`
+    : `${known} of ${counted(voters, 'voter')} answer, and all of them are needed`;
+}
+
+function neededVoters(data: DataOfSet): readonly Needed[] {
+  const says = withoutMajority(data, 1);
+  return says === null ? [] : data.members.filter(({ role }) => role !== null).map(({ name }) => ({ name, says }));
 }
 
 function onlyCopies(data: DataOfSet, maxLag: number): readonly Needed[] {

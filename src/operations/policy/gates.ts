@@ -1,6 +1,8 @@
-import { lagsOf, neededMembers } from '../data/may-stop.ts';
-import { revisionLabel } from '../why/facts/pod-facts.ts';
+import type { DataOfSet } from '../data/facts.ts';
+import { lagsOf, neededMembers, withoutMajority } from '../data/may-stop.ts';
+import { isReady, revisionLabel } from '../why/facts/pod-facts.ts';
 import type { Member } from '../why/facts/set-facts.ts';
+import type { Pod } from '../why/observed.ts';
 import { listed } from '../why/words.ts';
 import type { HandOver } from './decision.ts';
 import { away, formatBarrier, leadersOf, type Seen, saidBy, unwell } from './seen.ts';
@@ -20,7 +22,7 @@ export function updateGate(next: Member, seen: Seen): string | HandOver | null {
   const { facts } = seen;
   const leaving = facts.condemned[0]?.metadata.name;
   if (leaving !== undefined) return `${leaving} is leaving`;
-  const closed = othersGate(next.name, seen);
+  const closed = othersGate(next, seen);
   if (closed !== null) return closed;
   const barrier = formatBarrier([next.name], seen);
   if (barrier !== null) return `${barrier}. Go on to an image that reads it, or restore a backup of before`;
@@ -34,8 +36,16 @@ export function withoutLeader(seen: Seen): string | null {
   return leaders.length === 0 ? 'no member leads' : `${listed(leaders)} all say that they lead`;
 }
 
+/** Why the others cannot do without a member. While it is Ready it may vote, though it cannot be asked. */
+export function whyNeeded(pod: Pod, data: DataOfSet): string | null {
+  const isIt = ({ name }: { readonly name: string }): boolean => name === pod.metadata.name;
+  if (data.votes && isReady(pod) && data.members.find(isIt)?.role == null) return withoutMajority(data, 0);
+  return neededMembers(data).find(isIt)?.says ?? null;
+}
+
 /** Whether all others are well, and enough without this one. */
-function othersGate(name: string, seen: Seen): string | null {
+function othersGate(next: Member, seen: Seen): string | null {
+  const { name } = next;
   const { data, facts, profile, spec } = seen;
   if (profile === undefined)
     return 'no profile says how its members are asked (name one in the annotation perdure.dev/data-profile of the set)';
@@ -47,8 +57,8 @@ function othersGate(name: string, seen: Seen): string | null {
   const unled = facts.members.length > 1 ? withoutLeader(seen) : null;
   if (unled !== null) return unled;
   if (!data.votes || spec.allowDowntime) return null;
-  const needed = neededMembers(data).find((each) => each.name === name);
-  return needed === undefined ? null : `${needed.says} (rollout.allowDowntime lets it go)`;
+  const why = next.pod === null ? null : whyNeeded(next.pod, data);
+  return why === null ? null : `${why} (rollout.allowDowntime lets it go)`;
 }
 
 /**

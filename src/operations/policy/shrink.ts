@@ -1,8 +1,7 @@
-import { neededMembers } from '../data/may-stop.ts';
 import { isTerminating } from '../why/facts/pod-facts.ts';
 import type { Pod } from '../why/observed.ts';
 import { type Decision, type HandOver, handsOver, held, overdue, permitFor, type Under } from './decision.ts';
-import { canHandOver, handOverAmong, withoutLeader } from './gates.ts';
+import { canHandOver, handOverAmong, whyNeeded, withoutLeader } from './gates.ts';
 import { leadersOf, type Seen, saidBy, unwell } from './seen.ts';
 
 const WHAT = ' to leave';
@@ -119,5 +118,5 @@ export function leaveGate(pod: Pod, seen: Seen): string | HandOver | null {
   }
   // Struck off first, it takes its vote with it.
   if (profile.leave !== undefined) return null;
-  return neededMembers(data!).find((each) => each.name === name)?.says ?? null;
+  return whyNeeded(pod, data!);
 }

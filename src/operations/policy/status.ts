@@ -4,10 +4,16 @@ import type { Decision } from './decision.ts';
 import { membersAfter } from './members.ts';
 import type { Phase, PolicyStatus, SeenFormat } from './policy.ts';
 import { leaderAfter } from './roles.ts';
-import { imageOf, type Seen, saidBy } from './seen.ts';
+import { formatBarrier, imageOf, type Seen, saidBy } from './seen.ts';
 
 const MOST_ENTRIES = 30;
 const MOST_IMAGES = 10;
+
+/** One member that was let past the barrier proves nothing for the others: a program may start on data that it spoils. */
+const isPastBarrier = (name: string, image: string, format: string, seen: Seen): boolean =>
+  (seen.status.formats ?? []).some(({ formats }) => formats.includes(format)) &&
+  seen.facts.members.some((member) => imageOf(member, seen) !== image) &&
+  formatBarrier([name], seen, image) !== null;
 
 /** Which data formats each image was seen with. What an image can read is known by no other means. */
 function learnedFormats(seen: Seen): readonly SeenFormat[] {
@@ -17,7 +23,7 @@ function learnedFormats(seen: Seen): readonly SeenFormat[] {
     const image = imageOf(member, seen);
     if (format === null || image === undefined) continue;
     const { formats = [] } = known.get(image) ?? {};
-    if (formats.includes(format)) continue;
+    if (formats.includes(format) || isPastBarrier(member.name, image, format, seen)) continue;
     known.set(image, { image, formats: [...formats, format] });
   }
   return [...known.values()].slice(-MOST_IMAGES);

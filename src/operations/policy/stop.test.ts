@@ -5,6 +5,8 @@ import { World } from '../why/world.ts';
 import { decide } from './decide.ts';
 import { judgePermit } from './permit.ts';
 import { barredChange } from './replace.ts';
+import { formatBarrier } from './seen.ts';
+import { withAnswers } from './status.ts';
 import { judgeStop } from './stop.ts';
 
 const PATRONI = { name: 'patroni', images: ['postgres'], unit: 'bytes', votes: false, observe: [], handOver: {} };
@@ -182,4 +184,32 @@ it('remembers who is away through a scale-down that is taken back', () => {
   const down = decide(see({ replicas: 2, pods, status: { permit: permit('web-2') } }));
   expect(down.permit).toMatchObject({ member: 'web-3', reason: 'Leave', beside: ['web-2'] });
   expect(decide(see({ pods: pods.slice(0, 3), status: { permit: down.permit } })).permit.member).toBe('web-2');
+});
+
+it('stops a voter that is Ready and cannot be asked only where the others are a majority', () => {
+  const next = (...pods) => {
+    const change = { spec: { replicas: pods.length }, status: { updateRevision: NEW } };
+    return decide(see({ profile: ETCD, change, pods, members: { [pods.at(-1).metadata.name]: { role: null } } }));
+  };
+  expect(next(pod(0), pod(1)).message).toContain('only 1 of 2 voters answer, and 2 are needed');
+  expect(next(pod(0), pod(1), pod(2)).permit.member).toBe('web-2');
+  expect(next(pod(0), pod(1, unready(60))).permit.member, 'the update may mend it').toBe('web-1');
+  const silent = { profile: { ...ETCD, leave: undefined }, members: { 'web-1': { role: null } } };
+  expect(decide(see({ ...silent, replicas: 1, pods: [pod(0), pod(1)] })).message).toContain('only 1 of 2 voters');
+});
+
+it('keeps the format barrier for the others when one member was let past it', () => {
+  const formats = [
+    { image: 'postgres:17', formats: ['1'] },
+    { image: 'postgres:18', formats: ['2'] },
+  ];
+  const barrier = (format, ...tags) => {
+    const pods = tags.map((tag, i) => pod(i, { spec: { containers: [container({ image: `postgres:${tag}` })] } }));
+    const members = Object.fromEntries(pods.map(({ metadata }) => [metadata.name, { format, at: NOW }]));
+    const seen = see({ pods, members, status: { formats } });
+    return formatBarrier(['web-0'], withAnswers(seen, seen.data, NOW));
+  };
+  expect(barrier('2', 18, 18, 17)).toBe('web-0 has data of format 2, and postgres:17 was seen with format 1 only');
+  expect(barrier('2', 17, 17, 17), 'all were').toBeNull();
+  expect(barrier('3', 18, 18, 17), 'they came to it together').toBeNull();
 });
