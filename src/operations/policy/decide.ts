@@ -7,7 +7,7 @@ import { forget } from './forget.ts';
 import { updateGate } from './gates.ts';
 import { type Judged, judgePermit } from './permit.ts';
 import { AT_REST, type Permit } from './policy.ts';
-import { away, isObserved, type Seen } from './seen.ts';
+import { away, isMadeAnew, isObserved, type Seen } from './seen.ts';
 import { shrink } from './shrink.ts';
 
 /** How news of a rollout as a whole begin. */
@@ -21,6 +21,12 @@ export function needsAnswers({ facts, status, spec }: Omit<Seen, 'data'>): boole
 
 const outdatedOf = ({ members, updateRevision }: Seen['facts']): readonly Member[] =>
   members.filter(({ pod }) => pod !== null && revisionLabel(pod) !== updateRevision);
+
+/** From which member on all have left the current revision, or -1. Below the partition they would come back with it. */
+function firstAhead({ members, currentRevision }: Seen['facts']): number {
+  const last = members.findLastIndex(({ pod }) => pod !== null && revisionLabel(pod) === currentRevision);
+  return members.findIndex(({ pod }, index) => index > last && pod !== null);
+}
 
 /**
  * The next step of a scale-down or a rollout: from the highest ordinal down, one member at a time, the next when the one before is
@@ -51,6 +57,9 @@ function nextStep(seen: Seen, { permit, waits, tells }: Judged): Decision {
     return { ...base, phase: status.phase ?? 'Settled', message: status.message ?? 'the set is being made' };
 
   const busy: Under = { ...base, againMs: againMs(permit, seen) };
+  const ahead = firstAhead(facts);
+  if (ahead >= 0 && !isMadeAnew(ahead, facts))
+    return { ...busy, phase: 'Updating', message: 'the rollout goes on', partition: ahead, againMs: 1 };
   const shrinking = forget(seen, busy) ?? shrink(seen, waits, busy);
   if (shrinking !== null) return shrinking;
   const outdated = outdatedOf(facts);

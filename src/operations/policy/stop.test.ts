@@ -213,3 +213,31 @@ it('keeps the format barrier for the others when one member was let past it', ()
   expect(barrier('2', 17, 17, 17), 'all were').toBeNull();
   expect(barrier('3', 18, 18, 17), 'they came to it together').toBeNull();
 });
+
+describe('members that were updated before an undo that was taken back', () => {
+  const newer = {
+    metadata: { labels: { 'controller-revision-hash': NEW } },
+    spec: { containers: [container({ image: 'postgres:18' })] },
+  };
+  const formats = [
+    { image: 'postgres:17', formats: ['1'] },
+    { image: 'postgres:18', formats: ['1', '2'] },
+  ];
+  const from = (first, format = '1', partition = 9) =>
+    see({
+      change: { spec: { updateStrategy: { rollingUpdate: { partition } } }, status: { updateRevision: NEW } },
+      pods: [0, 1, 2].map((i) => pod(i, { ...(i >= first && newer), ...(i === 2 && unready(60)) })),
+      members: { 'web-2': { format } },
+      status: { formats },
+    });
+
+  it('get their partition back, and nobody else', () => {
+    expect([0, 1, 2].map((first) => decide(from(first)).partition)).toEqual([0, 1, 2]);
+  });
+
+  it('do not come back with an image that cannot read their data until then', () => {
+    for (const first of [0, 1]) expect(judge(from(first, '2'), 2).why).toContain('postgres:17 was seen with format 1');
+    expect(judge(from(0), 2).kind).toBe('allowed');
+    expect(judge(from(0, '2', 0), 2).kind).toBe('allowed');
+  });
+});

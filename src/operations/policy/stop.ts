@@ -4,7 +4,7 @@ import type { Pod } from '../why/observed.ts';
 import { type HandOver, isOld, permitFor } from './decision.ts';
 import { canHandOver, handOverAmong, updateGate } from './gates.ts';
 import { ALL_THE_SAME, type Permit } from './policy.ts';
-import { formatBarrier, isMadeAnew, isObserved, leadersOf, type Seen, saidBy } from './seen.ts';
+import { dataImage, formatBarrier, imageOf, isMadeAnew, isObserved, leadersOf, type Seen, saidBy } from './seen.ts';
 import { hasVote, leaveGate, leaveGateAgain } from './shrink.ts';
 
 /** Who wants a member to stop, and how. */
@@ -27,11 +27,18 @@ const refused = (why: string): Verdict => ({ kind: 'refused', why });
 const isBroken = (pod: Pod, { facts }: Omit<Seen, 'data'>): boolean =>
   !facts.condemned.includes(pod) && (isDone(pod) || (!isReady(pod) && !isTerminating(pod)));
 
-/** Whether the one that comes after it may be of another template, past the gates of an update. */
-function comesBackChanged(pod: Pod, { facts }: Omit<Seen, 'data'>): boolean {
+/** The images that the one after it may have past the gates of an update; none where it comes back as it is. */
+function comesBackWith(pod: Pod, seen: Omit<Seen, 'data'>): readonly string[] {
+  const { facts, status } = seen;
   const index = facts.members.findIndex(({ name }) => name === pod.metadata.name);
-  const isNewest = isObserved(facts) && revisionLabel(pod) === facts.updateRevision;
-  return index >= 0 && !isNewest && isMadeAnew(index, facts);
+  if (index < 0) return [];
+  if (isMadeAnew(index, facts))
+    return isObserved(facts) && revisionLabel(pod) === facts.updateRevision ? [] : [dataImage(facts.set, seen)];
+  if (revisionLabel(pod) === facts.currentRevision) return [];
+  // That of the current revision: where no member has it any more, any that ran here.
+  const current = facts.members.find((each) => each.pod !== null && revisionLabel(each.pod) === facts.currentRevision);
+  const image = current && imageOf(current, seen);
+  return image === undefined ? (status.formats ?? []).map((each) => each.image) : [image];
 }
 
 /** The permit of this very pod. */
@@ -52,7 +59,8 @@ export function judgeUnasked(pod: Pod, seen: Omit<Seen, 'data'>, { byController,
   const leave = leaveOf(pod, seen);
   if (leave !== undefined && (!force || (leave.reason === 'LetGo' && !isTerminating(pod))) && !isOld(leave, seen))
     return ALLOWED;
-  if (isBroken(pod, seen)) return profile === undefined || !comesBackChanged(pod, seen) ? goes(pod, seen) : null;
+  if (isBroken(pod, seen))
+    return profile === undefined || comesBackWith(pod, seen).length === 0 ? goes(pod, seen) : null;
   if (!isTerminating(pod) && leave === undefined) {
     const ofSet = facts.condemned.includes(pod) || revisionLabel(pod) !== facts.updateRevision;
     if (byController && ofSet && !spec.paused && !facts.onDelete)
@@ -72,8 +80,8 @@ export function judgeStop(pod: Pod, seen: Seen, asked: StopAsked): Verdict {
   const name = pod.metadata.name ?? '';
   const said = saidBy(name, seen);
   const { data, facts, spec } = seen;
-  const barrier = comesBackChanged(pod, seen) ? formatBarrier([name], seen) : null;
-  if (barrier !== null) return refused(barrier);
+  const [barrier] = comesBackWith(pod, seen).flatMap((image) => formatBarrier([name], seen, image) ?? []);
+  if (barrier !== undefined) return refused(barrier);
   if (isBroken(pod, seen)) return goes(pod, seen);
   if (asked.force)
     return said?.role == null
