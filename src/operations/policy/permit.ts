@@ -42,19 +42,13 @@ function judgeMember(seen: Seen): Judged {
       if (stays === undefined) return { ...ENDED, tells: [`${name} left`] };
       return { permit: stays, waits: `${name} is still counted`, tells: [] };
     }
-    // Scaled away after it had leave for something else: it goes in its turn, which may come after that of others.
-    if (!isTerminating(surplus) && surplus !== facts.condemned[0]) {
-      if (isReady(surplus)) return ENDED;
-      // Still away by our will, should the scale-down be taken back.
-      const first = facts.condemned[0]?.metadata.name ?? '';
-      const beside = [name, ...(kept.beside ?? [])].filter((each) => each !== first);
-      return { permit: permitFor(first, null, 'Stop', seen, beside), waits: `${first} is leaving`, tells: [] };
-    }
+    // Scaled away after it had leave for something else, and back: it goes in its turn, after others.
+    if (!isTerminating(surplus) && surplus !== facts.condemned[0] && isReady(surplus)) return ENDED;
     return { permit: kept, waits: `${name} is leaving`, tells: [] };
   }
   const { pod } = member;
   if (pod !== null && pod.metadata.uid === permit.uid && !isTerminating(pod)) {
-    if (!isStillMeant(kept, seen)) return ENDED;
+    if (!isStillMeant(kept, seen) && (kept.reason !== 'Leave' || isReady(pod))) return ENDED;
     return { permit: kept, waits: `${name} has leave to stop`, tells: [] };
   }
   const why = unwell(member, seen);

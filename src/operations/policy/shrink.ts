@@ -12,7 +12,8 @@ const WHAT = ' to leave';
  */
 export function shrink(seen: Seen, waits: string | null, after: Under): Decision | null {
   const { facts, letGo } = seen;
-  const [pod] = facts.condemned;
+  // Who is away already leaves before its turn: else two would be.
+  const pod = facts.condemned.find(({ metadata }) => metadata.name === after.permit?.member) ?? facts.condemned[0];
   if (pod === undefined || facts.replicas === 0) return null;
   const name = pod.metadata.name ?? '';
   const { permit } = after;

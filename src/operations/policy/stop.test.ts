@@ -182,7 +182,9 @@ it('keeps a member that was struck off and has added itself again', () => {
 it('remembers who is away through a scale-down that is taken back', () => {
   const pods = [pod(0), pod(1), pod(2, unready(5)), pod(3)];
   const down = decide(see({ replicas: 2, pods, status: { permit: permit('web-2') } }));
-  expect(down.permit).toMatchObject({ member: 'web-3', reason: 'Leave', beside: ['web-2'] });
+  expect(down.permit).toMatchObject({ member: 'web-2', reason: 'Leave' });
+  const back = see({ replicas: 2, pods: pods.with(2, pod(2)), status: { permit: down.permit } });
+  expect(decide(back).permit).toMatchObject({ member: 'web-3', reason: 'Leave' });
   expect(decide(see({ pods: pods.slice(0, 3), status: { permit: down.permit } })).permit.member).toBe('web-2');
 });
 
