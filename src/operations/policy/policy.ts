@@ -39,7 +39,7 @@ export interface Permit {
   /** Updated; removed for good; stopped by somebody who was let (an eviction, a delete); or let go by its user, whatever the gates say. */
   readonly reason: 'Update' | 'Leave' | 'Stop' | 'LetGo';
   readonly since: string;
-  /** Who was away already when a user let this one go all the same, or a scale-down put it first: it ends when they are back too. */
+  /** Who was away already when a user let this one go all the same: it ends when they are back too. */
   readonly beside?: readonly string[];
   /** How many had a vote when its own was to be struck off, or forgotten. */
   readonly voters?: number;
