@@ -63,7 +63,7 @@ export async function restoreFrom(
   warn: (text: string) => void,
 ): Promise<Restored> {
   // The order is the start of this process, which monotonic time counts from.
-  const startedAt = rfc3339Micro(systemClock.now() - systemClock.monotonic());
+  const startedAt = rfc3339Micro(performance.timeOrigin);
   const { at, keyFile, testIn, storageClass, sourceIsGone = false } = options;
   const kept = await KeptBackup.open(address, keyFile, at);
   const { metadata, spec } = kept.backup;
