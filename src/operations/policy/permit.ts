@@ -48,8 +48,10 @@ function judgeMember(seen: Seen): Judged {
   }
   const { pod } = member;
   if (pod !== null && pod.metadata.uid === permit.uid && !isTerminating(pod)) {
-    if (!isStillMeant(kept, seen) && (kept.reason !== 'Leave' || isReady(pod))) return ENDED;
-    return { permit: kept, waits: `${name} has leave to stop`, tells: [] };
+    if (isStillMeant(kept, seen)) return { permit: kept, waits: `${name} has leave to stop`, tells: [] };
+    if (kept.reason !== 'Leave' || isReady(pod)) return ENDED;
+    // It stays after all: its leave is over, and the others wait until it is back.
+    return judgeMember({ ...seen, status: { ...status, permit: { ...kept, reason: 'Stop', uid: '' } } });
   }
   const why = unwell(member, seen);
   if (why !== null) return { permit: kept, waits: why, tells: [] };

@@ -188,6 +188,17 @@ it('remembers who is away through a scale-down that is taken back', () => {
   expect(decide(see({ pods: pods.slice(0, 3), status: { permit: down.permit } })).permit.member).toBe('web-2');
 });
 
+it('updates a member that is not Ready after its scale-down was taken back', () => {
+  const status = { permit: permit('web-2', { uid: pod(2).metadata.uid, reason: 'Leave' }) };
+  const pods = [pod(0), pod(1), pod(2, unready(60))];
+  expect(decide(see({ pods, status })).message).toBe('web-2 is not Ready');
+  const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 3 } };
+  const change = { spec: { replicas: 3, updateStrategy }, status: { updateRevision: NEW } };
+  const decision = decide(see({ pods, status, change }));
+  expect(decision.remove, 'it would come back as it is').toBeUndefined();
+  expect(decision).toMatchObject({ partition: 2, permit: { member: 'web-2', reason: 'Update' } });
+});
+
 it('stops a voter that is Ready and cannot be asked only where the others are a majority', () => {
   const next = (...pods) => {
     const change = { spec: { replicas: pods.length }, status: { updateRevision: NEW } };
