@@ -39,6 +39,7 @@ export function profileFor(set: StatefulSet, profiles: readonly DataProfile[]): 
 }
 
 /** psql as the user the image was told of; the query is an argument, not part of the script. */
+// biome-ignore lint/suspicious/noTemplateCurlyInString: the shell expands it
 const PSQL = 'exec psql -XAtq -U "${POSTGRES_USER:-postgres}" -d postgres -c "$0"';
 
 async function answerTo(
