@@ -3,11 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { has } from './support/kubectl.ts';
-import { type Machine, neighbours } from './support/machine.ts';
+import { canMakeMachines, type Machine, neighbours } from './support/machine.ts';
 import { Perdure, until } from './support/perdure.ts';
 
-const USABLE = process.getuid?.() === 0 && ['ip', 'nft', 'nsenter', 'kubectl'].every(has);
 const SERVE = `require('http').createServer((q, a) => a.end(process.env.HOSTNAME)).listen(8080)`;
 const ASK = `
   const [where, server] = process.argv.slice(1);
@@ -45,7 +43,7 @@ const web = {
 };
 
 /** What a machine's own network does to pods, and what its neighbours get of them. */
-describe.skipIf(!USABLE)(
+describe.skipIf(!canMakeMachines)(
   'on a machine that forwards, with a firewall that lets nothing through (needs root, nft and kubectl)',
   () => {
     const folder = mkdtempSync(join(tmpdir(), 'perdure-machine-'));

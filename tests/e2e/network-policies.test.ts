@@ -1,12 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { has } from './support/kubectl.ts';
-import { Machine } from './support/machine.ts';
-import { Perdure, until } from './support/perdure.ts';
+import { canMakeMachines, Machine } from './support/machine.ts';
+import { Perdure, root, until } from './support/perdure.ts';
+import { hasPostgres } from './support/postgres.ts';
 
-const USABLE = process.getuid?.() === 0 && ['ip', 'nft', 'nsenter', 'kubectl'].every(has);
 const SERVE = `const serve = (port) => require('http').createServer((q, a) => a.end('yes')).listen(port); serve(8080); serve(9090);`;
 const ASK = `
   const ask = (url) => new Promise((resolve) => {
@@ -44,9 +43,9 @@ const webOnly = {
   ingress: [{ from: [{ podSelector: { matchLabels: { app: 'web' } } }], ports: [{ port: 'http' }] }],
 };
 
-describe.skipIf(!USABLE)('network policies between real pods (need root, nft and kubectl)', () => {
+describe.skipIf(!canMakeMachines)('network policies between real pods (need root, nft and kubectl)', () => {
   const folder = mkdtempSync(join(tmpdir(), 'perdure-policies-'));
-  const machine = USABLE ? new Machine('policies') : null;
+  const machine = canMakeMachines ? new Machine('policies') : null;
   const perdure = new Perdure(machine?.enter);
   const kubectl = (...args) => machine.run('kubectl', '--kubeconfig', perdure.kubeconfig, ...args);
   const apply = async (...objects) => {
@@ -107,5 +106,29 @@ describe.skipIf(!USABLE)('network policies between real pods (need root, nft and
     expect(await asks('other')).toBe('no no no');
     await kubectl('delete', 'networkpolicy', '--all');
     await until('all is open again', async () => (await asks('other')) === 'yes yes yes');
+  });
+
+  it.skipIf(!hasPostgres)('keep a pod of another namespace out of PostgreSQL until one allows it', async () => {
+    const example = readFileSync(join(root, 'examples', 'postgres', 'postgres.yaml'), 'utf8');
+    writeFileSync(join(folder, 'postgres.yaml'), example.replace('replicas: 3', 'replicas: 1'));
+    await kubectl('apply', '-f', join(folder, 'postgres.yaml'));
+    const namespaces = ['shop', 'guest'];
+    for (const namespace of namespaces) {
+      await kubectl('create', 'namespace', namespace);
+      await kubectl('wait', '-n', namespace, '--for=create', 'serviceaccount/default');
+      await kubectl('run', '-n', namespace, 'client', '--image=postgres:15', '--command', '--', 'sleep', '9999');
+    }
+    const server = 'host=postgres-0.postgres.default user=postgres password=change-me connect_timeout=3';
+    const query = (namespace) =>
+      kubectl('exec', '-n', namespace, 'client', '--', 'psql', server, '-Atc', "select 'in'").catch(({ stderr }) =>
+        stderr.includes('No route to host') ? 'out' : stderr,
+      );
+    const clients = () => expect.poll(() => Promise.all(namespaces.map(query)), { timeout: 120_000, interval: 500 });
+    await clients().toEqual(['in', 'in']);
+    await apply(policy('nobody', { podSelector: {}, policyTypes: ['Ingress'] }));
+    await clients().toEqual(['out', 'out']);
+    const from = [{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'shop' } } }];
+    await apply(policy('shop', { podSelector: {}, ingress: [{ from, ports: [{ port: 5432 }] }] }));
+    await clients().toEqual(['in', 'out']);
   });
 });

@@ -1,7 +1,12 @@
-import { execFile, execFileSync } from 'node:child_process';
+import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
+import { has } from './kubectl.ts';
 
 const run = promisify(execFile);
+
+/** Root, the programs, and nftables in the kernel. */
+export const canMakeMachines =
+  ['ip', 'nsenter', 'kubectl'].every(has) && spawnSync('unshare', ['--net', 'nft', 'add table inet t']).status === 0;
 
 /** A network namespace that stands for a whole machine. */
 export class Machine {
@@ -19,7 +24,7 @@ export class Machine {
   /** What the command says; rejects when it fails. */
   async run(...command: readonly string[]): Promise<string> {
     const [program, ...args] = [...this.enter, ...command];
-    return (await run(program!, args, { timeout: 20_000 })).stdout.trim();
+    return (await run(program!, args, { timeout: 220_000 })).stdout.trim();
   }
 
   remove(): void {
