@@ -48,6 +48,9 @@ it('frees a claim that is held for a snapshot that is gone', async () => {
 it('holds a claim while a snapshot of it is being cut, and until then only', async () => {
   const { clock, client, held } = await world(true);
   expect(await held()).toEqual([CLAIM_FINALIZER]);
+  await client.patch(snapshots, 's', 'merge', { status: { error: { message: 'the disk is busy' } } }, 'status');
+  await clock.settle();
+  expect(await held(), 'it is tried again').toEqual([CLAIM_FINALIZER]);
   await client.patch(snapshots, 's', 'merge', { status: { readyToUse: true, error: null } }, 'status');
   await clock.settle();
   expect(await held()).toEqual([]);

@@ -202,7 +202,7 @@ export class VolumeSnapshots {
 
   async #holdClaim(claim: PersistentVolumeClaim): Promise<void> {
     const { finalizers = [], namespace } = claim.metadata;
-    if (finalizers.includes(CLAIM_FINALIZER) || claim.metadata.deletionTimestamp !== undefined) return;
+    if (finalizers.includes(CLAIM_FINALIZER)) return;
     await this.#setFinalizers({ ...PERSISTENT_VOLUME_CLAIMS, namespace: namespace! }, claim, [
       ...finalizers,
       CLAIM_FINALIZER,
@@ -286,7 +286,8 @@ const sourceOf = ({ metadata, spec }: VolumeSnapshot): string =>
 const isHeld = (claim: PersistentVolumeClaim | undefined): boolean =>
   claim?.metadata.finalizers?.includes(CLAIM_FINALIZER) === true;
 
-const isBeingCut = ({ status }: VolumeSnapshot): boolean => status?.readyToUse !== true && status?.error === undefined;
+/** Also after an error: it is tried again. */
+const isBeingCut = ({ status }: VolumeSnapshot): boolean => status?.readyToUse !== true;
 
 /** Name of the snapshot that a claim is to be filled from. */
 function sourceSnapshot(claim: PersistentVolumeClaim): string | null {

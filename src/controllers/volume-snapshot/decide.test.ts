@@ -83,6 +83,11 @@ describe('a snapshot', () => {
     expect(why(snapshot(), { classes: () => [] })).toMatch(/"x" not found$/);
     expect(why(snapshot(), { claim: () => undefined })).toMatch(/"c" not found$/);
     expect(why(snapshot(), { claim: () => claim('Pending') })).toBe('the PVC c is not yet bound to a PV');
+    const ending = (...finalizers) => ({
+      claim: () => ({ ...claim('Bound'), metadata: { deletionTimestamp: '2026-01-01T00:00:00Z', finalizers } }),
+    });
+    expect(why(snapshot(), ending())).toBe('c: cannot add finalizer on claim because it is being deleted');
+    expect(why(snapshot(), ending('snapshot.storage.kubernetes.io/pvc-as-source-protection'))).toBe('create-content');
     const given = snapshot({}, { source: { volumeSnapshotContentName: 'k' } });
     expect(why(given)).toBe('VolumeSnapshotContent "k" is missing');
     const other = content({}, { volumeSnapshotRef: { namespace: 'n', name: 'another' } });

@@ -97,15 +97,15 @@ class Snapshots implements Checker {
     const snapshots = [...this.#context.history.all(SNAPSHOTS.slice(0, -1)).values()];
     return snapshots.every(
       ({ spec, status }) =>
-        spec.source.persistentVolumeClaimName !== claim.metadata.name ||
-        status?.readyToUse === true ||
-        status?.error !== undefined,
+        spec.source.persistentVolumeClaimName !== claim.metadata.name || status?.readyToUse === true,
     );
   }
 
   #canBeCut({ metadata, spec }: KubeObject): boolean {
     const claim = this.#context.history.now(claimKey(metadata.namespace ?? '', spec.source.persistentVolumeClaimName));
-    return claim !== null && claim.status?.phase === 'Bound' && !isTerminating(claim);
+    return (
+      claim?.status?.phase === 'Bound' && (!isTerminating(claim) || claim.metadata.finalizers?.includes(HELD) === true)
+    );
   }
 
   /** A claim that was to be filled from a snapshot and is bound holds exactly that. */
