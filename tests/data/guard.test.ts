@@ -1,4 +1,5 @@
 import { afterEach, expect, it } from 'vitest';
+import { STATEFUL_SETS } from '../../src/client/resources.ts';
 import { DataWorld } from './support.ts';
 
 let db: DataWorld;
@@ -65,6 +66,26 @@ it('lets a member that is broken be replaced, whatever the others say', async ()
   await db.setImage(2, { 'simulate.perdure.dev/never-ready': 'true' });
   await db.until('db-2 is away', async () => (await db.images()).join() === '1,1,2');
   expect(await refusal(db.deletePod('db-2'))).toBeNull();
+});
+
+it('lets a member be replaced that breaks while the others are asked', async () => {
+  db = await DataWorld.start({ guard: true });
+  await db.pass(60_000);
+  db.dataOf('db-1').silent = true;
+  db.whileAsked.push(() => db.fail('db-1'));
+  expect((await refusal(db.deletePod('db-1')))?.code).not.toBe(403);
+});
+
+it('strikes nobody off for a scale-down that is taken back while the members are asked', async () => {
+  db = await DataWorld.start({ guard: true, replicas: 4 });
+  await db.addVoters(4);
+  await db.pass(60_000);
+  const sets = { ...STATEFUL_SETS, namespace: 'default' };
+  db.whileAsked.push((client) => client.patch(sets, 'db', 'merge', { spec: { replicas: 4 } }, 'scale'));
+  await db.scale(3);
+  await db.pass(60_000);
+  await db.settled(1, 4);
+  expect([db.voters.size, db.order]).toEqual([4, []]);
 });
 
 it('does not forget a member that still answers', async () => {

@@ -288,6 +288,9 @@ export class DataWorld {
   };
   readonly moves: string[] = [];
 
+  /** What happens before the next answers of members, each once. */
+  readonly whileAsked = [];
+
   readonly door: Door = {
     http: async (pod, port, path, post) => {
       this.asked++;
@@ -295,6 +298,7 @@ export class DataWorld {
       if (path === 'hand-over') return this.handOver(post as { readonly to: string });
       if (path === 'strike-off') return this.strikeOff(post as { readonly id: string });
       if (path === 'forget') return this.forget(name, (post as { readonly who: string }).who);
+      await this.whileAsked.shift()?.(this.world.client);
       const { lag, silent, format, counts } = this.dataOf(name);
       const image = pod.spec.containers[0]!.image ?? '';
       if (silent === true) throw new Error('no answer within 5 s');

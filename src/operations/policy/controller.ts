@@ -15,7 +15,7 @@ import { areMembersNews } from './members.ts';
 import { isPartitionOurs, writePartition } from './partition.ts';
 import { DATA_POLICIES, type DataPolicy, LET_GO_ANNOTATION } from './policy.ts';
 import { type KnownLeader, ROLE_LABEL, rolesDue } from './roles.ts';
-import { leadersOf } from './seen.ts';
+import { leadersOf, type Seen } from './seen.ts';
 import { keepServices } from './services.ts';
 import { hasServices, phaseOf, statusAfter, withAnswers, withServices } from './status.ts';
 import { storeNews, storeStatus } from './store.ts';
@@ -139,6 +139,10 @@ export class DataPolicies {
       : [];
     const data = asks && restMs <= 0 ? await this.#ask(found) : null;
     const seen = withAnswers(found.seen, data, clock.now());
+    if (needs && (await this.#look.isOvertaken(found, seen.status.permit?.member))) {
+      await this.#note(found, seen);
+      return 1;
+    }
     const decision = decide(seen);
     const status = withServices(statusAfter(seen, decision), problems, seen);
     // Stored before anything is done: after a restart we know who is away by our will, and who led last.
@@ -154,6 +158,12 @@ export class DataPolicies {
   #ask(found: Found): Promise<DataOfSet | null> {
     this.#asked.set(keyOf(found.set), this.#options.clock.monotonic());
     return this.#look.ask(found);
+  }
+
+  /** Keeps what the members said, and decides nothing. */
+  async #note(found: Found, { status, data }: Seen): Promise<void> {
+    await storeStatus(this.#options.client, found.policy, status, false);
+    await this.#label(found, data, status.leader);
   }
 
   async #label({ pods, seen }: Found, data: DataOfSet | null, leader: KnownLeader | undefined): Promise<void> {
@@ -191,7 +201,7 @@ export class DataPolicies {
 
   /** Until another leads. Its label follows at once: clients that go by it cannot write before. */
   async #handOver(before: Found, handOver: HandOver): Promise<void> {
-    const { client, clock } = this.#options;
+    const { clock } = this.#options;
     const { facts, spec } = before.seen;
     const failure = await this.#look.askToHandOver(before, handOver);
     const end = clock.monotonic() + (failure === undefined ? HAND_OVER_MS : REFUSED_HAND_OVER_MS);
@@ -200,10 +210,7 @@ export class DataPolicies {
       if (found === null) return;
       const seen = withAnswers(found.seen, await this.#ask(found), clock.now());
       const leaders = leadersOf(seen);
-      if (leaders.length === 1 && leaders[0] !== handOver.from) {
-        await storeStatus(client, found.policy, seen.status, false);
-        return this.#label(found, seen.data, seen.status.leader);
-      }
+      if (leaders.length === 1 && leaders[0] !== handOver.from) return this.#note(found, seen);
       await sleep(clock, spec.observeMs);
     }
     await this.#warn(before, `${handOver.from} has not handed over${failure === undefined ? '' : `: ${failure}`}`);

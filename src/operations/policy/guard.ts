@@ -86,7 +86,14 @@ export class Guard {
       const found = await this.#look.find(metadata.namespace ?? '', setName);
       const pod = found?.pods.find((each) => each.metadata.uid === metadata.uid);
       if (found === null || pod === undefined) return;
-      const verdict = judgeUnasked(pod, found.seen, asked) ?? judgeStop(pod, await this.#answered(found), asked);
+      let verdict = judgeUnasked(pod, found.seen, asked);
+      if (verdict === null) {
+        verdict = judgeStop(pod, await this.#answered(found), asked);
+        if (await this.#look.isOvertaken(found, metadata.name)) {
+          if (attempt < MAX_TRIES) continue;
+          verdict = { kind: 'refused', why: 'it or its set changes faster than the members answer: try again' };
+        }
+      }
       if (verdict.kind !== 'allowed') throw this.#refusal(write, found, verdict);
       if (write.dryRun || (verdict.permit === undefined && verdict.letGone !== true)) return;
       try {

@@ -6,6 +6,7 @@ import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import { isStatus } from '../../schema/status.ts';
 import { askFor, askMembers, type DataOfSet, type Door, profileFor, profilesIn } from '../data/index.ts';
 import { isOwnedBy } from '../why/facts/owner.ts';
+import { isReady, isTerminating } from '../why/facts/pod-facts.ts';
 import { setFacts } from '../why/facts/set-facts.ts';
 import { NOTHING_OBSERVED, type Pod, type StatefulSet } from '../why/observed.ts';
 import { shortened } from '../why/words.ts';
@@ -97,6 +98,18 @@ export class Look {
     return { ...data, members: [...data.members, ...away] };
   }
 
+  /** Whether the spec of the set, or how one of its members is, has changed since: asking a silent member takes seconds. */
+  async isOvertaken({ set, pods }: Found, member: string | undefined): Promise<boolean> {
+    const { namespace = '', name = '', uid, generation } = set.metadata;
+    const [now, pod] = await Promise.all([
+      this.set(namespace, name),
+      member === undefined ? null : orNull(this.#options.client.get<KubeObject>({ ...PODS, namespace }, member)),
+    ]);
+    if (now === null || now.metadata.uid !== uid || now.metadata.generation !== generation) return true;
+    const before = pods.find(({ metadata }) => metadata.name === member);
+    return before !== undefined && (pod === null || stateOf(pod as unknown as Pod) !== stateOf(before));
+  }
+
   /** Asks a member for an act of its profile. Returns what went wrong, if it says so: done is only what the facts show. */
   async askFor(
     { pods, seen }: Found,
@@ -117,6 +130,8 @@ export class Look {
     return this.askFor(found, 'handOver', from, { leader: from, candidate: to, id });
   }
 }
+
+const stateOf = (pod: Pod): string => `${pod.metadata.uid} ${isReady(pod)} ${isTerminating(pod)}`;
 
 const orNull = <T>(answer: Promise<T>): Promise<T | null> =>
   answer.catch((error: unknown) => {

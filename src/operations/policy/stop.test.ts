@@ -199,6 +199,12 @@ it('updates a member that is not Ready after its scale-down was taken back', () 
   expect(decision).toMatchObject({ partition: 2, permit: { member: 'web-2', reason: 'Update' } });
 });
 
+it('updates nobody by the leave of a scale-down that was taken back', () => {
+  const status = { permit: permit('web-2', { uid: pod(2).metadata.uid, reason: 'Leave', since: ago(1) }) };
+  const seen = see({ status, change: { status: { updateRevision: NEW } } });
+  expect(judge(seen, 2, { byController: true }).why).toMatch(/^it waits for its turn/);
+});
+
 it('stops a voter that is Ready and cannot be asked only where the others are a majority', () => {
   const next = (...pods) => {
     const change = { spec: { replicas: pods.length }, status: { updateRevision: NEW } };

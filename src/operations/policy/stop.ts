@@ -41,9 +41,11 @@ function comesBackWith(pod: Pod, seen: Omit<Seen, 'data'>): readonly string[] {
   return image === undefined ? (status.formats ?? []).map((each) => each.image) : [image];
 }
 
-/** The permit of this very pod. */
-const leaveOf = (pod: Pod, { status: { permit } }: Omit<Seen, 'data'>): Permit | undefined =>
-  permit?.uid === pod.metadata.uid ? permit : undefined;
+/** The permit of this very pod. That of a scale-down which was taken back is none. */
+const leaveOf = (pod: Pod, { facts, status: { permit } }: Omit<Seen, 'data'>): Permit | undefined =>
+  permit?.uid === pod.metadata.uid && (permit?.reason !== 'Leave' || facts.condemned.includes(pod))
+    ? permit
+    : undefined;
 
 /** What can be said without asking the members; null: they have to be asked. */
 export function judgeUnasked(pod: Pod, seen: Omit<Seen, 'data'>, { byController, force }: StopAsked): Verdict | null {
