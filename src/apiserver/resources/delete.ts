@@ -253,7 +253,7 @@ async function removeNow(
     if (current?.value.metadata.uid === old.metadata.uid) {
       gone = (await core.store.delete<KubeObject>(key, expectation(current!), encoder(kind.stored, last))).value;
       core.allocations.release(kind.stored, gone);
-    }
+    } else await core.store.settled(core.store.pendingRevision);
   }
   if (kind.definition.returnsDeleted === true) return { code: 200, object: toServed(kind, gone), bytes: null };
   return { code: 200, object: deletedStatus(call, old) as unknown as KubeObject, bytes: null, foreign: true };

@@ -129,8 +129,7 @@ export class Resources {
       const page = listing.entries.slice(i, i + COLLECTION_PAGE);
       await Promise.all(
         page.map(({ value }) =>
-          remove(
-            this.core,
+          this.delete(
             { ...call, name: value.metadata.name ?? '', namespace: value.metadata.namespace ?? '' },
             deletion,
           ).catch((error: unknown) => {
