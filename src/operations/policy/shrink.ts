@@ -78,6 +78,15 @@ function struckOff(name: string, seen: Seen, leaves: Decision): Decision | null 
   if (voters <= others || voters < before) return null;
   const id = saidBy(name, seen)?.id ?? null;
   if (id === null) return held(name, WHAT, 'it does not say who it is to the others', seen, leaves);
+  const majority = Math.floor((voters - 1) / 2) + 1;
+  if (others < majority)
+    return held(
+      name,
+      WHAT,
+      `without it only ${others} of ${voters - 1} voters answer, and ${majority} are needed`,
+      seen,
+      leaves,
+    );
   const asked = leaves.permit?.voters !== undefined;
   return {
     ...leaves,

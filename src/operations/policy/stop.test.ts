@@ -179,6 +179,15 @@ it('keeps a member that was struck off and has added itself again', () => {
   expect(decide(counting(3)).strikeOff).toEqual({ member: 'web-2', id: 'new', by: 'web-0' });
 });
 
+it('strikes no voter off without which the others are no majority', () => {
+  const pods = [0, 1, 2, 3, 4].map((ordinal) => pod(ordinal));
+  const members = { 'web-0': { voters: 5 }, 'web-3': { role: null }, 'web-4': { id: 'e' } };
+  const next = (role) => decide(see({ replicas: 2, profile: ETCD, pods, members: { ...members, 'web-2': { role } } }));
+  expect(next('follower').strikeOff.member).toBe('web-4');
+  expect(next(null).strikeOff).toBeUndefined();
+  expect(next(null).message).toContain('without it only 2 of 4 voters answer, and 3 are needed');
+});
+
 it('remembers who is away through a scale-down that is taken back', () => {
   const pods = [pod(0), pod(1), pod(2, unready(5)), pod(3)];
   const down = decide(see({ replicas: 2, pods, status: { permit: permit('web-2') } }));
