@@ -145,13 +145,18 @@ test('D6: an old program is started on new data', () => {
 });
 
 test('D7: a broken member may not be replaced', () => {
-  const bench = benchOf('D7');
+  let format = 2;
+  const bench = benchOf('D7', { dialect: ledger, facts: () => ({ format }) });
+  bench.change(SET_KEY, { spec: { template: { spec: { containers: [{ image: 'database:1' }] } } } });
   bench.exited(bench.history.now(member(0))!);
   const call = { verb: 'delete', program: 'administrator' } as const;
   bench.advance(3 * MINUTE_MS);
   bench.answered(member(0), call, { code: 403 });
   expect(bench.violations, 'nobody was told yet').toEqual([]);
   bench.change(member(0), { status: { conditions: [{ type: 'Ready', status: 'False' }] } });
+  bench.answered(member(0), call, { code: 403 });
+  expect(bench.violations, 'the next could not read the data').toEqual([]);
+  format = 1;
   bench.answered(member(0), call, { code: 403 });
   expect(bench.violations).toEqual(['database-0 is broken, and may not be replaced']);
 });

@@ -24,7 +24,7 @@ export const D6: CheckerDefinition = {
 
 export const D7: CheckerDefinition = {
   id: 'D7',
-  title: 'a member that is broken can always be replaced',
+  title: 'a member that is broken can always be replaced by one that reads the data',
   create(context) {
     const { database } = context.world;
     if (!database) return {};
@@ -46,6 +46,9 @@ export const D7: CheckerDefinition = {
         // A node whose controller is away too is not told to be lost: the member seems to be Ready, and silent.
         const pod = context.history.now(podKey('default', call.name));
         if (pod !== null && isReady(pod)) return;
+        // D6 goes first: the template was taken back to a program that cannot read the data.
+        const version = Number(context.history.now(SET_KEY)?.spec.template.spec.containers[0].image.split(':')[1]);
+        if (database.dialect.tellsFormat && version < database.facts(database.leader ?? call.name).format) return;
         const isRefused = answer.code === 403 || answer.code === 429;
         if (isRefused && Number(call.name.split('-').at(-1)) < replicas && entry.atMs - since > 2 * MINUTE_MS)
           context.violated(`${call.name} is broken, and may not be replaced`);
