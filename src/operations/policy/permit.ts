@@ -28,6 +28,13 @@ export function judgePermit(seen: Seen): Judged {
   return { ...after, tells: [...judged.tells, ...after.tells] };
 }
 
+/** Who was away when its user let the member of this permit go too, and is not back. */
+export function awayBeside({ beside = [] }: Permit, { facts }: Pick<Seen, 'facts'>): string | undefined {
+  const all = [...facts.members, ...facts.condemned.map((pod) => ({ name: pod.metadata.name ?? '', pod }))];
+  return all.find(({ name, pod }) => beside.includes(name) && (pod === null || isTerminating(pod) || !isReady(pod)))
+    ?.name;
+}
+
 function judgeMember(seen: Seen): Judged {
   const { facts, status, spec, now } = seen;
   const { permit } = status;
@@ -43,7 +50,8 @@ function judgeMember(seen: Seen): Judged {
       return { permit: stays, waits: `${name} is still counted`, tells: [] };
     }
     // Scaled away after it had leave for something else, and back: it goes in its turn, after others.
-    if (!isTerminating(surplus) && surplus !== facts.condemned[0] && isReady(surplus)) return ENDED;
+    const isNext = surplus === facts.condemned[0] && (surplus.metadata.uid === kept.uid || !awayBeside(kept, seen));
+    if (!isTerminating(surplus) && !isNext && isReady(surplus)) return ENDED;
     return { permit: kept, waits: `${name} is leaving`, tells: [] };
   }
   const { pod } = member;

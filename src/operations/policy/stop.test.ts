@@ -188,6 +188,14 @@ it('strikes no voter off without which the others are no majority', () => {
   expect(next(null).message).toContain('without it only 2 of 4 voters answer, and 3 are needed');
 });
 
+it('lets a member go beside another once only', () => {
+  const status = { permit: permit('web-2', { reason: 'LetGo', beside: ['web-1'] }) };
+  const pods = [pod(0), pod(1, unready(60)), pod(2)];
+  expect(judge(see({ pods, status }), 2).why).toBe('one member at a time may be away, and web-1 is');
+  expect(decide(see({ pods, status, replicas: 1 })).permit).toMatchObject({ member: 'web-1', reason: 'Leave' });
+  expect(judge(see({ status }), 2).kind, 'the other is back').toBe('allowed');
+});
+
 it('remembers who is away through a scale-down that is taken back', () => {
   const pods = [pod(0), pod(1), pod(2, unready(5)), pod(3)];
   const down = decide(see({ replicas: 2, pods, status: { permit: permit('web-2') } }));

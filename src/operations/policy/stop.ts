@@ -3,6 +3,7 @@ import { isDone, isReady, isTerminating, revisionLabel } from '../why/facts/pod-
 import type { Pod } from '../why/observed.ts';
 import { type HandOver, isOld, permitFor } from './decision.ts';
 import { canHandOver, handOverAmong, updateGate } from './gates.ts';
+import { awayBeside } from './permit.ts';
 import { ALL_THE_SAME, type Permit } from './policy.ts';
 import { dataImage, formatBarrier, imageOf, isMadeAnew, isObserved, leadersOf, type Seen, saidBy } from './seen.ts';
 import { hasVote, leaveGate, leaveGateAgain } from './shrink.ts';
@@ -69,8 +70,8 @@ export function judgeUnasked(pod: Pod, seen: Omit<Seen, 'data'>, { byController,
       return refused(
         `it waits for its turn: ${(status.message ?? 'its policy has not looked yet').split(`.${ALL_THE_SAME}`)[0]}`,
       );
-    if (permit !== undefined && permit.member !== name)
-      return refused(`one member at a time may be away, and ${permit.member} is`);
+    const other = permit?.member === name ? awayBeside(permit, seen) : permit?.member;
+    if (other !== undefined) return refused(`one member at a time may be away, and ${other} is`);
   }
   return profile === undefined ? goes(pod, seen) : null;
 }
