@@ -2,7 +2,7 @@ import { parseTime } from '../../base/time.ts';
 import { isTerminating, revisionLabel } from '../why/facts/pod-facts.ts';
 import type { Member } from '../why/facts/set-facts.ts';
 import { counted } from '../why/words.ts';
-import { type Decision, handsOver, held, overdue, permitFor, type Under } from './decision.ts';
+import { type Decision, handsOver, held, lapsed, overdue, permitFor, type Under } from './decision.ts';
 import { forget } from './forget.ts';
 import { updateGate } from './gates.ts';
 import { type Judged, judgePermit } from './permit.ts';
@@ -91,7 +91,7 @@ function update(next: Member, seen: Seen, after: Under): Decision {
   if (isPermitted && pod !== null && isTerminating(pod)) return updates;
   const goes = isPermitted ? overdue(permit, seen, () => updateGate(next, seen)) : null;
   if (goes !== null) return { ...updates, ...goes };
-  const under = isPermitted ? { ...after, permit: undefined } : after;
+  const under = isPermitted ? { ...after, permit: lapsed(permit, pod) } : after;
   const go: Decision = {
     ...updates,
     permit: permitFor(name, pod, 'Update', seen),

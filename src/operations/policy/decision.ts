@@ -1,5 +1,6 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import { kubectl } from '../why/commands.ts';
+import { isReady } from '../why/facts/pod-facts.ts';
 import type { Pod } from '../why/observed.ts';
 import { ALL_THE_SAME, LET_GO_ANNOTATION, type Permit, type Phase } from './policy.ts';
 import type { Seen } from './seen.ts';
@@ -51,6 +52,10 @@ export const permitFor = (
   since: rfc3339(now),
   ...(beside.length === 0 ? {} : { beside }),
 });
+
+/** What is left of a permit that was not used. Who is not Ready may be so from an earlier one: the others wait until it is back. */
+export const lapsed = (permit: Permit, pod: Pod | null): Permit | undefined =>
+  pod !== null && isReady(pod) ? undefined : { ...permit, reason: 'Stop', uid: '' };
 
 /** The command of the one-time override. */
 export const letGoCommand = ({ namespace, name }: Seen['facts'], member: string): string =>

@@ -1,6 +1,6 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import { isReady, isTerminating, revisionLabel } from '../why/facts/pod-facts.ts';
-import { permitFor } from './decision.ts';
+import { lapsed, permitFor } from './decision.ts';
 import { untilForgotten } from './forget.ts';
 import type { Permit } from './policy.ts';
 import { type Seen, unwell } from './seen.ts';
@@ -57,9 +57,8 @@ function judgeMember(seen: Seen): Judged {
   const { pod } = member;
   if (pod !== null && pod.metadata.uid === permit.uid && !isTerminating(pod)) {
     if (isStillMeant(kept, seen)) return { permit: kept, waits: `${name} has leave to stop`, tells: [] };
-    if (kept.reason !== 'Leave' || isReady(pod)) return ENDED;
-    // It stays after all: its leave is over, and the others wait until it is back.
-    return judgeMember({ ...seen, status: { ...status, permit: { ...kept, reason: 'Stop', uid: '' } } });
+    const left = lapsed(kept, pod);
+    return left === undefined ? ENDED : judgeMember({ ...seen, status: { ...status, permit: left } });
   }
   const why = unwell(member, seen);
   if (why !== null) return { permit: kept, waits: why, tells: [] };

@@ -1,6 +1,6 @@
 import { isTerminating } from '../why/facts/pod-facts.ts';
 import type { Pod } from '../why/observed.ts';
-import { type Decision, type HandOver, handsOver, held, overdue, permitFor, type Under } from './decision.ts';
+import { type Decision, type HandOver, handsOver, held, lapsed, overdue, permitFor, type Under } from './decision.ts';
 import { canHandOver, handOverAmong, whyNeeded, withoutLeader } from './gates.ts';
 import { leadersOf, type Seen, saidBy, unwell } from './seen.ts';
 
@@ -25,7 +25,7 @@ export function shrink(seen: Seen, waits: string | null, after: Under): Decision
   const isPermitted = permit !== undefined && permit.uid === pod.metadata.uid && permit.reason !== 'Stop';
   const goes = isPermitted ? overdue(permit, seen, () => leaveGateAgain(pod, seen)) : null;
   if (goes !== null) return { ...leaving, ...goes };
-  const under = isPermitted ? { ...after, permit: undefined } : after;
+  const under = isPermitted ? { ...after, permit: lapsed(permit, pod) } : after;
   const leaves = { ...leaving, ...under };
   const voters = under.permit?.voters;
   const go = {

@@ -196,6 +196,16 @@ it('lets a member go beside another once only', () => {
   expect(judge(see({ status }), 2).kind, 'the other is back').toBe('allowed');
 });
 
+it('remembers who is away when its permit for an update is not used', () => {
+  const status = { permit: permit('web-2', { uid: pod(2).metadata.uid, reason: 'Update', since: ago(30) }) };
+  const pods = [pod(0), pod(1), pod(2, unready(60))];
+  const closed = { change: { status: { updateRevision: NEW } }, members: { 'web-1': { role: null } } };
+  for (const why of [{}, closed]) {
+    expect(decide(see({ ...why, status, pods })).permit).toMatchObject({ member: 'web-2', reason: 'Stop', uid: '' });
+    expect(decide(see({ ...why, status })).permit).toBeUndefined();
+  }
+});
+
 it('remembers who is away through a scale-down that is taken back', () => {
   const pods = [pod(0), pod(1), pod(2, unready(5)), pod(3)];
   const down = decide(see({ replicas: 2, pods, status: { permit: permit('web-2') } }));
