@@ -35,8 +35,8 @@ spec:
                   description: Names of Services to keep, which lead to the members of a role. Roles are labelled then.
                   type: object
                   properties:
-                    leader: { type: string, maxLength: 63, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$" }
-                    follower: { type: string, maxLength: 63, pattern: "^[a-z]([-a-z0-9]*[a-z0-9])?$" }
+                    leader: { type: string, maxLength: 63, format: k8s-short-name }
+                    follower: { type: string, maxLength: 63, format: k8s-short-name }
                 observeSeconds:
                   description: How often members are asked while one is away, a rollout is under way, or roles are labelled. Default 5.
                   type: integer

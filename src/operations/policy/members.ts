@@ -1,4 +1,4 @@
-import { deepEqual } from '../../base/json.ts';
+import { compareText, deepEqual } from '../../base/json.ts';
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import type { DataOfSet } from '../data/facts.ts';
 import { lagsOf, mayStop } from '../data/may-stop.ts';
@@ -26,7 +26,8 @@ export function membersAfter(seen: Omit<Seen, 'data'>, data: DataOfSet): readonl
       .map(([key, value]) => [key, typeof value === 'string' ? shortened(value) : value]);
     return { name, ...Object.fromEntries(known), observedAt: rfc3339(at) } as MemberStatus;
   });
-  members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
+  // By ordinal. `localeCompare` would keep 2 MiB of collation tables in memory.
+  members.sort((a, b) => a.name.length - b.name.length || compareText(a.name, b.name));
   const before = status.members ?? [];
   const isStale = (member: MemberStatus): boolean =>
     lasting(member).lags && now - parseTime(member.observedAt) >= RENEW_MS;
