@@ -14,14 +14,17 @@ const CASES = [
   { name: 'policy with roles', spec: { services: { leader: 'leader' } } },
 ];
 
-function applyLedger(dataDir: string, spec: object | null): void {
-  const policy = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: 'ledger-store' }, spec };
-  const files = ['examples/ledger-store', ...(spec === null ? [] : ['examples/data-policy/definition.yaml', '-'])];
+function apply(dataDir: string, files: readonly string[], input = ''): void {
   const args = ['bin/perdure', 'up', '--data-dir', dataDir, '--wait', ...files.flatMap((file) => ['-f', file])];
-  execFileSync(process.execPath, args, { cwd: root, input: JSON.stringify(policy) });
+  execFileSync(process.execPath, args, { cwd: root, input });
 }
 
-async function idleCost(name: string, { pid }: Server): Promise<Figure[]> {
+/** Each is compared with itself: what the allocator keeps of a start differs by 4 MiB between equal processes. */
+async function idleCost({ name, spec }: (typeof CASES)[number], { pid }: Server, dataDir: string): Promise<Figure[]> {
+  await pause(SETTLE_MS);
+  const without = usage(pid);
+  const policy = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: 'ledger-store' }, spec };
+  if (spec !== null) apply(dataDir, ['examples/data-policy/definition.yaml', '-'], JSON.stringify(policy));
   await pause(SETTLE_MS);
   const before = usage(pid);
   let rssMiB = 0;
@@ -31,6 +34,7 @@ async function idleCost(name: string, { pid }: Server): Promise<Figure[]> {
   }
   return [
     { name: `${name}: memory`, value: rssMiB, unit: 'MiB' },
+    { name: `${name}: more than before`, value: rssMiB - without.rssMiB, unit: 'MiB' },
     { name: `${name}: CPU`, value: ((usage(pid).cpuSeconds - before.cpuSeconds) / WINDOW_SECONDS) * 100, unit: '%' },
   ];
 }
@@ -43,12 +47,12 @@ export const idlePolicy: Scenario = {
     if (pid === 0) return [];
     const servers: Server[] = [];
     try {
-      for (const { spec } of CASES) {
-        const dataDir = mkdtempSync(join(tmpdir(), 'perdure-bench-'));
+      const dataDirs = CASES.map(() => mkdtempSync(join(tmpdir(), 'perdure-bench-')));
+      for (const dataDir of dataDirs) {
         servers.push(await startPerdure(['--runtime', 'process'], dataDir));
-        applyLedger(dataDir, spec);
+        apply(dataDir, ['examples/ledger-store']);
       }
-      return (await Promise.all(CASES.map(({ name }, index) => idleCost(name, servers[index]!)))).flat();
+      return (await Promise.all(CASES.map((each, i) => idleCost(each, servers[i]!, dataDirs[i]!)))).flat();
     } finally {
       for (const server of servers) server.stop();
     }
