@@ -1,4 +1,4 @@
-import { isIP, isIPv4, isIPv6 } from 'node:net';
+import { isIP, isIPv4 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 
 /** Where the API and the nodes of a cluster are, as each side sees them. */
@@ -21,7 +21,7 @@ const isLoopback = (host: string): boolean => host.startsWith('127.') || host ==
  */
 export function addressesOf(host: string, gateway: string | null, machine: readonly string[]): Addresses {
   const everywhere = host === '0.0.0.0' || host === '::';
-  const local = everywhere ? '127.0.0.1' : isIPv6(host) ? `[${host}]` : host;
+  const local = everywhere ? '127.0.0.1' : isIP(host) === 6 ? `[${host}]` : host;
   const fallback = gateway ?? (isIPv4(host) && !everywhere ? host : '127.0.0.1');
   if (everywhere) return { local, node: machine.find(isIPv4) ?? fallback, inner: null, names: [...machine, fallback] };
   // Pods have IPv4 alone.

@@ -7,7 +7,7 @@ import {
   sign,
   X509Certificate,
 } from 'node:crypto';
-import { isIP } from 'node:net';
+import { isIPv4, isIPv6 } from 'node:net';
 import { type CertificateRequest, NAME_TAGS } from '../../base/x509/certificate-request.ts';
 import * as der from '../../base/x509/der.ts';
 import { partsOf, elements as readDer } from '../../base/x509/read-der.ts';
@@ -168,7 +168,7 @@ function signerOf(issuer: KeyPair): Signer {
 
 /** The 4 or 16 bytes of an IP address. */
 function addressBytes(address: string): Buffer {
-  if (isIP(address) === 4) return Buffer.from(address.split('.').map(Number));
+  if (isIPv4(address)) return Buffer.from(address.split('.').map(Number));
   const words = (text: string | undefined): number[] =>
     (text ?? '')
       .split(':')
@@ -205,7 +205,8 @@ export function issue(
     authority: use === 'authority',
     usages: USAGES[use],
     names: names.map((name) =>
-      isIP(name) === 0
+      // Not `isIP`: its pattern for IPv6 takes 5 ms of a start to compile.
+      !isIPv4(name) && !(name.includes(':') && isIPv6(name))
         ? { tag: NAME_TAGS.dns, value: Buffer.from(name) }
         : { tag: NAME_TAGS.ip, value: addressBytes(name) },
     ),

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { Database, RootDatabase } from 'lmdb';
 import { type Backend, type BackendState, type BackendWrite, NotStored, TakenOver } from '../store.ts';
@@ -83,7 +84,8 @@ export class LmdbBackend implements Backend {
   static async open(options: LmdbOptions): Promise<LmdbBackend> {
     checkDatabaseFile(join(options.path, 'data.mdb'));
     checkRoomToBegin(options.path);
-    const { open } = await import('lmdb');
+    // Its CommonJS build loads in half the time.
+    const { open }: typeof import('lmdb') = createRequire(import.meta.url)('lmdb');
     const root = open<Buffer, number>({
       path: options.path,
       encoding: 'binary',
