@@ -1,6 +1,9 @@
 /** A JSON object: not null, not a list. */
 export type JsonRecord = Record<string, unknown>;
 
+/** For an object that is filled field by field, which is several times quicker than spreads where every write passes. */
+export type Writable<T> = { -readonly [K in keyof T]: T[K] };
+
 export function isRecord(value: unknown): value is JsonRecord {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -168,7 +168,8 @@ export class Informer<T extends KubeObject = KubeObject> implements AnyInformer 
   #replace(items: readonly T[], revision: number): void {
     const present = new Set(items.map(keyOf));
     for (const object of this.#store.values()) if (!present.has(keyOf(object))) this.#gone(object);
-    for (const object of items) this.#put(object);
+    // A list read again is mostly what was there.
+    for (const object of items) if (!isSame(this.#store.get(keyOf(object)), object)) this.#put(object);
     this.#revision = Math.max(this.#revision, revision);
   }
 
@@ -222,8 +223,6 @@ export class Informer<T extends KubeObject = KubeObject> implements AnyInformer 
   }
 
   #put(object: T): void {
-    // A list read again is mostly what was there.
-    if (isSame(this.#store.get(keyOf(object)), object)) return;
     const previous = this.#store.set(object);
     if (previous === undefined) {
       for (const handler of this.#handlers) handler.add?.(object);

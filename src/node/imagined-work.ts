@@ -51,9 +51,10 @@ export class ImaginedWork {
     if (this.#asked.size >= MAX_ASKED) this.#asked.clear();
     this.#asked.add(who);
     for (const kind of KINDS) {
-      for (const where of ['', namespace]) {
-        if (this.#made.has(`${kind}/`) || this.#made.has(`${kind}/${where}`)) break;
-        if (!(await this.#mayCreate(kind, where, namespace, account))) continue;
+      // Who may not create it at home may not everywhere.
+      for (const where of [namespace, '']) {
+        if (this.#made.has(`${kind}/`) || this.#made.has(`${kind}/${where}`)) continue;
+        if (!(await this.#mayCreate(kind, where, namespace, account))) break;
         this.#made.add(`${kind}/${where}`);
         this.#onMade(kind, namespace);
       }

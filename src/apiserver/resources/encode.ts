@@ -59,7 +59,7 @@ export function finishedEncoder(object: KubeObject): Encode<KubeObject> {
 }
 
 function encoded(object: KubeObject): { value: KubeObject; bytes: Buffer } {
-  return { value: deepFreeze(object), bytes: exactBytes(JSON.stringify(object)) };
+  return { bytes: exactBytes(JSON.stringify(object)), value: deepFreeze(object) };
 }
 
 /** UTF-8 in memory of its own: a slice of the pool would keep all that happened to be written beside it. */

@@ -1,3 +1,4 @@
+import { BY_NAMESPACE } from '../../client/indexed-store.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { Pod } from './objects.ts';
@@ -23,7 +24,6 @@ export class ServicePods<S extends Selecting> {
   constructor(pods: Informer<Pod>, services: Informer<S>) {
     this.#pods = pods;
     this.#services = services;
-    pods.addIndex(BY_LABEL, (pod) => pairs(pod.metadata.namespace, pod.metadata.labels));
     services.addIndex(BY_SELECTOR, (service) => {
       const pair = telling(service);
       return pair === undefined ? [] : [pair];
@@ -33,10 +33,13 @@ export class ServicePods<S extends Selecting> {
   podsOf(service: S): Pod[] {
     const pair = telling(service);
     if (pair === undefined) return [];
+    // Not before a service selects: it is the dearest index of pods.
+    this.#pods.addIndex(BY_LABEL, (pod) => pairs(pod.metadata.namespace, pod.metadata.labels));
     return this.#pods.byIndex(BY_LABEL, pair).filter((pod) => selectsEqual(service.spec.selector, pod.metadata.labels));
   }
 
   servicesOf(pod: Pod): S[] {
+    if (this.#services.countByIndex(BY_NAMESPACE, pod.metadata.namespace ?? '') === 0) return [];
     const found: S[] = [];
     for (const pair of pairs(pod.metadata.namespace, pod.metadata.labels)) {
       for (const service of this.#services.byIndex(BY_SELECTOR, pair)) {

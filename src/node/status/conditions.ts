@@ -1,3 +1,4 @@
+import type { Writable } from '../../base/json.ts';
 import { rfc3339 } from '../../base/time.ts';
 import type { ResizeState } from '../pod/pod-state.ts';
 import type { ContainerStatus } from './container-status.ts';
@@ -105,16 +106,17 @@ export function podConditions(input: ConditionInput): Condition[] {
   const add = (type: string, verdict: Verdict): void => {
     const before = previous.find((condition) => condition.type === type);
     time ??= rfc3339(now);
-    made.push({
+    const condition: Writable<Condition> = {
+      type,
+      status: verdict.status,
       lastProbeTime: null,
       lastTransitionTime:
         before?.status === verdict.status && before.lastTransitionTime ? before.lastTransitionTime : time,
-      ...(verdict.message === undefined ? {} : { message: verdict.message }),
-      ...(generation === undefined ? {} : { observedGeneration: generation }),
-      ...(verdict.reason === undefined ? {} : { reason: verdict.reason }),
-      status: verdict.status,
-      type,
-    });
+    };
+    if (generation !== undefined) condition.observedGeneration = generation;
+    if (verdict.reason !== undefined) condition.reason = verdict.reason;
+    if (verdict.message !== undefined) condition.message = verdict.message;
+    made.push(condition);
   };
   if (input.resize !== null) {
     const { type, ...why } = input.resize;

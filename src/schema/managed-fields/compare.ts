@@ -106,7 +106,7 @@ function itemsByElement(type: ListType, list: readonly unknown[] | null | undefi
 
 function compareItems(type: TypeRef, before: readonly unknown[], after: readonly unknown[]): Comparison | null {
   if (before.length <= 1 && after.length <= 1) {
-    return before[0] === after[0] && before.length === after.length ? null : compareValues(type, before[0], after[0]);
+    return deepEqual(before, after) ? null : compareValues(type, before[0], after[0]);
   }
   if (after.length === 0) return REMOVED_LEAF;
   return deepEqual(before, after) ? null : CHANGED_LEAF;
@@ -169,7 +169,7 @@ export function compareObjects(
     if (isMetadata) {
       const inner = (value: unknown): Record_ => (value ?? {}) as Record_;
       pair.add(element, compareStructs(info.type.struct, inner(left), inner(right), NEVER_OWNED));
-    } else pair.add(element, compareValues(info.type, left, right));
+    } else if (!deepEqual(left, right)) pair.add(element, compareValues(info.type, left, right));
   }
   return pair.build(false) ?? { changed: null, removed: null };
 }

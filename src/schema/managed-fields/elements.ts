@@ -28,7 +28,12 @@ interface KeyField {
   /** `"name":` as it stands in the element. */
   readonly prefix: string;
   readonly default: unknown;
+  /** Elements by the value of this key, where it is the only one: the same few conditions and containers come again and again. */
+  readonly known: Map<string, string>;
 }
+
+const MOST_KNOWN = 64;
+const LONGEST_KNOWN = 64;
 
 const keyFields = new WeakMap<ListType, readonly KeyField[]>();
 
@@ -40,6 +45,7 @@ function keysOf(type: ListType): readonly KeyField[] {
     name,
     prefix: `${JSON.stringify(name)}:`,
     default: struct?.byName.get(name)?.default,
+    known: new Map<string, string>(),
   }));
   keyFields.set(type, keys);
   return keys;
@@ -49,9 +55,23 @@ function keysOf(type: ListType): readonly KeyField[] {
 export function itemElement(type: ListType, item: unknown, index: number): string {
   if (type.listType === 'set') return `v:${canonicalJson(item)}`;
   if (type.listType !== 'map' || !isRecord(item)) return `i:${index}`;
+  const keys = keysOf(type);
+  const name = keys.length === 1 ? getOwn(item, keys[0]!.name) : null;
+  if (typeof name !== 'string' || name.length > LONGEST_KNOWN) return keyElement(keys, item);
+  const { known } = keys[0]!;
+  let element = known.get(name);
+  if (element === undefined) {
+    if (known.size >= MOST_KNOWN) known.clear();
+    element = keyElement(keys, item);
+    known.set(name, element);
+  }
+  return element;
+}
+
+function keyElement(keys: readonly KeyField[], item: object): string {
   let text = 'k:{';
   let separator = '';
-  for (const key of keysOf(type)) {
+  for (const key of keys) {
     const value = getOwn(item, key.name) ?? key.default;
     if (value === undefined || value === null) continue;
     text += separator + key.prefix + (typeof value === 'number' ? String(value) : JSON.stringify(value));

@@ -1,4 +1,4 @@
-import { compareText, deepEqual } from '../../base/json.ts';
+import { compareText, deepEqual, type Writable } from '../../base/json.ts';
 import { parseTime } from '../../base/time.ts';
 import type { ManagedFieldsEntry } from '../object.ts';
 import { type FieldSet, isFieldSet, union } from './field-set.ts';
@@ -15,15 +15,15 @@ export function entryOf(
   time: string | undefined,
   set: FieldSet,
 ): ManagedFieldsEntry {
-  return {
-    ...(of.manager === undefined ? {} : { manager: of.manager }),
-    ...(of.operation === undefined ? {} : { operation: of.operation }),
-    ...(of.apiVersion === undefined ? {} : { apiVersion: of.apiVersion }),
-    ...(time === undefined ? {} : { time }),
-    fieldsType: 'FieldsV1',
-    fieldsV1: set,
-    ...(of.subresource === undefined || of.subresource === '' ? {} : { subresource: of.subresource }),
-  };
+  const entry: Writable<ManagedFieldsEntry> = {};
+  if (of.manager !== undefined) entry.manager = of.manager;
+  if (of.operation !== undefined) entry.operation = of.operation;
+  if (of.apiVersion !== undefined) entry.apiVersion = of.apiVersion;
+  if (time !== undefined) entry.time = time;
+  entry.fieldsType = 'FieldsV1';
+  entry.fieldsV1 = set;
+  if (of.subresource !== undefined && of.subresource !== '') entry.subresource = of.subresource;
+  return entry;
 }
 
 export function fieldsOf(entry: ManagedFieldsEntry): FieldSet {
