@@ -55,16 +55,24 @@ function matches(constraints: MatchResources, attributes: Attributes): ServedKin
   return matchedKind({ rules, matchPolicy, ...selectors }, attributes);
 }
 
-const bindingsOf = (plural: string): string => plural.replace(/policies$/, 'policybindings');
+const bindings = (plural: string) => ({ plural, prefix: storePrefix(GROUP, plural) });
+const BINDINGS = {
+  mutatingadmissionpolicies: bindings('mutatingadmissionpolicybindings'),
+  validatingadmissionpolicies: bindings('validatingadmissionpolicybindings'),
+};
+type Policies = keyof typeof BINDINGS;
 
 /** Whether any policy of a kind is bound: all that a write without policies has to ask. */
-export const anyPolicies = (plural: string, { core, kind }: Attributes): boolean =>
-  core.store.count(storePrefix(GROUP, bindingsOf(plural))) > 0 && kind.definition.group !== GROUP;
+export const anyPolicies = (plural: Policies, { core, kind }: Attributes): boolean =>
+  core.store.count(BINDINGS[plural].prefix) > 0 && kind.definition.group !== GROUP;
 
 /** Policies of a kind (`validatingadmissionpolicies` …) with their bindings that a request matches, by name. */
-export function boundPolicies<Spec extends PolicySpec>(plural: string, attributes: Attributes): readonly Bound<Spec>[] {
+export function boundPolicies<Spec extends PolicySpec>(
+  plural: Policies,
+  attributes: Attributes,
+): readonly Bound<Spec>[] {
   const { core } = attributes;
-  const all = lookupAll(core, bindingsOf(plural), GROUP, '');
+  const all = lookupAll(core, BINDINGS[plural].plural, GROUP, '');
   return lookupAll(core, plural, GROUP, '').flatMap((policy): Bound<Spec>[] => {
     const spec = policy.spec as Spec;
     const own = all.filter((binding) => binding.spec.policyName === policy.metadata.name);

@@ -124,8 +124,13 @@ export function matchedKind(constraints: Constraints, attributes: Attributes): S
   return named !== null && selects(constraints, attributes) ? named : null;
 }
 
+const PREFIXES: Readonly<Record<Phase, string>> = {
+  mutating: storePrefix(GROUP, PLURALS.mutating),
+  validating: storePrefix(GROUP, PLURALS.validating),
+};
+
 /** Whether there is any webhook of the phase at all: all that a write without webhooks has to ask. */
-export const anyHooks = (core: Core, phase: Phase): boolean => core.store.count(storePrefix(GROUP, PLURALS[phase])) > 0;
+export const anyHooks = (core: Core, phase: Phase): boolean => core.store.count(PREFIXES[phase]) > 0;
 
 /** The webhooks a write has to pass, in the order of their configurations' names. */
 export function hooksFor(phase: Phase, attributes: Attributes): readonly Match[] {

@@ -37,7 +37,7 @@ const wholeSectors = (bytes: number): number => Math.ceil(bytes / SECTOR_BYTES) 
  * checksum of the one before, so that what an overwritten log left behind is not taken for its continuation.
  */
 export function encodeFrame(batch: readonly BackendWrite[], revision: number, previousChecksum: number): Buffer {
-  const records = batch.map(encodeRecord);
+  const records = batch.map((write) => encodeRecord(write));
   const payload = records.reduce((sum, record) => sum + RECORD_HEADER + record.length, 0);
   const frame = Buffer.alloc(wholeSectors(HEADER + payload));
   frame.writeUInt32LE(MAGIC, 0);

@@ -11,10 +11,12 @@ export interface LogRecord {
 
 const HEADER = 1 + 2 + 8;
 
-export function encodeRecord(write: BackendWrite): Buffer {
+/** In `scratch` where it fits: for who copies it at once. */
+export function encodeRecord(write: BackendWrite, scratch?: Buffer): Buffer {
   const bytes = write.bytes ?? write.last ?? Buffer.alloc(0);
   const keyLength = Buffer.byteLength(write.key);
-  const record = Buffer.allocUnsafe(HEADER + keyLength + bytes.length);
+  const size = HEADER + keyLength + bytes.length;
+  const record = scratch !== undefined && size <= scratch.length ? scratch.subarray(0, size) : Buffer.allocUnsafe(size);
   record[0] = write.bytes === null ? 1 : 0;
   record.writeUInt16LE(keyLength, 1);
   record.writeDoubleLE(write.previous, 3);

@@ -19,6 +19,7 @@ const PAGE_BYTES = 4096;
 const PAGES_PER_WRITE = 8;
 const PAGES_PER_COMMIT = 32;
 const STEP_BYTES = 512 * 1024;
+const ZEROS = Buffer.alloc(STEP_BYTES);
 const FULL = ['ENOSPC', 'EDQUOT'];
 
 /** What the library writes before `Room` can see to it. */
@@ -78,7 +79,7 @@ export class Room {
       const missing = Math.max(STEP_BYTES, needed - left);
       // Zeros, not a hole: they have to take up blocks.
       for (let written = 0; written < missing; )
-        written += writeSync(file, Buffer.alloc(missing - written), 0, missing - written, size + written);
+        written += writeSync(file, ZEROS, 0, Math.min(STEP_BYTES, missing - written), size + written);
       return left + missing;
     } catch (error) {
       if (!FULL.includes((error as NodeJS.ErrnoException).code ?? '')) throw error;

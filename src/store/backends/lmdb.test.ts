@@ -59,6 +59,17 @@ describe('LmdbBackend', () => {
     await second.close();
   });
 
+  it.each([5, 300])('keeps each of %i writes of one commit whole, small and large', async (count) => {
+    const path = folder();
+    const texts = Array.from({ length: count }, (_, i) => `${i}.`.repeat(i % 100 === 2 ? 50_000 : count - i));
+    const first = await open(path, 5);
+    await Promise.all(texts.map((text, i) => first.put(`core/things/${1000 + i}`, { kind: 'absent' }, encode(text))));
+    await first.close();
+    const second = await open(path, 5);
+    expect(second.list<{ text: string }>('core/things/').entries.map(({ value }) => value.text)).toEqual(texts);
+    await second.close();
+  });
+
   it('says that a file is damaged, instead of ending the process', async () => {
     const path = folder();
     const store = await open(path, 5);

@@ -73,6 +73,8 @@ export class LmdbBackend implements Backend {
   #keptBytes = 0;
   #oldest = 0;
   readonly #room: Room;
+  /** For one record after the other: inside a transaction the library copies a value as it is put. */
+  readonly #scratch = Buffer.allocUnsafeSlow(64 * 1024);
   /** Whether a commit waits for the disk: one that does not is quicker in place, whatever its size. */
   readonly #sync: boolean;
   /** How long the disk takes for a commit in place, smoothed. */
@@ -217,7 +219,7 @@ export class LmdbBackend implements Backend {
 
   #write(batch: readonly BackendWrite[], revision: number): void {
     for (const write of batch) {
-      const record = encodeRecord(write);
+      const record = encodeRecord(write, this.#scratch);
       this.#root.put(write.revision, record);
       this.#keep({ revision: write.revision, previous: write.previous, removed: write.bytes === null }, record.length);
     }
