@@ -3,7 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import v8 from 'node:v8';
 import { cache, run } from '../bin/compiled.cjs';
+
+// The cache is for a process with the flags that this one began with.
+v8.setFlagsFromString = () => {};
 
 const directory = mkdtempSync(join(tmpdir(), 'perdure-build-'));
 process.argv.splice(

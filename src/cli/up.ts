@@ -115,12 +115,14 @@ async function mergeIntoKubeconfig(directory: DataDirectory, output: Output): Pr
 async function runInFront(directory: DataDirectory, options: UpOptions, output: Output): Promise<void> {
   const manifests = await readManifests(options.file, (text) => output.warn(text));
   const { startCluster } = await import('../cluster/cluster.ts');
+  const { shrinkHeapInOnePass } = await import('../cluster/heap.ts');
   const cluster = await startCluster(clusterOptions(options), {
     onStep: (text, tookMs) => output.step(text, tookMs),
     onWarning: (text) => output.warn(text),
     onProgress: (text) => output.line(text),
     onTakenOver: () => leave(1),
   });
+  shrinkHeapInOnePass();
   let stopping: Promise<void> | null = null;
   const stop = (): void => {
     // Asked a second time: as if killed; the pods run on, and the next start finds them.

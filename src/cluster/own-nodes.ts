@@ -1,9 +1,9 @@
 import { cpus, totalmem } from 'node:os';
-import { setFlagsFromString } from 'node:v8';
 import { SELF_FENCING } from '../api/shared/self-fencing.ts';
 import type { EventBroadcaster } from '../client/events.ts';
 import type { NodeProfile } from '../node/node-object.ts';
 import type { KubeObject } from '../schema/object.ts';
+import { growHeapSlowly } from './heap.ts';
 import { NodeFailures } from './node-failures.ts';
 import type { ClusterOptions } from './options.ts';
 import type { ClusterNetwork } from './pod-network.ts';
@@ -58,9 +58,8 @@ function machineCapacity(): Readonly<Record<string, string>> {
   return { cpu: String(cpus().length), memory: `${Math.floor(totalmem() / 1024)}Ki`, pods: '110' };
 }
 
-/** From so many nodes on, memory is dearer than the time to collect garbage: pods may take gigabytes. */
+/** From so many nodes on, pods may take gigabytes. */
 const MANY_NODES = 1_000;
-const HEAP_GROWTH = '--heap-growing-percent=50';
 
 /** Starts the agent of one node; resolves once it is registered. */
 type Launch = (index: number) => Promise<unknown>;
@@ -80,7 +79,7 @@ async function launcher(parts: OwnNodesOptions): Promise<Launch> {
 export async function startOwnNodes(parts: OwnNodesOptions): Promise<() => void> {
   const { options, manager, informers, events, network, onError } = parts;
   if (options.nodes === 0) return () => {};
-  if (options.nodes >= MANY_NODES) setFlagsFromString(HEAP_GROWTH);
+  if (options.nodes >= MANY_NODES) growHeapSlowly();
   const launch = await launcher(parts);
   const names = Array.from({ length: options.nodes }, (_, index) => nodeName(index));
   const failures = new NodeFailures({
