@@ -8,6 +8,7 @@ import { httpsSend } from '../src/apiserver/http/https-send.ts';
 import type { ApiServer } from '../src/apiserver/server.ts';
 import { systemRandom } from '../src/base/random.ts';
 import type { LocalClient } from '../src/client/local.ts';
+import { NODES } from '../src/client/resources.ts';
 import { ManualClock } from '../src/client/testing/manual-clock.ts';
 import { frontProxy } from '../src/cluster/front-proxy.ts';
 import { issue } from '../src/cluster/pki/certificate.ts';
@@ -39,7 +40,7 @@ beforeAll(async () => {
     answer.end(JSON.stringify(url === '/apis/ext.example/v1' ? list : seen));
   });
   await new Promise<void>((resolve) => backend.listen(0, 'localhost', resolve));
-  ({ server, client } = await testServer({ proxyIdentity: identity }));
+  ({ server, client } = await testServer({ proxyIdentity: identity, nodes: () => null }));
   const own = pair('127.0.0.1');
   port = await server.listen({
     host: '127.0.0.1',
@@ -71,10 +72,10 @@ function ask(path: string, method = 'GET'): Promise<{ code: number; text: string
 const SERVICES = { group: 'apiregistration.k8s.io', version: 'v1', resource: 'apiservices' };
 
 /** Resolves once the condition of the APIService has this reason. */
-function becomes(reason: string): Promise<KubeObject> {
+function becomes(reason: string, name = 'v1.ext.example'): Promise<KubeObject> {
   return new Promise((resolve) => {
     const look = async (): Promise<void> => {
-      const service = await client.get<KubeObject>(SERVICES, 'v1.ext.example');
+      const service = await client.get<KubeObject>(SERVICES, name);
       if (service.status?.conditions?.[0]?.reason === reason) {
         stop();
         resolve(service);
@@ -116,6 +117,34 @@ it('passes a group on to the server behind its APIService, in the name of the us
 
   await client.delete(SERVICES, 'v1.ext.example');
   expect((await ask('/apis/ext.example/v1/things/a')).code).toBe(404);
+});
+
+it('goes on serving a group of its own whose APIService leads to simulated pods, and says so', async () => {
+  const at = (group: string, resource: string) => ({ group, version: 'v1', resource, namespace: 'default' });
+  const nodeInfo = { containerRuntimeVersion: 'perdure-simulated://1' };
+  await client.create(NODES, { metadata: { name: 'simulated' }, status: { nodeInfo } });
+  await client.create(at('', 'services'), { metadata: { name: 'played' }, spec: { ports: [{ port: 443 }] } });
+  await client.create(at('discovery.k8s.io', 'endpointslices'), {
+    metadata: { name: 'played', labels: { 'kubernetes.io/service-name': 'played' } },
+    addressType: 'IPv4',
+    ports: [{ port: 443 }],
+    endpoints: [{ addresses: ['10.1.2.3'], nodeName: 'simulated' }],
+  });
+  const groups = async () => JSON.parse((await ask('/apis')).text).groups;
+  const before = await groups();
+  for (const [group, status, code] of [
+    ['metrics.k8s.io', 'True', 200],
+    ['external.metrics.k8s.io', 'False', 503],
+  ] as const) {
+    const name = `v1beta1.${group}`;
+    const service = { namespace: 'default', name: 'played' };
+    const spec = { group, version: 'v1beta1', groupPriorityMinimum: 100, versionPriority: 100, service };
+    await client.create(SERVICES, { metadata: { name }, spec });
+    expect((await becomes('SimulatedPods', name)).status.conditions).toMatchObject([{ status }]);
+    expect((await ask(`/apis/${group}/v1beta1`)).code).toBe(code);
+    expect(await groups()).toEqual(before);
+    await client.delete(SERVICES, name);
+  }
 });
 
 it('gives up on a server that begins to answer and never ends', async () => {

@@ -7,6 +7,7 @@ import { StoreConflict, type Watch } from '../../store/store.ts';
 import { type Core, lookup } from '../core.ts';
 import type { RemoteGroups, RemoteVersion } from '../discovery/remote.ts';
 import { encoder } from '../resources/encode.ts';
+import { OnlySimulated } from '../webhooks/transport.ts';
 import { type Forwarded, forward, type Link, type RemoteService } from './backend.ts';
 
 const PREFIX = 'apiregistration.k8s.io/apiservices/';
@@ -35,6 +36,13 @@ const LOCAL: Availability = {
   message: 'Local APIServices are always available',
 };
 const PASSED: Availability = { status: 'True', reason: 'Passed', message: 'all checks passed' };
+
+/** Simulated pods answer nothing. Where this server has their group too, as it has metrics.k8s.io, it goes on serving it. */
+const STAND_IN: Availability = {
+  status: 'True',
+  reason: 'SimulatedPods',
+  message: 'the pods of the service are simulated: this server answers in their place',
+};
 
 const failed = (reason: string, message: string): Availability => ({ status: 'False', reason, message });
 
@@ -77,7 +85,8 @@ export class Aggregator implements RemoteGroups {
   find(path: string): RemoteService | null {
     if (this.#known.size === 0) return null;
     const [, root, group, version] = path.split('/');
-    return root === 'apis' ? (this.#known.get(`${version}.${group}`)?.service ?? null) : null;
+    const known = root === 'apis' ? this.#known.get(`${version}.${group}`) : undefined;
+    return known === undefined || known.availability === STAND_IN ? null : known.service;
   }
 
   isAvailable({ metadata }: RemoteService): boolean {
@@ -86,7 +95,7 @@ export class Aggregator implements RemoteGroups {
 
   versions(): readonly RemoteVersion[] {
     return [...this.#known.values()]
-      .filter(({ availability }) => availability?.status === 'True')
+      .filter(({ availability }) => availability === PASSED)
       .map(({ service: { spec }, resources }) => ({
         group: spec.group,
         version: spec.version,
@@ -124,7 +133,7 @@ export class Aggregator implements RemoteGroups {
     const name = known.service.metadata.name!;
     const availability = await this.#probe(known);
     if (this.#known.get(name) !== known || this.#watch === null) return;
-    const changed = known.availability?.status !== availability.status;
+    const changed = (known.availability === PASSED) !== (availability === PASSED);
     known.availability = availability;
     if (changed) this.#core.kinds.touch();
     await this.#report(known.service, availability);
@@ -150,6 +159,10 @@ export class Aggregator implements RemoteGroups {
       known.resources = isRecord(list) && Array.isArray(list.resources) ? list.resources : [];
       return PASSED;
     } catch (error) {
+      if (error instanceof OnlySimulated) {
+        if (this.#core.kinds.hasVersion(group, version)) return STAND_IN;
+        return failed(STAND_IN.reason, `the pods of service/${name} in "${namespace}" are simulated: nobody answers`);
+      }
       const why = error instanceof Error ? error.message : String(error);
       if (/no endpoints available/.test(why)) {
         return failed('MissingEndpoints', `endpoints for service/${name} in "${namespace}" have no addresses`);
