@@ -67,6 +67,20 @@ async function define(plural: string, versions: readonly object[], more: object 
 
 const STRING = { type: 'string' };
 
+it('keeps a field named __proto__ as a field, where unknown ones are kept', async () => {
+  const open = version('v1', true, {}, { 'x-kubernetes-preserve-unknown-fields': true });
+  const { at } = await define('traps', [{ ...open, subresources: { status: {} } }]);
+  const sent = '{"apiVersion":"x.example/v1","kind":"Trap","metadata":{"name":"a"},"__proto__":{"spec":{"a":1}}}';
+  const made = await client.create(at('v1'), JSON.parse(sent));
+  const patched = await client.patch(at('v1'), 'a', 'merge', { other: 1 });
+  const { __proto__: _, ...without } = patched;
+  const reported = await client.update(at('v1'), { ...without, status: { a: 1 } }, 'status');
+  for (const object of [made, patched, reported]) {
+    expect(object.spec).toBeUndefined();
+    expect(JSON.stringify(object)).toContain('"__proto__":{"spec":{"a":1}}');
+  }
+});
+
 describe('versions', () => {
   it('shows objects in the version asked for, and keeps only what that version knows', async () => {
     const { at } = await define('doors', [

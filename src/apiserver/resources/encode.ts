@@ -1,4 +1,4 @@
-import { deepFreeze } from '../../base/json.ts';
+import { deepFreeze, setOwn } from '../../base/json.ts';
 import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { Encode } from '../../store/store.ts';
@@ -40,7 +40,7 @@ export function finished(kind: ServedKind, draft: Draft | KubeObject, resourceVe
   };
   for (const field in draft) {
     if (field === 'kind' || field === 'apiVersion' || field === 'metadata') continue;
-    if (draft[field] !== undefined) out[field] = draft[field];
+    if (draft[field] !== undefined) setOwn(out, field, draft[field]);
   }
   return out as unknown as KubeObject;
 }

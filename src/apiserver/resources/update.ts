@@ -1,4 +1,4 @@
-import { deepEqual } from '../../base/json.ts';
+import { deepEqual, setOwn } from '../../base/json.ts';
 import { emptyToNull } from '../../schema/empty-collections.ts';
 import { FieldErrors, invalidStatus } from '../../schema/field-errors.ts';
 import type { Draft, UpdateStrategy } from '../../schema/kind.ts';
@@ -204,7 +204,7 @@ function strategyOf(call: Call): UpdateStrategy | undefined {
 
 function keepAllBut(stored: Draft, old: KubeObject, field: string): void {
   for (const key in stored) if (key !== field && key !== 'metadata' && !Object.hasOwn(old, key)) delete stored[key];
-  for (const key in old) if (key !== field && key !== 'metadata') stored[key] = old[key];
+  for (const key in old) if (key !== field && key !== 'metadata') setOwn(stored, key, old[key]);
 }
 
 /** Each endpoint keeps what it does not own (k8s.io/apiserver pkg/registry/rest/update.go), then the kind has its say. */
