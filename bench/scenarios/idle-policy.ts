@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync } from 'node:fs';
+import { existsSync, mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { waitFor } from '../load.ts';
 import type { Figure, Scenario } from '../scenario.ts';
 import { root, type Server, startPerdure, usage } from '../server.ts';
 
@@ -50,6 +51,8 @@ export const idlePolicy: Scenario = {
       const dataDirs = CASES.map(() => mkdtempSync(join(tmpdir(), 'perdure-bench-')));
       for (const dataDir of dataDirs) {
         servers.push(await startPerdure(['--runtime', 'process'], dataDir));
+        // The API answers a moment before the start is over, and until then a second `up` is refused.
+        await waitFor(async () => existsSync(join(dataDir, 'state.json')), SETTLE_MS);
         apply(dataDir, ['examples/ledger-store']);
       }
       return (await Promise.all(CASES.map((each, i) => idleCost(each, servers[i]!, dataDirs[i]!)))).flat();
