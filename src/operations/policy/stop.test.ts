@@ -286,4 +286,15 @@ describe('members that were updated before an undo that was taken back', () => {
     expect(judge(from(0), 2).kind).toBe('allowed');
     expect(judge(from(0, '2', 0), 2).kind).toBe('allowed');
   });
+
+  it.each([9, 0])('nor while the controller of the set has not seen that, or the partition %i', (partition) => {
+    const unseen = (format) => {
+      const seen = from(0, format, partition);
+      const { metadata, spec } = seen.facts.set;
+      const changed = { metadata: { ...metadata, generation: 9 }, spec: { ...spec, template: { spec: newer.spec } } };
+      return { ...seen, facts: { ...seen.facts, updateRevision: OLD, set: { ...seen.facts.set, ...changed } } };
+    };
+    expect(judge(unseen('2'), 2).why).toContain('postgres:17 was seen with format 1');
+    expect(judge(unseen('1'), 2).kind).toBe('allowed');
+  });
 });

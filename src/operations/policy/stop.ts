@@ -28,18 +28,25 @@ const refused = (why: string): Verdict => ({ kind: 'refused', why });
 const isBroken = (pod: Pod, { facts }: Omit<Seen, 'data'>): boolean =>
   !facts.condemned.includes(pod) && (isDone(pod) || (!isReady(pod) && !isTerminating(pod)));
 
+/** The image of a revision: where no member has it any more, any that ran here. */
+function imagesOf(revision: string, seen: Omit<Seen, 'data'>): readonly string[] {
+  const member = seen.facts.members.find(({ pod }) => pod !== null && revisionLabel(pod) === revision);
+  const image = member && imageOf(member, seen);
+  return image === undefined ? (seen.status.formats ?? []).map((each) => each.image) : [image];
+}
+
 /** The images that the one after it may have past the gates of an update; none where it comes back as it is. */
 function comesBackWith(pod: Pod, seen: Omit<Seen, 'data'>): readonly string[] {
-  const { facts, status } = seen;
+  const { facts } = seen;
+  const { currentRevision, updateRevision } = facts;
   const index = facts.members.findIndex(({ name }) => name === pod.metadata.name);
   if (index < 0) return [];
-  if (isMadeAnew(index, facts))
-    return isObserved(facts) && revisionLabel(pod) === facts.updateRevision ? [] : [dataImage(facts.set, seen)];
-  if (revisionLabel(pod) === facts.currentRevision) return [];
-  // That of the current revision: where no member has it any more, any that ran here.
-  const current = facts.members.find((each) => each.pod !== null && revisionLabel(each.pod) === facts.currentRevision);
-  const image = current && imageOf(current, seen);
-  return image === undefined ? (status.formats ?? []).map((each) => each.image) : [image];
+  const other = (revision: string): readonly string[] =>
+    revision === '' || revision === revisionLabel(pod) ? [] : imagesOf(revision, seen);
+  // Until the set's controller has seen the last change, it may go by the template and partition of before as well.
+  if (!isObserved(facts)) return [dataImage(facts.set, seen), ...other(currentRevision), ...other(updateRevision)];
+  if (!isMadeAnew(index, facts)) return other(currentRevision);
+  return revisionLabel(pod) === updateRevision ? [] : [dataImage(facts.set, seen)];
 }
 
 /** The permit of this very pod. That of a scale-down which was taken back is none. */
