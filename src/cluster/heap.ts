@@ -7,7 +7,7 @@ export function growHeapSlowly(): void {
 
 /**
  * When a process has come to rest, V8 11 shrinks its heap by two or three full collections, of which only the first frees anything.
- * Other versions do not know the flag. For after the start: with any flag changed, V8 refuses code that was compiled ahead.
+ * Flags come and go between versions. For after the start: with any flag changed, V8 refuses code that was compiled ahead.
  */
 export function shrinkHeapInOnePass(): void {
   if (process.versions.v8.startsWith('11.')) setFlagsFromString('--memory-reducer-single-gc');
