@@ -2,8 +2,8 @@ import { existsSync, type FSWatcher, mkdirSync, statSync, watch } from 'node:fs'
 import { join } from 'node:path';
 import type { Clock, Timer } from '../../../base/clock.ts';
 import type { ContainerState } from '../runtime.ts';
+import { holdLeftovers, type Leftovers } from './leftovers.ts';
 import { LogPump } from './log-pump.ts';
-import { killAllIn } from './pid-namespaces.ts';
 import type { Rights } from './privileges.ts';
 import { bootId, isAlive, type ProcessIdentity, readIdentity, readText, signal } from './processes.ts';
 
@@ -53,6 +53,7 @@ export class ProcessContainer {
   #finished: (state: ContainerState) => void = () => undefined;
   #started: (() => void) | null = null;
   #watcher: FSWatcher | null = null;
+  #leftovers: Leftovers | null = null;
   #check: Timer | null = null;
   #kill: { readonly at: number; readonly timer: Timer } | null = null;
 
@@ -121,6 +122,9 @@ export class ProcessContainer {
     }
     if (this.identity !== null && existsSync(join(this.directory, 'started')) && this.state.phase === 'created') {
       this.state = { ...this.state, phase: 'running', pid: this.identity.pid };
+      // With processes of its own there is no such file: the kernel ends all of them with the first.
+      const mounts = readText(join(this.directory, 'mnt'));
+      if (mounts !== null) this.#leftovers = holdLeftovers(this.identity, mounts);
       this.#started?.();
     }
   }
@@ -182,10 +186,8 @@ export class ProcessContainer {
       reason,
       ...(message === '' ? {} : { message }),
     };
+    this.#leftovers?.kill();
     this.release();
-    // With processes of its own the kernel has ended all of them.
-    const namespace = readText(join(this.directory, 'mnt'));
-    if (namespace !== null) killAllIn(namespace);
     this.#started?.();
     this.#finished(this.state);
     this.#onExit(this);
@@ -196,7 +198,9 @@ export class ProcessContainer {
     this.#watcher?.close();
     this.#check?.cancel();
     this.#kill?.timer.cancel();
+    this.#leftovers?.release();
     this.#watcher = null;
+    this.#leftovers = null;
   }
 }
 

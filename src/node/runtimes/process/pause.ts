@@ -1,17 +1,9 @@
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { childrenOf } from './processes.ts';
+import { readFileSync } from 'node:fs';
+import { childrenOf, namespaceOf, processIds, send } from './processes.ts';
 
 /** New processes can appear while the others are being stopped; a handful of looks finds them all. */
 const LOOKS = 20;
 const READS = 5_000;
-
-function namespaceOf(pid: number | 'self'): string | null {
-  try {
-    return readlinkSync(`/proc/${pid}/ns/pid`);
-  } catch {
-    return null;
-  }
-}
 
 function descendants(pid: number): number[] {
   const found = [pid];
@@ -21,21 +13,10 @@ function descendants(pid: number): number[] {
 
 /** All processes beside `pid` in its PID namespace, those that were put there later included. */
 function companions(pid: number): number[] {
-  const namespace = namespaceOf(pid);
+  const namespace = namespaceOf(pid, 'pid');
   // Without a namespace of its own there is only the family to go by.
-  if (namespace === null || namespace === namespaceOf('self')) return descendants(pid);
-  return readdirSync('/proc')
-    .filter((name) => /^\d+$/.test(name))
-    .map(Number)
-    .filter((other) => namespaceOf(other) === namespace);
-}
-
-function send(pid: number, signal: NodeJS.Signals): void {
-  try {
-    process.kill(pid, signal);
-  } catch {
-    // It is gone, which is as good as stopped.
-  }
+  if (namespace === null || namespace === namespaceOf('self', 'pid')) return descendants(pid);
+  return processIds().filter((other) => namespaceOf(other, 'pid') === namespace);
 }
 
 /** Lets everything beside a process go on. */

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, readlinkSync, watch } from 'node:fs';
+import { existsSync, mkdirSync, watch } from 'node:fs';
 import { join } from 'node:path';
 import { RuntimeError } from '../runtime.ts';
 import { enterWithOthers } from './other-users.ts';
@@ -95,33 +95,4 @@ export async function startPause(support: Support, shim: string, directory: stri
 export function mayHaveOthers(shared: SharedProcesses | 'none'): boolean {
   if (shared === 'none' || shared === null) return true;
   return (readText(`/proc/${shared.pid}/uid_map`) ?? '').includes('\n');
-}
-
-/** New processes can appear while the others are being killed; a handful of looks finds them all. */
-const LOOKS = 20;
-
-/** Kills all processes in a mount namespace: what is left of a container that has no PID namespace of its own. */
-export function killAllIn(mountNamespace: string): void {
-  if (!/^mnt:\[\d+\]$/.test(mountNamespace) || mountNamespace === readlinkSync('/proc/self/ns/mnt')) return;
-  for (let look = 0; look < LOOKS; look++) {
-    const found = readdirSync('/proc').filter((name) => /^\d+$/.test(name) && namespaceOf(name) === mountNamespace);
-    if (found.length === 0) return;
-    for (const pid of found) kill(Number(pid));
-  }
-}
-
-function namespaceOf(pid: string): string | null {
-  try {
-    return readlinkSync(`/proc/${pid}/ns/mnt`);
-  } catch {
-    return null;
-  }
-}
-
-function kill(pid: number): void {
-  try {
-    process.kill(pid, 'SIGKILL');
-  } catch {
-    // Gone already.
-  }
 }

@@ -10,7 +10,7 @@ import { ImageCatalog } from '../../images/catalog.ts';
 import type { ContainerSpec, ContainerState } from '../runtime.ts';
 import { type ContractWorld, containerSpec, describeRuntime, sandboxSpec } from '../runtime-contract.ts';
 import { ProcessRuntime } from './process-runtime.ts';
-import { isAlive, startTimeOf } from './processes.ts';
+import { childrenOf, isAlive, namespaceOf, type ProcessIdentity, processStat, startTimeOf } from './processes.ts';
 import { detectSupport } from './support.ts';
 
 const { missing, root } = detectSupport();
@@ -295,6 +295,55 @@ describe.skipIf(missing.length > 0)('process runtime', () => {
       await world.runtime.removeSandbox('uid-1');
       expect((await world.runtime.list()).containers).toEqual([]);
     }));
+
+  describe('a container that shares its processes', () => {
+    const identityOf = (pid: number): ProcessIdentity => ({ pid, startTime: startTimeOf(pid)! });
+    async function withChild(world: ContractWorld) {
+      const { id, pid } = await run(world, 'sleep 1000 & exec sleep 1000', { pidNamespace: 'pod' });
+      await expect.poll(() => childrenOf(pid!), WAIT).toHaveLength(1);
+      return {
+        first: identityOf(pid!),
+        child: identityOf(childrenOf(pid!)[0]!),
+        shim: Number(processStat(pid!)![1]),
+        directory: join(world.directory, 'runtime', 'containers', id.split('//')[1]!),
+      };
+    }
+
+    it('takes its children along while Perdure is away', () =>
+      inWorld(async (world) => {
+        const { first, child, directory } = await withChild(world);
+        await world.runtime.close();
+        process.kill(first.pid, 'SIGKILL');
+        await expect.poll(() => existsSync(join(directory, 'exit')), WAIT).toBe(true);
+        await expect.poll(() => isAlive(child), WAIT).toBe(false);
+      }));
+
+    it('takes its children along when its shim is killed', () =>
+      inWorld(async (world, exit) => {
+        const { child, shim } = await withChild(world);
+        process.kill(shim, 'SIGKILL');
+        expect(await exit).toMatchObject({ exitCode: 137 });
+        await expect.poll(() => isAlive(child), WAIT).toBe(false);
+      }));
+
+    it('takes nobody along who has got the number of its mount namespace since', () =>
+      inWorld(async (world) => {
+        const { first, directory } = await withChild(world);
+        const other = await run(world, 'exec sleep 1000', { name: 'other' });
+        await world.runtime.close();
+        process.kill(first.pid, 'SIGKILL');
+        await expect.poll(() => existsSync(join(directory, 'exit')), WAIT).toBe(true);
+        // Which number the kernel gives next is not ours to choose.
+        writeFileSync(join(directory, 'mnt'), namespaceOf(other.pid!, 'mnt')!);
+        const again = await open(world.directory, () => undefined, 'loopback');
+        try {
+          const session = await again.runtime.exec(other.id, ['echo', 'here'], { tty: false, stdin: false });
+          expect(await text(session.stdout)).toBe('here\n');
+        } finally {
+          await again.dispose();
+        }
+      }));
+  });
 
   it('grants few rights, and no way to more', () =>
     inWorld(async (world, exit) => {

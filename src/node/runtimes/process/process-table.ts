@@ -1,15 +1,6 @@
-import { readdirSync, readlinkSync } from 'node:fs';
-import { childrenOf, statusOf } from './processes.ts';
+import { childrenOf, namespaceOf, processIds, statusOf } from './processes.ts';
 
 const NAMESPACES = ['pid', 'mnt'] as const;
-
-function namespaceOf(pid: string | number, kind: (typeof NAMESPACES)[number]): string | null {
-  try {
-    return readlinkSync(`/proc/${pid}/ns/${kind}`);
-  } catch {
-    return null;
-  }
-}
 
 /** Whether a process is number 1 where it is. */
 function isFirst(pid: number): boolean {
@@ -25,14 +16,13 @@ export class ProcessTable {
 
   constructor() {
     const own = new Set(NAMESPACES.map((kind) => namespaceOf('self', kind)));
-    for (const name of readdirSync('/proc')) {
-      if (!/^\d+$/.test(name)) continue;
+    for (const pid of processIds()) {
       for (const kind of NAMESPACES) {
-        const namespace = namespaceOf(name, kind);
+        const namespace = namespaceOf(pid, kind);
         if (namespace === null || own.has(namespace)) continue;
         const members = this.#members.get(namespace);
-        if (members === undefined) this.#members.set(namespace, [Number(name)]);
-        else members.push(Number(name));
+        if (members === undefined) this.#members.set(namespace, [pid]);
+        else members.push(pid);
       }
     }
   }

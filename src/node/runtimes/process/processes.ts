@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 
@@ -45,6 +45,30 @@ export function signal(identity: ProcessIdentity, name: string): boolean {
     return true;
   } catch {
     return false;
+  }
+}
+
+/** Signals a process that was seen a moment ago, if it is still there. */
+export function send(pid: number, name: NodeJS.Signals): void {
+  try {
+    process.kill(pid, name);
+  } catch {
+    // Gone already.
+  }
+}
+
+/** All processes of the machine. */
+export const processIds = (): number[] =>
+  readdirSync('/proc')
+    .filter((name) => /^\d+$/.test(name))
+    .map(Number);
+
+/** The name of a namespace that a process is in; null where it is gone or not ours to look at. */
+export function namespaceOf(pid: number | 'self', kind: 'pid' | 'mnt'): string | null {
+  try {
+    return readlinkSync(`/proc/${pid}/ns/${kind}`);
+  } catch {
+    return null;
   }
 }
 

@@ -126,7 +126,7 @@ export class Sandboxes {
     const record = this.#records.get(uid);
     if (record === undefined) return;
     hosts?.remove(uid);
-    if (record.pause !== undefined) signal(record.pause, 'SIGKILL');
+    if (record.pause !== undefined && record.boot === bootId()) signal(record.pause, 'SIGKILL');
     if (record.network.namespace !== null) inner.forget(record.network.namespace);
     if (!record.hostNetwork) await network.remove(uid, record.network);
     for (const name of [`${uid}.pause`, `${uid}.json`]) rmSync(join(directory, name), { recursive: true, force: true });

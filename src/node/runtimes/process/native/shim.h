@@ -72,10 +72,6 @@ struct supervisor {
   enum { NO_FILES, WHOLE_LIFE, WITH_MOUNTS, START_ONLY } files;
 };
 extern struct supervisor supervisor;
-struct first {
-  pid_t pid;
-  char mounts[40];
-};
 void supervise(void) __attribute__((noreturn));
 /* One message to or from the other end of `sync`, with up to two files. */
 void tell(char kind, const void *bytes, size_t length, const int *files, int count);
@@ -88,6 +84,12 @@ void fail(const char *format, ...) __attribute__((noreturn, format(printf, 1, 2)
 int hold_addresses(void);
 /* Starts who answers them, for as long as there is such a process. */
 void keep_addresses(int listener, const char *own);
+
+/* leftovers.c */
+/* Takes the open mount namespace of a container without a PID namespace of its own; answers with the name of it. */
+const char *hold_mounts(int fd);
+/* Kills all processes in that namespace, and waits a moment for their end. */
+void end_leftovers(void);
 
 /* log.c */
 enum { STDOUT = 0, STDERR = 1 };

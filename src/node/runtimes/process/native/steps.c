@@ -47,8 +47,8 @@ static const char *address;
 /* Files that take the numbers of processes. */
 static const char *cgroups[MOST_CGROUPS];
 static int cgroup_count;
-/* What the shim has to know of the first process: its number, and the mount namespace. */
-static struct first first;
+/* The mount namespace of the container, where the shim has to hold it; -1: it need not. */
+static int mounts = -1;
 
 /* Errors read as container engines write them: in lower case. */
 static const char *reason(int error) {
@@ -268,7 +268,9 @@ static void step_unshare(char **word) {
   /* Nothing mounted here shows outside, nor the other way round. */
   if (!(flags & CLONE_NEWNS)) return;
   if (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0) give_up("mount namespace");
-  if (readlink("/proc/self/ns/mnt", first.mounts, sizeof first.mounts - 1) < 0) give_up("mount namespace");
+  if (supervisor.files != WITH_MOUNTS) return;
+  mounts = open("/proc/self/ns/mnt", O_RDONLY | O_CLOEXEC);
+  if (mounts < 0) give_up("mount namespace");
 }
 
 /* In a user namespace just made we are this user and group, and nobody else is there. */
@@ -485,8 +487,7 @@ static void step_init(void) {
   pid_t child = (pid_t)syscall(SYS_clone, CLONE_PARENT | SIGCHLD, 0, 0, 0, 0);
   if (child < 0) give_up("the first process");
   if (child > 0) {
-    first.pid = child;
-    tell('p', &first, sizeof first, NULL, 0);
+    tell('p', &child, sizeof child, &mounts, mounts >= 0);
     _exit(0);
   }
   prctl(PR_SET_DUMPABLE, 0);

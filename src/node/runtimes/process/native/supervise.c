@@ -270,13 +270,12 @@ static void read_start_time(void) {
 }
 
 /* The container's first process waits to be told to go on: by then it stands on disk who it is. */
-static void begin(const struct first *first) {
+static void begin(pid_t pid, int mounts) {
   char text[64];
-  pid_t pid = first->pid;
   container = pid;
   read_start_time();
   snprintf(text, sizeof text, "%d %s\n", pid, start_time);
-  if (supervisor.files == WITH_MOUNTS) write_file("mnt", first->mounts);
+  if (mounts >= 0) write_file("mnt", hold_mounts(mounts));
   if (supervisor.files) {
     write_file("pid", text);
     /* Whoever makes it first decides: a later Perdure that has given this start up makes it too. */
@@ -307,9 +306,9 @@ static void hear_container(void) {
     return;
   }
   if (text[0] == 'p' && container == 0) {
-    struct first first;
+    pid_t first;
     memcpy(&first, text + 1, sizeof first);
-    begin(&first);
+    begin(first, files[0]);
   } else if (text[0] == 't' && supervisor.terminal < 0) {
     supervisor.terminal = files[0];
     supervisor.terminal_inner = files[1];
@@ -329,6 +328,7 @@ static void bury(void) {
   int status;
   for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
     if (pid != container) continue;
+    end_leftovers();
     /* What it said last may not have been heard yet. */
     while (supervisor.sync >= 0) hear_container();
     int code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
@@ -353,7 +353,8 @@ void supervise(void) {
       blocked |= waits;
       set[6 + i] = (struct pollfd){clients[i].fd, waits ? 0 : POLLIN, 0};
     }
-    set[0] = (struct pollfd){children, POLLIN, 0};
+    /* The first process can be killed before it is known which that is: its end is kept until then. */
+    set[0] = (struct pollfd){container > 0 ? children : -1, POLLIN, 0};
     set[1] = (struct pollfd){supervisor.sync, POLLIN, 0};
     set[2] = (struct pollfd){supervisor.terminal >= 0 ? supervisor.terminal : supervisor.output[STDOUT], POLLIN, 0};
     set[3] = (struct pollfd){supervisor.terminal >= 0 ? -1 : supervisor.output[STDERR], POLLIN, 0};
