@@ -371,6 +371,33 @@ describe('a pod on a real node', () => {
     expect(status.lastState.terminated).toMatchObject({ exitCode: 128, reason: 'StartError' });
   });
 
+  it('starts a container that may not restart once, and shows a start that failed as its end', async () => {
+    const tried: string[] = [];
+    runtime.startGate = async (name) => {
+      tried.push(name);
+      if (name === 'broken') throw new RuntimeError('RunContainerError', 'exec: "nope": not found');
+    };
+    await create({ restartPolicy: 'Never', containers: ['broken', 'main'].map((name) => ({ name, image: 'i' })) });
+    await clock.advance(120_000);
+    expect(tried).toEqual(['broken', 'main']);
+    const [broken] = (await pod()).status.containerStatuses;
+    expect(broken.state).toEqual({
+      terminated: expect.objectContaining({ exitCode: 128, reason: 'StartError', message: 'exec: "nope": not found' }),
+    });
+    expect([broken.lastState, broken.restartCount]).toEqual([{}, 0]);
+    runtime.exit('fake://main-0', 0);
+    await clock.settle();
+    expect((await pod()).status.phase).toBe('Failed');
+  });
+
+  it('shows the end of a container that may not restart after a postStart that failed', async () => {
+    runtime.exec_ = () => 1;
+    const lifecycle = { postStart: { exec: { command: ['boom'] } } };
+    await create({ restartPolicy: 'Never', containers: [{ name: 'main', image: 'i', lifecycle }] });
+    await clock.settle();
+    expect(Object.keys((await pod()).status.containerStatuses[0].state)).toEqual(['terminated']);
+  });
+
   it('is restarted soon after a clock that jumped back is right again', async () => {
     await create({});
     await clock.settle();

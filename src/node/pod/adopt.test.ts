@@ -12,3 +12,16 @@ it.each([
   adoptContainers({ runtime: {}, volumes: {} }, { pod, records: [record] }, []);
   expect(record.attempt).toBe(attempt);
 });
+
+it('does not try again a container that may not restart and could not be started', () => {
+  const record = { name: 'main', attempt: -1, begun: false };
+  const terminated = { exitCode: 128, reason: 'StartError', message: 'no such file' };
+  const times = { startedAt: '1970-01-01T00:00:00Z', finishedAt: '2026-01-01T00:00:00Z' };
+  const status = { containerStatuses: [{ name: 'main', state: { terminated: { ...terminated, ...times } } }] };
+  adoptContainers(
+    { runtime: {}, volumes: {} },
+    { pod: { spec: { restartPolicy: 'Never' }, status }, records: [record] },
+    [],
+  );
+  expect(record.state).toMatchObject({ phase: 'exited', ...terminated });
+});

@@ -1,7 +1,7 @@
 import { deepEqual } from '../../base/json.ts';
 import { parseTime } from '../../base/time.ts';
 import type { ContainerState } from '../runtimes/runtime.ts';
-import { type ContainerRecord, type ContainerTemplate, terminatedOf } from './container-record.ts';
+import { type ContainerRecord, type ContainerTemplate, endedInstance, terminatedOf } from './container-record.ts';
 import type { PodHost } from './host.ts';
 import type { PodState } from './pod-state.ts';
 import { watchContainer } from './watch-container.ts';
@@ -46,33 +46,24 @@ const LOST = { exitCode: 255, reason: 'Unknown' };
 export function recallContainers(host: PodHost, worker: PodState): void {
   const { containerStatuses = [], initContainerStatuses = [] } = worker.pod.status ?? {};
   const once = worker.pod.spec.restartPolicy === 'Never';
-  for (const { name, containerID, image, imageID = '', restartCount = 0, state, lastState } of [
-    ...initContainerStatuses,
-    ...containerStatuses,
-  ]) {
+  for (const status of [...initContainerStatuses, ...containerStatuses]) {
+    const { name, containerID, restartCount = 0, state, lastState } = status;
     const record = worker.records.find((each) => each.name === name);
-    const hasRun = (containerID ?? '') !== '' || restartCount > 0 || lastState?.terminated !== undefined;
+    const hasRun =
+      (containerID ?? '') !== '' || restartCount > 0 || (state?.terminated ?? lastState?.terminated) !== undefined;
     if (record === undefined || record.begun || !hasRun) continue;
     record.attempt = restartCount;
     const ended = state?.terminated;
     const startedAt = parseTime((ended ?? state?.running)?.startedAt);
     if (Number.isNaN(startedAt) || (ended !== undefined && !once)) continue;
     const end = {
-      ...(ended === undefined ? LOST : { exitCode: ended.exitCode, reason: ended.reason }),
+      ...(ended === undefined ? LOST : { exitCode: ended.exitCode, reason: ended.reason, message: ended.message }),
       startedAt,
       finishedAt: ended === undefined ? host.clock.now() : parseTime(ended.finishedAt),
     };
     if (once) {
       record.begun = true;
-      record.state = {
-        ...end,
-        id: containerID,
-        podUid: worker.uid,
-        name,
-        attempt: restartCount,
-        phase: 'exited',
-        image: { image, imageId: imageID, sizeBytes: 0, present: true, user: 0 },
-      };
+      record.state = endedInstance(worker.uid, record, end, status);
     } else record.last = { ...end, containerId: containerID };
   }
 }

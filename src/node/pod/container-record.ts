@@ -99,6 +99,17 @@ export function terminatedOf(record: ContainerRecord): Terminated | null {
   };
 }
 
+/** The newest instance of a container where the runtime has none to tell of; the last is what a status says of it. */
+export function endedInstance(
+  podUid: string,
+  { name, attempt }: ContainerRecord,
+  end: Pick<ContainerState, 'exitCode' | 'reason' | 'message' | 'startedAt' | 'finishedAt'>,
+  { containerID = '', image, imageID = '' }: { containerID?: string; image: string; imageID?: string },
+): ContainerState {
+  const known = { image, imageId: imageID, sizeBytes: 0, present: true, user: 0 };
+  return { ...end, id: containerID, podUid, name, attempt, phase: 'exited', image: known };
+}
+
 /** Whether the policies of container and pod want another instance after this exit (pkg/kubelet/kuberuntime/kuberuntime_manager.go). */
 export function wantsRestart(record: ContainerRecord, podPolicy: string, exitCode: number): boolean {
   if (record.role === 'sidecar') return true;

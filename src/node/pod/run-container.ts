@@ -1,5 +1,5 @@
 import { type ContainerSpec, type ContainerState, RuntimeError } from '../runtimes/runtime.ts';
-import { type ContainerRecord, isRunning, terminatedOf } from './container-record.ts';
+import { type ContainerRecord, endedInstance, isRunning, terminatedOf, wantsRestart } from './container-record.ts';
 import { Deadline } from './deadline.ts';
 import type { PodHost } from './host.ts';
 import type { PodState } from './pod-state.ts';
@@ -8,6 +8,11 @@ import { stopRecord } from './stop-containers.ts';
 import { watchContainer } from './watch-container.ts';
 
 const RETRY_MS = 10_000;
+/** What a container engine says of a container whose program it could not start. */
+const NOT_STARTED = { exitCode: 128, reason: 'StartError' };
+
+const runsAgain = (worker: PodState, record: ContainerRecord, exitCode: number): boolean =>
+  wantsRestart(record, worker.pod.spec.restartPolicy ?? 'Always', exitCode);
 
 /** Starts it in the runtime, where the end of the pod can wait for it: a start under way cannot be called back. */
 async function launch(host: PodHost, worker: PodState, spec: ContainerSpec): Promise<ContainerState> {
@@ -72,6 +77,8 @@ async function afterStart(host: PodHost, worker: PodState, record: ContainerReco
         new Deadline(host.clock, host.clock.now() + worker.graceMs()),
         'FailedPostStartHook',
       );
+      const ended = terminatedOf(record);
+      if (ended !== null && !runsAgain(worker, record, ended.exitCode)) record.waiting = null;
       return;
     }
   }
@@ -96,15 +103,15 @@ function startFailed(
     const previous = terminatedOf(record) ?? record.last;
     record.attempt++;
     record.begun = true;
-    record.state = null;
-    record.last = {
-      exitCode: 128,
-      reason: 'StartError',
-      message,
-      startedAt: null,
-      finishedAt: clock.now(),
-      containerId: previous?.containerId ?? '',
-    };
+    const end = { ...NOT_STARTED, message, finishedAt: clock.now() };
+    if (runsAgain(worker, record, end.exitCode)) {
+      record.state = null;
+      record.last = { ...end, startedAt: null, containerId: previous?.containerId ?? '' };
+    } else {
+      record.state = endedInstance(worker.uid, record, { ...end, startedAt: 0 }, { image: record.template.image });
+      record.last = previous;
+      record.waiting = null;
+    }
     if (!restarted || previous !== null) record.backoff.retried(clock.now(), clock.now());
     record.retryAt = record.backoff.readyAt(clock.now());
   } else {
