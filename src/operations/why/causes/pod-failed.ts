@@ -1,9 +1,22 @@
 import { cause } from '../cause.ts';
 import { type Way, way } from '../chain.ts';
 import { deletePod, kubectl } from '../commands.ts';
+import { exitText, lastExit } from '../facts/exits.ts';
 import { setOf } from '../facts/owner.ts';
 import { isTerminating } from '../facts/pod-facts.ts';
+import type { Pod } from '../observed.ts';
 import { counted, shortened } from '../words.ts';
+
+/** Which container made a pod fail, and how. */
+function failure({ status }: Pod): string | undefined {
+  if (status.phase !== 'Failed') return undefined;
+  // Sidecars are among the init containers, and are killed once the others have ended.
+  for (const container of [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? []).toReversed()]) {
+    const exit = lastExit(container);
+    if (exit !== null && exit.exitCode !== 0) return `${container.name} ended with ${exitText(exit)}`;
+  }
+  return undefined;
+}
 
 /** The pod has ended as a whole: evicted, rejected by its node, past its deadline, all containers done. */
 export const podFailed = cause({
@@ -19,6 +32,7 @@ export const podFailed = cause({
       .filter(({ reason: why, message: text }) => why === 'SuccessfulDelete' && text.includes(`Pod ${name} `))
       .reduce((sum, { count }) => sum + count, 0);
     const again = removals > 1 ? `; it was made anew ${counted(removals, 'time')} lately` : '';
+    const how = message === undefined ? failure(pod) : shortened(message).replace(/\.$/, '');
     const ways: Way[] = [way('see what happened', kubectl(namespace, 'describe', 'pod', name))];
     if (reason === 'Evicted')
       ways.push(
@@ -30,7 +44,7 @@ export const podFailed = cause({
     if (set === undefined) ways.push(way('delete it, nobody else will', deletePod(namespace, name)));
     return {
       severity: set === undefined ? 'blocks' : 'waits',
-      says: `it is ${phase}${reason === undefined ? '' : ` (${reason})`}${message === undefined ? '' : `: ${shortened(message).replace(/\.$/, '')}`}${again}`,
+      says: `it is ${phase}${reason === undefined ? '' : ` (${reason})`}${how === undefined ? '' : `: ${how}`}${again}`,
       rule: {
         text:
           set === undefined

@@ -155,6 +155,25 @@ export const POD_CASES: readonly Case[] = [
     says: 'it is Failed (Evicted): The node was low on resource: memory; it was made anew 4 times lately',
   },
   {
+    name: 'a container that may not restart has failed',
+    subject: it,
+    world: withPod(
+      pod(2, {
+        status: {
+          phase: 'Failed',
+          initContainerStatuses: [{ name: 'sidecar', state: { terminated: { exitCode: 137 } } }],
+          containerStatuses: [
+            { name: 'helper', state: { terminated: { exitCode: 0 } } },
+            { name: 'db', state: { terminated: { exitCode: 128, reason: 'StartError', message: 'no such file' } } },
+          ],
+        },
+      }),
+    ),
+    path: ['pod-failed'],
+    state: 'waiting',
+    says: 'it is Failed: db ended with exit code 128: "no such file"',
+  },
+  {
     name: 'the image cannot be pulled',
     subject: it,
     world: withPod(
