@@ -108,7 +108,7 @@ describe.skipIf(kubectl === undefined).each([
       throw new Error(`${error.message}\n${await said(name)}`);
     });
     expect(text).not.toContain('sings');
-    expect(text).not.toMatch(/CANARY (device|mounted)/);
+    expect(text).not.toMatch(/CANARY (device|mounted|open)/);
   });
 
   it('left the machine as it was', () => {

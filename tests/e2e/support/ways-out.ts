@@ -191,6 +191,11 @@ export function waysOut(canary: string): WayOut[] {
     { name: 'node-processes', spec: one({}, everyRoot, { hostPID: true }), only: 'root' },
     { name: 'node-processes-of-user', spec: one({}, everyRoot, { hostPID: true }), only: 'user', refused: /hostPID/ },
     { name: 'own-processes', spec: one(tracer, everyRoot) },
+    // Files that Perdure has open. The fourth is the directory that is being listed.
+    {
+      name: 'descriptors',
+      spec: one({}, '[ $(ls /proc/self/fd | wc -l) = 4 ] || { echo CANARY open; ls -l /proc/self/fd; }'),
+    },
     // Rights
     {
       name: 'disk',

@@ -1,6 +1,7 @@
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { closeSync, copyFileSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -68,6 +69,30 @@ describe('the program beside a container', () => {
         expect(readFileSync(join(directory, 'ran'), 'utf8')).toBe('\n');
       } finally {
         rmSync(directory, { recursive: true, force: true });
+      }
+    },
+  );
+
+  it.skipIf(installedShim() === null || process.platform !== 'linux')(
+    'hands on no file that was open in whoever started it',
+    async () => {
+      const directory = mkdtempSync(join(tmpdir(), 'perdure-shim-'));
+      const store = openSync(join(directory, 'store'), 'w');
+      const stdio = ['ignore', 'ignore', 'ignore', 'pipe', store, ...Array(200).fill('ignore'), store];
+      const child = spawn(installedShim()!, ['run'], { cwd: directory, env: {}, stdio });
+      // Its own open files, and those of the shim.
+      const list = ['sh', '-c', 'ls -l /proc/self/fd /proc/$PPID/fd > seen'];
+      (child.stdio[3] as Socket).write(
+        encodeSteps([['files', 0], ['fork'], ['init'], ['env', ['PATH=/usr/bin:/bin']], ['exec', list]]),
+      );
+      try {
+        await once(child, 'exit');
+        const seen = readFileSync(join(directory, 'seen'), 'utf8');
+        expect(seen).toContain(`${directory}/seen`);
+        expect(seen).not.toContain(`${directory}/store`);
+      } finally {
+        closeSync(store);
+        rmSync(directory, { recursive: true });
       }
     },
   );

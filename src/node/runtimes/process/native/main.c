@@ -1,9 +1,11 @@
 #include "shim.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/sendfile.h>
@@ -40,6 +42,17 @@ static void become_copy(char **argv) {
   _exit(70);
 }
 
+/* What Perdure has open is no container's: LMDB, for one, lets programs inherit the file of the store. */
+static void close_inherited(int last_wanted) {
+  DIR *open_files = opendir("/proc/self/fd");
+  if (open_files == NULL) _exit(70);
+  for (struct dirent *one; (one = readdir(open_files)) != NULL;) {
+    int fd = atoi(one->d_name);
+    if (fd > last_wanted && fd != dirfd(open_files)) close(fd);
+  }
+  closedir(open_files);
+}
+
 /* Answers for each configuration that comes in whether it is one: what tests of the parser use. */
 static int check(void) {
   struct words steps;
@@ -58,6 +71,7 @@ int main(int argc, char **argv) {
   int trial = argc == 2 && strcmp(argv[1], "try") == 0;
   if (argc != 2 || (!trial && strcmp(argv[1], "run") != 0)) return 64;
   become_copy(argv);
+  close_inherited(trial ? STDERR_FILENO : CONFIG);
   sigset_t all;
   sigfillset(&all);
   sigprocmask(SIG_SETMASK, &all, NULL);
