@@ -2,9 +2,11 @@ import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
 
 const SAMPLE_MS = 100;
 
-/** A PostgreSQL at work on a data directory: all its processes are in one PID namespace, and the oldest began with it. */
+/** A PostgreSQL at work on a data directory: all its processes are in one PID namespace. */
 interface Server {
-  readonly id: string;
+  readonly namespace: string;
+  /** When the youngest of its processes that was seen began, in clock ticks. */
+  youngest: number;
   readonly since: number;
   lastSeen: number;
 }
@@ -43,23 +45,23 @@ export class DataDirectories {
       const servers = this.#servers.get(directory) ?? [];
       this.#servers.set(directory, servers);
       for (const [namespace, beganAt] of begins) {
-        // The number of a namespace that is gone is given out again.
-        const id = `${namespace} ${beganAt}`;
-        const known = servers.find((server) => server.id === id);
-        if (known === undefined) servers.push({ id, since: now, lastSeen: now });
-        else known.lastSeen = now;
+        // The number of a namespace that is gone is given out again, and a server's first process can end before its others.
+        const known = servers.find((one) => one.namespace === namespace && Math.min(...beganAt) <= one.youngest);
+        const seen = { youngest: Math.max(known?.youngest ?? 0, ...beganAt), lastSeen: now };
+        if (known === undefined) servers.push({ namespace, since: now, ...seen });
+        else Object.assign(known, seen);
       }
       if (begins.size > 1) this.doubles.push(`${begins.size} servers on ${directory} at ${Math.round(now)} ms`);
     }
   }
 }
 
-/** By data directory and PID namespace: when the oldest process of PostgreSQL began, in clock ticks. */
-function serversByDirectory(): Map<string, Map<string, number>> {
-  const directories = new Map<string, Map<string, number>>();
+/** By data directory and PID namespace: when each process of PostgreSQL began, in clock ticks. */
+function serversByDirectory(): Map<string, Map<string, number[]>> {
+  const directories = new Map<string, Map<string, number[]>>();
   for (const { directory, namespace, beganAt } of processes()) {
-    const begins = directories.get(directory) ?? new Map<string, number>();
-    directories.set(directory, begins.set(namespace, Math.min(beganAt, begins.get(namespace) ?? beganAt)));
+    const begins = directories.get(directory) ?? new Map<string, number[]>();
+    directories.set(directory, begins.set(namespace, [...(begins.get(namespace) ?? []), beganAt]));
   }
   return directories;
 }
