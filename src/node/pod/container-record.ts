@@ -99,7 +99,7 @@ export function terminatedOf(record: ContainerRecord): Terminated | null {
   };
 }
 
-/** The newest instance of a container where the runtime has none to tell of; the last is what a status says of it. */
+/** The newest instance of a container where the runtime has none to tell of; its id and image are named as in a status. */
 export function endedInstance(
   podUid: string,
   { name, attempt }: ContainerRecord,

@@ -16,7 +16,7 @@ export interface Leftovers {
 
 /**
  * Holds the mount namespace of a container that runs, which its shim has called `name`; null when it runs no more. The
- * kernel gives the name of a namespace that is gone to the next one made, by whomever: only one that is held can be gone by.
+ * kernel gives the name of a namespace that is gone to the next one anybody makes, so the name counts only while it is held.
  */
 export function holdLeftovers(first: ProcessIdentity, name: string): Leftovers | null {
   let held: number;
