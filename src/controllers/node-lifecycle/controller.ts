@@ -52,6 +52,8 @@ class NodeLifecycle implements Controller {
   readonly #heard = new Map<string, { at: number; first: boolean }>();
   /** When each zone may taint its next node. */
   readonly #nextEviction = new Map<string, number>();
+  /** Pods marked since the last look at all nodes: an agent that is alive takes the mark off, and passes are tried again at once. */
+  readonly #marked = new Set<string | undefined>();
   #ttlStep = 0;
   #timer: Timer | null = null;
   #stopped = false;
@@ -134,6 +136,7 @@ class NodeLifecycle implements Controller {
   #schedule(): void {
     this.#timer = this.#o.clock.setTimer(MONITOR_MS, () => {
       if (this.#stopped) return;
+      this.#marked.clear();
       for (const node of this.#nodes.list()) {
         if (this.#isSilent(node) || evictionTaint(node) !== null) this.#reconciler.queue.add(node.metadata.name ?? '');
       }
@@ -206,13 +209,14 @@ class NodeLifecycle implements Controller {
   /** Other fields of the pods stay as the node last said. */
   async #markPodsNotReady(nodeName: string, now: string): Promise<void> {
     for (const pod of this.#pods.byIndex(BY_NODE, nodeName)) {
-      if (conditionOf(pod, 'Ready')?.status !== 'True') continue;
+      if (conditionOf(pod, 'Ready')?.status !== 'True' || this.#marked.has(pod.metadata.uid)) continue;
       const conditions = (pod.status?.conditions ?? []).map((condition) =>
         condition.type === 'Ready' ? { ...condition, status: 'False', lastTransitionTime: now } : condition,
       );
       const target = { ...PODS, namespace: pod.metadata.namespace! };
       try {
         await this.#client.update<Pod>(target, { ...pod, status: { ...pod.status, conditions } }, 'status');
+        this.#marked.add(pod.metadata.uid);
         this.#recorder.event(pod, 'Warning', 'NodeNotReady', 'Node is not ready');
       } catch (error) {
         if (!isStatus(error, 'NotFound')) throw error;

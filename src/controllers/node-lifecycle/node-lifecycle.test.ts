@@ -85,6 +85,23 @@ describe('a node that falls silent', () => {
     expect((await pod('web-0')).metadata.deletionTimestamp).toBeDefined();
   });
 
+  it('has a pod that its agent calls ready again marked once a look, however many passes there are', async () => {
+    const { clock, client, pass, run, pod } = await world(['a', 'b']);
+    await run('web-0', 'a', 300);
+    await pass(70_000, ['b']);
+    const status = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
+    const readyAfterAPass = async (turn: string) => {
+      await client.update(pods, { ...(await pod('web-0')), status }, 'status');
+      await clock.settle();
+      await client.patch(NODES, 'a', 'merge', { metadata: { labels: { turn } } });
+      await clock.settle();
+      return (await pod('web-0')).status?.conditions?.[0]?.status;
+    };
+    expect([await readyAfterAPass('1'), await readyAfterAPass('2')]).toEqual(['False', 'True']);
+    await clock.advance(5_000);
+    expect((await pod('web-0')).status?.conditions?.[0]?.status).toBe('False');
+  });
+
   it('has its pods evicted by timers that fire a little early, too', async () => {
     const { pass, run, pod } = await world(['a', 'b'], new HastyClock());
     await run('web-0', 'a', 300);
