@@ -73,8 +73,8 @@ describe('a command in a container, for our own client', () => {
   });
 
   it('says why there is no answer', async () => {
-    await expect(execIn(connection(), { ...request, pod: 'none' }, 10_000)).rejects.toThrow('the server answered 404');
-    await expect(execIn({ ...connection(), token: 'nobody' }, request, 10_000)).rejects.toThrow('answered 401');
+    await expect(execIn(connection(), { ...request, pod: 'none' }, 10_000)).rejects.toThrow('pods "none" not found');
+    await expect(execIn({ ...connection(), token: 'nobody' }, request, 10_000)).rejects.toThrow('Unauthorized');
   });
 });
 

@@ -1,4 +1,5 @@
 import type { DeleteOptions, ListOptions, PatchType, Target, WriteOptions } from './client.ts';
+import type { ExecRequest } from './exec.ts';
 
 /** `/apis/apps/v1/namespaces/n/statefulsets/web/status` */
 export function pathOf(target: Target, name?: string, subresource?: string): string {
@@ -6,6 +7,12 @@ export function pathOf(target: Target, name?: string, subresource?: string): str
   const namespace = target.namespace === undefined ? '' : `/namespaces/${encodeURIComponent(target.namespace)}`;
   const rest = name === undefined ? '' : `/${encodeURIComponent(name)}${subresource ? `/${subresource}` : ''}`;
   return `${root}${namespace}/${target.resource}${rest}`;
+}
+
+export function execPath({ namespace, pod, container, command }: ExecRequest, stdin: boolean): string {
+  const query = new URLSearchParams({ container, stdout: 'true', stderr: 'true', ...(stdin ? { stdin: 'true' } : {}) });
+  for (const word of command) query.append('command', word);
+  return `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/exec?${query}`;
 }
 
 export function queryOf(parameters: Readonly<Record<string, string | number | boolean | undefined>>): string {

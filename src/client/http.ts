@@ -2,7 +2,7 @@ import { type ClientRequest, type IncomingMessage, Agent as PlainAgent, request 
 import { Agent, request } from 'node:https';
 import { sleep, systemClock } from '../base/clock.ts';
 import type { KubeObject } from '../schema/object.ts';
-import { isStatus, type Status, StatusError } from '../schema/status.ts';
+import { isStatus, StatusError } from '../schema/status.ts';
 import type {
   Client,
   DeleteOptions,
@@ -14,7 +14,10 @@ import type {
   WatchHandlers,
   WriteOptions,
 } from './client.ts';
-import { deleteBody, listQuery, PATCH_TYPES, pathOf, queryOf, writeQuery } from './http-paths.ts';
+import type { ExecRequest, ExecStreams, PodExec } from './exec.ts';
+import { EXEC_PROTOCOLS, ExecSession } from './http-exec-session.ts';
+import { deleteBody, execPath, listQuery, PATCH_TYPES, pathOf, queryOf, writeQuery } from './http-paths.ts';
+import { readText, toError } from './http-status.ts';
 import { authorizationOf, type Connection } from './kubeconfig.ts';
 
 const MAX_SOCKETS = 64;
@@ -24,6 +27,7 @@ const PROXIED = /\/(pods|services|nodes)\/[^/]+\/proxy\b/;
 const EVICTION = /\/pods\/[^/]+\/eviction\b/;
 /** As client-go. */
 const MAX_RETRIES = 10;
+const MAX_EXEC_MESSAGE_BYTES = 16 * 1024 * 1024;
 const MAX_WATCH_LINE = 64 * 1024 * 1024;
 
 interface Call {
@@ -44,7 +48,7 @@ class Busy extends StatusError {
 }
 
 /** `Client` over HTTP, for any Kubernetes API server. Objects returned are this call's own. */
-export class HttpClient implements Client {
+export class HttpClient implements Client, PodExec {
   readonly #connection: Connection;
   readonly #secure: boolean;
   readonly #agent: Agent | PlainAgent;
@@ -173,6 +177,33 @@ export class HttpClient implements Client {
     };
   }
 
+  async exec(request: ExecRequest, streams: ExecStreams = {}): Promise<void> {
+    const { input, output, errors, signal } = streams;
+    const all = [input, output, errors];
+    // A stream that fails before the session listens would be an uncaught exception.
+    const ignore = (): void => undefined;
+    for (const stream of all) stream?.on('error', ignore);
+    try {
+      const { WebSocket } = await import('ws');
+      const url = this.#connection.server.replace(/^http/, 'ws') + execPath(request, input !== undefined);
+      await this.#withToken(async (token) => {
+        signal?.throwIfAborted();
+        for (const stream of all) if (stream?.errored) throw stream.errored;
+        const socket = new WebSocket(url, EXEC_PROTOCOLS, {
+          agent: this.#watchAgent,
+          headers: { 'user-agent': 'perdure', ...authorizationOf(this.#connection, token) },
+          handshakeTimeout: 30_000,
+          maxPayload: MAX_EXEC_MESSAGE_BYTES,
+          perMessageDeflate: false,
+        });
+        await new ExecSession(socket, streams).done;
+      });
+    } finally {
+      // A destroyed stream may have its error event still to come.
+      for (const stream of all) if (!stream?.errored) stream?.off('error', ignore);
+    }
+  }
+
   async #call<T>(call: Call): Promise<T> {
     for (let retries = 0; ; retries++) {
       try {
@@ -234,23 +265,6 @@ async function answerTo(outgoing: ClientRequest): Promise<IncomingMessage> {
   const error = toError(code, await readText(response));
   const seconds = Number(response.headers['retry-after']);
   throw code === 429 && seconds >= 0 ? new Busy(error, seconds * 1000) : error;
-}
-
-async function readText(response: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
-  for await (const chunk of response) chunks.push(chunk as Buffer);
-  return Buffer.concat(chunks).toString('utf8');
-}
-
-function toError(code: number, text: string): StatusError {
-  try {
-    const status = JSON.parse(text) as Status;
-    if (status.kind === 'Status')
-      return new StatusError(status.code ?? code, status.reason ?? '', status.message ?? '', status.details);
-  } catch {
-    // Not JSON: a proxy in between answered.
-  }
-  return new StatusError(code, '', text === '' ? `the server answered ${code}` : text.slice(0, 500));
 }
 
 /** One JSON document a line. */

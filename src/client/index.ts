@@ -9,6 +9,7 @@ export type {
   WatchHandlers,
   WriteOptions,
 } from './client.ts';
+export type { ExecRequest, ExecStreams, PodExec } from './exec.ts';
 export { HttpClient } from './http.ts';
 export { Informer } from './informer.ts';
 export { InformerFactory } from './informer-factory.ts';
