@@ -84,3 +84,28 @@ it('asks a busy server again ten times, but not for an eviction', async () => {
   busy = 1;
   await expect(client.createSub(PODS, 'a', 'eviction', {})).rejects.toMatchObject({ code: 429 });
 });
+
+it('impersonates on requests, watches and exec', async () => {
+  const seen: object[] = [];
+  const { client } = await served(
+    ({ headersDistinct }, response) => {
+      seen.push(headersDistinct);
+      response.end('{}');
+    },
+    { token: 't', as: 'zoë', 'as-uid': '7', 'as-groups': ['a', 'b'], 'as-user-extra': { 'x.io/scope': ['1', '2'] } },
+  );
+  await client.get(PODS, 'a');
+  await new Promise((onEnd) => client.watch(PODS, { resourceVersion: '1' }, { onEvents() {}, onEnd }));
+  await client.exec({ namespace: 'a', pod: 'b', container: 'c', command: [] }).catch(() => undefined);
+  const headers = {
+    'impersonate-user': [Buffer.from('zoë').toString('latin1')],
+    'impersonate-uid': ['7'],
+    'impersonate-group': ['a', 'b'],
+    'impersonate-extra-x.io%2fscope': ['1', '2'],
+  };
+  expect(seen).toMatchObject([headers, headers, headers]);
+});
+
+it.each([{ 'as-groups': ['a'] }, { as: 7 }])('refuses an impersonation that it cannot send: %j', async (user) => {
+  await expect(served(() => undefined, user)).rejects.toThrow('as-groups');
+});

@@ -1,4 +1,10 @@
-import { type ClientRequest, type IncomingMessage, Agent as PlainAgent, request as plainRequest } from 'node:http';
+import {
+  type ClientRequest,
+  type IncomingMessage,
+  type OutgoingHttpHeaders,
+  Agent as PlainAgent,
+  request as plainRequest,
+} from 'node:http';
 import { Agent, request } from 'node:https';
 import { sleep, systemClock } from '../base/clock.ts';
 import type { KubeObject } from '../schema/object.ts';
@@ -18,7 +24,7 @@ import type { ExecRequest, ExecStreams, PodExec } from './exec.ts';
 import { EXEC_PROTOCOLS, ExecSession } from './http-exec-session.ts';
 import { deleteBody, execPath, listQuery, PATCH_TYPES, pathOf, queryOf, writeQuery } from './http-paths.ts';
 import { readText, toError } from './http-status.ts';
-import { authorizationOf, type Connection } from './kubeconfig.ts';
+import { authorizationOf, type Connection, impersonationHeaders } from './kubeconfig.ts';
 
 const MAX_SOCKETS = 64;
 /** An API server answers within a minute, if only to say that it gives up; a pod behind its proxy may never. */
@@ -191,7 +197,7 @@ export class HttpClient implements Client, PodExec {
         for (const stream of all) if (stream?.errored) throw stream.errored;
         const socket = new WebSocket(url, EXEC_PROTOCOLS, {
           agent: this.#watchAgent,
-          headers: { 'user-agent': 'perdure', ...authorizationOf(this.#connection, token) },
+          headers: this.#headers(token),
           handshakeTimeout: 30_000,
           maxPayload: MAX_EXEC_MESSAGE_BYTES,
           perMessageDeflate: false,
@@ -242,13 +248,17 @@ export class HttpClient implements Client, PodExec {
     }
   }
 
-  #open(call: Call, agent: Agent | PlainAgent, token: string | undefined): ClientRequest {
-    const { server } = this.#connection;
-    const headers: Record<string, string> = {
-      accept: 'application/json',
+  #headers(token: string | undefined): Record<string, string | string[]> {
+    return {
       'user-agent': 'perdure',
       ...authorizationOf(this.#connection, token),
+      ...impersonationHeaders(this.#connection),
     };
+  }
+
+  #open(call: Call, agent: Agent | PlainAgent, token: string | undefined): ClientRequest {
+    const { server } = this.#connection;
+    const headers: OutgoingHttpHeaders = { accept: 'application/json', ...this.#headers(token) };
     if (call.body !== undefined) headers['content-type'] = call.contentType ?? 'application/json';
     const options = { method: call.method, headers, agent };
     return this.#secure ? request(server + call.path, options) : plainRequest(server + call.path, options);

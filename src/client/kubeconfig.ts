@@ -15,8 +15,17 @@ export interface Connection {
   readonly currentToken?: TokenSource;
   readonly username?: string;
   readonly password?: string;
+  /** The identity to act as, instead of that of the credentials. */
+  readonly impersonate?: Impersonation;
   /** Namespace of the context, `default` when it names none. */
   readonly namespace: string;
+}
+
+interface Impersonation {
+  readonly user: string;
+  readonly uid?: string;
+  readonly groups?: readonly string[];
+  readonly extra?: Readonly<Record<string, readonly string[]>>;
 }
 
 interface KubeconfigOptions {
@@ -80,6 +89,7 @@ export async function parseKubeconfig(text: string, options: KubeconfigOptions =
     ...(given?.token === undefined ? await tokensOfUser(user, options) : tokensOfPlugin(given, plugin)),
     username: text0(user.username),
     password: text0(user.password),
+    impersonate: impersonationOf(user),
     namespace: text0(context.namespace) ?? 'default',
   });
 }
@@ -92,6 +102,44 @@ export function authorizationOf(
   if (current !== undefined) return { authorization: `Bearer ${current}` };
   if (username === undefined) return {};
   return { authorization: `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}` };
+}
+
+/** The headers that ask the server to treat a request as another user's. */
+export function impersonationHeaders({ impersonate }: Connection): Record<string, string | string[]> {
+  if (impersonate === undefined) return {};
+  const { user, uid, groups = [], extra = {} } = impersonate;
+  // Node writes headers as Latin-1; the server reads UTF-8.
+  const bytes = (text: string): string => Buffer.from(text).toString('latin1');
+  const escaped = (key: string): string => encodeURIComponent(key).replaceAll('(', '%28').replaceAll(')', '%29');
+  return {
+    'impersonate-user': bytes(user),
+    ...(uid === undefined ? {} : { 'impersonate-uid': bytes(uid) }),
+    'impersonate-group': groups.map(bytes),
+    ...Object.fromEntries(
+      Object.entries(extra).map(([key, values]) => [`impersonate-extra-${escaped(key)}`, values.map(bytes)]),
+    ),
+  };
+}
+
+function impersonationOf(entry: Entry): Impersonation | undefined {
+  const user = entry.as ?? '';
+  const uid = entry['as-uid'] ?? '';
+  const groups = entry['as-groups'] ?? [];
+  const extra = entry['as-user-extra'] ?? {};
+  const isList = (value: unknown): value is string[] =>
+    Array.isArray(value) && value.every((item) => typeof item === 'string');
+  if (
+    typeof user !== 'string' ||
+    typeof uid !== 'string' ||
+    !isList(groups) ||
+    !isRecord(extra) ||
+    !Object.values(extra).every(isList)
+  )
+    throw new Error('kubeconfig: as, as-uid, as-groups or as-user-extra has the wrong type');
+  if (user !== '') return { user, ...(uid === '' ? {} : { uid }), groups, extra: extra as Record<string, string[]> };
+  if (uid !== '' || groups.length > 0 || Object.keys(extra).length > 0)
+    throw new Error('kubeconfig: as-uid, as-groups and as-user-extra need a user in "as"');
+  return undefined;
 }
 
 type Tokens = Pick<Connection, 'token' | 'currentToken'>;
