@@ -5,6 +5,7 @@ import { PassThrough, Readable, Writable } from 'node:stream';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { HttpClient } from './http.ts';
+import { ManualClock } from './testing/manual-clock.ts';
 
 const REQUEST = { namespace: 'a', pod: 'b', container: 'c', command: ['true'] };
 const message = (channel: number, text: string | Buffer): Buffer =>
@@ -25,16 +26,20 @@ async function served(version = 5) {
     else sockets.handleUpgrade(request, socket, head, (peer) => sockets.emit('connection', peer));
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  const client = new HttpClient({
-    server: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    namespace: 'a',
-  });
+  const clock = new ManualClock();
+  const client = new HttpClient(
+    {
+      server: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      namespace: 'a',
+    },
+    { clock },
+  );
   onTestFinished(() => {
     for (const peer of sockets.clients) peer.terminate();
     client.close();
     server.close();
   });
-  return { client, connected: once(sockets, 'connection').then(([peer]) => peer as WebSocket) };
+  return { client, clock, connected: once(sockets, 'connection').then(([peer]) => peer as WebSocket) };
 }
 
 it.each([4, 5])('exchanges lines with a stdin that stays open, on version %d', async (version) => {
@@ -122,7 +127,7 @@ it('reads the input no faster than the server accepts', async () => {
     read() {
       read += chunk.length;
       mostAhead = Math.max(mostAhead, read - received);
-      this.push(read > 128 << 20 ? null : chunk);
+      this.push(read > 64 << 20 ? null : chunk);
     },
   });
   const done = client.exec(REQUEST, { input });
@@ -132,6 +137,67 @@ it('reads the input no faster than the server accepts', async () => {
     else received += data.length - 1;
   });
   await done;
-  expect(received).toBe(128 << 20);
-  expect(mostAhead).toBeLessThan(64 << 20);
+  expect(received).toBe(64 << 20);
+  expect(mostAhead).toBeLessThan(48 << 20);
+});
+
+/** A command that has printed its first byte; `end` is what it has ended with so far. */
+async function running(streams: { input?: Readable; output?: PassThrough } = {}) {
+  const { client, clock, connected } = await served();
+  const { output = new PassThrough() } = streams;
+  const end = vi.fn();
+  const done = client.exec(REQUEST, { ...streams, output }).then(
+    () => end('success'),
+    (error: Error) => end(error.message),
+  );
+  const peer = await connected;
+  peer.send(message(1, 'x'));
+  await once(output, 'readable');
+  return { clock, peer, output, end, done };
+}
+
+it('pings every five seconds, and lives as long as the server answers', async () => {
+  const { clock, peer, output, end } = await running();
+  for (let beat = 0; beat < 30; beat++) {
+    output.read();
+    await Promise.all([once(peer, 'ping'), clock.advance(5000)]);
+    peer.send(message(1, 'x'));
+    await once(output, 'readable');
+  }
+  expect(end).not.toHaveBeenCalled();
+  peer.pause();
+  await clock.advance(50_000);
+  expect(end).toHaveBeenCalledWith(expect.stringContaining('no response from the server for 45 s'));
+});
+
+it('sends no ping while output arrives', async () => {
+  const input = new PassThrough();
+  const { clock, peer, output } = await running({ input });
+  const pinged = vi.fn();
+  peer.on('ping', pinged).send(message(1, Buffer.alloc(1000)));
+  await vi.waitFor(() => expect(output.readableLength).toBe(1001));
+  await clock.advance(5000);
+  input.write('after');
+  await once(peer, 'message');
+  expect(pinged).not.toHaveBeenCalled();
+});
+
+it('does not blame the server while the output is full', async () => {
+  const { clock, peer, output, end, done } = await running({ output: new PassThrough({ highWaterMark: 1 }) });
+  await clock.advance(3_600_000);
+  output.resume();
+  exit(peer);
+  await done;
+  expect(end).toHaveBeenCalledWith('success');
+});
+
+it('waits longer for a server whose command is not reading its input', async () => {
+  const input = new PassThrough();
+  input.write(Buffer.alloc(1 << 20));
+  const { clock, peer, end } = await running({ input });
+  peer.pause();
+  await clock.advance(500_000);
+  expect(end).not.toHaveBeenCalled();
+  await clock.advance(110_000);
+  expect(end).toHaveBeenCalledWith(expect.stringContaining('no response'));
 });

@@ -1,7 +1,9 @@
 import type { Readable, Writable } from 'node:stream';
 import type { WebSocket } from 'ws';
+import type { Clock } from '../base/clock.ts';
 import { StatusError } from '../schema/status.ts';
 import type { ExecStreams } from './exec.ts';
+import { Heartbeat } from './http-exec-heartbeat.ts';
 import { readText, toError } from './http-status.ts';
 
 /** Version 5 adds the message that closes stdin (KEP-4006). */
@@ -22,6 +24,7 @@ const NOTHING: Buffer = Buffer.alloc(0);
 export class ExecSession {
   readonly done: Promise<void>;
   readonly #socket: WebSocket;
+  readonly #heartbeat: Heartbeat;
   readonly #cleanups: (() => void)[] = [];
   /** Outputs that must drain before the socket is read again. */
   readonly #full = new Set<Writable>();
@@ -29,12 +32,13 @@ export class ExecSession {
   #status = NOTHING;
   #stderrTail = NOTHING;
 
-  constructor(socket: WebSocket, { input, output, errors, signal }: ExecStreams) {
+  constructor(socket: WebSocket, clock: Clock, { input, output, errors, signal }: ExecStreams) {
     this.#socket = socket;
     this.done = new Promise((resolve, reject) => {
       this.#settle = (failure) => (failure === undefined ? resolve() : reject(failure.reason));
     });
-    socket.on('error', (error) => this.#fail(error));
+    this.#heartbeat = new Heartbeat(socket, clock, (error) => this.#lost(error));
+    socket.on('error', (error) => this.#lost(error));
     socket.on('unexpected-response', (_request, response) => {
       readText(response).then(
         (text) => this.#fail(refusal(response.statusCode ?? 0, text)),
@@ -111,6 +115,7 @@ export class ExecSession {
 
   #sendChunk(input: Readable, chunk: Buffer | string): void {
     const bytes = typeof chunk === 'string' ? Buffer.from(chunk) : chunk;
+    this.#heartbeat.sent(bytes.length);
     for (let start = 0; start < bytes.length; start += MAX_INPUT_MESSAGE_BYTES) {
       const end = start + MAX_INPUT_MESSAGE_BYTES;
       input.pause();
@@ -119,6 +124,12 @@ export class ExecSession {
         if (!error && end >= bytes.length && this.#settle !== null) input.resume();
       });
     }
+  }
+
+  /** The status is the last message: once it has arrived, the fate of the connection does not matter. */
+  #lost(error: Error): void {
+    if (parseStatus(this.#status) === null) this.#fail(error);
+    else this.#closed();
   }
 
   #closed(): void {
@@ -140,6 +151,7 @@ export class ExecSession {
     if (settle === null) return;
     this.#settle = null;
     for (const cleanup of this.#cleanups) cleanup();
+    this.#heartbeat.stop();
     this.#socket.terminate();
     settle(failure);
   }

@@ -1,9 +1,12 @@
 import type { IncomingMessage } from 'node:http';
 import { type Status, StatusError } from '../schema/status.ts';
 
-export async function readText(response: IncomingMessage): Promise<string> {
+export async function readText(response: IncomingMessage, onChunk?: () => void): Promise<string> {
   const chunks: Buffer[] = [];
-  for await (const chunk of response) chunks.push(chunk as Buffer);
+  for await (const chunk of response) {
+    chunks.push(chunk as Buffer);
+    onChunk?.();
+  }
   return Buffer.concat(chunks).toString('utf8');
 }
 

@@ -94,33 +94,6 @@ export async function parseKubeconfig(text: string, options: KubeconfigOptions =
   });
 }
 
-/** The header that says who asks, if any does. */
-export function authorizationOf(
-  { token, username, password = '' }: Connection,
-  current = token,
-): Record<string, string> {
-  if (current !== undefined) return { authorization: `Bearer ${current}` };
-  if (username === undefined) return {};
-  return { authorization: `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}` };
-}
-
-/** The headers that ask the server to treat a request as another user's. */
-export function impersonationHeaders({ impersonate }: Connection): Record<string, string | string[]> {
-  if (impersonate === undefined) return {};
-  const { user, uid, groups = [], extra = {} } = impersonate;
-  // Node writes headers as Latin-1; the server reads UTF-8.
-  const bytes = (text: string): string => Buffer.from(text).toString('latin1');
-  const escaped = (key: string): string => encodeURIComponent(key).replaceAll('(', '%28').replaceAll(')', '%29');
-  return {
-    'impersonate-user': bytes(user),
-    ...(uid === undefined ? {} : { 'impersonate-uid': bytes(uid) }),
-    'impersonate-group': groups.map(bytes),
-    ...Object.fromEntries(
-      Object.entries(extra).map(([key, values]) => [`impersonate-extra-${escaped(key)}`, values.map(bytes)]),
-    ),
-  };
-}
-
 function impersonationOf(entry: Entry): Impersonation | undefined {
   const user = entry.as ?? '';
   const uid = entry['as-uid'] ?? '';
