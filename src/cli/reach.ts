@@ -1,14 +1,11 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Client } from '../client/client.ts';
 import type { Connection } from '../client/kubeconfig.ts';
 import { MARK } from '../cluster/directory-shape.ts';
 import { shellQuote } from '../operations/why/words.ts';
 import { type CommonOptions, dataDirectory, requireRunning } from './common.ts';
-import { runCredentialPlugin } from './credential-plugin.ts';
-import { mergedKubeconfig, ownKubeconfigs } from './kubeconfigs.ts';
 import { UserError } from './output.ts';
-import { connectionOfPod } from './pod-connection.ts';
 
 /** Which cluster is meant. */
 export interface ReachOptions extends CommonOptions {
@@ -29,7 +26,8 @@ export interface Reached {
 
 /** In a pod the cluster that it runs in; null elsewhere. */
 export async function reachFromPod(): Promise<Reached | null> {
-  const connection = connectionOfPod();
+  const { inClusterConnection } = await import('../client/kubeconfig-in-cluster.ts');
+  const connection = inClusterConnection();
   if (connection === null) return null;
   const { HttpClient } = await import('../client/http.ts');
   return { connection, client: new HttpClient(connection), kubectl: 'kubectl' };
@@ -44,17 +42,16 @@ export async function reach(options: ReachOptions): Promise<Reached> {
     const own = await reachFromPod();
     if (own !== null) return own;
   }
-  const [{ HttpClient }, { parseKubeconfig }] = await Promise.all([
+  const [{ HttpClient }, { kubeconfigPaths, loadKubeconfig }] = await Promise.all([
     import('../client/http.ts'),
-    import('../client/kubeconfig.ts'),
+    import('../client/kubeconfig-files.ts'),
   ]);
-  const { paths, kubectl } = kubeconfigsOf(options);
-  const text = await mergedKubeconfig(paths);
+  const { paths, kubectl } = kubeconfigsOf(options, kubeconfigPaths());
+  if (!paths.some((path) => existsSync(path))) throw new UserError(`there is no kubeconfig at ${paths.join(' or ')}.`);
   try {
-    const connection = await parseKubeconfig(text, {
+    const connection = await loadKubeconfig({
+      paths,
       ...(options.context === undefined ? {} : { context: options.context }),
-      runPlugin: runCredentialPlugin,
-      readFile: (file) => readFileSync(file, 'utf8'),
     });
     const own = dataDirOf(paths);
     const isUsual = own === dataDirectory(options).path && options.dataDirNamed !== true;
@@ -90,14 +87,16 @@ const isNamed = (options: ReachOptions): boolean =>
  * The kubeconfigs that are meant: the one named; the user's own when a context is named or `KUBECONFIG` is set, as for
  * kubectl, unless a data directory is named; else that of the data directory.
  */
-function kubeconfigsOf(options: ReachOptions): { readonly paths: readonly string[]; readonly kubectl: string } {
+function kubeconfigsOf(
+  options: ReachOptions,
+  usual: readonly string[],
+): { readonly paths: readonly string[]; readonly kubectl: string } {
   const context = options.context === undefined ? '' : ` --context ${shellQuote(options.context)}`;
   if (options.kubeconfig !== undefined) {
     const named = shellQuote(options.kubeconfig);
     return { paths: [options.kubeconfig], kubectl: `kubectl --kubeconfig ${named}${context}` };
   }
-  if (options.context !== undefined || isAsKubectl(options))
-    return { paths: ownKubeconfigs(), kubectl: `kubectl${context}` };
+  if (options.context !== undefined || isAsKubectl(options)) return { paths: usual, kubectl: `kubectl${context}` };
   const directory = dataDirectory(options);
   requireRunning(directory);
   return { paths: [directory.kubeconfig], kubectl: `kubectl --kubeconfig ${shellQuote(directory.kubeconfig)}` };

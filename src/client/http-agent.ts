@@ -1,24 +1,91 @@
-import { type Agent, Agent as PlainAgent } from 'node:http';
+import { type Agent, type ClientRequest, Agent as PlainAgent } from 'node:http';
 import { Agent as SecureAgent } from 'node:https';
-import type { ConnectionOptions } from 'node:tls';
+import type { Socket } from 'node:net';
+import { type ConnectionOptions, rootCertificates } from 'node:tls';
+import { connectToProxy, openTunnel, proxyHeaders } from './http-tunnel.ts';
 
 /** Node then probes every second, and gives the connection up after ten probes. */
 const KEEP_ALIVE_AFTER_MS = 15_000;
 
 interface AgentSettings {
   readonly secure: boolean;
-  readonly tls: ConnectionOptions;
+  /** PEM. Default: Node's CAs. */
+  readonly ca?: string | undefined;
+  /** The name that the server's certificate must have, where that is not the host. */
+  readonly servername?: string | undefined;
+  readonly insecure?: boolean | undefined;
+  readonly proxyUrl?: string | undefined;
+  /** Its requests are upgrades, which an HTTP proxy passes only in a tunnel. */
+  readonly upgrades?: boolean;
   readonly maxSockets?: number;
 }
 
-/** A connection pool whose sockets have TCP keep-alive from the start, not only while they are idle. */
-export function createAgent({ secure, tls, maxSockets = Number.POSITIVE_INFINITY }: AgentSettings): Agent {
+interface Destination {
+  readonly host: string;
+  readonly port: number | string;
+  readonly socket?: Socket;
+}
+
+/** The methods of an agent that are meant to be overridden; Node's types leave them out. */
+interface AgentHooks {
+  createConnection(options: Destination, done?: (error: Error | null, socket?: Socket) => void): Socket | undefined;
+  addRequest(request: ClientRequest, options: Destination): void;
+}
+
+/** A connection pool, direct or through a proxy. Its sockets have TCP keep-alive from the start, not only while idle. */
+export function createAgent(settings: AgentSettings): Agent {
+  const { secure, ca, servername, insecure, proxyUrl, maxSockets = Number.POSITIVE_INFINITY } = settings;
   const pool = { keepAlive: true, keepAliveMsecs: KEEP_ALIVE_AFTER_MS, maxSockets };
+  // Like Go, trust an intermediate CA without its root.
+  const trust = { rejectUnauthorized: insecure !== true, allowPartialTrustChain: true };
+  const tls = { ...trust, ...(ca === undefined ? {} : { ca }), ...(servername === undefined ? {} : { servername }) };
   const agent = secure ? new SecureAgent({ ...pool, ...tls }) : new PlainAgent(pool);
-  const hooks = agent as unknown as { createConnection(options: object): import('node:net').Socket };
+  const hooks = agent as unknown as AgentHooks;
   const connect = hooks.createConnection.bind(agent);
-  hooks.createConnection = (options) => connect(options).setKeepAlive(true, KEEP_ALIVE_AFTER_MS);
+  if (proxyUrl === undefined) {
+    hooks.createConnection = (options) => connect(options)?.setKeepAlive(true, KEEP_ALIVE_AFTER_MS);
+    return agent;
+  }
+  const proxy = new URL(proxyUrl);
+  const proxyTls: ConnectionOptions = ca === undefined ? trust : { ...trust, ca: [...rootCertificates, ca] };
+  const dial = (): Socket => connectToProxy(proxy, proxyTls).setKeepAlive(true, KEEP_ALIVE_AFTER_MS).setNoDelay();
+  if (!secure && settings.upgrades !== true && proxy.protocol.startsWith('http')) {
+    hooks.createConnection = dial;
+    sendAbsoluteUrls(hooks, proxy);
+    return agent;
+  }
+  const connecting = new Set<Socket>();
+  hooks.createConnection = (options, done) => {
+    const socket = dial();
+    connecting.add(socket);
+    openTunnel(socket, proxy, options.host, Number(options.port))
+      .then(() => (secure ? connect({ ...options, socket }) : socket))
+      .finally(() => connecting.delete(socket))
+      .then(
+        (opened) => done?.(null, opened),
+        (error: Error) => {
+          socket.destroy();
+          done?.(error);
+        },
+      );
+    return undefined;
+  };
+  const destroy = agent.destroy.bind(agent);
+  agent.destroy = () => {
+    for (const socket of connecting) socket.destroy();
+    destroy();
+  };
   return agent;
+}
+
+/** Proxies expect plain HTTP as requests for a full URL, and often refuse a tunnel to its ports. */
+function sendAbsoluteUrls(hooks: AgentHooks, proxy: URL): void {
+  const add = hooks.addRequest.bind(hooks);
+  hooks.addRequest = (request, options) => {
+    request.path = `http://${request.getHeader('host')}${request.path}`;
+    for (const [name, value] of Object.entries(proxyHeaders(proxy))) request.setHeader(name, value);
+    add(request, options);
+  };
 }
 
 export function closeIdleSockets(agent: Agent): void {

@@ -32,54 +32,69 @@ export class Busy extends StatusError {
 /** The options of a request that identify the caller. */
 interface Identity {
   readonly headers: Record<string, string | string[]>;
+  readonly cert: string | undefined;
+  readonly key: string | undefined;
 }
 
 /** Connections and credentials for one API server, shared by requests, watches and exec. */
 export class Transport {
   readonly #connection: Connection;
   readonly #secure: boolean;
-  readonly #pool: Agent;
-  readonly #longRunningPool: Agent;
+  readonly #pools: Readonly<Record<'calls' | 'longRunning' | 'upgrades', Agent>>;
   #closed = false;
 
   constructor(connection: Connection) {
     this.#connection = connection;
     this.#secure = connection.server.startsWith('https:');
-    const tls = {
-      ...(connection.certificateAuthority === undefined ? {} : { ca: connection.certificateAuthority }),
-      ...(connection.clientCertificate === undefined ? {} : { cert: connection.clientCertificate }),
-      ...(connection.clientKey === undefined ? {} : { key: connection.clientKey }),
-      ...(connection.tlsServerName === undefined ? {} : { servername: connection.tlsServerName }),
-      rejectUnauthorized: connection.insecureSkipTlsVerify !== true,
+    const settings = {
+      secure: this.#secure,
+      ca: connection.certificateAuthority,
+      servername: connection.tlsServerName,
+      insecure: connection.insecureSkipTlsVerify,
+      proxyUrl: connection.proxyUrl,
     };
-    const settings = { secure: this.#secure, tls };
-    this.#pool = createAgent({ ...settings, maxSockets: MAX_SOCKETS });
-    this.#longRunningPool = createAgent(settings);
+    this.#pools = {
+      calls: createAgent({ ...settings, maxSockets: MAX_SOCKETS }),
+      longRunning: createAgent(settings),
+      upgrades: createAgent({ ...settings, upgrades: true }),
+    };
   }
 
   close(): void {
     this.#closed = true;
-    this.#pool.destroy();
-    this.#longRunningPool.destroy();
+    for (const pool of Object.values(this.#pools)) pool.destroy();
   }
 
   /** When one connection has died silently, the idle ones to the same server probably have too. */
   closeIdle(): void {
-    closeIdleSockets(this.#pool);
-    closeIdleSockets(this.#longRunningPool);
+    for (const pool of Object.values(this.#pools)) closeIdleSockets(pool);
   }
 
   /** A request that was refused for its credentials was not carried out, and is sent once more if there are newer ones. */
   async authenticated<T>(send: (identity: Identity) => Promise<T>): Promise<T> {
-    const { currentToken } = this.#connection;
+    const { currentToken, currentCertificate } = this.#connection;
     const token = await currentToken?.();
+    const certificate = await currentCertificate?.();
     try {
-      return await send({ headers: headersOf(this.#connection, token) });
+      return await send(this.#identity(token, certificate));
     } catch (error) {
-      const next = isStatus(error, 'Unauthorized') ? await currentToken?.(token) : token;
-      if (next === token) throw error;
-      return send({ headers: headersOf(this.#connection, next) });
+      if (!isStatus(error, 'Unauthorized')) throw error;
+      const nextToken = await currentToken?.(token);
+      // One run of a plug-in renews both.
+      const nextCertificate = await currentCertificate?.(nextToken === token ? certificate : undefined);
+      if (nextToken === token && nextCertificate === certificate) throw error;
+      return send(this.#identity(nextToken, nextCertificate));
     }
+  }
+
+  /** A pool keeps connections with different certificates apart. */
+  #identity(token: string | undefined, certificate: string | undefined): Identity {
+    const { clientCertificate, clientKey } = this.#connection;
+    return {
+      headers: headersOf(this.#connection, token),
+      cert: certificate ?? clientCertificate,
+      key: certificate ?? clientKey,
+    };
   }
 
   /**
@@ -101,7 +116,7 @@ export class Transport {
     return (path, protocols, identity) =>
       new WebSocket(this.#connection.server.replace(/^http/, 'ws') + path, protocols, {
         ...identity,
-        agent: this.#longRunningPool,
+        agent: this.#pools.upgrades,
         maxPayload: MAX_WEBSOCKET_MESSAGE_BYTES,
         perMessageDeflate: false,
       });
@@ -118,7 +133,7 @@ export class Transport {
         ? {}
         : { 'content-type': call.contentType ?? 'application/json', 'content-length': body.length }),
     };
-    const agent = call.longRunning === true ? this.#longRunningPool : this.#pool;
+    const agent = call.longRunning === true ? this.#pools.longRunning : this.#pools.calls;
     const options = { ...identity, method: call.method, headers, agent };
     const outgoing = (this.#secure ? secureRequest : plainRequest)(this.#connection.server + call.path, options);
     return new Promise((resolve, reject) => {

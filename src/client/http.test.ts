@@ -107,5 +107,5 @@ it('impersonates on requests, watches and exec', async () => {
 });
 
 it.each([{ 'as-groups': ['a'] }, { as: 7 }])('refuses an impersonation that it cannot send: %j', async (user) => {
-  await expect(served(() => undefined, user)).rejects.toThrow('as-groups');
+  await expect(served(() => undefined, user)).rejects.toThrow(/need a user|must be a string/);
 });
