@@ -2,6 +2,12 @@ import type { Readable, Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import type { ExecSession } from '../../base/exec-session.ts';
 
+/**
+ * How long a client may take to close after the last message. Megabytes can still be in the kernel's buffers then, and
+ * closing first would answer the client's next ping with a reset that discards them.
+ */
+export const LINGER_MS = 600_000;
+
 /** Which streams a client of exec or attach asked for. */
 export interface RemoteCommandOptions {
   readonly stdin: boolean;
@@ -65,14 +71,18 @@ export async function joinCommand(
   if (session.stdin !== null && channels.stdin !== null) {
     session.stdin.on('error', () => channels.stdin?.resume());
     channels.stdin.pipe(session.stdin);
-  }
+  } else channels.stdin?.resume();
   const outputs = [flow(session.stdout, channels.stdout)];
   if (session.stderr !== null) outputs.push(flow(session.stderr, channels.stderr));
   const left = channels.closed.then(() => 'left' as const);
   const end = await Promise.race([commandEnd(session, command), left]);
   if (end !== 'left') await Promise.race([Promise.all(outputs), left]);
   if (end === 'left') session.kill();
-  else channels.finish(end);
+  else {
+    // The client's goodbye may come after input that the command never read.
+    channels.stdin?.unpipe().resume();
+    channels.finish(end);
+  }
 }
 
 async function commandEnd(session: ExecSession, command: readonly string[] | null): Promise<CommandEnd> {
@@ -92,8 +102,9 @@ async function commandEnd(session: ExecSession, command: readonly string[] | nul
 async function flow(from: Readable, to: Writable | null): Promise<void> {
   if (to === null) from.resume();
   else {
-    to.on('error', () => from.resume());
     from.pipe(to);
+    // Otherwise the command would wait for ever on a stream that the client has closed.
+    to.on('error', () => from.resume()).on('close', () => from.resume());
   }
   await finished(from).catch(() => undefined);
   if (to !== null && !to.destroyed) await finished(to, { readable: false }).catch(() => undefined);

@@ -4,6 +4,7 @@ import {
   type CommandEnd,
   endStatus,
   endText,
+  LINGER_MS,
   parseResize,
   type RemoteCommandChannels,
   type RemoteCommandOptions,
@@ -20,8 +21,6 @@ export const SPDY_COMMAND_PROTOCOLS = [
 ] as const;
 
 const STREAMS_TIMEOUT_MS = 30_000;
-/** How long a client may take to hang up after everything was said. */
-const LINGER_MS = 10_000;
 
 function expectedStreams(protocol: string, options: RemoteCommandOptions): string[] {
   const resize = options.tty && (protocol.startsWith('v4.') || protocol.startsWith('v3.'));

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { createWebSocketStream } from 'ws';
+import { createWebSocketStream, type WebSocket } from 'ws';
 import type { Clock } from '../../base/clock.ts';
 import type { ExecSession } from '../../base/exec-session.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -21,7 +21,7 @@ import { askedProtocols, negotiate } from './protocols.ts';
 import { containerOf, nodeOf, queryBool } from './query.ts';
 import { joinCommand, type RemoteCommandChannels, type RemoteCommandOptions } from './remote-command.ts';
 import { SPDY_COMMAND_PROTOCOLS, spdyChannels } from './spdy-channels.ts';
-import { acceptWebSocket } from './websocket.ts';
+import { acceptWebSocket, pingWhilePaused } from './websocket.ts';
 import { COMMAND_PROTOCOLS, websocketChannels } from './websocket-channels.ts';
 
 export type StreamingSubresource = 'exec' | 'attach' | 'portforward';
@@ -127,7 +127,7 @@ async function serveCommand(ask: UpgradeRequest, checked: Checked, websocket: bo
   let channels: RemoteCommandChannels;
   try {
     channels = websocket
-      ? websocketChannels(acceptWebSocket(ask.request, ask.socket, ask.head, protocol), protocol, options)
+      ? websocketChannels(overWebSocket(ask, protocol), protocol, options)
       : await overSpdy(ask, protocol, options);
   } catch (error) {
     if (!(session instanceof Error)) session.kill();
@@ -156,6 +156,12 @@ async function start(
     if (error instanceof StatusError) throw error;
     return error instanceof Error ? error : new Error(String(error));
   }
+}
+
+function overWebSocket(ask: UpgradeRequest, protocol: string): WebSocket {
+  const ws = acceptWebSocket(ask.request, ask.socket, ask.head, protocol);
+  pingWhilePaused(ws, ask.clock);
+  return ws;
 }
 
 function overSpdy(
@@ -195,7 +201,7 @@ async function servePorts(ask: UpgradeRequest, checked: Checked, websocket: bool
   const protocol = negotiate(askedProtocols(ask.request), [PORT_FORWARD_TUNNEL, ...PORT_FORWARD_CHANNELS]);
   const tunnel = protocol === PORT_FORWARD_TUNNEL;
   const ports = tunnel ? [] : portsOf(ask.query);
-  const ws = acceptWebSocket(ask.request, ask.socket, ask.head, protocol);
+  const ws = overWebSocket(ask, protocol);
   if (tunnel) await servePortForward(createWebSocketStream(ws), target, ask.clock);
   else await servePortForwardChannels(ws, protocol, ports, target);
 }

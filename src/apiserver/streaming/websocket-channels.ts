@@ -29,6 +29,8 @@ export const COMMAND_PROTOCOLS = [
 export class ChannelSocket {
   readonly #ws: WebSocket;
   readonly #base64: boolean;
+  /** Sources that must be read before the socket is. */
+  readonly #full = new Set<Readable>();
 
   constructor(ws: WebSocket, protocol: string) {
     this.#ws = ws;
@@ -58,10 +60,15 @@ export class ChannelSocket {
 
   /** A source fed by messages; a slow reader stops the whole socket. */
   source(): Readable & { feed(payload: Buffer): void } {
-    const readable = new Readable({ read: () => this.#ws.resume() });
+    const release = (): void => {
+      this.#full.delete(readable);
+      if (this.#full.size === 0) this.#ws.resume();
+    };
+    const readable: Readable = new Readable({ read: release }).on('close', release);
     const feed = (payload: Buffer): void => {
-      if (!readable.readableEnded && !readable.destroyed && payload.length > 0 && !readable.push(payload))
-        this.#ws.pause();
+      if (readable.readableEnded || readable.destroyed || payload.length === 0 || readable.push(payload)) return;
+      this.#full.add(readable);
+      this.#ws.pause();
     };
     return Object.assign(readable, { feed });
   }

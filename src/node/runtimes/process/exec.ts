@@ -40,6 +40,6 @@ export function execIn(
     ['env', [...env].map(([name, value]) => `${name}=${value}`)],
     ['exec', command],
   ];
-  const { channel } = startShim(shim, steps, '/');
-  return sessionOver(channel, { ...options, closed: 137 });
+  const { child, channel } = startShim(shim, steps, '/');
+  return sessionOver(channel, { ...options, closed: 137, shim: child });
 }

@@ -4,6 +4,10 @@ import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import type { ExecSession } from '../../../base/exec-session.ts';
 import type { ProcessContainer } from './container.ts';
+import { outputLost } from './session.ts';
+
+/** Such a container cannot be made to wait, so a client that is this far behind is detached. */
+const MAX_UNREAD_BYTES = 16 * 1024 * 1024;
 
 /** As `attachTo`, for a container that Perdure 0.1.0 started: its output lies in files, its input is a named pipe. */
 export function attachToFiles(
@@ -15,12 +19,15 @@ export function attachToFiles(
   const stdout = new PassThrough();
   // All a terminal shows is one stream.
   const stderr = file.tty ? null : new PassThrough();
-  const listener = (stream: 'stdout' | 'stderr', bytes: Buffer): void =>
-    void (stream === 'stdout' ? stdout : stderr)?.write(bytes);
+  const listener = (stream: 'stdout' | 'stderr', bytes: Buffer): void => {
+    const output = stream === 'stdout' ? stdout : stderr;
+    if ((output?.writableLength ?? 0) > MAX_UNREAD_BYTES) leave(outputLost());
+    else output?.write(bytes);
+  };
   logs.listeners.add(listener);
-  let leave: () => void = () => undefined;
-  const left = new Promise<number>((done) => {
-    leave = () => done(0);
+  let leave: (error?: Error) => void = () => undefined;
+  const left = new Promise<number>((done, fail) => {
+    leave = (error) => (error === undefined ? done(0) : fail(error));
   });
   const stdin = options.stdin && file.stdin ? pipeInto(join(container.directory, 'stdin')) : null;
   const exit = Promise.race([left, container.exited.then((state) => state.exitCode ?? 0)]).finally(() => {
@@ -29,6 +36,7 @@ export function attachToFiles(
     stderr?.end();
     stdin?.destroy();
   });
+  exit.catch(() => undefined);
   return { stdin, stdout, stderr, resize: () => undefined, kill: () => leave(), exit };
 }
 

@@ -1,3 +1,4 @@
+import type { EventEmitter } from 'node:events';
 import type { Socket } from 'node:net';
 import { PassThrough, Writable } from 'node:stream';
 import type { ExecSession } from '../../../base/exec-session.ts';
@@ -43,28 +44,55 @@ function readFrames(socket: Socket, onFrame: (kind: string, bytes: Buffer) => vo
   });
 }
 
-/** A client of a container's shim: of the container itself, or of one command in it. `closed` is the exit code when it ends without one. */
-export function sessionOver(
-  socket: Socket,
-  options: { readonly stdin: boolean; readonly tty: boolean; readonly closed: number },
-): ExecSession {
+export const outputLost = (): Error => new Error('the client did not read the output in time, and was detached');
+
+interface SessionOptions {
+  readonly stdin: boolean;
+  readonly tty: boolean;
+  /** The exit code when the shim closes the socket without one. */
+  readonly closed: number;
+  /** The shim, where it is a child of this process. */
+  readonly shim?: EventEmitter;
+}
+
+/** A client of a container's shim: of the container itself, or of one command in it. Unread output makes the shim wait. */
+export function sessionOver(socket: Socket, options: SessionOptions): ExecSession {
   const stdout = new PassThrough();
   // All a terminal shows is one stream.
   const stderr = options.tty ? null : new PassThrough();
-  let code = options.closed;
-  const exit = new Promise<number>((resolve) => {
+  let code: number | null = null;
+  let hasWaited = false;
+  let isKilled = false;
+  let isShimGone = false;
+  const resume = (): void => {
+    if (isShimGone || !(stdout.writableNeedDrain || stderr?.writableNeedDrain)) socket.resume();
+  };
+  for (const output of [stdout, stderr]) output?.on('drain', resume).on('close', resume);
+  // The rest is no more than the socket's buffer, and the next write to the socket would discard it.
+  options.shim?.once('exit', () => {
+    isShimGone = true;
+    resume();
+  });
+  const pass = (output: PassThrough, bytes: Buffer): void => {
+    if (output.destroyed || output.write(bytes) || isShimGone) return;
+    hasWaited = true;
+    socket.pause();
+  };
+  const exit = new Promise<number>((resolve, reject) => {
     readFrames(socket, (kind, bytes) => {
-      if (kind === 'o') stdout.write(bytes);
-      else if (kind === 'e') (stderr ?? stdout).write(bytes);
+      if (kind === 'o') pass(stdout, bytes);
+      else if (kind === 'e') pass(stderr ?? stdout, bytes);
       else if (kind === 'x') code = Number(bytes.toString('latin1'));
     });
     socket.once('close', () => {
-      // Only now all it said has been handed on.
-      resolve(code);
+      // The shim drops an attached client that blocks the container for long, and lost output must not look like success.
+      if (code === null && options.closed === 0 && hasWaited && !isKilled) reject(outputLost());
+      else resolve(code ?? options.closed);
       stdout.end();
       stderr?.end();
     });
   });
+  exit.catch(() => undefined);
   if (options.stdin) socket.write(frame('a', Buffer.alloc(0)));
   const stdin = new Writable({
     write: (chunk: Buffer, _encoding, done) => void socket.write(frame('i', chunk), () => done()),
@@ -82,7 +110,10 @@ export function sessionOver(
       size.writeUInt16LE(height & 0xffff, 2);
       socket.write(frame('w', size));
     },
-    kill: () => void socket.destroy(),
+    kill: () => {
+      isKilled = true;
+      socket.destroy();
+    },
     exit,
   };
 }
