@@ -31,7 +31,7 @@ async function task(
   namespace: string,
   { more = [] as object[], sourceIsGone = false, warnings = [] as string[] } = {},
 ) {
-  const manifests = [...(await saved()).manifests, ...more].map((object) => ({ object }));
+  const manifests = [...(await saved()).manifests, ...more];
   const kept = {
     manifests,
     backup: { metadata: { namespace: 'default' }, spec: { statefulSet: 'pg', profile: 'mine' } },

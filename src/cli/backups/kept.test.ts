@@ -48,7 +48,7 @@ it('is read with its key alone, also after a test', async () => {
   expect(readdirSync(path).sort()).toEqual(['backup.yaml', 'data.age', 'manifests.yaml.age']);
   await (await KeptBackup.open(path, own)).verified(3);
   const kept = await KeptBackup.open(path, own);
-  expect([kept.backup.status.restoreSeconds, kept.manifests.map(({ object }) => object)]).toEqual([3, [set]]);
+  expect([kept.backup.status.restoreSeconds, kept.manifests]).toEqual([3, [set]]);
   expect((await read(kept)).equals(data)).toBe(true);
   await expect(KeptBackup.open(path, key('other', OTHER))).rejects.toThrow('encrypted for another key');
   await expect(KeptBackup.open(path, undefined)).rejects.toThrow('--key-file');
@@ -102,5 +102,5 @@ it('opens what the first version wrote', async () => {
   };
   for (const [file, text] of Object.entries(files)) writeFileSync(join(path, file), text);
   const kept = await KeptBackup.open(path, undefined);
-  expect([(await read(kept)).toString(), kept.manifests.map(({ object }) => object)]).toEqual(['rows', [set]]);
+  expect([(await read(kept)).toString(), kept.manifests]).toEqual(['rows', [set]]);
 });

@@ -1,14 +1,14 @@
 import { Readable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
-import { stringify } from 'yaml';
 import { systemClock } from '../../base/clock.ts';
 import { rfc3339 } from '../../base/time.ts';
-import type { Manifest } from '../../client/manifests/index.ts';
+import { formatDocuments, readDocuments } from '../../operations/backup/documents.ts';
 import type { Backup } from '../../operations/backup/index.ts';
+import type { KubeObject } from '../../schema/object.ts';
 import { UserError } from '../output.ts';
 import { decrypt } from './age/decrypt.ts';
 import { type Identity, readKeys } from './age/keys.ts';
-import { asBackup, describedIn, objectsIn } from './description.ts';
+import { asBackup, describedIn } from './description.ts';
 import { nameOf } from './in-store.ts';
 import { Digest } from './stores/digest.ts';
 import { type BackupStore, DESCRIPTION, storeOf } from './stores/index.ts';
@@ -40,10 +40,10 @@ interface Place {
 export class KeptBackup {
   readonly address: string;
   readonly backup: Backup;
-  readonly manifests: readonly Manifest[];
+  readonly manifests: readonly KubeObject[];
   readonly #place: Place;
 
-  private constructor(place: Place, backup: Backup, manifests: readonly Manifest[]) {
+  private constructor(place: Place, backup: Backup, manifests: readonly KubeObject[]) {
     this.address = place.store.address(place.name);
     this.backup = backup;
     this.manifests = manifests;
@@ -69,9 +69,9 @@ export class KeptBackup {
       const identities = identitiesFor(backup, keyFile);
       const place = { store, name, identities };
       if (identities === null)
-        return new KeptBackup(place, backup, await objectsIn(store.read(name, 'manifests.yaml')));
+        return new KeptBackup(place, backup, await readDocuments(store.read(name, 'manifests.yaml')));
       const sealed = decrypt(store.read(name, 'manifests.yaml.age'), identities);
-      const [description, ...manifests] = await objectsIn(sealed);
+      const [description, ...manifests] = await readDocuments(sealed);
       if (!isDeepStrictEqual(asSaved(backup), asBackup(description))) throw new Error(`${DESCRIPTION} was changed`);
       return new KeptBackup(place, backup, manifests);
     };
@@ -106,7 +106,7 @@ export class KeptBackup {
     const status = { ...this.backup.status, verifiedAt: rfc3339(systemClock.now()), restoreSeconds };
     // What was deleted meanwhile must not look like a backup again.
     if (!(await store.list(name)).has(name)) throw new UserError(`${this.address} was deleted during its test`);
-    await store.replace(name, DESCRIPTION, stringify({ ...this.backup, status }));
+    await store.replace(name, DESCRIPTION, formatDocuments([{ ...this.backup, status }]));
     return { ...this.backup, status };
   }
 }

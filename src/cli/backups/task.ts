@@ -49,7 +49,7 @@ function inClass(storageClassName: string, objects: readonly KubeObject[]): read
 export async function taskOf(order: Order, { sourceIsGone, withLog, storageClass }: Choices): Promise<Task> {
   const { client, namespace, kept, test } = order;
   const { metadata, spec } = kept.backup;
-  let saved: readonly KubeObject[] = kept.manifests.map(({ object }) => object);
+  let saved: readonly KubeObject[] = kept.manifests;
   if (storageClass !== undefined) {
     const found = await client.get<KubeObject>(STORAGE_CLASSES, storageClass).catch((error: Error) => {
       throw new UserError(`--storage-class: ${error.message}`);

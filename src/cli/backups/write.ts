@@ -1,7 +1,7 @@
 import { PassThrough, Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import { stringify } from 'yaml';
+import { formatDocuments } from '../../operations/backup/documents.ts';
 import type { Backup } from '../../operations/backup/index.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { encrypt } from './age/encrypt.ts';
@@ -22,8 +22,6 @@ interface Content {
   save(output: Writable): Promise<void>;
   describe(written: Written): Backup;
 }
-
-const yaml = (objects: readonly object[]): string => objects.map((object) => stringify(object)).join('---\n');
 
 /** Puts a backup into a store; what fails half-way leaves nothing that looks like one. */
 export async function writeBackup(
@@ -52,8 +50,8 @@ export async function writeBackup(
     const backup: Backup = recipients === null ? plain : { ...plain, spec: { ...plain.spec, encryption: 'age' } };
     // Who may write to the store, and lacks the key, cannot pass off other data under this description.
     const documents = recipients === null ? manifests : [backup, ...manifests];
-    await write('manifests.yaml', Readable.from([Buffer.from(yaml(documents))]));
-    await draft.finish(yaml([backup]));
+    await write('manifests.yaml', Readable.from([Buffer.from(formatDocuments(documents))]));
+    await draft.finish(formatDocuments([backup]));
     return backup;
   } catch (error) {
     await draft.discard().catch(() => {});

@@ -1,0 +1,54 @@
+import { isDeepStrictEqual } from 'node:util';
+import { parseAllDocuments, stringify } from 'yaml';
+import { isRecord } from '../../base/json.ts';
+import type { KubeObject } from '../../schema/object.ts';
+
+/**
+ * Reads the YAML files of a backup. Every format was written as YAML 1.2, so a bare `yes` or `1_000` is a string here, unlike in
+ * the manifests that kubectl reads.
+ */
+export function parseDocuments(text: string): readonly KubeObject[] {
+  return [...parseAllDocuments(text, { version: '1.2', logLevel: 'silent' })].flatMap((document, index) => {
+    const [error] = document.errors;
+    if (error !== undefined) throw new Error(`document ${index + 1}: ${error.message.split('\n')[0]}`);
+    const value: unknown = document.toJS();
+    if (value === null) return [];
+    if (isRecord(value) && typeof value.kind === 'string' && isRecord(value.metadata)) return value as KubeObject;
+    throw new Error(`document ${index + 1} is not a Kubernetes object`);
+  });
+}
+
+/** Characters that YAML 1.1 takes for line breaks, or does not allow, and JSON leaves unescaped. */
+const UNSAFE = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
+const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+
+function readsAs(text: string, objects: readonly object[]): boolean {
+  try {
+    return isDeepStrictEqual(parseDocuments(text), objects);
+  } catch {
+    return false;
+  }
+}
+
+function formatDocument(object: object): string {
+  const text = stringify(object, { compat: 'yaml-1.1', lineWidth: 0 });
+  if (text.search(UNSAFE) < 0 && readsAs(text, [object])) return text;
+  return `${JSON.stringify(object, null, 2).replace(UNSAFE, escaped)}\n`;
+}
+
+/**
+ * YAML that both `parseDocuments` and kubectl read as these objects.
+ * @throws Error if they do not survive the round trip
+ */
+export function formatDocuments(objects: readonly object[]): string {
+  const plain: readonly object[] = JSON.parse(JSON.stringify(objects));
+  const text = plain.map(formatDocument).join('---\n');
+  if (!readsAs(text, plain)) throw new Error('the manifests cannot be written in a form that restore reads back');
+  return text;
+}
+
+export async function readDocuments(content: AsyncIterable<Buffer>): Promise<readonly KubeObject[]> {
+  const chunks: Buffer[] = [];
+  for await (const chunk of content) chunks.push(chunk);
+  return parseDocuments(Buffer.concat(chunks).toString('utf8'));
+}
