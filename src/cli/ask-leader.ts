@@ -2,6 +2,7 @@ import { systemClock } from '../base/clock.ts';
 import type { Client } from '../client/client.ts';
 import type { Connection } from '../client/kubeconfig.ts';
 import { PODS, STATEFUL_SETS } from '../client/resources.ts';
+import { chooseSource } from '../operations/backup/choose-source.ts';
 import type { DataProfile, MemberFacts } from '../operations/data/index.ts';
 import type { Pod, StatefulSet } from '../operations/why/observed.ts';
 import type { KubeObject } from '../schema/object.ts';
@@ -35,12 +36,8 @@ export async function askLeader(
   const pods = runningOf(typed, items as unknown as readonly Pod[]);
   const door = doorOf(client, connection, systemClock);
   const { members } = await askMembers(typed, pods, profile, door, systemClock.now);
-  const leaders = members.filter(({ role }) => role === 'leader');
-  const [facts] = leaders;
-  const pod = pods.find(({ metadata }) => metadata.name === facts?.name);
-  if (facts === undefined || pod === undefined || leaders.length > 1)
-    throw new UserError(
-      `${leaders.length} members of ${namespace}/${name} say that they lead: perdure why sts/${name}`,
-    );
-  return { set, pods, profile, leader: { pod, facts } };
+  const choice = chooseSource(members);
+  if ('refusal' in choice) throw new UserError(`${namespace}/${name}: ${choice.refusal}`);
+  const pod = pods.find(({ metadata }) => metadata.name === choice.leader.name)!;
+  return { set, pods, profile, leader: { pod, facts: choice.leader } };
 }

@@ -1,0 +1,29 @@
+import { expect, it } from 'vitest';
+import { chooseSource } from './choose-source.ts';
+
+const members = (...each) =>
+  each.map(([role, term, silent], ordinal) => ({ name: `db-${ordinal}`, role, term, silent }));
+
+it('takes the leader of the newest term', () => {
+  const all = members(['follower', 1], ['leader', 2], ['follower', 2]);
+  expect(chooseSource(all)).toEqual({ leader: all[1] });
+});
+
+it('refuses a leader that a later term has replaced', () => {
+  for (const term of [1, null])
+    expect(chooseSource(members(['leader', term], [null, null, 'timeout'], ['follower', 2])).refusal).toContain(
+      'db-2 has seen term 2',
+    );
+});
+
+it('refuses two leaders', () => {
+  expect(chooseSource(members(['leader', 1], ['leader', 1])).refusal).toContain('db-0 and db-1');
+});
+
+it('names the reason for which a member did not answer', () => {
+  expect(chooseSource(members([null, null, 'NOAUTH Authentication required.\n'], ['follower', 1]))).toEqual({
+    refusal: 'no leader was found (db-0: NOAUTH Authentication required.; db-1 is a follower)',
+    mayPass: true,
+  });
+  expect(chooseSource(members(['leader', 1], [null, null, 'timeout'])).warning).toContain('db-1: timeout');
+});

@@ -1,0 +1,31 @@
+import type { MemberFacts } from '../data/index.ts';
+
+type Choice =
+  | { readonly leader: MemberFacts; readonly warning?: string }
+  /** `mayPass`: a member did not answer, so another attempt may succeed. */
+  | { readonly refusal: string; readonly mayPass: boolean };
+
+const firstLine = (text: string): string => text.trim().split('\n')[0] ?? '';
+const stateOf = ({ name, role, silent }: MemberFacts): string =>
+  role === null ? `${name}: ${firstLine(silent ?? 'it reports no role')}` : `${name} is a ${role}`;
+
+/** The member to back up: the only leader, provided that no other member has seen a later term. */
+export function chooseSource(members: readonly MemberFacts[]): Choice {
+  const leaders = members.filter(({ role }) => role === 'leader');
+  const unknown = members.filter(({ role }) => role === null);
+  const [leader] = leaders;
+  const mayPass = unknown.length > 0;
+  if (members.length === 0) return { refusal: 'no member is running', mayPass };
+  if (leader === undefined) return { refusal: `no leader was found (${members.map(stateOf).join('; ')})`, mayPass };
+  if (leaders.length > 1)
+    return { refusal: `${leaders.map(({ name }) => name).join(' and ')} each report being the leader`, mayPass };
+  const later = members.find(({ term }) => (term ?? 0) > (leader.term ?? 0));
+  if (later !== undefined)
+    return {
+      refusal: `${leader.name} reports being the leader in term ${leader.term ?? 'unknown'}, but ${later.name} has seen term ${later.term}, so ${leader.name} may lack acknowledged writes`,
+      mayPass,
+    };
+  if (unknown.length === 0) return { leader };
+  const warning = `cannot rule out that another member has replaced ${leader.name} as leader (${unknown.map(stateOf).join('; ')})`;
+  return { leader, warning };
+}
