@@ -60,6 +60,7 @@ const ADAPTERS = [
   /^node\/images\//,
   /^dns\/(server|adapters\/)/,
   /^proxy\/adapters\//,
+  /^operations\/backup\/(stores|age)\//,
   /^cluster\//,
   /^cli\//,
   /^testing\//,

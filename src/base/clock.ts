@@ -88,3 +88,12 @@ export const systemClock: Clock = {
   },
   isTurnOver,
 };
+
+/** Real time, for a program that has nothing else to do: unlike those of `systemClock`, its timers keep Node.js running. */
+export const foregroundClock: Clock = {
+  ...systemClock,
+  setTimer(delayMs, callback) {
+    const handle = setTimeout(callback, Math.min(delayMs, MAX_TIMER_MS));
+    return { cancel: () => clearTimeout(handle) };
+  },
+};

@@ -41,9 +41,9 @@ export function registerBackup(program: Command): void {
         throw new UserError('--keep and --with-secrets are for whole backups: leave them out, or --log.');
       const [{ prune }, { openStore }, { backUp, backUpLog }, { readKeys }, { Records }] = await Promise.all([
         import('./backups/in-store.ts'),
-        import('./backups/stores/index.ts'),
+        import('../operations/backup/stores/index.ts'),
         import('./save-set.ts'),
-        import('./backups/age/keys.ts'),
+        import('../operations/backup/age/keys.ts'),
         import('./backups/records.ts'),
       ]);
       const { withSecrets = false, keyFile, keep } = options;

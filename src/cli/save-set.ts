@@ -8,13 +8,13 @@ import {
   nextPiece,
   spanUntil,
 } from '../operations/backup/index.ts';
+import type { BackupStore } from '../operations/backup/stores/index.ts';
 import type { StatefulSet } from '../operations/why/observed.ts';
 import { type Asked, askLeader } from './ask-leader.ts';
 import { markLog, type Run, runnerIn } from './backups/in-member.ts';
 import { backupsOfVery } from './backups/in-store.ts';
 import { pieceName, piecesOfLog } from './backups/log-pieces.ts';
 import type { Records } from './backups/records.ts';
-import type { BackupStore } from './backups/stores/index.ts';
 import { writeBackup } from './backups/write.ts';
 import { UserError } from './output.ts';
 import type { Reached } from './reach.ts';

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { awsSettings } from '../../src/cli/backups/stores/aws-settings.ts';
-import { DirectoryStore } from '../../src/cli/backups/stores/directory-store.ts';
-import { S3Store } from '../../src/cli/backups/stores/s3-store.ts';
-import type { BackupStore } from '../../src/cli/backups/stores/store.ts';
+import { awsSettings } from '../../src/operations/backup/stores/aws-settings.ts';
+import { DirectoryStore } from '../../src/operations/backup/stores/directory-store.ts';
+import { S3Store } from '../../src/operations/backup/stores/s3-store.ts';
+import type { BackupStore } from '../../src/operations/backup/stores/store.ts';
 import { S3, s3Lacks } from './support/s3.ts';
 
 const MIB = 1024 * 1024;

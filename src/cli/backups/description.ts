@@ -1,7 +1,7 @@
 import { readDocuments } from '../../operations/backup/documents.ts';
 import type { Backup } from '../../operations/backup/index.ts';
+import { type BackupStore, DESCRIPTION } from '../../operations/backup/stores/index.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { type BackupStore, DESCRIPTION } from './stores/index.ts';
 
 export function asBackup(object: KubeObject | undefined): Backup {
   if (object?.kind !== 'Backup') throw new Error(`${DESCRIPTION} does not describe a backup`);

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { Backup } from '../../operations/backup/index.ts';
+import { openStore } from '../../operations/backup/stores/index.ts';
 import { nameOf, prune } from './in-store.ts';
-import { openStore } from './stores/index.ts';
 
 let folder: string;
 beforeEach(() => {

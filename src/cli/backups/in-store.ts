@@ -1,8 +1,8 @@
 import { type Backup, byAge, newestBefore, outdated } from '../../operations/backup/index.ts';
+import { type BackupStore, DESCRIPTION } from '../../operations/backup/stores/index.ts';
 import { UserError } from '../output.ts';
 import { describedIn } from './description.ts';
 import { pruneLog, type SetOfLog } from './log-pieces.ts';
-import { type BackupStore, DESCRIPTION } from './stores/index.ts';
 
 /** Each of these, as it is or encrypted. */
 const CONTENT = ['data', 'manifests.yaml'];

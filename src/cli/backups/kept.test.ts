@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { readKeys } from './age/keys.ts';
+import { readKeys } from '../../operations/backup/age/keys.ts';
+import { openStore } from '../../operations/backup/stores/index.ts';
 import { KeptBackup } from './kept.ts';
-import { openStore } from './stores/index.ts';
 import { writeBackup } from './write.ts';
 
 const SECRET = 'AGE-SECRET-KEY-1EGTZVFFV20835NWYV6270LXYVK2VKNX2MMDKWYKLMGR48UAWX40Q2P2LM0';

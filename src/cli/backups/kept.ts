@@ -2,16 +2,16 @@ import { Readable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import { systemClock } from '../../base/clock.ts';
 import { rfc3339 } from '../../base/time.ts';
+import { decrypt } from '../../operations/backup/age/decrypt.ts';
+import { type Identity, readKeys } from '../../operations/backup/age/keys.ts';
 import { formatDocuments, readDocuments } from '../../operations/backup/documents.ts';
 import type { Backup } from '../../operations/backup/index.ts';
+import { Digest } from '../../operations/backup/stores/digest.ts';
+import { type BackupStore, DESCRIPTION, storeOf } from '../../operations/backup/stores/index.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { UserError } from '../output.ts';
-import { decrypt } from './age/decrypt.ts';
-import { type Identity, readKeys } from './age/keys.ts';
 import { asBackup, describedIn } from './description.ts';
 import { nameOf } from './in-store.ts';
-import { Digest } from './stores/digest.ts';
-import { type BackupStore, DESCRIPTION, storeOf } from './stores/index.ts';
 
 /** As it was before it was tested. */
 function asSaved({ status: { verifiedAt: _, restoreSeconds: __, ...status }, ...rest }: Backup): Backup {

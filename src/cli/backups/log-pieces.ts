@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { type Backup, isAfter, type LogPlace, type LogSpan, startOf } from '../../operations/backup/index.ts';
-import { type BackupStore, DESCRIPTION } from './stores/index.ts';
+import { type BackupStore, DESCRIPTION } from '../../operations/backup/stores/index.ts';
 
 /** With its uid: a set that was restored never writes to the log of its source. */
 export type SetOfLog = Pick<Backup['spec'], 'statefulSet' | 'uid'>;

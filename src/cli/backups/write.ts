@@ -1,12 +1,12 @@
 import { PassThrough, Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
+import { encrypt } from '../../operations/backup/age/encrypt.ts';
 import { formatDocuments } from '../../operations/backup/documents.ts';
 import type { Backup } from '../../operations/backup/index.ts';
+import { Digest } from '../../operations/backup/stores/digest.ts';
+import type { BackupStore } from '../../operations/backup/stores/index.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { encrypt } from './age/encrypt.ts';
-import { Digest } from './stores/digest.ts';
-import type { BackupStore } from './stores/index.ts';
 import { SIGNALS } from './until.ts';
 
 type Written = ReturnType<Digest['result']>;

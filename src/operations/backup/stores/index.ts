@@ -1,7 +1,7 @@
+import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, resolve } from 'node:path';
-import { readIfThere } from '../../../cluster/durable-file.ts';
-import { UserError } from '../../output.ts';
+import { OperationError } from '../../context.ts';
 import { DirectoryStore } from './directory-store.ts';
 import type { BackupStore } from './store.ts';
 
@@ -12,13 +12,17 @@ const isAddress = (text: string): boolean => /^(\w+:\/\/|s3:)/.test(text);
 function partsOfAddress(address: string): readonly string[] {
   const [bucket = '', ...prefix] = address.slice('s3://'.length).replace(/\/+$/, '').split('/');
   if (!/^s3:\/\/[a-z0-9]/.test(address) || prefix.some((part) => ['', '.', '..'].includes(part)))
-    throw new UserError(`${address}: backups are kept in a directory, or in s3://BUCKET or s3://BUCKET/PREFIX`);
+    throw new OperationError(`${address}: backups are kept in a directory, or in s3://BUCKET or s3://BUCKET/PREFIX`);
   return [bucket, ...prefix];
 }
 
 async function s3Store([bucket = '', ...prefix]: readonly string[]): Promise<BackupStore> {
   const [{ S3Store }, { awsSettings }] = await Promise.all([import('./s3-store.ts'), import('./aws-settings.ts')]);
-  return new S3Store(bucket, prefix.join('/'), awsSettings(process.env, homedir(), readIfThere));
+  return new S3Store(
+    bucket,
+    prefix.join('/'),
+    awsSettings(process.env, homedir(), (path) => (existsSync(path) ? readFileSync(path, 'utf8') : null)),
+  );
 }
 
 /** A directory, or `s3://bucket/prefix`. */
@@ -33,6 +37,6 @@ export async function storeOf(address: string): Promise<{ readonly store: Backup
     return { store: new DirectoryStore(dirname(path)), name: basename(path) };
   }
   const parts = partsOfAddress(address);
-  if (parts.length === 1) throw new UserError(`${address} is a bucket: name a backup in it`);
+  if (parts.length === 1) throw new OperationError(`${address} is a bucket: name a backup in it`);
   return { store: await s3Store(parts.slice(0, -1)), name: parts.at(-1) ?? '' };
 }

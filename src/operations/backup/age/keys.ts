@@ -1,6 +1,6 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { UserError } from '../../output.ts';
+import { OperationError } from '../../context.ts';
 import { fromBech32 } from './bech32.ts';
 
 /** RFC 8410: what stands before the 32 bytes of a key. */
@@ -29,12 +29,12 @@ export function readKeys(file: string): Keys {
   try {
     text = readFileSync(file, 'utf8');
   } catch (error) {
-    throw new UserError(`the key file cannot be read: ${(error as Error).message}`);
+    throw new OperationError(`the key file cannot be read: ${(error as Error).message}`);
   }
   return parseKeys(text, file);
 }
 
-/** A file of `age-keygen`, or public keys, one a line. @throws UserError that says what the file lacks, and nothing of a key */
+/** A file of `age-keygen`, or public keys, one a line. @throws OperationError that says what the file lacks, and nothing of a key */
 export function parseKeys(text: string, file: string): Keys {
   const recipients: Buffer[] = [];
   const identities: Identity[] = [];
@@ -43,7 +43,7 @@ export function parseKeys(text: string, file: string): Keys {
     if (written === '' || written.startsWith('#')) continue;
     const { kind, bytes } = fromBech32(written) ?? {};
     if (bytes?.length !== 32 || (kind !== 'age' && kind !== 'age-secret-key-'))
-      throw new UserError(
+      throw new OperationError(
         `${file}, line ${index + 1}: expected AGE-SECRET-KEY-1… or age1…, as "age-keygen" makes them; other kinds of keys are not known here`,
       );
     if (kind === 'age') {
@@ -55,6 +55,6 @@ export function parseKeys(text: string, file: string): Keys {
     identities.push({ secret, recipient });
     recipients.push(recipient);
   }
-  if (recipients.length === 0) throw new UserError(`${file} has no key: make one with "age-keygen -o ${file}"`);
+  if (recipients.length === 0) throw new OperationError(`${file} has no key: make one with "age-keygen -o ${file}"`);
   return { recipients, identities };
 }

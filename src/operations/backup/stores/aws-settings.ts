@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { UserError } from '../../output.ts';
+import { OperationError } from '../../context.ts';
 
 interface AwsKeys {
   readonly accessKeyId: string;
@@ -62,7 +62,7 @@ export function awsSettings(
   const addressOf = (own: string | undefined): string | undefined => {
     const endpoint = own || env.AWS_ENDPOINT_URL || kept.endpoint_url || undefined;
     if (endpoint !== undefined && !/^https?:\/\/[^/]/.test(endpoint))
-      throw new UserError(`the endpoint ${endpoint} is no address: it begins with http:// or https://`);
+      throw new OperationError(`the endpoint ${endpoint} is no address: it begins with http:// or https://`);
     return endpoint?.replace(/\/+$/, '');
   };
   const endpoint = addressOf(env.AWS_ENDPOINT_URL_S3);
@@ -73,7 +73,7 @@ export function awsSettings(
       ? { roleArn, tokenFile, endpoint: addressOf(env.AWS_ENDPOINT_URL_STS) ?? `https://${amazonHost('sts', region)}` }
       : keysIn(kept.aws_access_key_id, kept.aws_secret_access_key, kept.aws_session_token));
   if (access === null)
-    throw new UserError(
+    throw new OperationError(
       `there are no credentials for s3://: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give profile ${profile} both in ~/.aws/credentials. For single sign-on: eval "$(aws configure export-credentials --format env)"`,
     );
   return { access, region, ...(endpoint === undefined ? {} : { endpoint }) };

@@ -68,6 +68,10 @@ export class S3Store implements BackupStore {
     }
   }
 
+  async sizeOf(name: string, file: string): Promise<number> {
+    return Number((await this.#client.request('HEAD', this.#key(name, file))).headers.get('content-length'));
+  }
+
   async #put(key: string, text: string): Promise<void> {
     await this.#client.request('PUT', key, { body: Buffer.from(text) });
   }
@@ -108,6 +112,7 @@ export class S3Store implements BackupStore {
         written.push(file);
         await this.#upload(this.#key(name, file), content);
       },
+      read: (file) => this.read(name, file),
       finish: (description) => this.#put(this.#key(name, DESCRIPTION), description),
       discard: () => this.remove(name, [DESCRIPTION, ...written]),
     };

@@ -1,0 +1,95 @@
+import { createReadStream, createWriteStream, type Dirent } from 'node:fs';
+import { mkdir, open, readdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { claimDraft, DRAFT_SUFFIX, releaseDraft, removeAbandonedDrafts } from './drafts.ts';
+import { type BackupStore, DESCRIPTION, type Draft, descriptionFirst } from './store.ts';
+
+const PRIVATE = { mode: 0o600, flush: true };
+
+async function entriesOf(path: string): Promise<readonly Dirent[]> {
+  return readdir(path, { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return [];
+    throw error;
+  });
+}
+
+async function syncDirectory(path: string): Promise<void> {
+  const directory = await open(path, 'r');
+  try {
+    await directory.sync();
+  } catch (error) {
+    // Some file systems cannot sync a directory.
+    if (!['EINVAL', 'ENOTSUP', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+  } finally {
+    await directory.close();
+  }
+}
+
+/** One directory for each backup, readable only by its owner. */
+export class DirectoryStore implements BackupStore {
+  readonly #path: string;
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  address(name: string): string {
+    return join(this.#path, name);
+  }
+
+  async list(prefix: string): Promise<ReadonlyMap<string, readonly string[]>> {
+    const directories = (await entriesOf(this.#path)).filter((entry) => entry.isDirectory());
+    const names = directories.map(({ name }) => name).filter((name) => name.startsWith(prefix));
+    const filesOf = async (name: string): Promise<[string, string[]]> => [
+      name,
+      (await entriesOf(this.address(name))).map((entry) => entry.name),
+    ];
+    return new Map(await Promise.all(names.map(filesOf)));
+  }
+
+  read(name: string, file: string): AsyncIterable<Buffer> {
+    return createReadStream(join(this.address(name), file));
+  }
+
+  async sizeOf(name: string, file: string): Promise<number> {
+    return (await stat(join(this.address(name), file))).size;
+  }
+
+  async begin(name: string): Promise<Draft> {
+    const path = this.address(name);
+    const part = `${path}${DRAFT_SUFFIX}`;
+    await mkdir(this.#path, { recursive: true, mode: 0o700 });
+    await removeAbandonedDrafts(this.#path);
+    // Fails if another backup is being written under this name.
+    await mkdir(part, { mode: 0o700 });
+    await claimDraft(part);
+    return {
+      write: (file, content) => pipeline(Readable.from(content), createWriteStream(join(part, file), PRIVATE)),
+      read: (file) => createReadStream(join(part, file)),
+      finish: async (description) => {
+        await writeFile(join(part, DESCRIPTION), description, PRIVATE);
+        await syncDirectory(part);
+        await rename(part, path);
+        await releaseDraft(path);
+        // Retention deletes older backups on the strength of this one.
+        await syncDirectory(this.#path);
+      },
+      discard: () => rm(part, { recursive: true, force: true }),
+    };
+  }
+
+  async replace(name: string, file: string, text: string): Promise<void> {
+    const path = join(this.address(name), file);
+    await writeFile(`${path}.tmp`, text, PRIVATE);
+    await rename(`${path}.tmp`, path);
+    await syncDirectory(this.address(name));
+  }
+
+  async remove(name: string, files: readonly string[]): Promise<void> {
+    const path = this.address(name);
+    for (const file of descriptionFirst(files)) await rm(join(path, file));
+    await rmdir(path);
+  }
+}

@@ -1,0 +1,54 @@
+import { readdir, readFile, readlink, rm, stat, writeFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+
+export const DRAFT_SUFFIX = '.part';
+/** Names the process that writes a draft. */
+const WRITER = 'writer.json';
+/** The drafts of backups and of log pieces, and nothing else that a user may keep in the store. */
+const DRAFT = /(-\d{8}t\d{6}z|^log\..+-[0-9a-f]{4})\.part$/;
+const DRAFT_FILE = /^(writer\.json|backup\.yaml|(data|manifests\.yaml)(\.age)?)$/;
+/** A writer on another host, or in another container, counts as dead after this long without a write. */
+const ABANDONED_MS = 24 * 3_600_000;
+/** The writer is recorded right after the directory is created. */
+const EMPTY_MS = 1000;
+
+/** Where a process ID means the same process. */
+async function processScope(): Promise<string> {
+  const parts = [readFile('/proc/sys/kernel/random/boot_id', 'utf8'), readlink('/proc/self/ns/pid')];
+  return [hostname(), ...(await Promise.all(parts.map((part) => part.catch(() => ''))))].join(' ');
+}
+
+export async function claimDraft(path: string): Promise<void> {
+  await writeFile(join(path, WRITER), JSON.stringify({ scope: await processScope(), pid: process.pid }));
+}
+
+export const releaseDraft = (path: string): Promise<void> => rm(join(path, WRITER));
+
+function hasExited(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'ESRCH';
+  }
+}
+
+async function isAbandoned(path: string): Promise<boolean> {
+  const files = await readdir(path);
+  if (!files.every((file) => DRAFT_FILE.test(file))) return false;
+  const text = await readFile(join(path, WRITER), 'utf8').catch(() => '');
+  const writer: { readonly scope?: string; readonly pid?: number } = JSON.parse(text || '{}');
+  if (writer.pid !== undefined && writer.scope === (await processScope())) return hasExited(writer.pid);
+  const times = await Promise.all(['.', ...files].map(async (file) => (await stat(join(path, file))).mtimeMs));
+  const isEmpty = text === '' && files.every((file) => file === WRITER);
+  return Date.now() - Math.max(...times) > (isEmpty ? EMPTY_MS : ABANDONED_MS);
+}
+
+/** Deletes the drafts of processes that were killed. One that cannot be judged or deleted stays. */
+export async function removeAbandonedDrafts(store: string): Promise<void> {
+  for (const name of (await readdir(store)).filter((each) => DRAFT.test(each))) {
+    const path = join(store, name);
+    if (await isAbandoned(path).catch(() => false)) await rm(path, { recursive: true }).catch(() => {});
+  }
+}

@@ -1,0 +1,34 @@
+/** A backup is a few files under one name, and is complete once this one exists. */
+export const DESCRIPTION = 'backup.yaml';
+
+/** The store refused access: the credentials lack a permission. */
+export class AccessDenied extends Error {}
+
+/** Where backups are kept. A failed read or write throws an Error that names the file. */
+export interface BackupStore {
+  /** What a backup is called on the command line. */
+  address(name: string): string;
+  /** The files under each name with this prefix, including incomplete backups. */
+  list(prefix: string): Promise<ReadonlyMap<string, readonly string[]>>;
+  read(name: string, file: string): AsyncIterable<Buffer>;
+  /** In bytes. */
+  sizeOf(name: string, file: string): Promise<number>;
+  begin(name: string): Promise<Draft>;
+  /** Atomic: the old text stays until the new one is stored. */
+  replace(name: string, file: string, text: string): Promise<void>;
+  /** Deletes these files, the description first, so that a failure leaves nothing that looks like a backup. */
+  remove(name: string, files: readonly string[]): Promise<void>;
+}
+
+/** A backup that is being written. It does not count until `finish`. */
+export interface Draft {
+  /** `expectedBytes` is a rough estimate, if there is one. */
+  write(file: string, content: AsyncIterable<Buffer>, expectedBytes?: number): Promise<void>;
+  /** Reads back what was written. @throws AccessDenied if the credentials may only write */
+  read(file: string): AsyncIterable<Buffer>;
+  finish(description: string): Promise<void>;
+  discard(): Promise<void>;
+}
+
+export const descriptionFirst = (files: readonly string[]): readonly string[] =>
+  [...files].sort((a, b) => Number(b === DESCRIPTION) - Number(a === DESCRIPTION));
