@@ -175,7 +175,7 @@ describe('architecture', () => {
   it('has no file that imports a missing one', () => {
     const missing = files.flatMap((file) =>
       [...file.text.matchAll(/from\s*'(\.[^']+)'/g)]
-        .map((match) => resolve(dirname(file.path), match[1]!))
+        .map((match) => resolve(dirname(file.path), match[1]!.replace('?raw', '')))
         .filter((path) => !existsSync(path))
         .map((path) => `${file.name} -> ${relative(src, path)}`),
     );

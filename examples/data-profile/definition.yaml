@@ -31,6 +31,10 @@ spec:
                 votes:
                   description: True where a majority of the members decides; false where one leads and the others copy.
                   type: boolean
+                discover:
+                  description: Environment variables for the profile's commands. Each is the first group of a regular expression on the container's command line.
+                  type: object
+                  additionalProperties: { type: string }
                 observe:
                   description: Questions to each member, with the facts in their answers.
                   type: array

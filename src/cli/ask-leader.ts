@@ -1,5 +1,6 @@
 import { systemClock } from '../base/clock.ts';
 import type { Client } from '../client/client.ts';
+import type { PodExec } from '../client/exec.ts';
 import type { Connection } from '../client/kubeconfig.ts';
 import { PODS, STATEFUL_SETS } from '../client/resources.ts';
 import { chooseSource } from '../operations/backup/choose-source.ts';
@@ -17,7 +18,7 @@ export interface Asked {
 
 /** The set with the member that leads. Throws UserError where nobody can say so. */
 export async function askLeader(
-  client: Client,
+  client: Client & PodExec,
   connection: Connection,
   { namespace, name }: { readonly namespace: string; readonly name: string },
   known?: DataProfile,
@@ -34,7 +35,7 @@ export async function askLeader(
     );
   const { items } = await client.list<KubeObject>({ ...PODS, namespace });
   const pods = runningOf(typed, items as unknown as readonly Pod[]);
-  const door = doorOf(client, connection, systemClock);
+  const door = doorOf(client, systemClock);
   const { members } = await askMembers(typed, pods, profile, door, systemClock.now);
   const choice = chooseSource(members);
   if ('refusal' in choice) throw new UserError(`${namespace}/${name}: ${choice.refusal}`);

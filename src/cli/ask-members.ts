@@ -1,6 +1,6 @@
 import { systemClock } from '../base/clock.ts';
 import type { Client } from '../client/client.ts';
-import type { Connection } from '../client/kubeconfig.ts';
+import type { PodExec } from '../client/exec.ts';
 import type { DataOfSet } from '../operations/data/index.ts';
 import type { Observed, Subject } from '../operations/why/index.ts';
 
@@ -8,8 +8,7 @@ import type { Observed, Subject } from '../operations/why/index.ts';
 export async function askSet(
   subject: Subject,
   observed: Observed,
-  client: Client,
-  connection: Connection,
+  client: Client & PodExec,
 ): Promise<DataOfSet | undefined> {
   const set = observed.statefulSets.find(
     ({ metadata }) => metadata.name === subject.name && metadata.namespace === subject.namespace,
@@ -19,5 +18,5 @@ export async function askSet(
   const profile = profileFor(set, await profilesIn(client));
   const pods = runningOf(set, observed.pods);
   if (profile === undefined || pods.length === 0) return undefined;
-  return askMembers(set, pods, profile, doorOf(client, connection, systemClock), systemClock.now);
+  return askMembers(set, pods, profile, doorOf(client, systemClock), systemClock.now);
 }

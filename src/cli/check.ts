@@ -151,7 +151,7 @@ async function inCluster(names: readonly string[], options: CheckOptions, dataDi
     for (const subject of options.askMembers
       ? await subjectsOf([...new Set(asked)], observed, options.namespace)
       : []) {
-      const data = await askSet(subject, observed, client, connection);
+      const data = await askSet(subject, observed, client);
       if (data !== undefined) answers.push(data);
     }
     return { observed, placeOf: () => undefined, kubectl, answers };

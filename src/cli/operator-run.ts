@@ -3,6 +3,7 @@ import { hostname } from 'node:os';
 import { type Clock, systemClock } from '../base/clock.ts';
 import type { Client } from '../client/client.ts';
 import { EventBroadcaster } from '../client/events.ts';
+import type { PodExec } from '../client/exec.ts';
 import { InformerFactory } from '../client/informer-factory.ts';
 import type { Connection } from '../client/kubeconfig.ts';
 import { LeaderElection } from '../client/leader-election.ts';
@@ -25,7 +26,7 @@ interface RunOptions {
  * it again: were it to end, the webhook would be away just when the API server comes back.
  */
 export async function runOperator(
-  client: Client,
+  client: Client & PodExec,
   connection: Connection,
   tell: (text: string) => void,
   { webhook, clock = systemClock }: RunOptions,
@@ -45,7 +46,7 @@ export async function runOperator(
     tell(`${key}: ${(error as Error).message}`);
     if (isStatus(error, 'Unauthorized') && connection.currentToken === undefined) fail(error);
   };
-  const common = { client, clock, door: doorOf(client, connection, clock), onError };
+  const common = { client, clock, door: doorOf(client, clock), onError };
   const events = new EventBroadcaster(client, clock);
   let term: readonly { stop(): void }[] = [];
   const election = new LeaderElection({

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import type { Client } from '../client/client.ts';
+import type { PodExec } from '../client/exec.ts';
 import type { Connection } from '../client/kubeconfig.ts';
 import { MARK } from '../cluster/directory-shape.ts';
 import { shellQuote } from '../operations/why/words.ts';
@@ -17,7 +18,7 @@ export interface ReachOptions extends CommonOptions {
 
 export interface Reached {
   readonly connection: Connection;
-  readonly client: Client & { close(): void };
+  readonly client: Client & PodExec & { close(): void };
   /** How the user's own kubectl gets there. */
   readonly kubectl: string;
   /** The Perdure that is reached, where it runs on a directory other than the usual one. */

@@ -190,7 +190,7 @@ async function stageOf(options: SimulateOptions, scenario: Scenario, dataDirName
     const wanted = allNamespaces === true ? null : (namespace ?? connection.namespace);
     const { doorOf } = await import('../operations/data/index.ts');
     const snapshot = await readSnapshot(client, wanted, Date.now());
-    return stageOfSnapshot(await withMembers(snapshot, scenario, doorOf(client, connection, systemClock)));
+    return stageOfSnapshot(await withMembers(snapshot, scenario, doorOf(client, systemClock)));
   } catch (error) {
     const { WhatIfError } = await import('../simulator/what-if/index.ts');
     if (error instanceof WhatIfError) throw error;

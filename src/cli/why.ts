@@ -35,7 +35,7 @@ async function why(text: string, options: WhyOptions, command: Command): Promise
     const objects = await observe(client, subject).catch((error: Error) => {
       throw new UserError(`cannot ask ${connection.server}: ${error.message}`);
     });
-    const data = await askSet(subject, objects, client, connection);
+    const data = await askSet(subject, objects, client);
     const observed = data === undefined ? objects : { ...objects, data };
     const chain = userError(
       () => explain(subject, observed, Date.now()),

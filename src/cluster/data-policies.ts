@@ -35,7 +35,7 @@ export function followDataPolicies(options: DataPoliciesOptions): () => void {
     ]);
     if (stopped) return null;
     const http = new HttpClient(connection);
-    const door = doorOf(http, connection, clock);
+    const door = doorOf(http, clock);
     const onFailure = (key: string, error: unknown): void => onError?.('data-policy', key, error);
     const common = { client, informers, clock, door, onError: onFailure };
     const policies = new DataPolicies({ ...common, events });

@@ -1,4 +1,5 @@
 import type { Client } from '../../client/client.ts';
+import type { PodExec } from '../../client/exec.ts';
 import type { Connection } from '../../client/kubeconfig.ts';
 import { STORAGE_CLASSES } from '../../client/resources.ts';
 import { setApart } from '../../operations/backup/index.ts';
@@ -10,7 +11,7 @@ import { UserError } from '../output.ts';
 import type { KeptBackup } from './kept.ts';
 
 interface Order {
-  readonly client: Client;
+  readonly client: Client & PodExec;
   readonly connection: Connection;
   readonly namespace: string;
   readonly kept: KeptBackup;

@@ -4,6 +4,7 @@ import type { Container, Pod, StatefulSet } from '../why/observed.ts';
 import { extract } from './extract.ts';
 import type { DataOfSet, MemberFacts } from './facts.ts';
 import { type DataProfile, type FactName, PROFILE_ANNOTATION, type Request } from './profile.ts';
+import { psql } from './profiles/postgresql/login.ts';
 
 /** How a member is reached: over the API of the cluster alone. Both throw an Error that says why there is no answer. */
 export interface Door {
@@ -38,20 +39,32 @@ export function profileFor(set: StatefulSet, profiles: readonly DataProfile[]): 
   return profiles.find((profile) => profile.images.some((image) => images.has(image)));
 }
 
-/** psql as the user the image was told of; the query is an argument, not part of the script. */
-// biome-ignore lint/suspicious/noTemplateCurlyInString: the shell expands it
-const PSQL = 'exec psql -XAtq -U "${POSTGRES_USER:-postgres}" -d postgres -c "$0"';
+/** A command of a profile, with the variables that the profile discovers in the container's command line. */
+export function commandIn(
+  container: Container | undefined,
+  { discover = {} }: DataProfile,
+  command: readonly string[],
+): readonly string[] {
+  const line = [...(container?.command ?? []), ...(container?.args ?? [])].join(' ');
+  const variables = Object.entries(discover).flatMap(([name, match]) => {
+    const value = new RegExp(match).exec(line)?.[1];
+    return value === undefined ? [] : `${name}=${value}`;
+  });
+  return variables.length === 0 ? command : ['env', ...variables, ...command];
+}
 
 async function answerTo(
   { http, sql, exec }: Request,
   pod: Pod,
-  container: string,
+  container: Container | undefined,
+  profile: DataProfile,
   door: Door,
   withinMs?: number,
 ): Promise<unknown> {
   if (http !== undefined) return door.http(pod, http.port, http.path, http.post, withinMs);
-  if (sql !== undefined) return JSON.parse(await door.exec(pod, container, ['sh', '-c', PSQL, sql], withinMs));
-  return door.exec(pod, container, exec?.command ?? [], withinMs);
+  const command = commandIn(container, profile, sql === undefined ? (exec?.command ?? []) : psql(sql));
+  const answer = await door.exec(pod, container?.name ?? '', command, withinMs);
+  return sql === undefined ? answer : JSON.parse(answer);
 }
 
 /** What a database gets for an act, which may wait for its members. */
@@ -75,7 +88,7 @@ export async function askFor(
     if (/^\w[\w.:@-]*$/.test(names[key]!)) return names[key]!;
     throw new Error(`${JSON.stringify(names[key])} is no name that could stand for ${whole}`);
   });
-  await answerTo(JSON.parse(text) as Request, pod, containerFor(set, profile)?.name ?? '', door, ACT_WITHIN_MS).catch(
+  await answerTo(JSON.parse(text) as Request, pod, containerFor(set, profile), profile, door, ACT_WITHIN_MS).catch(
     (error: unknown) => {
       // After any other failure the act may be under way.
       if (act.otherwise !== undefined && error instanceof StatusError && error.code >= 400 && error.code < 500)
@@ -92,7 +105,7 @@ const numberOf = (text: string | null | undefined): number | null =>
 
 async function factsOf(
   pod: Pod,
-  container: string,
+  container: Container | undefined,
   profile: DataProfile,
   door: Door,
   now: () => number,
@@ -101,7 +114,7 @@ async function factsOf(
   let silent: string | undefined;
   for (const ask of profile.observe) {
     try {
-      const answer = await answerTo(ask, pod, container, door);
+      const answer = await answerTo(ask, pod, container, profile, door);
       for (const [name, extraction] of Object.entries(ask.facts)) found[name as FactName] = extract(answer, extraction);
     } catch (error) {
       silent ??= (error as Error).message;
@@ -139,7 +152,7 @@ export async function askMembers(
   door: Door,
   now: () => number,
 ): Promise<DataOfSet> {
-  const container = containerFor(set, profile)?.name ?? '';
+  const container = containerFor(set, profile);
   const ask = (pod: Pod): Promise<MemberFacts> => factsOf(pod, container, profile, door, now);
   const first = await Promise.all(pods.map(ask));
   const leaders = first.filter(({ role }) => role === 'leader');

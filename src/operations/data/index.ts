@@ -1,4 +1,4 @@
-export { askFor, askMembers, containerFor, type Door, profileFor } from './ask.ts';
+export { askFor, askMembers, commandIn, containerFor, type Door, profileFor } from './ask.ts';
 export { doorOf } from './door.ts';
 export type { DataOfSet, MemberFacts } from './facts.ts';
 export { profilesIn, runningOf } from './in-cluster.ts';

@@ -1,4 +1,5 @@
-import { type DataProfile, shell } from '../profile.ts';
+import type { DataProfile } from '../profile.ts';
+import { shell } from '../shell/script.ts';
 
 /**
  * The log only grows, so a copy that is taken meanwhile is one of an earlier moment; tar says 1 when a file has grown. Who led is left
@@ -32,5 +33,5 @@ export const ledgerStore: DataProfile = {
     },
   ],
   handOver: { http: { port: 8080, path: 'hand-over', post: { to: '{candidate}' } } },
-  backup: { save: shell(SAVE_LEDGER), load: shell(LOAD_LEDGER), read: shell(READ_LEDGER) },
+  backup: { save: shell([SAVE_LEDGER]), load: shell([LOAD_LEDGER]), read: shell([READ_LEDGER]) },
 };

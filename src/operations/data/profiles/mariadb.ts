@@ -1,4 +1,5 @@
-import { type DataProfile, shell } from '../profile.ts';
+import type { DataProfile } from '../profile.ts';
+import { shell } from '../shell/script.ts';
 
 /**
  * Positions are global transaction ids, summed over their domains: `Seconds_Behind_Master` is 0 while the receiver lags. A replica
@@ -35,7 +36,7 @@ export const mariadb: DataProfile = {
   votes: false,
   observe: [
     {
-      exec: { command: shell(MARIADB) },
+      exec: { command: shell([MARIADB]) },
       facts: {
         role: { match: '^role:(\\w+)' },
         received: { match: '^received:(\\d+)' },

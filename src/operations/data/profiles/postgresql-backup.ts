@@ -1,4 +1,5 @@
-import { type BackupProfile, shell } from '../profile.ts';
+import type { BackupProfile } from '../backup-profile.ts';
+import { shell } from '../shell/script.ts';
 
 /** A base backup with the log that makes it whole, as one archive. https://www.postgresql.org/docs/current/app-pgbasebackup.html */
 const SAVE = 'exec pg_basebackup -w --pgdata=- --format=tar --wal-method=fetch --checkpoint=fast';
@@ -104,10 +105,8 @@ printf '%s\\n' "$said" | sed -n 's/.*found = "\\(.*}\\)".*/\\1/p'`;
 
 /** `variables`: lines of shell that export PGDATA, and what libpq needs to reach the server as its superuser. */
 export function postgresqlBackup(variables: string): BackupProfile {
-  const run = (script: string, ...args: readonly string[]): readonly string[] => [
-    ...shell(`set -e\n${variables}\n${script}`),
-    ...['sh', ...args],
-  ];
+  const run = (script: string, ...args: readonly string[]): readonly string[] =>
+    shell(['set -e', variables, script], ...args);
   return {
     save: run(SAVE),
     load: run(LOAD),

@@ -1,26 +1,25 @@
-import { type DataProfile, shell } from '../profile.ts';
-
-const REDIS_PASSWORD = `[ -z "\${REDIS_PASSWORD:-}" ] || export REDISCLI_AUTH="\${REDISCLI_AUTH:-$REDIS_PASSWORD}"`;
+import type { DataProfile } from '../profile.ts';
+import { shell } from '../shell/script.ts';
+import { redisBackup } from './redis/backup.ts';
+import { DISCOVER, LOGIN } from './redis/login.ts';
 
 /** Redis by itself and, where one runs in the pod, its Sentinel: that knows the term. */
-const REDIS = `${REDIS_PASSWORD}
-if redis-cli INFO server | grep -q '^redis_mode:cluster'; then
+const REDIS = `if echo "$server" | grep -q '^redis_mode:cluster'; then
   echo 'a Redis Cluster has a leader for each shard, which this profile does not know' >&2; exit 1
 fi
-redis-cli INFO server && redis-cli INFO replication || exit
-{ redis-cli -p 26379 SENTINEL masters && redis-cli -p 26379 INFO sentinel; } 2>/dev/null || true`;
+echo "$server" && cli INFO replication || exit
+{ cli -p 26379 SENTINEL masters && cli -p 26379 INFO sentinel; } 2>/dev/null || true`;
 
 /**
  * By itself SENTINEL FAILOVER loses what the old leader acknowledges until it hears of the new one. So writes are paused first, every
  * replica that Sentinel might choose has to have them all, and the old leader follows the new one before it serves again. The pause ends
  * by itself, whatever becomes of this script. https://redis.io/docs/latest/commands/client-pause/
  */
-const HAND_OVER_REDIS = `${REDIS_PASSWORD}
-sentinel() { redis-cli -p 26379 SENTINEL "$@" 2>/dev/null; }
+const HAND_OVER_REDIS = `sentinel() { cli -p 26379 SENTINEL "$@" 2>/dev/null; }
 fail() { echo "$1" >&2; exit 1; }
 within() { end=$(($(date +%s) + $1)); until $2; do [ "$(date +%s)" -lt $end ] || return 1; sleep 0.1; done; }
 copied() {
-  redis-cli INFO replication | awk -F '[=,]' -v end="$written" -v known="$replicas" '
+  cli INFO replication | awk -F '[=,]' -v end="$written" -v known="$replicas" '
     /^slave[0-9]/ { all++; if ($6 == "online" && $8 + 0 >= end + 0) have++ }
     END { exit !(have > 0 && have == all && have >= known + 0) }'
 }
@@ -29,30 +28,27 @@ name=$(sentinel masters | sed -n 2p)
 old=$(sentinel get-master-addr-by-name "$name")
 replicas=$(sentinel replicas "$name" | sed -n '/^flags$/{n;p;}' | grep -cx slave)
 [ "$replicas" -gt 0 ] || fail 'its Sentinel knows no replica that is well'
-[ "$(redis-cli ROLE | sed -n 1p)" = master ] || fail 'it does not lead'
-said=$(redis-cli CLIENT PAUSE 30000 WRITE); [ "$said" = OK ] || fail "writes cannot be paused: $said"
-written=$(redis-cli ROLE | sed -n 2p)
+[ "$(cli ROLE | sed -n 1p)" = master ] || fail 'it does not lead'
+said=$(cli CLIENT PAUSE 30000 WRITE); [ "$said" = OK ] || fail "writes cannot be paused: $said"
+written=$(cli ROLE | sed -n 2p)
 said='not every replica has all that was written'
 within 4 copied && said=$(sentinel failover "$name")
-case $said in OK | INPROG*) ;; *) redis-cli CLIENT UNPAUSE; fail "$said" ;; esac
+case $said in OK | INPROG*) ;; *) cli CLIENT UNPAUSE; fail "$said" ;; esac
 within 22 moved || fail 'its Sentinel has promoted nobody'
-redis-cli REPLICAOF $new | grep -q ^OK && redis-cli CLIENT UNPAUSE`;
+cli REPLICAOF $new | grep -q ^OK && cli CLIENT UNPAUSE`;
 
 /** A Sentinel counts every other that it has ever seen for the majority of a failover. */
-const FORGET_REDIS = `${REDIS_PASSWORD}\nexec redis-cli -p 26379 SENTINEL RESET '*'`;
-const SAVE_REDIS = `${REDIS_PASSWORD}\nexec redis-cli --rdb -`;
-/** Where the official image keeps its data. */
-const LOAD_REDIS = 'set -e; [ ! -e /data/dump.rdb ]; cat > /data/dump.rdb; sync';
-const READ_REDIS = `${REDIS_PASSWORD}\nexec redis-cli --scan`;
+const FORGET_REDIS = `cli -p 26379 SENTINEL RESET '*'`;
 
 export const redis: DataProfile = {
   name: 'redis',
   images: ['redis', 'valkey'],
   unit: 'bytes',
   votes: false,
+  discover: DISCOVER,
   observe: [
     {
-      exec: { command: ['sh', '-c', REDIS] },
+      exec: { command: shell([...LOGIN, REDIS]) },
       facts: {
         role: { match: '^role:(\\w+)', map: { master: 'leader', slave: 'follower' } },
         term: { match: '^config-epoch\\s+(\\d+)' },
@@ -64,7 +60,7 @@ export const redis: DataProfile = {
     },
   ],
   // Sentinel chooses who follows.
-  handOver: { exec: { command: shell(HAND_OVER_REDIS) } },
-  forget: { exec: { command: shell(FORGET_REDIS) } },
-  backup: { save: shell(SAVE_REDIS), load: shell(LOAD_REDIS), read: shell(READ_REDIS) },
+  handOver: { exec: { command: shell([...LOGIN, HAND_OVER_REDIS]) } },
+  forget: { exec: { command: shell([...LOGIN, FORGET_REDIS]) } },
+  backup: redisBackup,
 };

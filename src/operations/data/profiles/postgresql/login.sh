@@ -1,0 +1,39 @@
+# shellcheck shell=sh disable=SC2154
+# login QUERY: finds a way to connect as the superuser, leaves it in libpq's variables, and sets $answer to the query's result.
+# The variables are those of the official, Bitnami, Red Hat, Spilo and Patroni images.
+login() {
+  query=$1 refusal='' tried='' given=${PGPASSWORD:-} socket=${PGHOST:-} address=''
+  if [ -r "${PGDATA:-}/postmaster.pid" ]; then
+    { read -r _; read -r _; read -r _; read -r port; read -r directory; read -r address; } <"$PGDATA/postmaster.pid" || :
+    export PGPORT="${PGPORT:-$port}"
+    socket=${socket:-$directory}
+  fi
+  case $address in '' | '*' | 0.0.0.0) address=127.0.0.1 ;; ::) address=::1 ;; esac
+  secret PATRONI_SUPERUSER_USERNAME PGUSER_SUPERUSER POSTGRES_USER POSTGRESQL_USERNAME
+  user=${secret:-postgres}
+  secret POSTGRES_POSTGRES_PASSWORD POSTGRESQL_POSTGRES_PASSWORD POSTGRESQL_ADMIN_PASSWORD
+  admin=$secret
+  secret PATRONI_SUPERUSER_PASSWORD PGPASSWORD_SUPERUSER POSTGRES_PASSWORD POSTGRESQL_PASSWORD
+  for host in "$socket" "$address"; do
+    if { [ -n "$admin" ] && attempt postgres "$admin"; } || attempt "$user" "${secret:-$given}" || attempt "$user" "$given"; then
+      return 0
+    fi
+  done
+  printf '%s\n' "$refusal" >&2
+  exit 1
+}
+
+attempt() {
+  [ "$tried" != "$host $1 $2" ] || return 1
+  tried="$host $1 $2"
+  export PGHOST="$host" PGUSER="$1" PGPASSWORD="$2" PGCONNECT_TIMEOUT=10
+  # Warnings at connection time come before the marker.
+  if answer=$(PGOPTIONS="${PGOPTIONS:-} -c client_min_messages=error" psql -XAtqw -d postgres -c '\echo -n @answer@' -c "$query" 2>&1); then
+    answer=${answer#*@answer@}
+    return 0
+  else status=$?; fi
+  # psql exits with 2 if it cannot connect.
+  [ "$status" = 2 ] || { printf '%s\n' "${answer#*@answer@}" >&2; exit 1; }
+  refusal=${refusal:-$answer}
+  return 1
+}

@@ -1,0 +1,23 @@
+import credentials from './credentials.sh?raw' with { type: 'text' };
+
+/** Defines `secret`. */
+export const CREDENTIALS: string = credentials;
+
+/** Without comments and indentation: a command travels in the URL of an exec request. */
+export const compact = (script: string): string => script.replace(/^[ \t]*((#|--) .*\n|\n)?/gm, '');
+
+/** A line of shell that sets a variable to a text, such as a query. */
+export const assign = (name: string, text: string): string => `${name}='${text.replaceAll("'", `'\\''`)}'`;
+
+/**
+ * Runs a script so that a kill of the command cannot harm the database. The runtime kills only the first process; its children pass
+ * to process 1, and PostgreSQL as process 1 starts crash recovery when one ends with a signal or a status above 1. So the only child
+ * is a subshell that outlives all others, writes nothing, and exits with 0 or 1.
+ */
+export const supervised = (script: string): string => `(trap : HUP INT PIPE TERM; (\n${script}\n) || exit 1) || exit 1`;
+
+/** A command of shell scripts, one after the other, with `args` as `$1` and so on. */
+export const shell = (scripts: readonly string[], ...args: readonly string[]): readonly string[] => [
+  ...['sh', '-c', supervised(compact(scripts.join('\n')))],
+  ...(args.length === 0 ? [] : ['sh', ...args]),
+];
