@@ -45,6 +45,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = (() => {
 const ALLOWED: Readonly<Record<string, string>> = {
   'schema/structure.ts -> api': 'the generated facts are data without behaviour',
   'client/local.ts -> apiserver': 'the in-process transport stands on the verbs of the server',
+  'operations/operator/keys.ts -> cluster': 'only the function that issues a certificate, which knows no cluster',
   'node -> apiserver': 'only the NodeEndpoint contract, which the agent implements',
 };
 
@@ -61,6 +62,7 @@ const ADAPTERS = [
   /^dns\/(server|adapters\/)/,
   /^proxy\/adapters\//,
   /^operations\/backup\/(stores|age)\//,
+  /^operations\/operator\/(keys|registration|run|webhook-server)\.ts$/,
   /^cluster\//,
   /^cli\//,
   /^testing\//,

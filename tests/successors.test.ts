@@ -101,10 +101,13 @@ it.each(CASES)('$what', async ({ create, target, seen, successor }) => {
 it('a delete that waited for admission does not hit the successor', async () => {
   const { client, server } = await testServer();
   await client.create(pods, pod('well'));
-  server.judgeBy(async () => {
-    server.judgeBy(null);
-    await client.delete(pods, NAME, { gracePeriodSeconds: 0 });
-    await client.create(pods, pod('other'));
+  server.judgeBy({
+    mutate: () => null,
+    async validate() {
+      server.judgeBy(null);
+      await client.delete(pods, NAME, { gracePeriodSeconds: 0 });
+      await client.create(pods, pod('other'));
+    },
   });
   await expect(client.delete(pods, NAME, { gracePeriodSeconds: 0 })).rejects.toThrow('not found');
   expect((await client.get(pods, NAME)).spec.nodeName).toBe('other');

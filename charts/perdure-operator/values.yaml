@@ -12,8 +12,10 @@ namespaces: []
 definitions: true
 
 webhook:
-  # While no operator answers: Ignore lets everything through, Fail refuses it.
+  # When a call to the operator fails: Ignore admits the request, Fail denies it.
   failurePolicy: Ignore
+  # With Ignore: still deny such a request if its StatefulSet has a DataPolicy.
+  failClosedWithPolicy: true
 
 replicas: 2
 resources:

@@ -59,6 +59,9 @@ spec:
                     allowDowntime:
                       description: Go on where writes have to stop meanwhile, for lack of a majority or of a command to hand over.
                       type: boolean
+                    allowDataLoss:
+                      description: Allow the restart of a leader that would come back without its data, as suits a cache.
+                      type: boolean
             status:
               type: object
               properties:

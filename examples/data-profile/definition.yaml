@@ -61,7 +61,7 @@ spec:
                         description: One row with one JSON value, asked by psql.
                         type: string
                       facts:
-                        description: role (leader or follower), term, received, applied, version, format, voters, id.
+                        description: role (leader or follower), term, received, applied, version, format, voters, id, learner and persistent (true or false), directory.
                         type: object
                         additionalProperties:
                           type: object
@@ -72,6 +72,7 @@ spec:
                             match: { type: string }
                             same: { type: array, minItems: 2, maxItems: 2, items: { type: string } }
                             count: { type: string }
+                            except: { type: string, description: "With count, a path within each item: items where its value is true are not counted." }
                             unless: { type: string, description: "A path: where its value is true, the fact is unknown." }
                             map: { type: object, additionalProperties: { type: string } }
                 handOver:

@@ -21,7 +21,7 @@ rules:
   - apiGroups: [perdure.dev]
     resources: [dataprofiles]
     verbs: [list]
-  # The partition is all that is written.
+  # Only the partition and its annotation are written.
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [get, list, watch, patch]
@@ -35,9 +35,9 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
-  # To say by which authority the webhook below is known.
+  # To write the CA bundle, the caller token and the list of protected StatefulSets.
   - apiGroups: [admissionregistration.k8s.io]
-    resources: [validatingwebhookconfigurations]
+    resources: [validatingwebhookconfigurations, mutatingwebhookconfigurations]
     resourceNames: [perdure-operator]
     verbs: [get, list, watch, patch]
 ---
@@ -61,6 +61,29 @@ kind: ClusterRoleBinding
 metadata: { name: perdure-ask-members }
 subjects: [{ kind: ServiceAccount, name: perdure-operator, namespace: perdure }]
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: perdure-ask-members }
+---
+# Aggregated into the default roles view, edit and admin.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: perdure-view
+  labels:
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+    rbac.authorization.k8s.io/aggregate-to-admin: "true"
+rules:
+  - apiGroups: [perdure.dev]
+    resources: [datapolicies]
+    verbs: [get, list, watch]
+---
+# Not aggregated: a user who can write a DataPolicy can override its gates. Bind it in the namespaces where a team should.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: perdure-edit-policies }
+rules:
+  - apiGroups: [perdure.dev]
+    resources: [datapolicies]
+    verbs: [get, list, watch, create, update, patch, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -109,7 +132,7 @@ spec:
           image: example/perdure:0.1.0
           command: [perdure, operator, --webhook, "9443"]
           ports: [{ name: webhook, containerPort: 9443 }]
-          readinessProbe: { tcpSocket: { port: webhook }, periodSeconds: 2 }
+          readinessProbe: { httpGet: { scheme: HTTPS, port: webhook, path: /readyz }, periodSeconds: 5, timeoutSeconds: 5 }
           # It answers until the Service leads here no more.
           lifecycle: { preStop: { sleep: { seconds: 5 } } }
           resources: { requests: { cpu: 10m, memory: 96Mi } }
@@ -134,10 +157,14 @@ spec:
   selector: { app.kubernetes.io/name: perdure-operator }
   ports: [{ port: 443, targetPort: webhook }]
 ---
-# What takes members away is asked about. Where no operator answers, nothing is held up.
+# Reviews deletes, evictions and updates that could take a member down.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
-metadata: { name: perdure-operator }
+metadata:
+  name: perdure-operator
+  annotations:
+    # The operator adds a copy of the webhook with failurePolicy Fail for the StatefulSets that have a DataPolicy.
+    perdure.dev/fail-closed: "true"
 webhooks:
   - name: members.perdure.dev
     admissionReviewVersions: [v1]
@@ -156,3 +183,21 @@ webhooks:
         expression: request.operation != 'CREATE' || request.name.matches('-[0-9]+$')
       - name: of-a-set
         expression: request.operation != 'DELETE' || (has(oldObject.metadata.ownerReferences) && oldObject.metadata.ownerReferences.exists(o, o.kind == 'StatefulSet'))
+---
+# Keeps the partition of a StatefulSet with a DataPolicy when a chart sets its own, and marks a pending rollout in the status.
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingWebhookConfiguration
+metadata: { name: perdure-operator }
+webhooks:
+  - name: partition.perdure.dev
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    # If a call fails, the validating webhook still denies the pod deletes that would follow.
+    failurePolicy: Ignore
+    timeoutSeconds: 3
+    clientConfig: { service: { name: perdure-operator, namespace: perdure, path: /mutate } }
+    rules:
+      - { apiGroups: [apps], apiVersions: [v1], resources: [statefulsets, statefulsets/status], operations: [UPDATE], scope: Namespaced }
+    matchConditions:
+      - name: partition-is-managed
+        expression: has(oldObject.metadata.annotations) && 'perdure.dev/partition' in oldObject.metadata.annotations

@@ -15,6 +15,8 @@ export interface Call {
   readonly user: UserInfo;
   /** Field manager. */
   readonly manager: string;
+  /** The field manager, if the request names one. */
+  readonly fieldManager?: string | undefined;
   readonly dryRun: boolean;
   readonly fieldValidation: FieldValidation;
   /** Takes a text for the `Warning` header. */

@@ -1,4 +1,5 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { systemClock } from '../base/clock.ts';
 import { isDataDirNamed, withCommon } from './common.ts';
 import { type ReachOptions, reach, reachFromPod } from './reach.ts';
 
@@ -6,18 +7,14 @@ export function registerOperator(program: Command): void {
   withCommon(
     program
       .command('operator')
-      .description('carry out the DataPolicies of any Kubernetes cluster; a Perdure carries out its own by itself'),
+      .description('run the DataPolicy controller on any Kubernetes cluster (built into perdure up)'),
   )
     .option('--context <context>', 'the cluster of this context of your kubeconfig')
     .option(
       '--kubeconfig <file>',
       'take the cluster from this kubeconfig; default: in a pod its own cluster, else KUBECONFIG',
     )
-    .option(
-      '--webhook <port>',
-      'also refuse, as the webhook of examples/operator/operator.yaml, what would take members away while their data say no',
-      portOf,
-    )
+    .option('--webhook <port>', 'serve the admission webhooks that block unsafe evictions, deletes and updates', portOf)
     .addOption(
       new Option('--release', 'once the operator is removed: set the partitions that it left to 0, and end').conflicts(
         'webhook',
@@ -42,16 +39,20 @@ async function operate(options: ReachOptions & OperatorOptions, command: Command
   const named = options.context !== undefined || options.kubeconfig !== undefined || isDataDirNamed(command);
   const own = named ? null : await reachFromPod();
   const { client, connection } = own ?? (await reach({ ...options, dataDirNamed: isDataDirNamed(command) }));
+  const stop = new AbortController();
+  const onProgress = (line: string): void => void process.stdout.write(`${new Date().toISOString()} ${line}\n`);
   try {
-    const tell = (text: string): boolean => process.stdout.write(`${new Date().toISOString()} ${text}\n`);
-    if (options.release) await (await import('./operator-release.ts')).releaseSets(client, tell);
-    else await (await import('./operator-run.ts')).runOperator(client, connection, tell, options, signalled());
+    const { releaseSets, runOperator } = await import('../operations/operator/index.ts');
+    if (options.release) return await releaseSets({ client, onProgress });
+    for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop.abort());
+    await runOperator({
+      ...{ client, clock: systemClock, signal: stop.signal, onProgress },
+      namespace: connection.namespace,
+      clusterName: connection.server,
+      webhookPort: options.webhook,
+      renewsCredentials: connection.currentToken !== undefined,
+    });
   } finally {
     client.close();
   }
 }
-
-const signalled = (): Promise<unknown> =>
-  new Promise((resolve) => {
-    for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, resolve);
-  });

@@ -42,7 +42,8 @@ export class LeaderElection {
   readonly #o: Required<LeaderElectionOptions>;
   #timer: Timer | null = null;
   #leading = false;
-  #stopped = true;
+  /** Grows when the lease is given up, so that a round in flight neither leads nor schedules another. */
+  #epoch = 0;
   #seen = { record: '', at: 0 };
   /** Ends a lead that could not be renewed, whatever is still on its way then. */
   #deadline: Timer | null = null;
@@ -58,14 +59,25 @@ export class LeaderElection {
   }
 
   start(): void {
-    this.#stopped = false;
     void this.#round();
   }
 
   /** Gives the lease up, so that another need not wait for it to run out. */
   async stop(): Promise<void> {
-    this.#stopped = true;
     this.#timer?.cancel();
+    await this.#release();
+  }
+
+  /** Gives the lease up and stays a candidate, after a pause in which any other candidate can take over. */
+  async resign(): Promise<void> {
+    if (!this.#leading) return;
+    this.#timer?.cancel();
+    this.#timer = this.#o.clock.setTimer(this.#o.leaseMs + 2 * this.#o.retryMs, () => void this.#round());
+    await this.#release();
+  }
+
+  async #release(): Promise<void> {
+    this.#epoch++;
     if (!this.#leading) return;
     this.#lose();
     try {
@@ -85,13 +97,14 @@ export class LeaderElection {
   }
 
   async #round(): Promise<void> {
+    const epoch = this.#epoch;
     const began = this.#o.clock.monotonic();
     const held = await this.#tryToHold().catch((error: unknown) => {
       // Another candidate was faster: nothing is wrong.
       if (!isStatus(error, 'Conflict') && !isStatus(error, 'AlreadyExists')) this.#o.onError(error);
       return false;
     });
-    if (this.#stopped) return;
+    if (epoch !== this.#epoch) return;
     if (held) this.#lead(began);
     this.#timer = this.#o.clock.setTimer(this.#o.retryMs, () => void this.#round());
   }

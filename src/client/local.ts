@@ -164,6 +164,7 @@ export class LocalClient implements Client {
       subresource,
       user: this.#user,
       manager: options?.fieldManager ?? this.#manager,
+      fieldManager: options?.fieldManager,
       dryRun: options?.dryRun === true,
       fieldValidation: IGNORE,
       warn: () => {},

@@ -8,15 +8,33 @@ import type { Guard, GuardedWrite } from '../operations/policy/index.ts';
  */
 export function judgeWith(guard: Guard | Promise<Guard | null>): Judge {
   let ready = guard instanceof Promise ? null : guard;
-  return (attributes) => {
-    const write = guardedWrite(attributes);
-    if (write === null) return null;
-    if (ready !== null) return ready.judge(write);
+  const withGuard = (use: (loaded: Guard) => Promise<void> | null): Promise<void> | null => {
+    if (ready !== null) return use(ready);
     return Promise.resolve(guard).then((loaded) => {
       ready = loaded;
-      return loaded?.judge(write) ?? undefined;
+      return (loaded && use(loaded)) ?? undefined;
     });
   };
+  return {
+    mutate: (attributes) => (isSetUpdate(attributes) ? withGuard((loaded) => amend(attributes, loaded)) : null),
+    validate(attributes) {
+      const write = guardedWrite(attributes);
+      return write === null ? null : withGuard((loaded) => loaded.judge(write));
+    },
+  };
+}
+
+const isSetUpdate = ({ kind: { definition }, operation }: Attributes): boolean =>
+  operation === 'UPDATE' && definition.group === 'apps' && definition.plural === 'statefulsets';
+
+function amend({ object, old, subresource, fieldManager, warn }: Attributes, guard: Guard): null {
+  if (object === null || old === null) return null;
+  const amendment = guard.amend({ old, next: object as unknown as typeof old, subresource, fieldManager });
+  // A section may be shared with the stored object, which is frozen.
+  for (const { section, field, value } of amendment?.changes ?? [])
+    object[section] = { ...object[section], [field]: value };
+  for (const warning of amendment?.warnings ?? []) warn(warning);
+  return null;
 }
 
 function guardedWrite(attributes: Attributes): GuardedWrite | null {

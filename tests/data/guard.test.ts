@@ -31,9 +31,7 @@ it('keeps the leader of two while the other does not run', async () => {
   db = await DataWorld.start({ guard: true, replicas: 2 });
   await db.fail('db-1');
   expect(await refusal(db.deletePod('db-0'))).toMatchObject({
-    message: expect.stringContaining(
-      'it holds the only copy of all data, as far as is known; what db-1 has is unknown',
-    ),
+    message: expect.stringContaining('one member at a time may be away, and db-1 is not Ready'),
   });
 });
 
@@ -96,6 +94,8 @@ it('does not forget a member that still answers', async () => {
     message: expect.stringContaining('it still answers'),
   });
   db.dataOf('db-1').silent = true;
+  expect((await refusal(db.deletePod('db-1', force)))?.message).toContain('it is Ready and does not say how it is');
+  await db.fail('db-1');
   expect(await refusal(db.deletePod('db-1', force))).toBeNull();
 });
 

@@ -18,7 +18,7 @@ spec:
         - name: operator
           command: [perdure, operator, --webhook, "9443"]
           ports: [{ name: webhook, containerPort: 9443 }]
-          readinessProbe: { tcpSocket: { port: webhook }, periodSeconds: 2 }
+          readinessProbe: { httpGet: { scheme: HTTPS, port: webhook, path: /readyz }, periodSeconds: 5, timeoutSeconds: 5 }
           # It answers until the Service leads here no more.
           lifecycle: { preStop: { sleep: { seconds: 5 } } }
           {{- include "perdure.container" . | nindent 10 }}

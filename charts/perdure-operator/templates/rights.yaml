@@ -15,7 +15,7 @@ rules:
   - apiGroups: [perdure.dev]
     resources: [dataprofiles]
     verbs: [list]
-  # The partition is all that is written.
+  # Only the partition and its annotation are written.
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [get, list, watch, patch]
@@ -29,9 +29,9 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
-  # To say by which authority the webhook is known.
+  # To write the CA bundle, the caller token and the list of protected StatefulSets.
   - apiGroups: [admissionregistration.k8s.io]
-    resources: [validatingwebhookconfigurations]
+    resources: [validatingwebhookconfigurations, mutatingwebhookconfigurations]
     resourceNames: [perdure-operator]
     verbs: [get, list, watch, patch]
 ---
@@ -63,6 +63,29 @@ metadata: { name: perdure-ask-members }
 subjects: [{ kind: ServiceAccount, name: perdure-operator, namespace: {{ quote $.Release.Namespace }} }]
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: perdure-ask-members }
 {{- end }}
+---
+# Aggregated into the default roles view, edit and admin.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: perdure-view
+  labels:
+    rbac.authorization.k8s.io/aggregate-to-view: "true"
+    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+    rbac.authorization.k8s.io/aggregate-to-admin: "true"
+rules:
+  - apiGroups: [perdure.dev]
+    resources: [datapolicies]
+    verbs: [get, list, watch]
+---
+# Not aggregated: a user who can write a DataPolicy can override its gates. Bind it in the namespaces where a team should.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: perdure-edit-policies }
+rules:
+  - apiGroups: [perdure.dev]
+    resources: [datapolicies]
+    verbs: [get, list, watch, create, update, patch, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

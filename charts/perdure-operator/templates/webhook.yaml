@@ -5,10 +5,14 @@ spec:
   selector: { app.kubernetes.io/name: perdure-operator }
   ports: [{ port: 443, targetPort: webhook }]
 ---
-# What takes members away is asked about.
+# Reviews deletes, evictions and updates that could take a member down.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
-metadata: { name: perdure-operator }
+metadata:
+  name: perdure-operator
+  annotations:
+    # The operator adds a copy of the webhook with failurePolicy Fail for the StatefulSets that have a DataPolicy.
+    perdure.dev/fail-closed: {{ quote .Values.webhook.failClosedWithPolicy }}
 webhooks:
   - name: members.perdure.dev
     admissionReviewVersions: [v1]
@@ -31,3 +35,25 @@ webhooks:
         expression: request.operation != 'CREATE' || request.name.matches('-[0-9]+$')
       - name: of-a-set
         expression: request.operation != 'DELETE' || (has(oldObject.metadata.ownerReferences) && oldObject.metadata.ownerReferences.exists(o, o.kind == 'StatefulSet'))
+---
+# Keeps the partition of a StatefulSet with a DataPolicy when a chart sets its own, and marks a pending rollout in the status.
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingWebhookConfiguration
+metadata: { name: perdure-operator }
+webhooks:
+  - name: partition.perdure.dev
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    # If a call fails, the validating webhook still denies the pod deletes that would follow.
+    failurePolicy: Ignore
+    timeoutSeconds: 3
+    clientConfig: { service: { name: perdure-operator, namespace: {{ quote $.Release.Namespace }}, path: /mutate } }
+    {{- with .Values.namespaces }}
+    namespaceSelector:
+      matchExpressions: [{ key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }} }]
+    {{- end }}
+    rules:
+      - { apiGroups: [apps], apiVersions: [v1], resources: [statefulsets, statefulsets/status], operations: [UPDATE], scope: Namespaced }
+    matchConditions:
+      - name: partition-is-managed
+        expression: has(oldObject.metadata.annotations) && 'perdure.dev/partition' in oldObject.metadata.annotations

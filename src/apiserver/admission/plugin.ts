@@ -28,13 +28,20 @@ export interface Attributes {
   readonly old: KubeObject | null;
   readonly user: UserInfo;
   readonly dryRun: boolean;
+  /** The field manager that an update names. */
+  readonly fieldManager?: string | undefined;
   /** What a delete asks for. */
   readonly deletion?: Deletion;
   warn(text: string): void;
 }
 
-/** Has the last word on a write, after all plugins, policies and webhooks: null at once where it has none. Refuses by rejecting. */
-export type Judge = (attributes: Attributes) => Promise<void> | null;
+/** Admission within this process, after all plugins, policies and webhooks. Both methods return null when there is nothing to wait for. */
+export interface Judge {
+  /** Changes the object in place. */
+  mutate(attributes: Attributes): Promise<void> | null;
+  /** Refuses by rejecting. */
+  validate(attributes: Attributes): Promise<void> | null;
+}
 
 /** Writes down what a stored object takes of a budget. */
 export type Booking = () => void;

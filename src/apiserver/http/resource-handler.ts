@@ -220,6 +220,7 @@ export class ResourceHandler {
       subresource: info.subresource,
       user: request.user,
       manager: options.fieldManager === '' ? managerOf(exchange.headers['user-agent']) : options.fieldManager,
+      fieldManager: options.fieldManager || undefined,
       dryRun: options.dryRun,
       fieldValidation: options.fieldValidation,
       warn: request.warnings.add,

@@ -132,6 +132,7 @@ async function changeOnce(
     old: live,
     user: call.user,
     dryRun: call.dryRun,
+    fieldManager: call.fieldManager,
     warn: call.warn,
   };
   core.admission.admit(attributes);

@@ -43,6 +43,7 @@ export function requestOf(attributes: Attributes, kind: ServedKind, uid: string)
     // Without what was not asked for.
     ...JSON.parse(JSON.stringify(attributes.deletion ?? {})),
     ...(dryRun ? { dryRun: ['All'] } : {}),
+    ...(attributes.fieldManager === undefined ? {} : { fieldManager: attributes.fieldManager }),
   };
   return {
     uid,

@@ -35,8 +35,16 @@ export class Webhooks {
     return this.#post(addressOf(core, hook), body, timeoutSeconds * 1000);
   }
 
-  /** One after the other; each sees what those before it changed. `again` runs the server's own plugins on what was changed. */
+  /** `again` runs the server's own plugins on what was changed. */
   mutate(attributes: Attributes, again: () => void): Promise<void> | null {
+    const heard = this.#mutating(attributes, again);
+    const { judge } = this;
+    if (judge === null || heard === null) return judge?.mutate(attributes) ?? heard;
+    return heard.then(() => judge.mutate(attributes) ?? undefined);
+  }
+
+  /** One after the other; each sees what those before it changed. */
+  #mutating(attributes: Attributes, again: () => void): Promise<void> | null {
     if (!anyHooks(attributes.core, 'mutating')) return null;
     const seen = withScale(attributes);
     const matches = hooksFor('mutating', seen);
@@ -71,8 +79,8 @@ export class Webhooks {
   validate(attributes: Attributes): Promise<void> | null {
     const heard = this.#validating(attributes);
     const { judge } = this;
-    if (judge === null || heard === null) return judge?.(attributes) ?? heard;
-    return heard.then(() => judge(attributes) ?? undefined);
+    if (judge === null || heard === null) return judge?.validate(attributes) ?? heard;
+    return heard.then(() => judge.validate(attributes) ?? undefined);
   }
 
   /** All at once; of those that refuse the first in line is told. */

@@ -14,7 +14,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import { isStatus, StatusError } from '../../schema/status.ts';
 import { DATA_PROFILES } from '../data/profile.ts';
-import { AT_REST, DATA_POLICIES, LET_GO_ANNOTATION } from '../policy/policy.ts';
+import { AT_REST, DATA_POLICIES, LET_GO_ANNOTATION, PARTITION_ANNOTATION } from '../policy/policy.ts';
 import type { Container, Pod, StatefulSet } from '../why/observed.ts';
 
 const ROLES = { ...CLUSTER_ROLES, resource: 'roles' };
@@ -183,6 +183,8 @@ function ownPartitionLeftOut(set: KubeObject, hasPolicy: boolean): KubeObject {
 /** The namespace is chosen when it is restored. There an owner that is missing would get it deleted, and nobody ends a finalizer. */
 function placeless(object: KubeObject): KubeObject {
   const { namespace: _, ownerReferences: __, finalizers: ___, annotations, ...metadata } = object.metadata;
-  const kept = Object.entries(annotations ?? {}).filter(([key]) => key !== LET_GO_ANNOTATION);
+  const kept = Object.entries(annotations ?? {}).filter(
+    ([key]) => key !== LET_GO_ANNOTATION && key !== PARTITION_ANNOTATION,
+  );
   return { ...object, metadata: { ...metadata, ...(kept.length > 0 && { annotations: Object.fromEntries(kept) }) } };
 }

@@ -103,6 +103,9 @@ export async function askFor(
 const numberOf = (text: string | null | undefined): number | null =>
   text === null || text === undefined || !/^\d+(\.\d+)?$/.test(text) ? null : Number(text);
 
+const booleanOf = (text: string | null): boolean | null =>
+  text === 'true' || text === 'false' ? text === 'true' : null;
+
 async function factsOf(
   pod: Pod,
   container: Container | undefined,
@@ -110,7 +113,10 @@ async function factsOf(
   door: Door,
   now: () => number,
 ): Promise<MemberFacts> {
-  const found: Partial<Record<FactName, string | null>> = {};
+  // If the query for it fails, it is unknown rather than unreported.
+  const found: Partial<Record<FactName, string | null>> = profile.observe.some(({ facts }) => 'persistent' in facts)
+    ? { persistent: null }
+    : {};
   let silent: string | undefined;
   for (const ask of profile.observe) {
     try {
@@ -133,6 +139,9 @@ async function factsOf(
     format: found.format ?? null,
     voters: numberOf(found.voters),
     ...(found.id === undefined ? {} : { id: found.id }),
+    ...(found.learner === 'true' && { learner: true }),
+    ...(found.persistent !== undefined && { persistent: booleanOf(found.persistent) }),
+    ...(typeof found.directory === 'string' && { directory: found.directory }),
     at: now(),
     ...(silent === undefined ? {} : { silent }),
   };

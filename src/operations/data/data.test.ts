@@ -122,6 +122,11 @@ describe('facts', () => {
     expect(extract({ members: [1, 2, 3] }, { count: '.members' })).toBe('3');
   });
 
+  it('count no learner of etcd as a voter', () => {
+    const { voters } = PROFILES.find(({ name }) => name === 'etcd')!.observe[1]!.facts;
+    expect(extract({ members: [{ ID: '1' }, { ID: '2', isLearner: true }] }, voters!)).toBe('1');
+  });
+
   it.each([
     [
       'patroni',
@@ -145,13 +150,22 @@ describe('facts', () => {
     ],
     [
       'redis',
-      'redis_version:7.0.15\r\nrole:slave\r\nslave_read_repl_offset:84\r\nslave_repl_offset:70\r\nmaster_repl_offset:70\r\nconfig-epoch\n4\nmaster0:name=m,status=ok,address=r-0:6379,slaves=2,sentinels=3\r\n',
-      { role: 'follower', term: '4', received: '84', applied: '70', version: '7.0.15', voters: '3' },
+      'redis_version:7.0.15\r\nrole:slave\r\nslave_read_repl_offset:84\r\nslave_repl_offset:70\r\nmaster_repl_offset:70\r\nconfig-epoch\n4\nmaster0:name=m,status=ok,address=r-0:6379,slaves=2,sentinels=3\r\npersistent:false\ndirectory=/data\n',
+      {
+        role: 'follower',
+        term: '4',
+        received: '84',
+        applied: '70',
+        version: '7.0.15',
+        voters: '3',
+        persistent: 'false',
+        directory: '/data',
+      },
     ],
     [
       'etcd',
       { header: { member_id: '7' }, leader: '8', isLearner: true, raftTerm: '2', raftIndex: '9', version: '3.5.21' },
-      { role: null, term: '2', received: '9', applied: null, version: '3.5.21', id: '7' },
+      { role: null, term: '2', received: '9', applied: null, version: '3.5.21', id: '7', learner: 'true' },
     ],
   ])('are read from what %s answers', (name, answer, facts) => {
     const [ask] = PROFILES.find((profile) => profile.name === name)!.observe;

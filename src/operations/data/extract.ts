@@ -12,7 +12,7 @@ function valueAt(answer: unknown, path: string): unknown {
 }
 
 /** One fact out of an answer; null when it is not in there: unknown, never a default. */
-export function extract(answer: unknown, { json, match, same, count, unless, map }: Extraction): string | null {
+export function extract(answer: unknown, { json, match, same, count, except, unless, map }: Extraction): string | null {
   if (unless !== undefined && valueAt(answer, unless) === true) return null;
   let found: unknown = answer;
   if (json !== undefined) {
@@ -23,7 +23,8 @@ export function extract(answer: unknown, { json, match, same, count, unless, map
     found = one === undefined || other === undefined ? undefined : one === other;
   } else if (count !== undefined) {
     const list = valueAt(answer, count);
-    found = Array.isArray(list) ? list.length : undefined;
+    const isCounted = (item: unknown): boolean => except === undefined || valueAt(item, except) !== true;
+    found = Array.isArray(list) ? list.filter(isCounted).length : undefined;
   }
   if (match !== undefined)
     found =

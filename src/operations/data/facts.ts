@@ -14,6 +14,12 @@ export interface MemberFacts {
   readonly voters: number | null;
   /** How the database calls it, where that is not the name of its pod. */
   readonly id?: string | null;
+  /** True: it copies the log and has no vote. This and the next two are absent where the profile does not report them. */
+  readonly learner?: boolean;
+  /** Whether it writes its data to disk. */
+  readonly persistent?: boolean | null;
+  /** Where it writes its data, as a path in its container. */
+  readonly directory?: string;
   /** When it was asked, milliseconds. */
   readonly at: number;
   /** Why it did not answer. */

@@ -21,11 +21,11 @@ export function lagsOf(
 }
 
 /**
- * The members that may not stop now: without them data is in no other place that is known, or the others have no majority.
+ * The members that may not stop now: without them data is in no other place that is known, or the others that are current have no majority.
  * A member whose state is unknown holds no copy and has no vote. `maxLag`: what a copy may lack.
  */
 export function neededMembers(data: DataOfSet, maxLag = 0): readonly Needed[] {
-  return data.votes ? neededVoters(data) : onlyCopies(data, maxLag);
+  return data.votes ? neededVoters(data, maxLag) : onlyCopies(data, maxLag);
 }
 
 /** The same of one member; null where it does not say how it is. */
@@ -34,20 +34,34 @@ export function mayStop({ name, role, received }: MemberFacts, data: DataOfSet, 
   return !neededMembers(data, maxLag).some((needed) => needed.name === name);
 }
 
-/** Why those that answer are no majority once `fewer` of them stop; null: they are one. */
-export function withoutMajority({ members }: DataOfSet, fewer: 0 | 1): string | null {
-  const known = members.filter(({ role }) => role !== null).length;
-  const voters = Math.max(members.length, ...members.map(({ voters: count }) => count ?? 0));
-  const majority = Math.floor(voters / 2) + 1;
-  if (voters < 2 || known - fewer >= majority) return null;
-  return known < majority
-    ? `only ${known} of ${counted(voters, 'voter')} answer, and ${majority} are needed`
-    : `${known} of ${counted(voters, 'voter')} answer, and all of them are needed`;
+/** Whether a voter could acknowledge the next write. One whose database reports no positions is taken to be current. */
+function isCurrent(member: MemberFacts, data: DataOfSet, maxLag: number): boolean {
+  const term = newestTerm(data.members);
+  const { received } = lagsOf(member, data);
+  if (received === null) return data.members.every((other) => other.received === null);
+  return (member.term ?? term) === term && received <= maxLag;
 }
 
-function neededVoters(data: DataOfSet): readonly Needed[] {
-  const says = withoutMajority(data, 1);
-  return says === null ? [] : data.members.filter(({ role }) => role !== null).map(({ name }) => ({ name, says }));
+/** Why the other voters are no majority with current data once this member stops; null if they are one. Learners do not count. */
+export function withoutMajority(data: DataOfSet, stopping: string, maxLag: number): string | null {
+  const members = data.members.filter(({ learner }) => learner !== true);
+  const voters = Math.max(members.length, ...members.map(({ voters: count }) => count ?? 0));
+  const majority = Math.floor(voters / 2) + 1;
+  const answering = members.filter(({ role }) => role !== null);
+  const staying = answering.filter(({ name }) => name !== stopping);
+  const behind = staying.filter((member) => !isCurrent(member, data, maxLag)).map(({ name }) => name);
+  if (voters < 2 || staying.length - behind.length >= majority) return null;
+  const answer = `${answering.length} of ${counted(voters, 'voter')} answer`;
+  if (answering.length < majority) return `only ${answer}, and ${majority} are needed`;
+  if (staying.length < majority) return `${answer}, and all of them are needed`;
+  return `without it only ${staying.length - behind.length} of ${voters} voters would have current data, and ${majority} are needed: ${listed(behind)} ${behind.length === 1 ? 'is' : 'are'} behind`;
+}
+
+function neededVoters(data: DataOfSet, maxLag: number): readonly Needed[] {
+  return data.members.flatMap(({ name, role, learner }) => {
+    const says = role === null || learner === true ? null : withoutMajority(data, name, maxLag);
+    return says === null ? [] : [{ name, says }];
+  });
 }
 
 function onlyCopies(data: DataOfSet, maxLag: number): readonly Needed[] {

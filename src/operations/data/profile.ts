@@ -7,7 +7,18 @@ export const DATA_PROFILES: ResourceId = { group: 'perdure.dev', version: 'v1alp
 /** Names the profile of a set whose images do not tell. */
 export const PROFILE_ANNOTATION = 'perdure.dev/data-profile';
 
-export type FactName = 'role' | 'term' | 'received' | 'applied' | 'version' | 'format' | 'voters' | 'id';
+export type FactName =
+  | 'role'
+  | 'term'
+  | 'received'
+  | 'applied'
+  | 'version'
+  | 'format'
+  | 'voters'
+  | 'id'
+  | 'learner'
+  | 'persistent'
+  | 'directory';
 
 /** Where a fact stands in an answer. */
 export interface Extraction {
@@ -19,6 +30,8 @@ export interface Extraction {
   readonly same?: readonly [string, string];
   /** Counts the items of the list at this path. */
   readonly count?: string;
+  /** With `count`: a path within each item. Items where its value is true are not counted. */
+  readonly except?: string;
   /** A path: where its value is true, the fact is unknown. */
   readonly unless?: string;
   /** The words of the database for ours; what is not in it is unknown. */

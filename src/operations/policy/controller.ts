@@ -12,10 +12,16 @@ import { decide, needsAnswers } from './decide.ts';
 import { type Decision, type HandOver, HELD } from './decision.ts';
 import { type Found, Look, type LookOptions } from './look.ts';
 import { areMembersNews } from './members.ts';
-import { isPartitionOurs, writePartition } from './partition.ts';
+import {
+  isPartitionManaged,
+  ownsPartitionField,
+  recordedPartition,
+  releasePartition,
+  writePartition,
+} from './partition.ts';
 import { DATA_POLICIES, type DataPolicy, LET_GO_ANNOTATION } from './policy.ts';
 import { type KnownLeader, ROLE_LABEL, rolesDue } from './roles.ts';
-import { leadersOf, type Seen } from './seen.ts';
+import { isObserved, leadersOf, type Seen } from './seen.ts';
 import { keepServices } from './services.ts';
 import { hasServices, phaseOf, statusAfter, withAnswers, withServices } from './status.ts';
 import { storeNews, storeStatus } from './store.ts';
@@ -72,7 +78,7 @@ export class DataPolicies {
       },
     });
     const ofPolicy = (set: KubeObject): void => {
-      if (this.#policies.byKey(keyOf(set)) !== undefined || isPartitionOurs(set)) add(set);
+      if (this.#policies.byKey(keyOf(set)) !== undefined || isPartitionManaged(set)) add(set);
     };
     sets.on({ add: ofPolicy, update: ofPolicy, delete: ofPolicy });
     this.#queue.start();
@@ -101,7 +107,7 @@ export class DataPolicies {
     const [policy, set] = await Promise.all([this.#look.policy(namespace, name), this.#look.set(namespace, name)]);
     if (policy === null) {
       this.#asked.delete(key);
-      if (set !== null && isPartitionOurs(set)) await writePartition(client, set, 0);
+      if (set !== null && isPartitionManaged(set)) await releasePartition(client, set);
       return undefined;
     }
     if (set === null) {
@@ -176,7 +182,8 @@ export class DataPolicies {
 
   async #act(found: Found, { partition, remove, handOver, strikeOff, forget }: Decision): Promise<void> {
     const { client } = this.#options;
-    if (partition !== undefined) await writePartition(client, found.set, partition);
+    const wanted = partition ?? (needsAdoption(found) ? found.seen.facts.partition : undefined);
+    if (wanted !== undefined) await writePartition(client, found.set, wanted);
     if (remove !== undefined) {
       const { namespace = '' } = found.set.metadata;
       await client.delete({ ...PODS, namespace }, remove.member, { preconditions: { uid: remove.uid } });
@@ -216,6 +223,13 @@ export class DataPolicies {
     await this.#warn(before, `${handOver.from} has not handed over${failure === undefined ? '' : `: ${failure}`}`);
   }
 }
+
+/** Whether the partition lacks its annotation or still has us as its field manager, as after an upgrade of the operator. */
+const needsAdoption = ({ set, seen: { spec, facts } }: Found): boolean =>
+  !spec.paused &&
+  !facts.onDelete &&
+  (recordedPartition(set) === undefined || ownsPartitionField(set)) &&
+  isObserved(facts);
 
 /** Our own words in the status are none; that somebody has leave to go is. */
 const isNews = (policy: DataPolicy, before: DataPolicy): boolean =>

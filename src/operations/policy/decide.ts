@@ -1,8 +1,9 @@
 import { parseTime } from '../../base/time.ts';
-import { isTerminating, revisionLabel } from '../why/facts/pod-facts.ts';
+import { isTerminating } from '../why/facts/pod-facts.ts';
 import type { Member } from '../why/facts/set-facts.ts';
 import { counted } from '../why/words.ts';
 import { type Decision, handsOver, held, lapsed, overdue, permitFor, type Under } from './decision.ts';
+import { firstAhead, lowestSafePartition, outdatedOf } from './fence.ts';
 import { forget } from './forget.ts';
 import { updateGate } from './gates.ts';
 import { type Judged, judgePermit } from './permit.ts';
@@ -19,22 +20,13 @@ export function needsAnswers({ facts, status, spec }: Omit<Seen, 'data'>): boole
   return status.permit !== undefined || (!spec.paused && !facts.onDelete && due > 0);
 }
 
-const outdatedOf = ({ members, updateRevision }: Seen['facts']): readonly Member[] =>
-  members.filter(({ pod }) => pod !== null && revisionLabel(pod) !== updateRevision);
-
-/** From which member on all have left the current revision, or -1. Below the partition they would come back with it. */
-function firstAhead({ members, currentRevision }: Seen['facts']): number {
-  const last = members.findLastIndex(({ pod }) => pod !== null && revisionLabel(pod) === currentRevision);
-  return members.findIndex(({ pod }, index) => index > last && pod !== null);
-}
-
 /**
  * The next step of a scale-down or a rollout: from the highest ordinal down, one member at a time, the next when the one before is
  * back and well. A member is updated by a partition that is lowered to it; at rest the partition is above all.
  */
 export function decide(seen: Seen): Decision {
   const judged = judgePermit(seen);
-  const decision = nextStep(seen, judged);
+  const decision = withSafePartition(nextStep(seen, judged), seen);
   // Whatever becomes of the permit, those that are away beside it are not forgotten.
   const [first, ...others] = judged.permit?.beside ?? [];
   if (first === undefined) return decision;
@@ -44,6 +36,12 @@ export function decide(seen: Seen): Decision {
     permit:
       permit === undefined ? permitFor(first, null, 'Stop', seen, others) : { ...permit, beside: [first, ...others] },
   };
+}
+
+function withSafePartition(decision: Decision, { facts, spec }: Seen): Decision {
+  if (decision.partition !== undefined || spec.paused || facts.onDelete || !isObserved(facts)) return decision;
+  const partition = lowestSafePartition(facts, decision.permit);
+  return facts.partition < partition ? { ...decision, partition } : decision;
 }
 
 function nextStep(seen: Seen, { permit, waits, tells }: Judged): Decision {

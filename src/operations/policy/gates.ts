@@ -5,6 +5,7 @@ import type { Member } from '../why/facts/set-facts.ts';
 import type { Pod } from '../why/observed.ts';
 import { listed } from '../why/words.ts';
 import type { HandOver } from './decision.ts';
+import { lossOnRestart } from './restart-loss.ts';
 import { away, formatBarrier, leadersOf, type Seen, saidBy, unwell } from './seen.ts';
 
 /** Each try may stop writes for a moment. */
@@ -26,7 +27,17 @@ export function updateGate(next: Member, seen: Seen): string | HandOver | null {
   if (closed !== null) return closed;
   const barrier = formatBarrier([next.name], seen);
   if (barrier !== null) return `${barrier}. Go on to an image that reads it, or restore a backup of before`;
-  return leadersOf(seen).includes(next.name) ? leaderGate(next, seen) : null;
+  return leadersOf(seen).includes(next.name) ? leaderGate(next, seen) : possibleLeaderGate(next, seen);
+}
+
+/** A Ready member that does not answer may be the leader, if no other member is. */
+function possibleLeaderGate({ name, pod }: Member, seen: Seen): string | null {
+  const { pauseBeforeLeader, allowDataLoss } = seen.spec;
+  const said = saidBy(name, seen);
+  if (pod === null || !isReady(pod) || said?.role != null || leadersOf(seen).length > 0) return null;
+  const unknown = 'it does not report its state and may be the leader';
+  if (pauseBeforeLeader) return `${unknown}, and rollout.pauseBeforeLeader is set`;
+  return said?.persistent === null && !allowDataLoss ? `${unknown}; whether it persists its data is unknown` : null;
 }
 
 /** Followers that lack the same seem to lack nothing while their leader is silent. */
@@ -37,10 +48,12 @@ export function withoutLeader(seen: Seen): string | null {
 }
 
 /** Why the others cannot do without a member. While it is Ready it may vote, though it cannot be asked. */
-export function whyNeeded(pod: Pod, data: DataOfSet): string | null {
+export function whyNeeded(pod: Pod, data: DataOfSet, maxLag: number): string | null {
   const isIt = ({ name }: { readonly name: string }): boolean => name === pod.metadata.name;
-  if (data.votes && isReady(pod) && data.members.find(isIt)?.role == null) return withoutMajority(data, 0);
-  return neededMembers(data).find(isIt)?.says ?? null;
+  const said = data.members.find(isIt);
+  if (said?.learner === true) return null;
+  if (data.votes && isReady(pod) && said?.role == null) return withoutMajority(data, pod.metadata.name ?? '', maxLag);
+  return neededMembers(data, data.votes ? maxLag : 0).find(isIt)?.says ?? null;
 }
 
 /** Whether all others are well, and enough without this one. */
@@ -57,7 +70,7 @@ function othersGate(next: Member, seen: Seen): string | null {
   const unled = facts.members.length > 1 ? withoutLeader(seen) : null;
   if (unled !== null) return unled;
   if (!data.votes || spec.allowDowntime) return null;
-  const why = next.pod === null ? null : whyNeeded(next.pod, data);
+  const why = next.pod === null ? null : whyNeeded(next.pod, data, spec.maxLag);
   return why === null ? null : `${why} (rollout.allowDowntime lets it go)`;
 }
 
@@ -70,8 +83,10 @@ function leaderGate(next: Member, seen: Seen): HandOver | string | null {
   const others = facts.members.filter((member) => member !== next);
   const later = others.filter(({ pod }) => pod !== null && revisionLabel(pod) !== facts.updateRevision);
   if (spec.pauseBeforeLeader) return 'it leads, and rollout.pauseBeforeLeader is set';
-  if (others.length === 0) return null;
+  const loss = next.pod === null ? null : lossOnRestart(next.pod, seen);
+  if (others.length === 0) return loss;
   if (!canHandOver(next.name, seen)) {
+    if (loss !== null) return loss;
     // Where the members vote they choose another by themselves.
     if (later.length === 0 || spec.allowDowntime || data?.votes === true) return null;
     return `it leads, and would be updated before ${listed(later.map(({ name }) => name))}. ${profile?.name} cannot hand over: make ${later[0]!.name} the leader, or set rollout.allowDowntime`;

@@ -3,6 +3,7 @@ import type { InformerFactory } from '../../client/informer-factory.ts';
 import { controllerOf, keyOf, objectKey } from '../../client/meta.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { forbidden, isStatus, StatusError } from '../../schema/status.ts';
+import { type Amendment, amendSetUpdate, type SetUpdate } from './amend.ts';
 import { type HandOver, handOverNews, letGoCommand } from './decision.ts';
 import { type Found, Look, type LookOptions } from './look.ts';
 import { ALL_THE_SAME, DATA_POLICIES, type DataPolicy, type PolicyStatus } from './policy.ts';
@@ -41,7 +42,11 @@ const NODES = /^system:node(:|$)/;
 const CONTROLLERS = /^system:(?!serviceaccount:(?!kube-system:))/;
 
 interface GuardOptions extends LookOptions {
-  readonly informers: InformerFactory;
+  /**
+   * A cache that spares a read for StatefulSets without a policy. Pass it only inside the API server's process: a watch over a
+   * network can stall, and a policy that is missing from the cache would protect nothing.
+   */
+  readonly informers?: InformerFactory;
   readonly onError?: ((key: string, error: unknown) => void) | undefined;
 }
 
@@ -49,30 +54,35 @@ interface GuardOptions extends LookOptions {
 export class Guard {
   readonly #options: GuardOptions;
   readonly #look: Look;
-  readonly #policies: Informer<DataPolicy>;
+  readonly #policies: Informer<DataPolicy> | undefined;
   /** Sets whose leader is being asked to hand over: a client that tries again does not have it asked twice. */
   readonly #handing = new Set<string>();
 
   constructor(options: GuardOptions) {
     this.#options = options;
     this.#look = new Look(options);
-    this.#policies = options.informers.informer<DataPolicy>(DATA_POLICIES);
+    this.#policies = options.informers?.informer<DataPolicy>(DATA_POLICIES);
   }
 
-  /** Whether there is a policy at all: without one nothing has to be looked up. */
-  get hasSay(): boolean {
-    return this.#policies.size > 0;
+  #mayHavePolicy(key: string): boolean {
+    return this.#policies === undefined || this.#policies.byKey(key) !== undefined;
+  }
+
+  /** How mutating admission changes an update of a StatefulSet. */
+  amend(update: Omit<SetUpdate, 'now'>): Amendment | null {
+    // A condition of ours is removed from the status even after the policy is gone.
+    if (update.subresource !== 'status' && !this.#mayHavePolicy(keyOf(update.old))) return null;
+    return amendSetUpdate({ ...update, now: this.#options.clock.now() });
   }
 
   /** Null at once where no policy has a say. Rejects with what the client is told. */
   judge(write: GuardedWrite): Promise<void> | null {
-    if (!this.hasSay) return null;
     const { object, kind, user } = write;
-    if (kind === 'update') return this.#policies.byKey(keyOf(object)) === undefined ? null : this.#judgeChange(write);
+    if (kind === 'update') return this.#mayHavePolicy(keyOf(object)) ? this.#judgeChange(write) : null;
     const owner = controllerOf(object);
     if (owner?.kind !== 'StatefulSet' || NODES.test(user)) return null;
     const key = objectKey(object.metadata.namespace, owner.name);
-    return this.#policies.byKey(key) === undefined ? null : this.#judgeStop(write, owner.name);
+    return this.#mayHavePolicy(key) ? this.#judgeStop(write, owner.name) : null;
   }
 
   async #answered(found: Found): Promise<Seen> {

@@ -1,24 +1,64 @@
 import { isRecord } from '../../base/json.ts';
 import type { Client } from '../../client/client.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
-import type { KubeObject } from '../../schema/object.ts';
+import type { KubeObject, ManagedFieldsEntry } from '../../schema/object.ts';
+import { isStatus } from '../../schema/status.ts';
+import { PARTITION_ANNOTATION } from './policy.ts';
 
-/** By this name we own the partition of a set: where its policy is gone, only what is ours is taken back. */
-const MANAGER = 'perdure-data-policy';
+/** The field manager of the policy controller's writes to a StatefulSet. */
+export const PARTITION_MANAGER = 'perdure-data-policy';
 const PATH = ['f:spec', 'f:updateStrategy', 'f:rollingUpdate', 'f:partition'];
 
-export async function writePartition(client: Client, set: KubeObject, partition: number): Promise<void> {
-  const { namespace = '', name = '', resourceVersion } = set.metadata;
-  const spec = { updateStrategy: { rollingUpdate: { partition } } };
-  const patch = { metadata: { resourceVersion }, spec };
-  await client.patch({ ...STATEFUL_SETS, namespace }, name, 'merge', patch, '', { fieldManager: MANAGER });
+export const partitionOf = ({ spec }: KubeObject): number => spec?.updateStrategy?.rollingUpdate?.partition ?? 0;
+
+/** The partition that the policy controller last wrote; undefined if it does not manage this StatefulSet. */
+export function recordedPartition({ metadata }: KubeObject): number | undefined {
+  const text = metadata.annotations?.[PARTITION_ANNOTATION] ?? '';
+  return /^\d{1,9}$/.test(text) ? Number(text) : undefined;
 }
 
-/** Whether the partition that stands in a set was written by us, and by nobody since. */
-export function isPartitionOurs({ spec, metadata }: KubeObject): boolean {
-  if (!((spec?.updateStrategy?.rollingUpdate?.partition ?? 0) > 0)) return false;
-  return (metadata.managedFields ?? []).some(({ manager, fieldsV1 }) => {
-    const owned = PATH.reduce<unknown>((fields, step) => (isRecord(fields) ? fields[step] : undefined), fieldsV1);
-    return manager === MANAGER && owned !== undefined;
+const holdsPartition = ({ manager, fieldsV1 }: ManagedFieldsEntry): boolean =>
+  manager === PARTITION_MANAGER &&
+  PATH.reduce<unknown>((fields, step) => (isRecord(fields) ? fields[step] : undefined), fieldsV1) !== undefined;
+
+/** Whether `managedFields` names the controller as an owner of the partition, so that a server-side apply of it would conflict. */
+export const ownsPartitionField = ({ metadata }: KubeObject): boolean =>
+  (metadata.managedFields ?? []).some(holdsPartition);
+
+/** Whether the controller has left anything on this StatefulSet that must be removed with its policy. */
+export const isPartitionManaged = (set: KubeObject): boolean =>
+  recordedPartition(set) !== undefined || (partitionOf(set) > 0 && ownsPartitionField(set));
+
+/** Sets the partition, provided that the StatefulSet has not changed since it was read. */
+export const writePartition = (client: Client, set: KubeObject, partition: number): Promise<void> =>
+  patchPartition(client, set, partition, String(partition));
+
+/** Returns rollouts to Kubernetes. A partition that another client has written since stays. */
+export function releasePartition(client: Client, set: KubeObject): Promise<void> {
+  const isOurs = recordedPartition(set) === partitionOf(set) || ownsPartitionField(set);
+  return patchPartition(client, set, isOurs ? 0 : partitionOf(set), null);
+}
+
+async function patchPartition(client: Client, set: KubeObject, partition: number, record: string | null) {
+  const { namespace = '', name = '', resourceVersion } = set.metadata;
+  const target = { ...STATEFUL_SETS, namespace };
+  const options = { fieldManager: PARTITION_MANAGER };
+  const patch = {
+    metadata: { resourceVersion, annotations: { [PARTITION_ANNOTATION]: record } },
+    ...(partition !== partitionOf(set) && { spec: { updateStrategy: { rollingUpdate: { partition } } } }),
+  };
+  const written = await client.patch(target, name, 'merge', patch, '', options);
+  // A chart that sets the partition must still apply without a conflict, so the field is left without an owner.
+  // The mutating webhook does that within the write above; this is for clusters without it.
+  const index = (written.metadata.managedFields ?? []).findIndex(holdsPartition);
+  if (index < 0) return;
+  const path = `/metadata/managedFields/${index}`;
+  const disown = [
+    { op: 'test', path: `${path}/manager`, value: PARTITION_MANAGER },
+    { op: 'remove', path },
+  ];
+  await client.patch(target, name, 'json', disown, '', options).catch((error: unknown) => {
+    // The entries were reordered by another write, which also triggers the next attempt.
+    if (!isStatus(error, 'Invalid')) throw error;
   });
 }

@@ -7,6 +7,9 @@ export const DATA_POLICIES: ResourceId = { group: 'perdure.dev', version: 'v1alp
 /** On a DataPolicy: the member (or, for its scale and its template, the set) that may go once, whatever the gates say. */
 export const LET_GO_ANNOTATION = 'perdure.dev/let-go';
 
+/** On a StatefulSet: the partition that its DataPolicy last wrote. */
+export const PARTITION_ANNOTATION = 'perdure.dev/partition';
+
 /** What follows in a message is the override; before it stand the reason and the way out. */
 export const ALL_THE_SAME = ' To let it go once all the same: ';
 
@@ -29,6 +32,8 @@ export interface PolicySpec {
   readonly soakMs: number;
   readonly pauseBeforeLeader: boolean;
   readonly allowDowntime: boolean;
+  /** Restart a leader that would come back without its data, as suits a cache. */
+  readonly allowDataLoss: boolean;
 }
 
 /** The right of one member to be away. There is one for a set, stored before the act it is for. */
@@ -118,5 +123,6 @@ export function policySpec({ spec }: KubeObject): PolicySpec {
     soakMs: numberOr(rollout.soakSeconds, 10) * 1000,
     pauseBeforeLeader: rollout.pauseBeforeLeader === true,
     allowDowntime: rollout.allowDowntime === true,
+    allowDataLoss: rollout.allowDataLoss === true,
   };
 }

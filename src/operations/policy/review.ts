@@ -4,7 +4,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { isStatus, type Status } from '../../schema/status.ts';
 import { type Guard, type GuardedWrite, Refusal } from './guard.ts';
 
-/** What a validating webhook is asked (admission.k8s.io/v1 AdmissionReview), as far as it matters here. */
+/** What an admission webhook is asked (admission.k8s.io/v1 AdmissionReview), as far as it matters here. */
 export interface Review {
   readonly apiVersion: string;
   readonly kind: string;
@@ -18,7 +18,7 @@ export interface Review {
     readonly oldObject: KubeObject | null;
     readonly userInfo: { readonly username?: string };
     readonly dryRun?: boolean;
-    readonly options: { readonly gracePeriodSeconds?: number } | null;
+    readonly options: { readonly gracePeriodSeconds?: number; readonly fieldManager?: string } | null;
   };
 }
 
@@ -66,7 +66,7 @@ export async function answerReview(review: Review, guard: Guard, client: Client)
     ...{ apiVersion, kind },
     response: { uid: request.uid, allowed: refusal === undefined, ...(refusal && { status: refusal.status }) },
   });
-  const write = guard.hasSay ? await writeOf(review, client).catch(unlessGone) : null;
+  const write = await writeOf(review, client).catch(unlessGone);
   try {
     if (write !== null) await guard.judge(write);
     return answer();
@@ -74,4 +74,15 @@ export async function answerReview(review: Review, guard: Guard, client: Client)
     if (error instanceof Refusal) return answer(error);
     throw error;
   }
+}
+
+/** Answers an API server as its mutating webhook. Reads and writes nothing. */
+export function answerMutatingReview({ apiVersion, kind, request }: Review, guard: Guard): object {
+  const { uid, resource, subResource: subresource = '', object: next, oldObject: old, options } = request;
+  const isSetUpdate = resource.resource === 'statefulsets' && next !== null && old !== null;
+  const amendment = isSetUpdate ? guard.amend({ old, next, subresource, fieldManager: options?.fieldManager }) : null;
+  const { changes = [], warnings = [] } = amendment ?? {};
+  const patch = changes.map(({ section, field, value }) => ({ op: 'add', path: `/${section}/${field}`, value }));
+  const patched = { patchType: 'JSONPatch', patch: Buffer.from(JSON.stringify(patch)).toString('base64') };
+  return { apiVersion, kind, response: { uid, allowed: true, warnings, ...(patch.length > 0 && patched) } };
 }

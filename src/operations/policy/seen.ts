@@ -35,7 +35,7 @@ export const isMadeAnew = (index: number, facts: SetFacts): boolean =>
   !isObserved(facts) || index >= facts.partition || facts.currentRevision === facts.updateRevision;
 
 /** Why a member does not serve, as far as Kubernetes knows. */
-export function away({ name, pod }: Member, { facts, now }: Seen): string | null {
+export function away({ name, pod }: Member, { facts, now }: Omit<Seen, 'data'>): string | null {
   if (pod === null) return `${name} has no pod`;
   if (isTerminating(pod)) return `${name} is ending`;
   return isAvailable(pod, facts.minReadySeconds, now) ? null : `${name} is not Ready`;

@@ -75,11 +75,13 @@ function struckOff(name: string, seen: Seen, leaves: Decision): Decision | null 
   const { voters, others } = found;
   // Others may have left with their votes: fewer than before is enough.
   const before = leaves.permit?.voters ?? voters;
-  if (voters <= others || voters < before) return null;
+  // A learner is not among the voters, but stays in the member list until it is removed.
+  const isLearner = saidBy(name, seen)?.learner === true;
+  if (!isLearner && (voters <= others || voters < before)) return null;
   const id = saidBy(name, seen)?.id ?? null;
   if (id === null) return held(name, WHAT, 'it does not say who it is to the others', seen, leaves);
   const majority = Math.floor((voters - 1) / 2) + 1;
-  if (others < majority)
+  if (!isLearner && others < majority)
     return held(
       name,
       WHAT,
@@ -128,5 +130,5 @@ export function leaveGate(pod: Pod, seen: Seen): string | HandOver | null {
   }
   // Struck off first, it takes its vote with it.
   if (profile.leave !== undefined) return null;
-  return whyNeeded(pod, data!);
+  return whyNeeded(pod, data!, seen.spec.maxLag);
 }

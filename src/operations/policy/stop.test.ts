@@ -4,6 +4,7 @@ import { ago, container, NEW, NOW, OLD, pod, set, unready, world } from '../why/
 import { World } from '../why/world.ts';
 import { decide } from './decide.ts';
 import { judgePermit } from './permit.ts';
+import { AT_REST } from './policy.ts';
 import { barredChange } from './replace.ts';
 import { formatBarrier } from './seen.ts';
 import { withAnswers } from './status.ts';
@@ -296,5 +297,105 @@ describe('members that were updated before an undo that was taken back', () => {
     };
     expect(judge(unseen('2'), 2).why).toContain('postgres:17 was seen with format 1');
     expect(judge(unseen('1'), 2).kind).toBe('allowed');
+  });
+});
+
+describe('a partition that another client has lowered', () => {
+  const lowered = { spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } };
+  const bySet = { byController: true };
+
+  it('does not let the StatefulSet controller delete a pod before it has reported the new revision', () => {
+    const seen = see({ change: { ...lowered, metadata: { generation: 2 } } });
+    expect(judge(seen, 2, bySet).why).toMatch(/^it waits for its turn/);
+  });
+
+  it('is raised again while the rollout is held', () => {
+    const change = { ...lowered, status: { updateRevision: NEW } };
+    const members = { 'web-1': { received: 1 } };
+    expect(decide(see({ change, members }))).toMatchObject({ phase: 'Held', partition: AT_REST });
+    const pods = [pod(0), pod(1), pod(2, { metadata: { labels: { 'controller-revision-hash': NEW } } })];
+    expect(decide(see({ change, pods, members: { 'web-2': { received: 1 } } })).partition).toBe(2);
+  });
+
+  it('opens no gate while the policy is paused', () => {
+    const change = { spec: { ...lowered.spec, replicas: 1 }, status: { updateRevision: NEW } };
+    const seen = see({ change, pods: [pod(0)], spec: { paused: true, pauseBeforeLeader: true } });
+    expect(judge(seen, 0, bySet).why).toContain('pauseBeforeLeader');
+  });
+});
+
+describe('a second member', () => {
+  it('may not stop while another is not Ready, has no pod, or does not answer', () => {
+    const reason = (parts) => judge(see(parts), 1).why.replace('one member at a time may be away, and ', '');
+    expect(reason({ pods: [pod(0), pod(1), pod(2, unready(60))] })).toBe('web-2 is not Ready');
+    expect(reason({ pods: [pod(0), pod(1)] })).toBe('web-2 has no pod');
+    expect(reason({ members: { 'web-2': { role: null } } })).toBe('web-2 does not report its state');
+  });
+});
+
+describe('a voter', () => {
+  it('may stop only if a majority with current data stays', () => {
+    const behind = { profile: ETCD, members: { 'web-2': { received: 5 } } };
+    expect(judge(see(behind), 1).why).toContain('only 1 of 3 voters would have current data');
+    expect(judge(see(behind), 2).kind).toBe('allowed');
+    expect(judge(see({ ...behind, spec: { maxLag: 45 } }), 1).kind).toBe('allowed');
+    expect(judge(see({ profile: ETCD, members: { 'web-2': { term: 0 } } }), 1).kind).toBe('refused');
+  });
+
+  it('needs no learner for its majority, and a learner that leaves is removed', () => {
+    const pods = [0, 1, 2, 3].map((ordinal) => pod(ordinal));
+    const members = { 'web-0': { voters: 3 }, 'web-3': { role: null, learner: true, id: 'd' } };
+    expect(judge(see({ profile: ETCD, replicas: 4, pods, members }), 1).kind).toBe('allowed');
+    expect(decide(see({ profile: ETCD, replicas: 3, pods, members })).strikeOff).toMatchObject({ id: 'd' });
+  });
+});
+
+describe('a leader that cannot be switched over', () => {
+  const profile = { ...PATRONI, handOver: undefined };
+  const storing = (volume) => ({
+    spec: {
+      containers: [container({ volumeMounts: [{ name: 'v', mountPath: '/data/' }] })],
+      volumes: [{ name: 'v', ...volume }],
+    },
+  });
+  const claim = { persistentVolumeClaim: { claimName: 'v' } };
+  const leading = (facts, volume = claim, spec = {}) =>
+    see({
+      ...{
+        profile,
+        spec,
+        members: { 'web-0': facts },
+        change: { spec: { replicas: 2 }, status: { updateRevision: NEW } },
+      },
+      pods: [pod(0, storing(volume)), pod(1, { metadata: { labels: { 'controller-revision-hash': NEW } } })],
+    });
+
+  it.each([
+    [{ persistent: false }, claim, 'persistence is turned off'],
+    [{ persistent: null }, claim, 'whether it persists its data is unknown'],
+    [{ directory: '/database' }, claim, '/database is not on a persistent volume'],
+    [{ directory: '/data' }, { emptyDir: {} }, '/data is not on a persistent volume'],
+  ])('is neither updated nor deleted if it could restart empty: %j', (facts, volume, reason) => {
+    const seen = leading(facts, volume, { allowDowntime: true });
+    const partition = 1;
+    const held = decide({ ...seen, facts: { ...seen.facts, partition } });
+    expect(held).toMatchObject({ phase: 'Held', message: expect.stringContaining(reason) });
+    expect(judge(seen, 0).why).toContain(reason);
+    expect(judge(leading(facts, volume, { allowDataLoss: true }), 0).kind).toBe('allowed');
+  });
+
+  it('may restart with its data on a claim', () => {
+    expect(judge(leading({ persistent: true, directory: '/data/db' }), 0).kind).toBe('allowed');
+  });
+
+  it('is not updated past pauseBeforeLeader because it does not answer', () => {
+    const change = { spec: { replicas: 1 }, status: { updateRevision: NEW } };
+    const seen = see({
+      change,
+      pods: [pod(0)],
+      members: { 'web-0': { role: null } },
+      spec: { pauseBeforeLeader: true },
+    });
+    expect(decide(seen).message).toContain('may be the leader');
   });
 });

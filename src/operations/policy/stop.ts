@@ -5,7 +5,18 @@ import { type HandOver, isOld, permitFor } from './decision.ts';
 import { canHandOver, handOverAmong, updateGate } from './gates.ts';
 import { awayBeside } from './permit.ts';
 import { ALL_THE_SAME, type Permit } from './policy.ts';
-import { dataImage, formatBarrier, imageOf, isMadeAnew, isObserved, leadersOf, type Seen, saidBy } from './seen.ts';
+import { lossOnRestart } from './restart-loss.ts';
+import {
+  away,
+  dataImage,
+  formatBarrier,
+  imageOf,
+  isMadeAnew,
+  isObserved,
+  leadersOf,
+  type Seen,
+  saidBy,
+} from './seen.ts';
 import { hasVote, leaveGate, leaveGateAgain } from './shrink.ts';
 
 /** Who wants a member to stop, and how. */
@@ -55,6 +66,22 @@ const leaveOf = (pod: Pod, { facts, status: { permit } }: Omit<Seen, 'data'>): P
     ? permit
     : undefined;
 
+/** The StatefulSet controller deletes a pod for a new template before it reports the new revision. */
+const mayBeOutdated = (pod: Pod, { facts }: Omit<Seen, 'data'>): boolean =>
+  !isObserved(facts) || revisionLabel(pod) !== facts.updateRevision;
+
+/** Another member that is down, for whatever reason: a permit covers only those that were stopped on purpose. */
+const otherAway = (pod: Pod, seen: Omit<Seen, 'data'>): string | undefined =>
+  seen.facts.members.flatMap((member) => (member.pod === pod ? null : away(member, seen)) ?? [])[0];
+
+/** A member on a node that has just died is still Ready for most of a minute. */
+function otherSilent(name: string, seen: Seen): string | undefined {
+  return seen.facts.members.find((member) => {
+    const said = saidBy(member.name, seen);
+    return member.name !== name && said?.role == null && said?.learner !== true;
+  })?.name;
+}
+
 /** What can be said without asking the members; null: they have to be asked. */
 export function judgeUnasked(pod: Pod, seen: Omit<Seen, 'data'>, { byController, force }: StopAsked): Verdict | null {
   const { facts, status, letGo, profile, spec } = seen;
@@ -72,13 +99,14 @@ export function judgeUnasked(pod: Pod, seen: Omit<Seen, 'data'>, { byController,
   if (isBroken(pod, seen))
     return profile === undefined || comesBackWith(pod, seen).length === 0 ? goes(pod, seen) : null;
   if (!isTerminating(pod) && leave === undefined) {
-    const ofSet = facts.condemned.includes(pod) || revisionLabel(pod) !== facts.updateRevision;
-    if (byController && ofSet && !spec.paused && !facts.onDelete)
+    if (byController && (facts.condemned.includes(pod) || mayBeOutdated(pod, seen)) && !spec.paused && !facts.onDelete)
       return refused(
         `it waits for its turn: ${(status.message ?? 'its policy has not looked yet').split(`.${ALL_THE_SAME}`)[0]}`,
       );
     const other = permit?.member === name ? awayBeside(permit, seen) : permit?.member;
     if (other !== undefined) return refused(`one member at a time may be away, and ${other} is`);
+    const down = facts.condemned.includes(pod) ? undefined : otherAway(pod, seen);
+    if (down !== undefined) return refused(`one member at a time may be away, and ${down}`);
   }
   return profile === undefined ? goes(pod, seen) : null;
 }
@@ -93,22 +121,31 @@ export function judgeStop(pod: Pod, seen: Seen, asked: StopAsked): Verdict {
   const [barrier] = comesBackWith(pod, seen).flatMap((image) => formatBarrier([name], seen, image) ?? []);
   if (barrier !== undefined) return refused(barrier);
   if (isBroken(pod, seen)) return goes(pod, seen);
-  if (asked.force)
-    return said?.role == null
-      ? goes(pod, seen)
-      : refused('it still answers, and could go on writing beside the one that follows it: delete it without --force');
+  if (asked.force) {
+    if (said?.role != null || said?.learner === true)
+      return refused(
+        'it still answers, and could go on writing beside the one that follows it: delete it without --force',
+      );
+    // No answer is no proof that it has stopped: our own connection may be what failed.
+    return isTerminating(pod) ? goes(pod, seen) : refused('it is Ready and does not say how it is');
+  }
   const had = leaveOf(pod, seen)?.reason;
   if (facts.condemned.includes(pod)) {
     const closed = had === 'Leave' ? leaveGateAgain(pod, seen) : (leaveGate(pod, seen) ?? voteOf(name, seen));
     return judgeGate(closed, pod, seen);
   }
   const next = facts.members.find((member) => member.pod === pod);
-  if (next !== undefined && had === 'Update') return judgeGate(updateGate(next, seen), pod, seen);
+  // While the policy is paused the StatefulSet controller gets this far with an update of its own.
+  const isExposed = next !== undefined && !facts.onDelete && facts.members.indexOf(next) >= facts.partition;
+  const isUpdate = had === 'Update' || (asked.byController && isExposed && mayBeOutdated(pod, seen));
+  if (next !== undefined && isUpdate) return judgeGate(updateGate(next, seen), pod, seen);
   if (data === null || said?.role == null) return refused('it is Ready and does not say how it is');
   const needed = neededMembers(data, spec.maxLag).find((each) => each.name === name);
   if (needed !== undefined) return refused(needed.says);
+  const silent = otherSilent(name, seen);
+  if (silent !== undefined) return refused(`one member at a time may be away, and ${silent} does not report its state`);
   const moves = leadersOf(seen).includes(name) && canHandOver(name, seen);
-  return judgeGate((moves ? handOverAmong(name, facts.members, seen) : null) ?? null, pod, seen);
+  return judgeGate((moves ? handOverAmong(name, facts.members, seen) : null) ?? lossOnRestart(pod, seen), pod, seen);
 }
 
 /** Who is updated or leaves goes by the gates of its policy whoever asks, and also while that does nothing. */

@@ -15,6 +15,7 @@ export const etcd: DataProfile = {
           unless: '.isLearner',
           map: { true: 'leader', false: 'follower' },
         },
+        learner: { json: '.isLearner' },
         term: { json: '.raftTerm' },
         received: { json: '.raftIndex' },
         applied: { json: '.raftAppliedIndex' },
@@ -22,7 +23,10 @@ export const etcd: DataProfile = {
         id: { json: '.header.member_id' },
       },
     },
-    { http: { port: 2379, path: 'v3/cluster/member/list', post: {} }, facts: { voters: { count: '.members' } } },
+    {
+      http: { port: 2379, path: 'v3/cluster/member/list', post: {} },
+      facts: { voters: { count: '.members', except: '.isLearner' } },
+    },
     // It rises when the last member is updated; from then on older ones refuse to start.
     { http: { port: 2379, path: 'version' }, facts: { format: { json: '.etcdcluster', match: '^(\\d+\\.\\d+)' } } },
   ],

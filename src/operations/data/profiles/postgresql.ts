@@ -14,6 +14,7 @@ const POSTGRES = `select json_build_object(
     then greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) else pg_current_wal_flush_lsn() end, '0/0'),
   'applied', pg_wal_lsn_diff(case when pg_is_in_recovery()
     then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end, '0/0'),
+  'directory', (select setting from pg_settings where name = 'data_directory'),
   'version', current_setting('server_version'),
   'format', current_setting('server_version_num')::int / 10000)`;
 
@@ -30,6 +31,7 @@ export const postgresql: DataProfile = {
         term: { json: '.term' },
         received: { json: '.received' },
         applied: { json: '.applied' },
+        directory: { json: '.directory' },
         version: { json: '.version' },
         format: { json: '.format' },
       },

@@ -3,11 +3,20 @@ import { shell } from '../shell/script.ts';
 import { redisBackup } from './redis/backup.ts';
 import { DISCOVER, LOGIN } from './redis/login.ts';
 
+/** Redis saves at shutdown if it has a save point. Where CONFIG is disabled, only an append-only file can be seen. */
+const REDIS_STORAGE = `setting() { cli CONFIG GET "$1" 2>/dev/null | awk -v name="$1" 'NR == 1 && $0 != name { exit } NR == 2 { print "=" $0 }'; }
+saves=$(setting save)
+if cli INFO persistence | grep -q '^aof_enabled:1'; then echo persistent:true
+elif [ "$saves" = = ]; then echo persistent:false
+elif [ -n "$saves" ]; then echo persistent:true; fi
+echo "directory$(setting dir)"`;
+
 /** Redis by itself and, where one runs in the pod, its Sentinel: that knows the term. */
 const REDIS = `if echo "$server" | grep -q '^redis_mode:cluster'; then
   echo 'a Redis Cluster has a leader for each shard, which this profile does not know' >&2; exit 1
 fi
 echo "$server" && cli INFO replication || exit
+${REDIS_STORAGE}
 { cli -p 26379 SENTINEL masters && cli -p 26379 INFO sentinel; } 2>/dev/null || true`;
 
 /**
@@ -55,6 +64,8 @@ export const redis: DataProfile = {
         received: { match: '^(?:slave_read_repl_offset|master_repl_offset):(\\d+)' },
         applied: { match: '^(?:slave_repl_offset|master_repl_offset):(\\d+)' },
         voters: { match: '^master0:.*,sentinels=(\\d+)' },
+        persistent: { match: '^persistent:(\\w+)' },
+        directory: { match: '^directory=(.+)' },
         version: { match: '^(?:redis|valkey)_version:(\\S+)' },
       },
     },

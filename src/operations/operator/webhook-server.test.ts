@@ -1,14 +1,16 @@
 import { randomBytes, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { SECRETS } from '../client/resources.ts';
-import { ManualClock } from '../client/testing/manual-clock.ts';
-import { issue } from '../cluster/pki/certificate.ts';
-import { startCluster, type TestCluster } from '../testing/index.ts';
-import { CONFIGURATIONS, WEBHOOK } from './operator-keys.ts';
-import { serveWebhook } from './operator-webhook.ts';
+import { SECRETS } from '../../client/resources.ts';
+import { ManualClock } from '../../client/testing/manual-clock.ts';
+import { issue } from '../../cluster/pki/certificate.ts';
+import { startCluster, type TestCluster } from '../../testing/index.ts';
+import { TOKEN_LIFETIME_MS } from './caller-token.ts';
+import { VALIDATING as CONFIGURATIONS, WEBHOOK } from './configuration.ts';
+import { serveWebhook } from './webhook-server.ts';
 
 const DAY_MS = 86_400_000;
 const KEYS = [{ ...SECRETS, namespace: 'default' }, 'perdure-operator-webhook'] as const;
@@ -24,27 +26,38 @@ let cluster: TestCluster;
 beforeEach(async () => {
   cluster = await startCluster({ listen: true });
   await cluster.client.create(CONFIGURATIONS, { metadata: { name: WEBHOOK }, webhooks: [HOOK] });
+  await cluster.apply(readFileSync(new URL('../../../examples/data-policy/definition.yaml', import.meta.url), 'utf8'));
+  await addPolicy('db');
 });
+const addPolicy = (name: string) =>
+  cluster.apply({ apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name }, spec: {} });
+const registeredPath = async (): Promise<string> =>
+  new URL((await cluster.client.get(CONFIGURATIONS, WEBHOOK)).webhooks[0].clientConfig.url).pathname;
 afterEach(() => cluster.stop());
 
 const bundle = async (): Promise<string> =>
   atob((await cluster.client.get(CONFIGURATIONS, WEBHOOK)).webhooks[0].clientConfig.caBundle ?? '');
 
-async function serve(clock: ManualClock, answer: () => Promise<object> = async () => ({})) {
+async function serve(clock: ManualClock, validate: () => Promise<object> = async () => ({})) {
   let told = '';
   const end = await serveWebhook({
-    ...{ client: cluster.client, clock, namespace: 'default', port: 0, answer },
-    hasPolicy: (_, set) => set === 'db',
-    tell(line) {
+    ...{ client: cluster.client, clock, namespace: 'default', port: 0, validate },
+    mutate: () => ({}),
+    log(line) {
       told += `${line}\n`;
     },
   });
   onTestFinished(end);
-  const ask = async (pod: string, ca?: string) => {
+  const ask = async (pod: string, ca?: string, path?: string) => {
     await clock.settle();
-    const url = `https://127.0.0.1:${/on port (\d+)/.exec(told)![1]}/?timeout=5s`;
+    const url = `https://127.0.0.1:${/on port (\d+)/.exec(told)![1]}${path ?? (await registeredPath())}?timeout=5s`;
     const review = {
-      request: { uid: '1', namespace: 'a', resource: { resource: 'pods' }, oldObject: { metadata: { name: pod } } },
+      request: {
+        uid: '1',
+        namespace: 'default',
+        resource: { resource: 'pods' },
+        oldObject: { metadata: { name: pod } },
+      },
     };
     const outgoing = request(url, { method: 'POST', agent: false, ca: ca ?? (await bundle()) });
     const [reply] = await once(outgoing.end(JSON.stringify(review)), 'response');
@@ -61,6 +74,33 @@ it('refuses what it fails to judge, where a policy has a say', async () => {
     status: { code: 429, message: expect.stringContaining('etcd is slow') },
   });
   expect(await ask('db-1-0')).toMatchObject({ allowed: true });
+});
+
+it('knows of a policy that no watch has delivered', async () => {
+  vi.spyOn(cluster.client, 'watch').mockReturnValue(() => {});
+  const { ask } = await serve(new ManualClock(Date.now()), async () => ({ response: { allowed: false } }));
+  expect(await ask('new-0')).toMatchObject({ allowed: true });
+  await addPolicy('new');
+  expect(await ask('new-0')).toMatchObject({ allowed: false });
+});
+
+it('does nothing for a caller without the current token', async () => {
+  const clock = new ManualClock(Date.now());
+  const validate = vi.fn(async () => ({ response: { allowed: true } }));
+  const { ask } = await serve(clock, validate);
+  const first = await registeredPath();
+  const denied = { allowed: false, status: { message: expect.stringContaining('could not authenticate') } };
+  for (const path of ['/', first.replace(/[0-9a-f]{32}$/, '0'.repeat(32))])
+    expect(await ask('db-0', undefined, path)).toMatchObject(denied);
+  expect(validate).not.toHaveBeenCalled();
+  expect(await ask('db-0', undefined, first)).toMatchObject({ allowed: true });
+  await eventually(async () => {
+    await clock.advance(TOKEN_LIFETIME_MS / 10);
+    expect(await registeredPath()).not.toBe(first);
+  });
+  expect(await ask('db-0')).toMatchObject({ allowed: true });
+  await clock.advance(TOKEN_LIFETIME_MS / 5);
+  expect(await ask('db-0', undefined, first)).toMatchObject(denied);
 });
 
 it('refuses before the API server gives up, even while it ends', async () => {

@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { STATEFUL_SETS } from '../client/resources.ts';
-import { AT_REST } from '../operations/policy/index.ts';
-import { writePartition } from '../operations/policy/partition.ts';
-import { startCluster } from '../testing/index.ts';
-import { releaseSets } from './operator-release.ts';
+import { STATEFUL_SETS } from '../../client/resources.ts';
+import { startCluster } from '../../testing/index.ts';
+import { AT_REST } from '../policy/index.ts';
+import { writePartition } from '../policy/partition.ts';
+import { releaseSets } from './release.ts';
 
 const SETS = { ...STATEFUL_SETS, namespace: 'default' };
 
@@ -30,7 +30,7 @@ it("gives back the partitions of sets at rest, but not of a held update, nor a u
     { op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'db:2' },
   ]);
   for (const name of ['held', 'rest']) await observed(name);
-  await expect(releaseSets(client, () => {})).rejects.toThrow('kubectl -n default patch statefulset held');
+  await expect(releaseSets({ client })).rejects.toThrow('kubectl -n default patch statefulset held');
   const { items } = await client.list(SETS);
   expect(items.map(({ spec }) => spec.updateStrategy.rollingUpdate.partition)).toEqual([1, AT_REST, 0]);
 });

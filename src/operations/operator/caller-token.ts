@@ -1,0 +1,77 @@
+import { createHash, timingSafeEqual } from 'node:crypto';
+import type { Clock } from '../../base/clock.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { type ClientConfig, type Webhook, webhooksOf } from './configuration.ts';
+
+// An API server sends no credentials to a webhook unless its administrator configures some, which managed clusters do not allow.
+// So the webhook's path holds a random token that only readers of the webhook configuration know.
+
+/** The API server quotes the URL when a call fails, so a token can leak to its clients and must not last. */
+export const TOKEN_LIFETIME_MS = 600_000;
+/** An API server learns of a new token through a watch, and uses the previous one until then. */
+const GRACE_MS = 60_000;
+const TOKEN = /\/caller\/((\d+)-[0-9a-f]{32})(?:\?|$)/;
+
+const tokenOf = ({ url, service }: ClientConfig): RegExpExecArray | null => TOKEN.exec(url ?? service?.path ?? '');
+
+/** The webhooks with a token in each path; the same array if they all have a current one. `secret` is 32 hex digits. */
+export function withCallerToken(webhooks: readonly Webhook[], nowMs: number, secret: string): readonly Webhook[] {
+  const isCurrent = ({ clientConfig }: Webhook): boolean =>
+    Math.abs(nowMs - Number(tokenOf(clientConfig)?.[2]) * 1000) < TOKEN_LIFETIME_MS;
+  if (webhooks.every(isCurrent)) return webhooks;
+  const extended = (path = ''): string =>
+    `${path.replace(TOKEN, '').replace(/\/$/, '')}/caller/${Math.floor(nowMs / 1000)}-${secret}`;
+  return webhooks.map((webhook) => {
+    const { url, service } = webhook.clientConfig;
+    const address = service ? { service: { ...service, path: extended(service.path) } } : { url: extended(url) };
+    return { ...webhook, clientConfig: { ...webhook.clientConfig, ...address } };
+  });
+}
+
+const digest = (token: string): Buffer => createHash('sha256').update(token).digest();
+
+/** Tells requests of the API server from those of any other client that can reach the port. */
+export class CallerTokens {
+  readonly #clock: Clock;
+  readonly #read: () => Promise<KubeObject>;
+  /** Each accepted token, and the monotonic time at which it expires. */
+  readonly #accepted = new Map<string, number>();
+  #reading: Promise<void> | null = null;
+
+  constructor(clock: Clock, readConfiguration: () => Promise<KubeObject>) {
+    this.#clock = clock;
+    this.#read = readConfiguration;
+  }
+
+  /** Accepts the tokens of this configuration, and the earlier ones for a grace period. */
+  learn(configuration: KubeObject): void {
+    const now = this.#clock.monotonic();
+    for (const [token, expiry] of this.#accepted) {
+      if (expiry <= now) this.#accepted.delete(token);
+      else this.#accepted.set(token, Math.min(expiry, now + GRACE_MS));
+    }
+    for (const { clientConfig } of webhooksOf(configuration)) {
+      const token = tokenOf(clientConfig)?.[1];
+      if (token !== undefined) this.#accepted.set(token, now + 2 * TOKEN_LIFETIME_MS);
+    }
+  }
+
+  /** An unknown token may be newer than our watch: the configuration is read again, once for all requests that wait. */
+  async accepts(requestUrl: string): Promise<boolean> {
+    const token = TOKEN.exec(requestUrl)?.[1];
+    if (token === undefined) return false;
+    if (this.#knows(token)) return true;
+    this.#reading ??= this.#read()
+      .then((configuration) => this.learn(configuration))
+      .finally(() => {
+        this.#reading = null;
+      });
+    await this.#reading;
+    return this.#knows(token);
+  }
+
+  #knows(token: string): boolean {
+    const now = this.#clock.monotonic();
+    return [...this.#accepted].some(([known, expiry]) => expiry > now && timingSafeEqual(digest(known), digest(token)));
+  }
+}

@@ -1,0 +1,54 @@
+import type { KubeObject } from '../../schema/object.ts';
+import { type Webhook, webhooksOf } from './configuration.ts';
+
+/** On the ValidatingWebhookConfiguration: `"true"` makes reviews of StatefulSets that have a DataPolicy fail closed. */
+const FAIL_CLOSED_ANNOTATION = 'perdure.dev/fail-closed';
+const GENERAL = 'members.perdure.dev';
+const PROTECTED = 'protected.members.perdure.dev';
+const CONDITION = 'has-a-data-policy';
+/** CEL accepts expressions of 100,000 characters. */
+const MAX_LIST_LENGTH = 90_000;
+
+/** An eviction carries no labels, so no object selector can tell whether its pod has a policy. Names can. */
+const POD_NAME = "(request.operation == 'DELETE' ? oldObject.metadata.name : request.name)";
+const SET_NAME = `(request.resource.resource == 'statefulsets' ? request.name : ${POD_NAME}.substring(0, ${POD_NAME}.lastIndexOf('-')))`;
+/** Cleanup must not depend on the operator: pods that have terminated, pods of deleted nodes, deleted namespaces and owners. */
+const IS_CLEANUP = `request.userInfo.username in ${JSON.stringify(
+  ['namespace-controller', 'generic-garbage-collector', 'pod-garbage-collector'].map(
+    (name) => `system:serviceaccount:kube-system:${name}`,
+  ),
+)} || (request.operation == 'DELETE' && has(oldObject.status.phase) && oldObject.status.phase in ['Failed', 'Succeeded'])`;
+
+/** `policies` are `namespace/name`. With too many to list, their whole namespaces match. */
+function isProtected(policies: readonly string[]): string {
+  const names = JSON.stringify(policies.toSorted());
+  const namespaces = JSON.stringify([...new Set(policies.map((key) => key.split('/')[0]))].sort());
+  const hasPolicy =
+    names.length <= MAX_LIST_LENGTH
+      ? `(request.namespace + '/' + ${SET_NAME}) in ${names}`
+      : `request.namespace in ${namespaces}`;
+  return `${hasPolicy} && !(${IS_CLEANUP})`;
+}
+
+/**
+ * The webhooks that the configuration should have. With `failurePolicy: Ignore`, a review that is sent to a replica on a dead node
+ * passes unchecked. So requests about StatefulSets with a policy go to a copy of the webhook that has `Fail`, and all others to the
+ * original. No request matches both.
+ */
+export function withFailClosed(configuration: KubeObject, policies: readonly string[]): readonly Webhook[] {
+  const isWanted = configuration.metadata.annotations?.[FAIL_CLOSED_ANNOTATION] === 'true' && policies.length > 0;
+  return webhooksOf(configuration).flatMap((webhook): readonly Webhook[] => {
+    if (webhook.name === PROTECTED) return [];
+    if (webhook.name !== GENERAL) return [webhook];
+    const { matchConditions: all = [], ...rest } = webhook;
+    const conditions = all.filter(({ name }) => name !== CONDITION);
+    if (!isWanted || webhook.failurePolicy !== 'Ignore')
+      return [conditions.length === 0 ? rest : { ...rest, matchConditions: conditions }];
+    const only = (expression: string) => [...conditions, { name: CONDITION, expression }];
+    const expression = isProtected(policies);
+    return [
+      { ...rest, matchConditions: only(`!(${expression})`) },
+      { ...rest, name: PROTECTED, failurePolicy: 'Fail', matchConditions: only(expression) },
+    ];
+  });
+}

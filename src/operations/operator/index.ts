@@ -1,0 +1,3 @@
+export { OperatorError } from './error.ts';
+export { type ReleaseOptions, releaseSets } from './release.ts';
+export { type OperatorOptions, runOperator } from './run.ts';

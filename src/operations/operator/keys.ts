@@ -1,0 +1,90 @@
+import { randomBytes, X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
+import type { Clock } from '../../base/clock.ts';
+import type { Client } from '../../client/client.ts';
+import { SECRETS } from '../../client/resources.ts';
+import { issue } from '../../cluster/pki/certificate.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { isStatus } from '../../schema/status.ts';
+import { WEBHOOK } from './configuration.ts';
+import { OperatorError } from './error.ts';
+
+export const SECRET = 'perdure-operator-webhook';
+const AUTHORITY = 'perdure-operator-ca';
+const DAYS = 365;
+const RENEW_BEFORE_MS = 30 * 86_400_000;
+
+/** PEM in base64, as the Secret has it. All operators of a cluster share the keys, since a Service leads to any. */
+type Keys = Readonly<Partial<Record<'ca.crt' | 'ca.key' | 'tls.crt' | 'tls.key', string>>>;
+
+export interface KeysOptions {
+  readonly client: Client;
+  readonly clock: Clock;
+  /** Where the Secret with the keys is. */
+  readonly namespace: string;
+  readonly log: (text: string) => void;
+}
+
+export const decoded = (text = ''): string => Buffer.from(text, 'base64').toString();
+const encoded = (text: string): string => Buffer.from(text).toString('base64');
+
+function certificateOf(keys: Keys): X509Certificate | null {
+  try {
+    return keys['tls.crt'] ? new X509Certificate(decoded(keys['tls.crt'])) : null;
+  } catch {
+    throw new OperatorError(`tls.crt in the Secret ${SECRET} is no certificate: replace it, or delete the Secret`);
+  }
+}
+
+const serves = (certificate: X509Certificate, hosts: readonly string[], untilMs: number): boolean =>
+  Date.parse(certificate.validTo) > untilMs &&
+  hosts.every((host) => (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined);
+
+/** The authority keeps its key, so an API server takes the old certificate and the new, whichever bundle it has heard of. */
+function renewed(old: Keys, hosts: readonly string[], nowMs: number): Keys {
+  const around = () => ({ nowMs, serial: randomBytes(16) });
+  const kept = decoded(old['ca.key']) || undefined;
+  const authority = issue({ commonName: AUTHORITY, use: 'authority', days: DAYS }, null, around(), kept);
+  const serving = issue({ commonName: WEBHOOK, names: hosts, use: 'server', days: DAYS }, authority, around());
+  return {
+    'ca.crt': encoded(authority.certificate),
+    'ca.key': encoded(authority.key),
+    'tls.crt': encoded(serving.certificate),
+    'tls.key': encoded(serving.key),
+  };
+}
+
+/** Those of the Secret, made or renewed if need be; of several operators that do so at once one is heard. */
+export async function sharedKeys(
+  { client, clock, namespace, log }: KeysOptions,
+  hosts: readonly string[],
+): Promise<Keys> {
+  const target = { ...SECRETS, namespace };
+  for (;;) {
+    const secret = await client.get<KubeObject>(target, SECRET).catch((error: unknown) => {
+      if (isStatus(error, 'NotFound')) return null;
+      throw error;
+    });
+    const found: Keys = secret?.data ?? {};
+    const certificate = certificateOf(found);
+    // Another's is renewed by whoever made it.
+    if (certificate !== null && certificate.issuer !== `CN=${AUTHORITY}`) {
+      if (serves(certificate, hosts, clock.now())) return found;
+      throw new OperatorError(
+        `the certificate in the Secret ${SECRET} has expired or is not for ${hosts.join(', ')}: replace it, or delete the Secret`,
+      );
+    }
+    if (certificate !== null && serves(certificate, hosts, clock.now() + RENEW_BEFORE_MS)) return found;
+    const data = renewed(found, hosts, clock.now());
+    try {
+      if (secret === null) {
+        const fresh = { apiVersion: 'v1', kind: 'Secret', metadata: { name: SECRET }, type: 'kubernetes.io/tls', data };
+        await client.create(target, fresh);
+      } else await client.update(target, { ...secret, data });
+      log(`made a certificate for ${hosts.join(', ')}`);
+      return data;
+    } catch (error) {
+      if (!isStatus(error, 'Conflict') && !isStatus(error, 'AlreadyExists')) throw error;
+    }
+  }
+}

@@ -1,0 +1,50 @@
+import type { Client } from '../../client/client.ts';
+import { keyOf } from '../../client/meta.ts';
+import { STATEFUL_SETS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { isStatus } from '../../schema/status.ts';
+import { isPartitionManaged, partitionOf, releasePartition } from '../policy/partition.ts';
+import { OperatorError } from './error.ts';
+
+export interface ReleaseOptions {
+  readonly client: Client;
+  readonly signal?: AbortSignal;
+  /** Receives one log line per StatefulSet. */
+  readonly onProgress?: (line: string) => void;
+}
+
+const TO_ZERO = JSON.stringify({ spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } });
+
+const isUpdated = ({ metadata, status }: KubeObject): boolean =>
+  status?.observedGeneration === metadata.generation && (status.updatedReplicas ?? 0) === (status.replicas ?? 0);
+
+const isReleasable = (set: KubeObject): boolean => partitionOf(set) === 0 || isUpdated(set);
+
+/**
+ * Gives updates back to Kubernetes: without an operator nobody would lower a partition again. Throws OperatorError for sets in the
+ * middle of an update, which stay as they are: it may have been held for a reason.
+ */
+export async function releaseSets(options: ReleaseOptions): Promise<void> {
+  const { client, signal, onProgress: log = () => {} } = options;
+  const ours = (await client.list(STATEFUL_SETS)).items.filter(isPartitionManaged);
+  for (const set of ours.filter(isReleasable)) {
+    signal?.throwIfAborted();
+    try {
+      await releasePartition(client, set);
+    } catch (error) {
+      if (isStatus(error, 'Conflict') || isStatus(error, 'NotFound')) return releaseSets(options);
+      throw error;
+    }
+    log(`${keyOf(set)}: the partition is 0`);
+  }
+  const commands = ours
+    .filter((set) => !isReleasable(set))
+    .map(
+      ({ metadata: { namespace, name } }) => `\n  kubectl -n ${namespace} patch statefulset ${name} -p '${TO_ZERO}'`,
+    );
+  if (commands.length > 0)
+    throw new OperatorError(
+      `sets in the middle of an update keep their partition. To let them go on, whatever their data say:${commands.join('')}`,
+    );
+  log('no set has a partition of the operator');
+}

@@ -1,0 +1,49 @@
+import type { Clock } from '../../base/clock.ts';
+import type { Informer } from '../../client/informer.ts';
+import { WorkQueue } from '../../client/work-queue.ts';
+import { isStatus } from '../../schema/status.ts';
+
+const LONGEST_RETRY_MS = 30_000;
+const KEY = 'all';
+
+interface ResyncOptions {
+  readonly clock: Clock;
+  /** Any event of these triggers a pass. The caller starts and stops them. */
+  readonly informers: readonly Informer[];
+  /** A pass also runs this often, in case a watch has stalled. */
+  readonly everyMs: number;
+  readonly pass: () => Promise<void>;
+  readonly onError: (error: Error) => void;
+}
+
+/** Runs one reconcile function on events and periodically, with backoff after a failure. Returns the function that stops it. */
+export function resync({ clock, informers, everyMs, pass, onError }: ResyncOptions): () => void {
+  const queue: WorkQueue = new WorkQueue({
+    ...{ clock, workers: 1, maxDelayMs: LONGEST_RETRY_MS },
+    async handle() {
+      try {
+        await pass();
+        queue.forget(KEY);
+        queue.addAfter(KEY, everyMs);
+      } catch (error) {
+        if (!isStatus(error, 'Conflict')) onError(error as Error);
+        queue.addRateLimited(KEY);
+      }
+    },
+  });
+  const add = (): void => queue.add(KEY);
+  for (const informer of informers)
+    informer.on({
+      add,
+      delete: add,
+      // Status updates do not matter here; kinds without a generation have no status.
+      update({ metadata }, before) {
+        const { generation, annotations } = before.metadata;
+        const isSame = JSON.stringify(annotations) === JSON.stringify(metadata.annotations);
+        if (generation === undefined || generation !== metadata.generation || !isSame) add();
+      },
+    });
+  add();
+  queue.start();
+  return () => queue.stop();
+}

@@ -1,0 +1,193 @@
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { HttpClient } from '../../client/http.ts';
+import { parseKubeconfig } from '../../client/kubeconfig.ts';
+import { LEASES, PODS, SERVICE_ACCOUNTS, STATEFUL_SETS } from '../../client/resources.ts';
+import { ManualClock } from '../../client/testing/manual-clock.ts';
+import { startCluster, type TestCluster } from '../../testing/index.ts';
+import { AT_REST, DATA_POLICIES, type DataPolicy, LET_GO_ANNOTATION } from '../policy/index.ts';
+import { MUTATING, VALIDATING, WEBHOOK } from './configuration.ts';
+import { runOperator } from './run.ts';
+
+const EXAMPLES = join(import.meta.dirname, '..', '..', '..', 'examples');
+const example = (path: string): string => readFileSync(join(EXAMPLES, path), 'utf8');
+const IN_DEFAULT = { namespace: 'default' };
+const SETS = { ...STATEFUL_SETS, ...IN_DEFAULT };
+const POLICIES = { ...DATA_POLICIES, ...IN_DEFAULT };
+const NAME = 'ledger-store';
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await startCluster({ listen: true });
+  for (const file of ['data-policy/definition.yaml', 'data-profile/definition.yaml', 'operator/operator.yaml'])
+    await cluster.apply(example(file));
+});
+afterAll(() => cluster.stop());
+
+async function freePort(): Promise<number> {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), 'close');
+  return port;
+}
+
+const partition = (wanted: number) =>
+  cluster.waitFor(SETS, NAME, ({ spec }) => spec.updateStrategy.rollingUpdate?.partition === wanted, 60_000);
+
+it('works on another cluster with the rights of its manifest', async () => {
+  const target = { ...SERVICE_ACCOUNTS, namespace: 'perdure' };
+  const { status } = await cluster.client.createSub<{ status: { token: string } }>(
+    target,
+    'perdure-operator',
+    'token',
+    {
+      spec: {},
+    },
+  );
+  const { server, certificateAuthority } = await parseKubeconfig(cluster.kubeconfig!);
+  const connection = { server, certificateAuthority: certificateAuthority!, token: status.token, namespace: 'perdure' };
+  const client = new HttpClient(connection);
+  const told: string[] = [];
+  const pointWebhooksAt = async (address: string) => {
+    for (const [resource, path] of [
+      [VALIDATING, ''],
+      [MUTATING, 'mutate'],
+    ] as const) {
+      const { webhooks } = await cluster.client.get(resource, WEBHOOK);
+      const url = `https://${address}/${path}`;
+      const moved = webhooks.map((hook) => ({ ...hook, clientConfig: { url, caBundle: hook.clientConfig.caBundle } }));
+      await cluster.client.patch(resource, WEBHOOK, 'merge', { webhooks: moved });
+    }
+  };
+  const port = await freePort();
+  await pointWebhooksAt(`127.0.0.1:${port}`);
+  const stop = new AbortController();
+  const running = runOperator({
+    ...{ client, signal: stop.signal, namespace: 'perdure', webhookPort: port },
+    onProgress: (line) => told.push(line),
+  });
+  await vi.waitFor(() => expect(told.join()).toContain('answers the webhook'), 20_000);
+  await cluster.apply(example('ledger-store/ledger-store.yaml'));
+  await cluster.apply(example('data-policy/ledger-store.yaml'));
+  await partition(AT_REST);
+  await cluster.waitFor(SETS, NAME, ({ status }) => status?.readyReplicas === 3, 60_000);
+
+  const pods = { ...PODS, ...IN_DEFAULT };
+  const member = `${NAME}-2`;
+  const why = expect.stringContaining('it is Ready and does not say how it is');
+  await expect(cluster.client.delete(pods, member)).rejects.toMatchObject({ code: 403, message: why });
+  const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: member } };
+  // `kubectl drain` tries those again.
+  const evicted = cluster.client.createSub(pods, member, 'eviction', eviction);
+  await expect(evicted).rejects.toMatchObject({ code: 429, reason: 'TooManyRequests', message: why });
+  const annotations = { [LET_GO_ANNOTATION]: member };
+  await cluster.client.patch(POLICIES, NAME, 'merge', { metadata: { annotations } });
+  await cluster.client.delete(pods, member);
+  await cluster.waitFor(SETS, NAME, ({ status }) => status?.readyReplicas === 2, 60_000);
+  await cluster.waitFor(SETS, NAME, ({ status }) => status?.readyReplicas === 3, 60_000);
+
+  const image = [
+    { op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'example/ledger-store:2.9.0' },
+    { op: 'replace', path: '/spec/updateStrategy/rollingUpdate/partition', value: 0 },
+  ];
+  const changed = await cluster.client.patch(SETS, NAME, 'json', image);
+  expect(changed.spec.updateStrategy.rollingUpdate.partition).toBe(AT_REST);
+  const held = await cluster.waitFor<DataPolicy>(POLICIES, NAME, ({ status }) => status?.phase === 'Held', 60_000);
+  expect(held.status?.message).toContain('does not say how it is');
+
+  const events = { group: '', version: 'v1', resource: 'events', ...IN_DEFAULT };
+  // Events are written in the background.
+  await vi.waitFor(async () => {
+    const { items } = await cluster.client.list(events);
+    const said = items.filter(({ reason }) => reason === 'DataPolicy').map(({ message }) => message);
+    expect(said.join()).toContain('held: ');
+  }, 10_000);
+
+  expect((await cluster.client.get(SETS, NAME)).status.conditions).toMatchObject([{ type: 'Reconciling' }]);
+
+  // A replica that does not answer: requests about the set with a policy are denied, all others are admitted.
+  await cluster.apply(example('ledger-store/ledger-store.yaml').replaceAll(NAME, 'other'));
+  await cluster.waitFor(pods, 'other-0', () => true, 60_000);
+  stop.abort();
+  await running;
+  const dryRun = { dryRun: true };
+  const failed = 'failed calling webhook "protected.members.perdure.dev"';
+  await expect(cluster.client.delete(pods, member, { ...dryRun, gracePeriodSeconds: 0 })).rejects.toThrow(failed);
+  await expect(cluster.client.createSub(pods, member, 'eviction', eviction, dryRun)).rejects.toThrow(failed);
+  await expect(cluster.client.patch(SETS, NAME, 'merge', { spec: { replicas: 1 } }, 'scale', dryRun)).rejects.toThrow(
+    failed,
+  );
+  await cluster.client.delete(pods, 'other-0', { ...dryRun, gracePeriodSeconds: 0 });
+  await cluster.client.patch(SETS, 'other', 'merge', { spec: { replicas: 1 } }, 'scale', dryRun);
+
+  await cluster.client.delete(POLICIES, NAME);
+  const again = new AbortController();
+  const restarted = runOperator({
+    ...{ client, signal: again.signal, namespace: 'perdure', webhookPort: port },
+  });
+  await partition(0);
+  await cluster.waitFor(VALIDATING, WEBHOOK, ({ webhooks }) => webhooks.length === 1, 60_000);
+  again.abort();
+  await restarted;
+  client.close();
+  expect(told.filter((text) => /forbidden/i.test(text))).toEqual([]);
+});
+
+const LEASE = [{ ...LEASES, ...IN_DEFAULT }, 'perdure-operator'] as const;
+
+function startReplica(clock: ManualClock, identity: string, client = cluster.client) {
+  const lines: string[] = [];
+  const stop = new AbortController();
+  const onProgress = (line: string) => lines.push(line);
+  const running = runOperator({ client, clock, signal: stop.signal, ...IN_DEFAULT, identity, onProgress });
+  onTestFinished(async () => {
+    stop.abort();
+    await running;
+  });
+  const logs = (start: string, count = 1) =>
+    vi.waitFor(async () => {
+      await clock.advance(2000);
+      expect(lines.filter((line) => line.startsWith(start))).toHaveLength(count);
+    }, 20_000);
+  return { lines, logs };
+}
+
+it('waits for a lease that it lost, and leads again', async () => {
+  const { logs } = startReplica(new ManualClock(), 'first');
+  await logs('carries out');
+  await cluster.client.patch(...LEASE, 'merge', { spec: { holderIdentity: 'another' } });
+  await logs('carries out', 2);
+});
+
+it('gives the lease to another replica when its watches deliver nothing', async () => {
+  const clock = new ManualClock();
+  const silentWatches = new Proxy(cluster.client, {
+    get: (client, method) => (method === 'watch' ? () => () => {} : client[method].bind(client)),
+  });
+  const deaf = startReplica(clock, 'deaf', silentWatches);
+  await deaf.logs('carries out');
+  const standby = startReplica(clock, 'standby');
+  await cluster.apply(example('data-policy/ledger-store.yaml'));
+  await deaf.logs('gives up the lease: its watch has not delivered a change of DataPolicy default/ledger-store');
+  await standby.logs('carries out');
+  for (let seconds = 0; seconds < 60; seconds += 2) await clock.advance(2000);
+  expect(standby.lines.join()).not.toContain('gives up');
+  expect((await cluster.client.get(...LEASE)).spec.holderIdentity).toBe('standby');
+});
+
+it('says what is missing', async () => {
+  const connection = await parseKubeconfig(cluster.kubeconfig!);
+  const client = new HttpClient(connection);
+  await cluster.client.delete(
+    { group: 'apiextensions.k8s.io', version: 'v1', resource: 'customresourcedefinitions' },
+    'datapolicies.perdure.dev',
+  );
+  await expect(runOperator({ client, signal: AbortSignal.abort(), ...IN_DEFAULT })).rejects.toThrow(
+    'has no DataPolicies',
+  );
+  client.close();
+});

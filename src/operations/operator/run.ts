@@ -1,0 +1,105 @@
+import { randomUUID } from 'node:crypto';
+import { hostname } from 'node:os';
+import { type Clock, systemClock } from '../../base/clock.ts';
+import type { Client } from '../../client/client.ts';
+import { EventBroadcaster } from '../../client/events.ts';
+import type { PodExec } from '../../client/exec.ts';
+import { LeaderElection } from '../../client/leader-election.ts';
+import { isStatus } from '../../schema/status.ts';
+import { doorOf } from '../data/index.ts';
+import { answerMutatingReview, answerReview, DATA_POLICIES, Guard } from '../policy/index.ts';
+import { OperatorError } from './error.ts';
+import { startTerm } from './term.ts';
+import { serveWebhook } from './webhook-server.ts';
+
+const LEASE = 'perdure-operator';
+
+export interface OperatorOptions {
+  /** Members are queried through it too, over `pods/exec` and `pods/proxy`. */
+  readonly client: Client & PodExec;
+  readonly clock?: Clock;
+  /** Stops the operator. */
+  readonly signal: AbortSignal;
+  /** The namespace of the Lease and of the webhook's Secret. */
+  readonly namespace: string;
+  /** Receives log lines. */
+  readonly onProgress?: (line: string) => void;
+  /** Serves the admission webhooks on this port; 0 picks a free one. Default: no webhooks. */
+  readonly webhookPort?: number | undefined;
+  /** The holder identity in the Lease, unique among the replicas. Default: the host name and a UUID. */
+  readonly identity?: string;
+  /** How messages name the cluster. */
+  readonly clusterName?: string;
+  /** Whether the client gets new credentials by itself. If not, a 401 ends the operator. Default: false. */
+  readonly renewsCredentials?: boolean;
+}
+
+/**
+ * Runs one replica of the operator until `signal` aborts, then releases the Lease and resolves. A replica that loses the Lease keeps
+ * serving the webhooks and stays a candidate. Rejects with an OperatorError if the installation is incomplete, and with the
+ * StatusError if credentials that cannot be renewed are refused.
+ */
+export async function runOperator(options: OperatorOptions): Promise<void> {
+  const { client, clock = systemClock, signal, namespace, webhookPort, clusterName = 'the cluster' } = options;
+  const { onProgress: log = () => {}, identity = `${hostname()}_${randomUUID()}` } = options;
+  await requirePolicies(client, clusterName);
+  let end = (): void => {};
+  let fail = (_error: unknown): void => {};
+  const ended = new Promise<void>((resolve, reject) => {
+    end = resolve;
+    fail = reject;
+  });
+  // It can reject before it is awaited.
+  ended.catch(() => undefined);
+  const onError = (key: string, error: unknown): void => {
+    log(`${key}: ${(error as Error).message}`);
+    if (isStatus(error, 'Unauthorized') && options.renewsCredentials !== true) fail(error);
+  };
+  const common = { client, clock, door: doorOf(client, clock), onError };
+  const events = new EventBroadcaster(client, clock);
+  let stopTerm = (): void => {};
+  const onStale = (reason: string): void => {
+    log(`gives up the lease: ${reason}`);
+    void election.resign();
+  };
+  const election = new LeaderElection({
+    ...{ client, clock, namespace, name: LEASE, identity },
+    onStarted() {
+      log(`carries out the DataPolicies of ${clusterName}`);
+      stopTerm = startTerm({ ...common, events, servesWebhook: webhookPort !== undefined, onStale });
+    },
+    onStopped() {
+      log('no longer holds the lease');
+      stopTerm();
+    },
+    onError: (error) => onError(`lease ${namespace}/${LEASE}`, error),
+  });
+  let stopWebhook = async (): Promise<void> => {};
+  signal.addEventListener('abort', end);
+  try {
+    if (signal.aborted) return;
+    if (webhookPort !== undefined) {
+      const guard = new Guard(common);
+      stopWebhook = await serveWebhook({
+        ...{ client, clock, namespace, port: webhookPort, log },
+        validate: (review) => answerReview(review, guard, client),
+        mutate: (review) => answerMutatingReview(review, guard),
+      });
+    }
+    log(`waits for the lease ${namespace}/${LEASE}`);
+    election.start();
+    await ended;
+  } finally {
+    signal.removeEventListener('abort', end);
+    await Promise.all([election.stop(), stopWebhook()]);
+    events.stop();
+  }
+}
+
+async function requirePolicies(client: Client, clusterName: string): Promise<void> {
+  await client.list(DATA_POLICIES, { limit: 1 }).catch((error: unknown) => {
+    throw isStatus(error, 'NotFound')
+      ? new OperatorError(`${clusterName} has no DataPolicies: apply examples/data-policy/definition.yaml first`)
+      : new OperatorError(`cannot read the DataPolicies of ${clusterName}: ${(error as Error).message}`);
+  });
+}

@@ -1,0 +1,55 @@
+import type { Clock } from '../../base/clock.ts';
+import { deepEqual } from '../../base/json.ts';
+import type { Client } from '../../client/client.ts';
+import { Informer } from '../../client/informer.ts';
+import { InformerFactory } from '../../client/informer-factory.ts';
+import { keyOf } from '../../client/meta.ts';
+import { DATA_POLICIES, DataPolicies, type DataPoliciesOptions } from '../policy/index.ts';
+import { checkCaches } from './cache-check.ts';
+import { ONLY_OURS, readValidating, VALIDATING, webhooksOf, writeWebhooks } from './configuration.ts';
+import { withFailClosed } from './fail-closed.ts';
+import { resync } from './resync.ts';
+
+const RESYNC_MS = 60_000;
+
+interface TermOptions extends Omit<DataPoliciesOptions, 'informers'> {
+  readonly onError: (key: string, error: unknown) => void;
+  readonly servesWebhook: boolean;
+  /** The watches no longer deliver. */
+  readonly onStale: (reason: string) => void;
+}
+
+/** Starts what only the holder of the Lease runs, on new watches. Returns the function that stops it. */
+export function startTerm(options: TermOptions): () => void {
+  const { client, clock, servesWebhook, onError, onStale } = options;
+  const informers = new InformerFactory(client, clock);
+  const policies = new DataPolicies({ ...options, informers });
+  policies.start().catch((error: unknown) => onError('controller', error));
+  const stopChecks = checkCaches({ client, clock, informers, onStale });
+  const stopFailClosed = servesWebhook ? keepFailClosed(client, clock, informers, onError) : undefined;
+  return () => {
+    stopChecks();
+    stopFailClosed?.();
+    policies.stop();
+    informers.stop();
+  };
+}
+
+function keepFailClosed(client: Client, clock: Clock, informers: InformerFactory, onError: TermOptions['onError']) {
+  const configurations = new Informer(client, clock, VALIDATING, ONLY_OURS);
+  void configurations.start();
+  const stop = resync({
+    ...{ clock, informers: [configurations, informers.informer(DATA_POLICIES)], everyMs: RESYNC_MS },
+    onError: (error) => onError('webhook', error),
+    async pass() {
+      const configuration = await readValidating(client);
+      const webhooks = withFailClosed(configuration, (await client.list(DATA_POLICIES)).items.map(keyOf));
+      if (!deepEqual(webhooks, webhooksOf(configuration)))
+        await writeWebhooks(client, VALIDATING, configuration, webhooks);
+    },
+  });
+  return (): void => {
+    stop();
+    configurations.stop();
+  };
+}

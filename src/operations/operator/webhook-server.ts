@@ -1,0 +1,141 @@
+import { once } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import type { Clock } from '../../base/clock.ts';
+import { isStatus, type Status, StatusError } from '../../schema/status.ts';
+import { DATA_POLICIES, type Review } from '../policy/index.ts';
+import { CallerTokens } from './caller-token.ts';
+import { readValidating, WEBHOOK } from './configuration.ts';
+import { OperatorError } from './error.ts';
+import type { KeysOptions } from './keys.ts';
+import { keepRegistered } from './registration.ts';
+
+/** What an API server takes at most, twice: the object as it was and as it is to be. */
+const MAX_BODY = 2 * 3 * 2 ** 20;
+const USUAL_TIMEOUT_SECONDS = 10;
+/** Of the time that the API server waits; the rest is for the way here and back. */
+const SHARE_OF_TIMEOUT = 0.8;
+/** Longer than an API server keeps an idle connection (90 s): a review sent into one that we just close would pass unjudged. */
+const IDLE_MS = 120_000;
+const READY_WITHIN_MS = 3000;
+
+interface WebhookOptions extends KeysOptions {
+  readonly port: number;
+  /** Answers a validating review about a StatefulSet that has a policy. */
+  readonly validate: (review: Review) => Promise<object>;
+  /** Answers a mutating review. Any caller gets this answer, so it must depend on the review alone. */
+  readonly mutate: (review: Review) => object;
+}
+
+async function reviewOf(request: IncomingMessage): Promise<Review> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of request as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size > MAX_BODY) throw new Error(`a review of more than ${MAX_BODY} bytes`);
+    chunks.push(chunk);
+  }
+  const review = JSON.parse(Buffer.concat(chunks).toString()) as Review | null;
+  if (review?.request?.resource === undefined) throw new Error('this is no AdmissionReview');
+  return review;
+}
+
+/** The set that a review may be about. When a collection is deleted, only the object has a name. */
+function setOf({ request: { resource, name, oldObject } }: Review): string {
+  return resource.resource === 'pods' ? (oldObject?.metadata.name ?? name).replace(/-\d+$/, '') : name;
+}
+
+const replyTo = ({ apiVersion, kind, request }: Review, status?: Status): object => ({
+  ...{ apiVersion, kind },
+  response: { uid: request.uid, allowed: status === undefined, status },
+});
+
+function within<T>(clock: Clock, limitMs: number, answer: Promise<T>): Promise<T> {
+  return new Promise<T>((resolve, reject) => {
+    const timer = clock.setTimer(limitMs, () =>
+      reject(new Error('its members or the API server did not answer in time')),
+    );
+    answer.then(resolve, reject).finally(() => timer.cancel());
+  });
+}
+
+/** Reads the policy from the API server: a cache whose watch has stalled would miss a new one. */
+async function hasPolicy({ client }: WebhookOptions, namespace: string, set: string): Promise<boolean> {
+  try {
+    await client.get({ ...DATA_POLICIES, namespace }, set);
+    return true;
+  } catch (error) {
+    if (isStatus(error, 'NotFound')) return false;
+    throw error;
+  }
+}
+
+/** 429 is the code after which `kubectl drain` retries. */
+const retryLater = (review: Review, message: string): object =>
+  replyTo(review, new StatusError(429, 'TooManyRequests', `${message}. Try again`).status);
+
+/** With `failurePolicy: Ignore` an error or a timeout admits the request, so a review that cannot be decided in time is denied. */
+function validated(review: Review, url: string, callers: CallerTokens, options: WebhookOptions): Promise<object> {
+  const { namespace } = review.request;
+  const set = setOf(review);
+  const decide = async (): Promise<object> => {
+    if (!(await callers.accepts(url))) return retryLater(review, 'the operator could not authenticate this review');
+    return (await hasPolicy(options, namespace, set)) ? options.validate(review) : replyTo(review);
+  };
+  const seconds = Number(/[?&]timeout=(\d+)s/.exec(url)?.[1] ?? USUAL_TIMEOUT_SECONDS);
+  return within(options.clock, seconds * 1000 * SHARE_OF_TIMEOUT, decide()).catch(({ message }: Error) => {
+    const why = `the operator cannot tell whether this is safe for ${namespace}/${set}: ${message}`;
+    options.log(`webhook: ${why}`);
+    return retryLater(review, why);
+  });
+}
+
+async function answerTo(request: IncomingMessage, callers: CallerTokens, options: WebhookOptions): Promise<object> {
+  const { url = '' } = request;
+  const [path] = url.split('?');
+  // A replica that cannot reach the API server denies every review, so it should leave the Service.
+  if (path === '/readyz') {
+    const reachable = options.client.list(DATA_POLICIES, { limit: 1 });
+    await within(options.clock, READY_WITHIN_MS, reachable).catch(() => {
+      throw new Error('the API server is not reachable');
+    });
+    return {};
+  }
+  const review = await reviewOf(request);
+  return path === '/mutate' ? options.mutate(review) : validated(review, url, callers, options);
+}
+
+/** Serves the cluster's webhook `perdure-operator`. Returns what ends it, once the reviews under way are answered. */
+export async function serveWebhook(options: WebhookOptions): Promise<() => Promise<void>> {
+  const { client, clock, port, log } = options;
+  const callers = new CallerTokens(clock, () => within(clock, READY_WITHIN_MS, readValidating(client)));
+  const underWay = new Set<Promise<unknown>>();
+  const server = createServer({ keepAliveTimeout: IDLE_MS }, (request, response) => {
+    const over: Promise<unknown> = new Promise((resolve) => response.once('close', resolve)).then(() =>
+      underWay.delete(over),
+    );
+    underWay.add(over);
+    answerTo(request, callers, options).then(
+      (reply) => response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(reply)),
+      ({ message }: Error) => response.writeHead(400, { 'content-type': 'text/plain' }).end(message),
+    );
+  });
+  // Before it listens, and so is Ready.
+  const stopRegistration = await keepRegistered({
+    ...options,
+    useKeys: ({ certificate, key }) => server.setSecureContext({ cert: certificate, key }),
+    useConfiguration: (configuration) => callers.learn(configuration),
+  });
+  await once(server.listen(port), 'listening').catch(({ message }: Error) => {
+    stopRegistration();
+    throw new OperatorError(`cannot answer the webhook on port ${port}: ${message}`);
+  });
+  log(`answers the webhook ${WEBHOOK} on port ${(server.address() as AddressInfo).port}`);
+  return async () => {
+    stopRegistration();
+    server.close();
+    while (underWay.size > 0) await Promise.all(underWay);
+    server.closeAllConnections();
+  };
+}

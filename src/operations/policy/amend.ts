@@ -1,0 +1,103 @@
+import { deepEqual } from '../../base/json.ts';
+import { rfc3339 } from '../../base/time.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { kubectl } from '../why/commands.ts';
+import { PARTITION_MANAGER, partitionOf, recordedPartition } from './partition.ts';
+import { PARTITION_ANNOTATION } from './policy.ts';
+
+/** An update of a StatefulSet during mutating admission. */
+export interface SetUpdate {
+  readonly old: KubeObject;
+  readonly next: KubeObject;
+  /** Empty for the main resource. */
+  readonly subresource: string;
+  readonly fieldManager: string | undefined;
+  /** Milliseconds since the epoch. */
+  readonly now: number;
+}
+
+/** A new value for `object[section][field]`. */
+interface FieldChange {
+  readonly section: 'metadata' | 'spec' | 'status';
+  readonly field: string;
+  readonly value: unknown;
+}
+
+export interface Amendment {
+  readonly changes: readonly FieldChange[];
+  /** Shown to the client as API warnings. */
+  readonly warnings: readonly string[];
+}
+
+interface Condition {
+  readonly type: string;
+  readonly reason?: string;
+}
+
+const UNCHANGED: Amendment = { changes: [], warnings: [] };
+const RECONCILING = { type: 'Reconciling', status: 'True', reason: 'DataPolicyRollout' } as const;
+
+/** How to change an update of a StatefulSet whose partition a DataPolicy manages. Depends on the update alone. */
+export function amendSetUpdate(update: SetUpdate): Amendment {
+  if (update.subresource === 'status') return withRolloutCondition(update);
+  if (update.subresource !== '') return UNCHANGED;
+  return update.fieldManager === PARTITION_MANAGER ? withoutOwnership(update) : withManagedPartition(update);
+}
+
+/** Helm and GitOps tools write the chart's partition together with the new template, which would open every gate. */
+function withManagedPartition({ old, next }: SetUpdate): Amendment {
+  const recorded = recordedPartition(old);
+  if (recorded === undefined) return UNCHANGED;
+  const { namespace = '', name = '' } = old.metadata;
+  const changes: FieldChange[] = [];
+  const warnings: string[] = [];
+  if (recordedPartition(next) !== recorded) {
+    const value = { ...next.metadata.annotations, [PARTITION_ANNOTATION]: String(recorded) };
+    changes.push({ section: 'metadata', field: 'annotations', value });
+  }
+  if (isOnDelete(next)) return { changes, warnings };
+  const partition = isOnDelete(old) ? recorded : partitionOf(old);
+  if (partitionOf(next) !== partition) {
+    const { updateStrategy } = next.spec;
+    const value = { ...updateStrategy, rollingUpdate: { ...updateStrategy?.rollingUpdate, partition } };
+    changes.push({ section: 'spec', field: 'updateStrategy', value });
+    warnings.push(`DataPolicy ${name} manages the partition: it stays ${partition}, not ${partitionOf(next)}`);
+  }
+  if (!deepEqual(old.spec.template, next.spec.template)) {
+    const wait = kubectl(namespace, 'wait', '--for=condition=Settled', `datapolicy/${name}`, '--timeout=1h');
+    warnings.push(
+      `DataPolicy ${name} gates this rollout. Helm 3's --wait and kubectl rollout status do not wait for it; use: ${wait}`,
+    );
+  }
+  return { changes, warnings };
+}
+
+const isOnDelete = ({ spec }: KubeObject): boolean => spec?.updateStrategy?.type === 'OnDelete';
+
+/** The controller must not own the partition: a server-side apply of a chart that sets it would conflict. */
+function withoutOwnership({ next }: SetUpdate): Amendment {
+  const { managedFields = [] } = next.metadata;
+  const value = managedFields.filter(({ manager }) => manager !== PARTITION_MANAGER);
+  // The API server reads an empty list as "unchanged".
+  if (value.length === managedFields.length || value.length === 0) return UNCHANGED;
+  return { changes: [{ section: 'metadata', field: 'managedFields', value }], warnings: [] };
+}
+
+/**
+ * Clients take a partitioned rollout for complete as soon as the controller has observed it. Those that use kstatus (Helm 4, Flux)
+ * keep waiting while a `Reconciling` condition is true, so the condition has to arrive in the same write as `observedGeneration`.
+ */
+function withRolloutCondition({ old, next, now }: SetUpdate): Amendment {
+  const isOurs = ({ type, reason }: Condition): boolean => type === RECONCILING.type && reason === RECONCILING.reason;
+  const { updatedReplicas = 0, replicas = 0 } = next.status ?? {};
+  const conditions: readonly Condition[] = next.status?.conditions ?? [];
+  const isPending = recordedPartition(old) !== undefined && !isOnDelete(old) && updatedReplicas < replicas;
+  if (isPending ? conditions.some(({ type }) => type === RECONCILING.type) : !conditions.some(isOurs)) return UNCHANGED;
+  const condition = (old.status?.conditions as readonly Condition[] | undefined)?.find(isOurs) ?? {
+    ...RECONCILING,
+    lastTransitionTime: rfc3339(now),
+    message: `not all pods are updated; see the status of DataPolicy ${old.metadata.name}`,
+  };
+  const value = isPending ? [...conditions, condition] : conditions.filter((each) => !isOurs(each));
+  return { changes: [{ section: 'status', field: 'conditions', value }], warnings: [] };
+}

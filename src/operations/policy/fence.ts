@@ -1,0 +1,27 @@
+import { revisionLabel } from '../why/facts/pod-facts.ts';
+import type { Member } from '../why/facts/set-facts.ts';
+import { AT_REST, type Permit } from './policy.ts';
+import type { Seen } from './seen.ts';
+
+export const outdatedOf = ({ members, updateRevision }: Seen['facts']): readonly Member[] =>
+  members.filter(({ pod }) => pod !== null && revisionLabel(pod) !== updateRevision);
+
+/** From which member on all have left the current revision, or -1. Below the partition they would come back with it. */
+export function firstAhead({ members, currentRevision }: Seen['facts']): number {
+  const last = members.findLastIndex(({ pod }) => pod !== null && revisionLabel(pod) === currentRevision);
+  return members.findIndex(({ pod }, index) => index > last && pod !== null);
+}
+
+/**
+ * The lowest partition at which no member gets the new template without a permit. The partition is below it only if another client
+ * has lowered it, or if a permit has ended unused.
+ */
+export function lowestSafePartition(facts: Seen['facts'], permit: Permit | undefined): number {
+  const next = outdatedOf(facts).at(-1);
+  if (next === undefined) return 0;
+  const isPermitted = permit?.member === next.name && (permit.reason === 'Update' || permit.reason === 'LetGo');
+  const fence = facts.members.indexOf(next) + (isPermitted ? 0 : 1);
+  const ahead = firstAhead(facts);
+  if (ahead >= 0) return Math.min(ahead, fence);
+  return fence === facts.members.length ? AT_REST : fence;
+}
