@@ -73,6 +73,13 @@ describe.skipIf(installedShim() === null || process.platform !== 'linux')('a com
     expect(await session.exit).toBe(0);
   });
 
+  it('gets its input while its output waits', async () => {
+    const { session, channel, wrote } = run('cat /dev/zero & head -c 3000000 > /dev/null; > read; wait');
+    await expect.poll(() => channel.isPaused()).toBe(true);
+    session.stdin!.write(Buffer.alloc(3_000_000));
+    await expect.poll(() => wrote('read')).toBe(true);
+  });
+
   it('is killed alone when its client leaves; its children see EOF and EPIPE', async () => {
     const { session, channel, wrote } = run(
       `trap '' PIPE; exec 3<&0; (cat <&3; > eof) & (cat /dev/zero || > epipe) & wait; > survived`,

@@ -97,16 +97,17 @@ static void put_u32(unsigned char *into, uint32_t number) {
   for (int i = 0; i < 4; i++) into[i] = (unsigned char)(number >> (8 * i));
 }
 
-static int send_all(int fd, const void *bytes, size_t length, int patience) {
+static int wait_for_room(struct client *to);
+
+static int send_all(struct client *to, const void *bytes, size_t length) {
   for (size_t done = 0; done < length;) {
-    ssize_t count = send(fd, (const char *)bytes + done, length - done, MSG_NOSIGNAL | MSG_DONTWAIT);
+    ssize_t count = send(to->fd, (const char *)bytes + done, length - done, MSG_NOSIGNAL | MSG_DONTWAIT);
     if (count >= 0) {
       done += (size_t)count;
       continue;
     }
     if (errno == EINTR) continue;
-    struct pollfd ready = {fd, POLLOUT, 0};
-    if (errno != EAGAIN || poll(&ready, 1, patience) <= 0) return -1;
+    if (errno != EAGAIN || !wait_for_room(to)) return -1;
   }
   return 0;
 }
@@ -131,11 +132,8 @@ static void drop(int index) {
 static void send_frame(char kind, const char *bytes, size_t length) {
   unsigned char head[5] = {(unsigned char)kind};
   put_u32(head + 1, (uint32_t)length);
-  for (int i = client_count - 1; i >= 0; i--) {
-    int patience = clients[i].fd == supervisor.control ? -1 : PATIENCE_MS;
-    if (send_all(clients[i].fd, head, sizeof head, patience) < 0 || send_all(clients[i].fd, bytes, length, patience) < 0)
-      drop(i);
-  }
+  for (int i = client_count - 1; i >= 0; i--)
+    if (send_all(&clients[i], head, sizeof head) < 0 || send_all(&clients[i], bytes, length) < 0) drop(i);
 }
 
 static void add_client(int fd) {
@@ -198,6 +196,18 @@ static int listen_to(struct client *from) {
   if (from->left == 0 || from->head[0] == 'i') obey(from);
   if (from->left == 0) from->head_length = 0;
   return 1;
+}
+
+/* False: the client is gone or too slow. The input of a command keeps flowing while its output waits. */
+static int wait_for_room(struct client *to) {
+  struct pollfd set[2] = {{to->fd, POLLOUT, 0}, {-1, POLLOUT, 0}};
+  if (to->fd != supervisor.control) return poll(set, 1, PATIENCE_MS) > 0;
+  int has_unwritten = to->length > 0 && to->head[0] == 'i';
+  if (has_unwritten) set[1].fd = input_of_container();
+  else set[0].events |= POLLIN;
+  if (poll(set, 2, -1) < 0) return errno == EINTR;
+  if (has_unwritten) pass_input(to);
+  return !(set[0].revents & POLLIN) || listen_to(to);
 }
 
 /* Carries what the container wrote; 0 when there is no more for now, -1 when there never will be. */
