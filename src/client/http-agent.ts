@@ -1,7 +1,8 @@
 import { type Agent, type ClientRequest, Agent as PlainAgent } from 'node:http';
 import { Agent as SecureAgent } from 'node:https';
-import type { Socket } from 'node:net';
+import { isIPv6, type Socket } from 'node:net';
 import { type ConnectionOptions, rootCertificates } from 'node:tls';
+import { type Environment, proxyFromEnvironment } from './http-proxy-url.ts';
 import { connectToProxy, openTunnel, proxyHeaders } from './http-tunnel.ts';
 
 /** Node then probes every second, and gives the connection up after ten probes. */
@@ -76,6 +77,22 @@ export function createAgent(settings: AgentSettings): Agent {
     destroy();
   };
   return agent;
+}
+
+/** An agent for any number of hosts, each reached directly or through the proxy that `env` names for it. */
+export function createEnvironmentAgent(settings: AgentSettings, env: Environment): Agent {
+  const direct = createAgent(settings);
+  const hooks = direct as unknown as AgentHooks;
+  const addDirectly = hooks.addRequest.bind(direct);
+  let proxied: Agent | undefined;
+  hooks.addRequest = (request, options) => {
+    const host = isIPv6(options.host) ? `[${options.host}]` : options.host;
+    const proxyUrl = proxyFromEnvironment(`${settings.secure ? 'https' : 'http'}://${host}:${options.port}`, env);
+    if (proxyUrl === undefined) return addDirectly(request, options);
+    proxied ??= createAgent({ ...settings, proxyUrl });
+    (proxied as unknown as AgentHooks).addRequest(Object.assign(request, { agent: proxied }), options);
+  };
+  return direct;
 }
 
 /** Proxies expect plain HTTP as requests for a full URL, and often refuse a tunnel to its ports. */

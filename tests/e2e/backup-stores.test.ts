@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { awsSettings } from '../../src/operations/backup/stores/aws-settings.ts';
 import { DirectoryStore } from '../../src/operations/backup/stores/directory-store.ts';
 import { S3Store } from '../../src/operations/backup/stores/s3-store.ts';
@@ -25,17 +25,16 @@ const read = async (store: BackupStore, name: string, file: string): Promise<Buf
 
 const directory = mkdtempSync(join(tmpdir(), 'perdure-store-'));
 let s3: S3;
-const stores: readonly [string, string | null, () => BackupStore][] = [
-  ['a directory', null, () => new DirectoryStore(directory)],
+const stores: readonly [string, string | null, () => Promise<BackupStore>][] = [
+  ['a directory', null, async () => new DirectoryStore(directory)],
   [
     'S3',
     s3Lacks,
     () =>
-      new S3Store(
+      S3Store.open(
         s3.bucket,
         'a b/ü+%',
-        awsSettings(s3.env, '', () => null),
-        () => 5 * MIB,
+        awsSettings({ ...s3.env, PERDURE_S3_PART_MIB: '5' }, '', () => null),
       ),
   ],
 ];
@@ -52,7 +51,7 @@ describe.for(stores)('%s as a store', ([, lacks, open]) => {
   it.skipIf(lacks !== null)(
     `keeps what is finished, and of the rest nothing${lacks ? ` (${lacks})` : ''}`,
     async () => {
-      const store = open();
+      const store = await open();
       const draft = await store.begin('db-1');
       await draft.write('data', from(chunks));
       expect((await store.list('db-1')).get('db-1') ?? []).not.toContain('backup.yaml');
@@ -81,8 +80,13 @@ it.skipIf(s3Lacks !== null)('S3 takes the keys that a pod gets for its token', a
   const tokenFile = join(directory, 'token');
   writeFileSync(tokenFile, 'a token\n');
   const role = { AWS_ROLE_ARN: 'arn:aws:iam::123456789012:role/backups', AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile };
-  const settings = awsSettings({ AWS_ENDPOINT_URL: s3.env.AWS_ENDPOINT_URL, ...role }, '', () => null);
-  const store = new S3Store(s3.bucket, '', settings);
+  const env = { AWS_ENDPOINT_URL: s3.env.AWS_ENDPOINT_URL, ...role };
+  for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value);
+  const store = await S3Store.open(
+    s3.bucket,
+    '',
+    awsSettings(env, '', () => null),
+  );
   await store.replace('db-3', 'backup.yaml', 'kept');
   expect((await read(store, 'db-3', 'backup.yaml')).toString()).toBe('kept');
 });

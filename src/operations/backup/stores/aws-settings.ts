@@ -1,30 +1,21 @@
 import { join } from 'node:path';
+import type { Environment } from '../../../client/http-proxy-url.ts';
 import { OperationError } from '../../context.ts';
 
-interface AwsKeys {
-  readonly accessKeyId: string;
-  readonly secretAccessKey: string;
-  readonly sessionToken?: string;
-}
-
-/** What a pod is given instead of keys: a token that gets them. */
-export interface WebIdentity {
-  readonly roleArn: string;
-  readonly tokenFile: string;
-  /** Of the service that knows the role. */
-  readonly endpoint: string;
-}
+const MIB = 1024 * 1024;
 
 export interface AwsSettings {
-  readonly access: AwsKeys | WebIdentity;
+  readonly env: Environment;
+  readonly profile: string;
   readonly region: string;
-  /** Of a store that is not Amazon's. */
-  readonly endpoint?: string;
+  /** Of an S3-compatible store. */
+  readonly endpoint: string | undefined;
+  /** PEM: the only CAs to trust. */
+  readonly ca: string | undefined;
+  readonly maxAttempts: number | undefined;
+  /** The size of every part of an upload, if the user has fixed it. */
+  readonly partBytes: number | undefined;
 }
-
-/** Where a service of Amazon's listens. */
-export const amazonHost = (service: string, region: string): string =>
-  `${service}.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
 
 type Section = Readonly<Record<string, string>>;
 
@@ -46,41 +37,37 @@ function sectionsOf(text: string): ReadonlyMap<string, Section> {
 }
 
 /**
- * Credentials, region and endpoint as the AWS command finds them in variables and files
- * (docs.aws.amazon.com/sdkref/latest/guide/settings-reference.html). An empty variable counts as not set.
+ * The settings that the SDK does not read, or that the store must know too, from where the AWS CLI reads them.
+ * An empty variable counts as unset.
  */
-export function awsSettings(
-  env: NodeJS.ProcessEnv,
-  home: string,
-  readIfThere: (path: string) => string | null,
-): AwsSettings {
+export function awsSettings(env: Environment, home: string, readIfThere: (path: string) => string | null): AwsSettings {
   const profile = env.AWS_PROFILE || 'default';
   const read = (path: string): Section => sectionsOf(readIfThere(path) ?? '').get(profile) ?? {};
-  const config = read(env.AWS_CONFIG_FILE || join(home, '.aws', 'config'));
-  const kept = { ...config, ...read(env.AWS_SHARED_CREDENTIALS_FILE || join(home, '.aws', 'credentials')) };
-  const region = env.AWS_REGION || env.AWS_DEFAULT_REGION || kept.region || 'us-east-1';
-  const addressOf = (own: string | undefined): string | undefined => {
-    const endpoint = own || env.AWS_ENDPOINT_URL || kept.endpoint_url || undefined;
-    if (endpoint !== undefined && !/^https?:\/\/[^/]/.test(endpoint))
-      throw new OperationError(`the endpoint ${endpoint} is no address: it begins with http:// or https://`);
-    return endpoint?.replace(/\/+$/, '');
+  const config = {
+    ...read(env.AWS_CONFIG_FILE || join(home, '.aws', 'config')),
+    ...read(env.AWS_SHARED_CREDENTIALS_FILE || join(home, '.aws', 'credentials')),
   };
-  const endpoint = addressOf(env.AWS_ENDPOINT_URL_S3);
-  const { AWS_ROLE_ARN: roleArn, AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile } = env;
-  const access =
-    keysIn(env.AWS_ACCESS_KEY_ID, env.AWS_SECRET_ACCESS_KEY, env.AWS_SESSION_TOKEN) ??
-    (roleArn && tokenFile
-      ? { roleArn, tokenFile, endpoint: addressOf(env.AWS_ENDPOINT_URL_STS) ?? `https://${amazonHost('sts', region)}` }
-      : keysIn(kept.aws_access_key_id, kept.aws_secret_access_key, kept.aws_session_token));
-  if (access === null)
-    throw new OperationError(
-      `there are no credentials for s3://: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give profile ${profile} both in ~/.aws/credentials. For single sign-on: eval "$(aws configure export-credentials --format env)"`,
-    );
-  return { access, region, ...(endpoint === undefined ? {} : { endpoint }) };
+  const endpoint = env.AWS_ENDPOINT_URL_S3 || env.AWS_ENDPOINT_URL || config.endpoint_url || undefined;
+  if (endpoint !== undefined && !/^https?:\/\/[^/]/.test(endpoint))
+    throw new OperationError(`the S3 endpoint ${endpoint} must begin with http:// or https://`);
+  const bundle = env.AWS_CA_BUNDLE || config.ca_bundle;
+  const ca = bundle ? readIfThere(bundle) : undefined;
+  if (ca === null)
+    throw new OperationError(`the CA bundle ${bundle} does not exist; check AWS_CA_BUNDLE and ca_bundle`);
+  const partMib = integerOf('PERDURE_S3_PART_MIB', env.PERDURE_S3_PART_MIB, 5, 2047);
+  return {
+    env,
+    profile,
+    region: env.AWS_REGION || env.AWS_DEFAULT_REGION || config.region || 'us-east-1',
+    endpoint: endpoint?.replace(/\/+$/, ''),
+    ca,
+    maxAttempts: integerOf('AWS_MAX_ATTEMPTS', env.AWS_MAX_ATTEMPTS || config.max_attempts, 1, 10_000),
+    partBytes: partMib && partMib * MIB,
+  };
 }
 
-/** Both or none: half of one pair and half of another would be refused without the reason. */
-const keysIn = (accessKeyId = '', secretAccessKey = '', sessionToken = ''): AwsKeys | null =>
-  accessKeyId === '' || secretAccessKey === ''
-    ? null
-    : { accessKeyId, secretAccessKey, ...(sessionToken === '' ? {} : { sessionToken }) };
+function integerOf(name: string, text: string | undefined, least: number, most: number): number | undefined {
+  if (!text) return undefined;
+  if (/^\d+$/.test(text) && Number(text) >= least && Number(text) <= most) return Number(text);
+  throw new OperationError(`${name} must be a whole number from ${least} to ${most}, not "${text}"`);
+}

@@ -18,7 +18,7 @@ function partsOfAddress(address: string): readonly string[] {
 
 async function s3Store([bucket = '', ...prefix]: readonly string[]): Promise<BackupStore> {
   const [{ S3Store }, { awsSettings }] = await Promise.all([import('./s3-store.ts'), import('./aws-settings.ts')]);
-  return new S3Store(
+  return S3Store.open(
     bucket,
     prefix.join('/'),
     awsSettings(process.env, homedir(), (path) => (existsSync(path) ? readFileSync(path, 'utf8') : null)),

@@ -1,64 +1,111 @@
-import { createHash } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { AwsClient } from 'aws4fetch';
-import { type AwsSettings, amazonHost } from './aws-settings.ts';
-import { signing } from './aws-signer.ts';
-import { textsIn } from './xml.ts';
+import { S3Client, type S3ClientConfig } from '@aws-sdk/client-s3';
+import type { Clock } from '../../../base/clock.ts';
+import { createEnvironmentAgent } from '../../../client/http-agent.ts';
+import { OperationError } from '../../context.ts';
+import { awsCredentials } from './aws-credentials.ts';
+import type { AwsSettings } from './aws-settings.ts';
+import { retryStrategy } from './s3-retries.ts';
+import { AccessDenied } from './store.ts';
 
-interface S3Request {
-  readonly query?: Readonly<Record<string, string>>;
-  readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: Buffer;
+const CONNECT_MS = 30_000;
+const STALL_MS = 60_000;
+const QUIET = 'AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED';
+
+export interface S3Timing {
+  /** Times the pauses between attempts. */
+  readonly clock: Clock;
+  /** How long a connection may move no data. */
+  readonly stallMs?: number;
 }
 
-const TRIES = 6;
-const FIRST_PAUSE_MS = 200;
+interface SdkError extends Error {
+  readonly code?: string;
+  readonly $metadata?: { readonly httpStatusCode?: number };
+  readonly $response?: { readonly headers?: Readonly<Record<string, string>> };
+}
 
-export const pause = (failures: number): Promise<void> =>
-  sleep(FIRST_PAUSE_MS * 2 ** failures * (0.5 + Math.random() / 2));
+/** The SDK's client for one bucket. It follows the bucket to its region, and names the object in its errors. */
+export class Bucket {
+  readonly name: string;
+  readonly #config: S3ClientConfig;
+  #region: string;
+  #client: S3Client;
 
-/** Requests about one bucket, signed, and tried again where that may help. */
-export class S3Client {
-  readonly #signer: () => Promise<AwsClient>;
-  readonly #bucket: string;
-  readonly #base: string;
-
-  constructor(bucket: string, settings: AwsSettings) {
-    const { region, endpoint } = settings;
-    this.#bucket = bucket;
-    this.#signer = signing(settings);
-    const amazon = amazonHost('s3', region);
-    // A certificate for *.s3… covers no bucket with a dot in its name.
-    this.#base = endpoint
-      ? `${endpoint}/${bucket}`
-      : bucket.includes('.')
-        ? `https://${amazon}/${bucket}`
-        : `https://${bucket}.${amazon}`;
+  private constructor(name: string, region: string, config: S3ClientConfig) {
+    this.name = name;
+    this.#config = config;
+    this.#region = region;
+    this.#client = quietClient({ ...config, region });
   }
 
-  /** @throws Error with the object and what the server said of it */
-  async request(method: string, key: string, { query = {}, headers = {}, body }: S3Request = {}): Promise<Response> {
-    const path = key.split('/').map(encodeURIComponent).join('/');
-    const url = `${this.#base}/${path}?${new URLSearchParams(query)}`.replace(/\?$/, '');
-    const sha256 = createHash('sha256')
-      .update(body ?? '')
-      .digest('hex');
-    const init = { method, headers: { ...headers, 'x-amz-content-sha256': sha256 }, ...(body && { body }) };
-    for (let failures = 1; ; failures++) {
-      let said: string;
-      try {
-        const response = await fetch(await (await this.#signer()).sign(url, init));
-        if (response.ok) return response;
-        const text = await response.text();
-        const [code = `HTTP ${response.status}`] = textsIn(text, 'Code');
-        said = [code, ...textsIn(text, 'Message')].join(': ');
-        if (response.status < 500 && response.status !== 429) failures = TRIES;
-      } catch (error) {
-        const { message, cause } = error as Error;
-        said = `${new URL(url).host}: ${(cause as Error | undefined)?.message || message}`;
-      }
-      if (failures >= TRIES) throw new Error(`s3://${this.#bucket}/${key}: ${said}`);
-      await pause(failures);
+  /** @throws OperationError if there are no credentials */
+  static async open(name: string, settings: AwsSettings, { clock, stallMs = STALL_MS }: S3Timing): Promise<Bucket> {
+    const { env, ca, region, endpoint, maxAttempts } = settings;
+    const common = {
+      // The mode `auto` would ask the EC2 metadata service.
+      defaultsMode: 'standard',
+      requestHandler: {
+        httpAgent: createEnvironmentAgent({ secure: false, ca }, env),
+        httpsAgent: createEnvironmentAgent({ secure: true, ca }, env),
+        connectionTimeout: CONNECT_MS,
+        socketTimeout: stallMs,
+      },
+    } as const;
+    const bucket = new Bucket(name, region, {
+      ...common,
+      ...(endpoint === undefined ? {} : { endpoint, forcePathStyle: true }),
+      credentials: await awsCredentials(settings, common),
+      retryStrategy: retryStrategy(clock, maxAttempts),
+      // Many S3-compatible stores refuse the SDK's CRC headers. Uploads carry Content-MD5, which all of them check.
+      requestChecksumCalculation: 'WHEN_REQUIRED',
+      responseChecksumValidation: 'WHEN_REQUIRED',
+      expectContinueHeader: false,
+    });
+    await bucket.#client.config.credentials().catch(({ message }: Error) => {
+      throw new OperationError(
+        `there are no credentials for s3://${name}: ${message}\nSet AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or configure the profile ${settings.profile}. For an EC2 instance profile, set AWS_EC2_METADATA_DISABLED=false.`,
+      );
+    });
+    return bucket;
+  }
+
+  /** @throws AccessDenied, or an Error whose `cause` is the SDK's */
+  async call<T>(key: string, request: (client: S3Client) => Promise<T>): Promise<T> {
+    const region = this.#region;
+    try {
+      return await request(this.#client).catch((error: SdkError) => {
+        const actual = error.$response?.headers?.['x-amz-bucket-region'];
+        if (!actual || actual === region || ![301, 307, 400].includes(error.$metadata?.httpStatusCode ?? 0))
+          throw error;
+        // The SDK could follow too, but would send every part to the wrong region first.
+        this.#region = actual;
+        this.#client = quietClient({ ...this.#config, region: actual });
+        return request(this.#client);
+      });
+    } catch (error) {
+      throw this.failure(key, error);
     }
+  }
+
+  failure(key: string, cause: unknown): Error {
+    const { name, message, code, $metadata } = cause as SdkError;
+    const status = $metadata?.httpStatusCode;
+    // The response to a HEAD, or one from a proxy, has no error code.
+    const hasCode = !/^(Unknown|Error|NotFound|\d+)/.test(name);
+    const what = status === undefined ? message || code : hasCode ? `${name}: ${message}` : `HTTP ${status}`;
+    const isDenied = name === 'AccessDenied' || (status === 403 && !hasCode);
+    return new (isDenied ? AccessDenied : Error)(`s3://${this.name}/${key}: ${what}`, { cause });
+  }
+}
+
+/** On Node 20 the SDK warns about its own future releases, which a user of Perdure can do nothing about. */
+function quietClient(config: S3ClientConfig): S3Client {
+  const before = process.env[QUIET];
+  process.env[QUIET] = 'true';
+  try {
+    return new S3Client(config);
+  } finally {
+    if (before === undefined) delete process.env[QUIET];
+    else process.env[QUIET] = before;
   }
 }

@@ -1,128 +1,109 @@
+import { DeleteObjectCommand, HeadObjectCommand, ListObjectsV2Command } from '@aws-sdk/client-s3';
+import { type Clock, foregroundClock } from '../../../base/clock.ts';
 import type { AwsSettings } from './aws-settings.ts';
-import { piecesOf } from './pieces.ts';
-import { pause, S3Client } from './s3-client.ts';
+import { Bucket, type S3Timing } from './s3-client.ts';
+import { downloadObject } from './s3-download.ts';
+import { partSizes } from './s3-parts.ts';
+import { putObject, uploadObject } from './s3-upload.ts';
 import { type BackupStore, DESCRIPTION, type Draft, descriptionFirst } from './store.ts';
-import { textsIn } from './xml.ts';
 
-const MIB = 1024 * 1024;
-/** An upload has at most 10,000 parts, and nobody knows how much will come: they grow, to hold 1.7 TB in all. */
-export const partSize = (index: number): number => 16 * MIB * (1 + Math.floor(index / 500));
-const TRIES = 5;
-
-/** Objects below a prefix of a bucket; the description comes last, and makes them a backup. */
+/** Objects below a prefix of a bucket. The description is written last, and makes them a backup. */
 export class S3Store implements BackupStore {
-  readonly #address: string;
+  readonly #bucket: Bucket;
   readonly #prefix: string;
-  readonly #client: S3Client;
-  readonly #sizeOf: (index: number) => number;
+  readonly #partBytes: number | undefined;
+  readonly #clock: Clock;
 
-  constructor(bucket: string, prefix: string, settings: AwsSettings, sizeOf = partSize) {
+  private constructor(bucket: Bucket, prefix: string, partBytes: number | undefined, clock: Clock) {
+    this.#bucket = bucket;
     this.#prefix = prefix === '' ? '' : `${prefix}/`;
-    this.#address = `s3://${bucket}/${this.#prefix}`;
-    this.#client = new S3Client(bucket, settings);
-    this.#sizeOf = sizeOf;
+    this.#partBytes = partBytes;
+    this.#clock = clock;
+  }
+
+  /** @throws OperationError if there are no credentials */
+  static async open(
+    bucket: string,
+    prefix: string,
+    settings: AwsSettings,
+    timing: S3Timing = { clock: foregroundClock },
+  ): Promise<S3Store> {
+    return new S3Store(await Bucket.open(bucket, settings, timing), prefix, settings.partBytes, timing.clock);
   }
 
   address(name: string): string {
-    return `${this.#address}${name}`;
+    return `s3://${this.#bucket.name}/${this.#prefix}${name}`;
   }
 
   #key(name: string, file: string): string {
     return `${this.#prefix}${name}/${file}`;
   }
 
-  async list(beginning: string): Promise<ReadonlyMap<string, readonly string[]>> {
+  async list(prefix: string): Promise<ReadonlyMap<string, readonly string[]>> {
     const found = new Map<string, string[]>();
-    const query: Record<string, string> = { 'list-type': '2', prefix: `${this.#prefix}${beginning}` };
-    for (;;) {
-      const xml = await (await this.#client.request('GET', '', { query })).text();
-      for (const key of textsIn(xml, 'Key')) {
-        const [name = '', ...file] = key.slice(this.#prefix.length).split('/');
+    const query = { Bucket: this.#bucket.name, Prefix: `${this.#prefix}${prefix}` };
+    let ContinuationToken: string | undefined;
+    do {
+      const page = await this.#bucket.call(this.#prefix, (client) =>
+        client.send(new ListObjectsV2Command({ ...query, ContinuationToken })),
+      );
+      for (const { Key = '' } of page.Contents ?? []) {
+        const [name = '', ...file] = Key.slice(this.#prefix.length).split('/');
         if (file.length > 0) found.set(name, [...(found.get(name) ?? []), file.join('/')]);
       }
-      const [next] = textsIn(xml, 'NextContinuationToken');
-      if (next === undefined) return found;
-      query['continuation-token'] = next;
-    }
+      ContinuationToken = page.NextContinuationToken;
+    } while (ContinuationToken);
+    return found;
   }
 
-  /** A connection that breaks is taken up again where it broke. */
-  async *read(name: string, file: string): AsyncIterable<Buffer> {
-    let headers: Record<string, string> = {};
-    let read = 0;
-    for (let failures = 0; ; ) {
-      const response = await this.#client.request('GET', this.#key(name, file), { headers });
-      try {
-        for await (const chunk of response.body ?? []) {
-          read += chunk.length;
-          failures = 0;
-          yield Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
-        }
-        return;
-      } catch (error) {
-        if (++failures === TRIES) throw error;
-        // Not of another object that has the name by now.
-        headers = { range: `bytes=${read}-`, 'if-match': headers['if-match'] ?? response.headers.get('etag') ?? '*' };
-        await pause(failures);
-      }
-    }
+  read(name: string, file: string): AsyncIterable<Buffer> {
+    return downloadObject(this.#bucket, this.#key(name, file), this.#clock);
   }
 
   async sizeOf(name: string, file: string): Promise<number> {
-    return Number((await this.#client.request('HEAD', this.#key(name, file))).headers.get('content-length'));
-  }
-
-  async #put(key: string, text: string): Promise<void> {
-    await this.#client.request('PUT', key, { body: Buffer.from(text) });
-  }
-
-  async #upload(key: string, content: AsyncIterable<Buffer>): Promise<void> {
-    const begun = await (await this.#client.request('POST', key, { query: { uploads: '' } })).text();
-    const [uploadId = ''] = textsIn(begun, 'UploadId');
-    try {
-      const parts: string[] = [];
-      const send = async (number: number, body: Buffer): Promise<void> => {
-        const query = { partNumber: String(number), uploadId };
-        const { headers } = await this.#client.request('PUT', key, { query, body });
-        parts.push(`<Part><PartNumber>${number}</PartNumber><ETag>${headers.get('etag')}</ETag></Part>`);
-      };
-      // One is sent while the next one fills.
-      let sending = Promise.resolve();
-      let number = 0;
-      for await (const { bytes } of piecesOf(content, this.#sizeOf)) {
-        await sending;
-        sending = send(++number, bytes);
-        sending.catch(() => {});
-      }
-      await sending;
-      const body = Buffer.from(`<CompleteMultipartUpload>${parts.join('')}</CompleteMultipartUpload>`);
-      const done = await (await this.#client.request('POST', key, { query: { uploadId }, body })).text();
-      // It answers 200 before it knows.
-      if (done.includes('<Error>')) throw new Error(`${key}: ${textsIn(done, 'Message').join()}`);
-    } catch (error) {
-      await this.#client.request('DELETE', key, { query: { uploadId } }).catch(() => {});
-      throw error;
-    }
+    const object = { Bucket: this.#bucket.name, Key: this.#key(name, file) };
+    const { ContentLength } = await this.#bucket.call(object.Key, (client) =>
+      client.send(new HeadObjectCommand(object)),
+    );
+    if (ContentLength !== undefined) return ContentLength;
+    // A proxy that compresses responses drops the length.
+    let bytes = 0;
+    for await (const chunk of this.read(name, file)) bytes += chunk.length;
+    return bytes;
   }
 
   async begin(name: string): Promise<Draft> {
     const written: string[] = [];
+    const fixed = this.#partBytes;
     return {
-      write: async (file, content) => {
+      write: (file, content, expectedBytes) => {
         written.push(file);
-        await this.#upload(this.#key(name, file), content);
+        return uploadObject(
+          this.#bucket,
+          this.#key(name, file),
+          content,
+          fixed === undefined ? partSizes(expectedBytes) : () => fixed,
+        );
       },
       read: (file) => this.read(name, file),
-      finish: (description) => this.#put(this.#key(name, DESCRIPTION), description),
+      finish: (description) => this.replace(name, DESCRIPTION, description),
       discard: () => this.remove(name, [DESCRIPTION, ...written]),
     };
   }
 
   replace(name: string, file: string, text: string): Promise<void> {
-    return this.#put(this.#key(name, file), text);
+    return putObject(this.#bucket, this.#key(name, file), Buffer.from(text));
   }
 
   async remove(name: string, files: readonly string[]): Promise<void> {
-    for (const file of descriptionFirst(files)) await this.#client.request('DELETE', this.#key(name, file));
+    for (const file of descriptionFirst(files)) {
+      const object = { Bucket: this.#bucket.name, Key: this.#key(name, file) };
+      await this.#bucket.call(object.Key, (client) =>
+        client.send(new DeleteObjectCommand(object)).catch((error: Error) => {
+          // Amazon deletes a missing object without complaint; Google Cloud Storage does not.
+          if (error.name !== 'NoSuchKey') throw error;
+        }),
+      );
+    }
   }
 }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { awsSettings } from './aws-settings.ts';
 import { storeOf } from './index.ts';
-import { partSize } from './s3-store.ts';
+import { MAX_PARTS, partSizes } from './s3-parts.ts';
 
 const files = {
   '/home/.aws/config': `[default]
@@ -18,21 +18,16 @@ endpoint_url = http://127.0.0.1:9000/
 const settings = (env: NodeJS.ProcessEnv) =>
   awsSettings(env, '/home', (path) => files[path as keyof typeof files] ?? null);
 
-it('finds credentials where other tools find them', () => {
-  expect(settings({})).toEqual({ access: { accessKeyId: 'A', secretAccessKey: 'a=/+' }, region: 'eu-central-1' });
-  const ofEnv = { AWS_ACCESS_KEY_ID: 'C', AWS_SECRET_ACCESS_KEY: 'c', AWS_SESSION_TOKEN: 't', AWS_REGION: '' };
-  expect(settings({ ...ofEnv, AWS_PROFILE: 'shop' })).toEqual({
-    access: { accessKeyId: 'C', secretAccessKey: 'c', sessionToken: 't' },
-    ...{ region: 'eu-west-3', endpoint: 'http://127.0.0.1:9000' },
+it('reads the settings of a profile, unless a variable overrides them', () => {
+  expect(settings({})).toMatchObject({ region: 'eu-central-1', endpoint: undefined });
+  expect(settings({ AWS_PROFILE: 'shop', AWS_REGION: '' })).toMatchObject({
+    region: 'eu-west-3',
+    endpoint: 'http://127.0.0.1:9000',
   });
-  const pod = { AWS_ROLE_ARN: 'role', AWS_WEB_IDENTITY_TOKEN_FILE: '/token', AWS_REGION: 'cn-north-1' };
-  expect(settings(pod).access).toEqual({
-    ...{ roleArn: 'role', tokenFile: '/token' },
-    endpoint: 'https://sts.cn-north-1.amazonaws.com.cn',
-  });
-  // Half of one and half of another would be refused by the server, without the reason.
-  expect(() => settings({ AWS_PROFILE: 'shop' })).toThrow('there are no credentials');
-  expect(() => settings({ AWS_ENDPOINT_URL: '127.0.0.1:9000' })).toThrow('begins with http://');
+  expect(settings({ AWS_REGION: 'a', PERDURE_S3_PART_MIB: '64' })).toMatchObject({ region: 'a', partBytes: 64 << 20 });
+  expect(() => settings({ AWS_ENDPOINT_URL: '127.0.0.1:9000' })).toThrow('must begin with http://');
+  expect(() => settings({ AWS_CA_BUNDLE: '/none' })).toThrow('/none does not exist');
+  expect(() => settings({ PERDURE_S3_PART_MIB: '4' })).toThrow('from 5 to');
 });
 
 it('takes no address for a directory', async () => {
@@ -41,9 +36,9 @@ it('takes no address for a directory', async () => {
   expect((await storeOf('/backups/db-1/')).store.address('db-1')).toBe('/backups/db-1');
 });
 
-it('has room for a large database in the 10,000 parts of an upload', () => {
-  let bytes = 0;
-  for (let part = 0; part < 10_000; part++) bytes += partSize(part);
-  expect(bytes).toBeGreaterThan(1.7e12);
-  expect(bytes).toBeLessThan(5 * 1024 ** 4);
+it.each([undefined, 1, 5e9, 3e11, 1.7e12])('has equal parts for %s expected bytes, and room for 1.7 TB', (expected) => {
+  const sizeOf = partSizes(expected);
+  const sizes = Array.from({ length: MAX_PARTS }, (_, index) => sizeOf(index));
+  expect(new Set(sizes.slice(0, Math.ceil(Math.max(4e10, 1.5 * (expected ?? 0)) / sizeOf(0)))).size).toBe(1);
+  expect(sizes.reduce((sum, size) => sum + size)).toBeGreaterThan(1.76e12);
 });

@@ -1,0 +1,29 @@
+import type { S3ClientConfig } from '@aws-sdk/client-s3';
+import type { AwsSettings } from './aws-settings.ts';
+
+type AwsCredentials = NonNullable<S3ClientConfig['credentials']>;
+
+/**
+ * Keys in variables, a web identity in variables, the profile, then a metadata service if a variable asks for one.
+ * The SDK's default chain alone would probe the EC2 metadata address whenever it finds nothing else.
+ * `clientConfig` is for the clients of STS and SSO.
+ */
+export async function awsCredentials({ env }: AwsSettings, clientConfig: object): Promise<AwsCredentials> {
+  const {
+    AWS_ACCESS_KEY_ID: accessKeyId,
+    AWS_SECRET_ACCESS_KEY: secretAccessKey,
+    AWS_SESSION_TOKEN: sessionToken,
+  } = env;
+  if (accessKeyId && secretAccessKey)
+    return { accessKeyId, secretAccessKey, ...(sessionToken ? { sessionToken } : {}) };
+  if (env.AWS_ROLE_ARN && env.AWS_WEB_IDENTITY_TOKEN_FILE) {
+    const { fromTokenFile } = await import('@aws-sdk/credential-provider-web-identity');
+    return fromTokenFile({ clientConfig, roleSessionName: env.AWS_ROLE_SESSION_NAME || 'perdure' });
+  }
+  const asksForMetadata =
+    env.AWS_CONTAINER_CREDENTIALS_FULL_URI ||
+    env.AWS_CONTAINER_CREDENTIALS_RELATIVE_URI ||
+    env.AWS_EC2_METADATA_DISABLED === 'false';
+  if (asksForMetadata) return (await import('@aws-sdk/credential-provider-node')).defaultProvider({ clientConfig });
+  return (await import('@aws-sdk/credential-provider-ini')).fromIni({ clientConfig });
+}

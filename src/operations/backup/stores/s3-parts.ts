@@ -1,0 +1,45 @@
+const MIB = 1024 * 1024;
+export const MAX_PARTS = 10_000;
+const SMALLEST_MIB = 8;
+const LARGEST_MIB = 1024;
+const EQUAL_PARTS = 5000;
+const GROWTH_MIB = 16;
+const PARTS_PER_STEP = 120;
+
+/**
+ * The size of each part of an upload. Some stores (R2) need equal parts, so the expected size fits into parts of one size
+ * with room to spare. Only an upload that outruns it gets growing parts, so that 1.7 TB always fit.
+ */
+export function partSizes(expectedBytes = 0): (index: number) => number {
+  const wantedMib = Math.ceil((1.5 * expectedBytes) / EQUAL_PARTS / MIB) || 0;
+  const equalMib = Math.min(LARGEST_MIB, Math.max(SMALLEST_MIB, wantedMib));
+  return (index) => MIB * Math.max(equalMib, GROWTH_MIB * Math.ceil((index + 1 - EQUAL_PARTS) / PARTS_PER_STEP));
+}
+
+/**
+ * Cuts a stream into parts. Two buffers take turns, so a part is valid only until the one after the next is asked for.
+ * Only the last part may be shorter; it is empty if the stream was.
+ */
+export async function* partsOf(
+  content: AsyncIterable<Buffer>,
+  sizeOf: (index: number) => number,
+): AsyncGenerator<{ readonly bytes: Buffer; readonly isLast: boolean }> {
+  let index = 0;
+  let bytes = Buffer.allocUnsafeSlow(sizeOf(index));
+  let spare: typeof bytes | undefined;
+  let used = 0;
+  for await (const chunk of content) {
+    for (let at = 0; at < chunk.length; ) {
+      if (used === bytes.length) {
+        yield { bytes, isLast: false };
+        const size = sizeOf(++index);
+        [bytes, spare] = [spare?.length === size ? spare : Buffer.allocUnsafeSlow(size), bytes];
+        used = 0;
+      }
+      const copied = chunk.copy(bytes, used, at);
+      at += copied;
+      used += copied;
+    }
+  }
+  yield { bytes: bytes.subarray(0, used), isLast: true };
+}

@@ -1,0 +1,42 @@
+import type { S3ClientConfig } from '@aws-sdk/client-s3';
+import { type Clock, sleep } from '../../../base/clock.ts';
+import { systemRandom } from '../../../base/random.ts';
+
+/** The pauses add up to between 43 and 85 s. */
+const ATTEMPTS = 10;
+/** An endpoint that has never answered is more likely wrong than busy. */
+const ATTEMPTS_BEFORE_ANY_ANSWER = 5;
+const FIRST_PAUSE_MS = 400;
+const LONGEST_PAUSE_MS = 20_000;
+
+export function pauseAfter(clock: Clock, failures: number): Promise<void> {
+  return sleep(
+    clock,
+    Math.min(FIRST_PAUSE_MS * 2 ** (failures - 1), LONGEST_PAUSE_MS) * (0.5 + systemRandom.float() / 2),
+  );
+}
+
+const tokenAfter = (failures: number) => ({ getRetryCount: () => failures, getRetryDelay: () => 0 });
+
+/** The SDK decides which errors are transient. Its own strategy gives up within seconds, too early for a long upload. */
+export function retryStrategy(
+  clock: Clock,
+  maxAttempts: number | undefined,
+): NonNullable<S3ClientConfig['retryStrategy']> {
+  let hasAnswered = false;
+  return {
+    acquireInitialRetryToken: async () => tokenAfter(0),
+    async refreshRetryTokenForRetry(token, { errorType, error }) {
+      const failures = token.getRetryCount() + 1;
+      hasAnswered ||= error?.$metadata?.httpStatusCode !== undefined;
+      const attempts = maxAttempts ?? (hasAnswered ? ATTEMPTS : ATTEMPTS_BEFORE_ANY_ANSWER);
+      // BadDigest: the body was damaged on its way.
+      if (failures >= attempts || (errorType === 'CLIENT_ERROR' && error?.name !== 'BadDigest')) throw error;
+      await pauseAfter(clock, failures);
+      return tokenAfter(failures);
+    },
+    recordSuccess() {
+      hasAnswered = true;
+    },
+  };
+}
