@@ -23,15 +23,19 @@ const ONLY_LOOKS = [
   'budget-unsynced',
   'claim-pending',
   'container-not-created',
+  'evicted-repeatedly',
   'missing-pod',
   'node-fenced',
   'node-pressure',
+  'post-start-hook',
+  'sandbox-fails',
   'unschedulable',
   'volume-mount',
 ];
 /** What simulated nodes and volumes do not do. */
 const NOT_SIMULATED = {
   'held-by-policy': 'what members say of their data; tests/data takes it',
+  'no-operator': 'Perdure always runs its own policy controller; tests/cluster/why.test.ts covers it',
   'claim-blocks-creation': 'lasts for a moment only',
   'claim-provisioning': 'its way out starts Perdure anew',
   'claim-resize': 'volumes grow to any size',

@@ -3,7 +3,9 @@ import { CAUSES } from './causes/index.ts';
 import { dataText, type Finding } from './chain.ts';
 import { explain } from './explain.ts';
 import { at } from './testing/cases.ts';
+import { KUBELET_CASES } from './testing/kubelet-cases.ts';
 import { healthy, NOW } from './testing/objects.ts';
+import { OPERATOR_CASES } from './testing/operator-cases.ts';
 import { BUDGET_CASES, CLAIM_CASES, NODE_CASES, SERVICE_CASES } from './testing/other-cases.ts';
 import { POD_CASES } from './testing/pod-cases.ts';
 import { SCHEDULING_CASES } from './testing/scheduling-cases.ts';
@@ -30,6 +32,8 @@ const GROUPS = {
   sets: SET_CASES,
   'data of sets': SET_DATA_CASES,
   pods: POD_CASES,
+  kubelets: KUBELET_CASES,
+  operator: OPERATOR_CASES,
   scheduling: SCHEDULING_CASES,
   claims: CLAIM_CASES,
   nodes: NODE_CASES,

@@ -5,6 +5,7 @@ import {
   CRON_JOBS,
   ENDPOINT_SLICES,
   EVENTS,
+  LEASES,
   NETWORK_POLICIES,
   NODES,
   PERSISTENT_VOLUME_CLAIMS,
@@ -19,7 +20,8 @@ import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import { StatusError } from '../../schema/status.ts';
 import { DATA_PROFILES } from '../data/profile.ts';
 import { DATA_POLICIES } from '../policy/policy.ts';
-import { NOTHING_OBSERVED, type ObjectList, type Objects, type Observed } from './observed.ts';
+import { OPERATOR_LEASE } from './facts/operator.ts';
+import { type Lease, NOTHING_OBSERVED, type ObjectList, type Objects, type Observed } from './observed.ts';
 import type { Subject } from './subject.ts';
 
 const PAGE = 500;
@@ -103,6 +105,12 @@ const BESIDE_CHECKS: readonly ResourceId[] = [CRON_JOBS, CONFIG_MAPS, NETWORK_PO
 const policiesOf = async (client: Client, target: Target): Promise<readonly KubeObject[]> =>
   (await look(client, 'statefulSets', target)).items;
 
+/** Empty for a user who may not list Leases in all namespaces. */
+async function operatorLeases(client: Client): Promise<readonly Lease[]> {
+  const { items } = await look(client, 'statefulSets', LEASES, { fieldSelector: `metadata.name=${OPERATOR_LEASE}` });
+  return items as readonly Lease[];
+}
+
 /** Lists what checks of all sets rest on, in one namespace or (`''`) in all. */
 export async function observeAll(client: Client, namespace: string): Promise<Observed> {
   const place = namespace === '' ? {} : { namespace };
@@ -133,7 +141,9 @@ export async function observe(client: Client, subject: Subject): Promise<Observe
     const policies =
       subject.kind === 'StatefulSet' ? policiesOf(client, { ...DATA_POLICIES, namespace: subject.namespace }) : [];
     const lists = await Promise.all([...cluster, ...inNamespace(client, subject.namespace), aboutNodes(client)]);
-    return { ...merged(lists), policies: await policies };
+    const observed = { ...merged(lists), policies: await policies };
+    const hasPolicy = observed.policies.some(({ metadata }) => metadata.name === subject.name);
+    return hasPolicy ? { ...observed, operatorLeases: await operatorLeases(client) } : observed;
   }
   const onNode = await look(client, 'pods', PODS, { fieldSelector: `spec.nodeName=${subject.name}` });
   const all = [...new Set(onNode.items.map(({ metadata }) => metadata.namespace ?? ''))];

@@ -40,6 +40,10 @@ export type { PodDisruptionBudget } from '../../api/generated/types/policy.ts';
 export type { PriorityClass } from '../../api/generated/types/scheduling.ts';
 export type { StorageClass, VolumeAttachment } from '../../api/generated/types/storage.ts';
 
+export interface Lease extends KubeObject {
+  readonly spec?: { readonly renewTime?: string; readonly leaseDurationSeconds?: number };
+}
+
 /** All objects an explanation may rest on, as the API has them. Lists may hold more than is needed. */
 export interface Objects {
   readonly statefulSets: readonly StatefulSet[];
@@ -69,6 +73,8 @@ export interface Observed extends Objects {
   readonly data?: DataOfSet;
   /** DataPolicies, where the cluster has the kind. */
   readonly policies?: readonly KubeObject[];
+  /** The Leases of `perdure operator` in all namespaces, where the set has a policy and the user may list them. */
+  readonly operatorLeases?: readonly Lease[];
   /** CronJobs, ConfigMaps, NetworkPolicies and DataProfiles, where somebody asks for checks. */
   readonly beside?: readonly KubeObject[];
   readonly unseen: Readonly<Partial<Record<ObjectList, string>>>;

@@ -6,6 +6,7 @@ import { failedMount } from '../facts/mounts.ts';
 import { containersOf } from '../facts/pod-facts.ts';
 import { isLive } from '../facts/pod-gates.ts';
 import { killedByProbe } from '../facts/probes.ts';
+import { containerEvent, failedPostStart, neverStarted } from '../facts/start-failures.ts';
 import { ageText, counted } from '../words.ts';
 
 /** A container ends again and again, and no more special reason is known. */
@@ -18,6 +19,10 @@ export const crashLoop = cause({
       if (status === undefined || init || !isCrashing(status, world.now)) continue;
       const exit = lastExit(status);
       if (exit === null || exit.reason === 'OOMKilled' || killedByProbe(pod, spec.name, world)) continue;
+      if (neverStarted(exit) || failedPostStart(pod, status, world) !== undefined) continue;
+      // A kubelet drops events when a pod has many, so the hook may still be the reason.
+      const hook = containerEvent(pod, spec.name, 'FailedPostStartHook', world);
+      const hookText = hook === undefined ? '' : `; its postStart hook failed ${ageText(world.now - hook.at)} ago`;
       const { namespace = '', name = '' } = pod.metadata;
       const restarts =
         status.restartCount === 0 ? '' : `: ${counted(status.restartCount, 'restart')} in ${ageText(world.age(pod))}`;
@@ -25,7 +30,7 @@ export const crashLoop = cause({
         status.state?.waiting?.reason === 'CrashLoopBackOff' ? '; the next start comes after a pause' : '';
       return {
         severity: 'blocks',
-        says: `${spec.name} ${exit.exitCode === 0 ? 'ends by itself' : 'crashes'} (${exitText(exit)})${restarts}${pausing}`,
+        says: `${spec.name} ${exit.exitCode === 0 ? 'ends by itself' : 'crashes'} (${exitText(exit)})${restarts}${hookText}${pausing}`,
         rule: {
           text: 'A container that ends is started again after pauses that double from 10 s to 5 min; ten minutes without an end reset them.',
           source: 'spec.restartPolicy (CrashLoopBackOff)',

@@ -1,6 +1,7 @@
 import { ALL_THE_SAME } from '../../policy/policy.ts';
 import { cause } from '../cause.ts';
 import { risk, way } from '../chain.ts';
+import { stoppedOperator } from '../facts/operator.ts';
 import { policyOf } from '../facts/policy.ts';
 
 const RULE = {
@@ -15,6 +16,8 @@ export const heldByPolicy = cause({
   applies(set, world) {
     const { phase, message = '' } = policyOf(set, world)?.status ?? {};
     if (phase === undefined || phase === 'Settled') return null;
+    // The status of a stopped operator is stale: `no-operator` reports that instead.
+    if (phase !== 'Paused' && stoppedOperator(world) !== undefined) return null;
     const [says = '', command] = message.split(ALL_THE_SAME);
     const text = says.replace(/\.$/, '');
     if (phase !== 'Held') return { severity: phase === 'Paused' ? 'note' : 'waits', says: text, rule: RULE };

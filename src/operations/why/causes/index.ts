@@ -28,6 +28,7 @@ import { creationRefused } from './creation-refused.ts';
 import { drainBlocked } from './drain-blocked.ts';
 import { drainLeftovers } from './drain-leftovers.ts';
 import { drainStrands } from './drain-strands.ts';
+import { evictedRepeatedly } from './evicted-repeatedly.ts';
 import { floatingImage } from './floating-image.ts';
 import { governingService } from './governing-service.ts';
 import { heldByPolicy } from './held-by-policy.ts';
@@ -38,6 +39,7 @@ import { mayNotStop } from './may-not-stop.ts';
 import { minReady } from './min-ready.ts';
 import { missingPod } from './missing-pod.ts';
 import { noBudget } from './no-budget.ts';
+import { noOperator } from './no-operator.ts';
 import { noReadiness } from './no-readiness.ts';
 import { nodeFenced } from './node-fenced.ts';
 import { nodeLostOfPod } from './node-lost.ts';
@@ -58,6 +60,7 @@ import { peersUnnamed } from './peers-unnamed.ts';
 import { podFailed } from './pod-failed.ts';
 import { podFinalizer } from './pod-finalizer.ts';
 import { podTerminating } from './pod-terminating.ts';
+import { postStartHook } from './post-start-hook.ts';
 import { prestopOverruns } from './prestop-overruns.ts';
 import { priorityClassMissing } from './priority-class-missing.ts';
 import { quotaExceeded } from './quota-exceeded.ts';
@@ -67,6 +70,7 @@ import { recreatedClaim } from './recreated-claim.ts';
 import { replicasTogether } from './replicas-together.ts';
 import { reusedClaim } from './reused-claim.ts';
 import { rolloutWaits } from './rollout-waits.ts';
+import { sandboxFails } from './sandbox-fails.ts';
 import { serviceAccountMissing } from './service-account-missing.ts';
 import { servicePort } from './service-port.ts';
 import { serviceUnready } from './service-unready.ts';
@@ -95,6 +99,7 @@ import { volumeMount } from './volume-mount.ts';
 /** All causes. For one object they are asked in this order; of equal weight the first found is told first. */
 export const CAUSES: readonly Cause[] = [
   setTerminating,
+  evictedRepeatedly,
   stuckRolloutTrap,
   stuckRollout,
   blockedAtOrdinal,
@@ -113,6 +118,7 @@ export const CAUSES: readonly Cause[] = [
   governingService,
   overlappingSelectors,
   replicasTogether,
+  noOperator,
   heldByPolicy,
   partitionHolds,
   partitionAhead,
@@ -143,7 +149,9 @@ export const CAUSES: readonly Cause[] = [
   configMissing,
   volumeAttach,
   volumeMount,
+  sandboxFails,
   containerNotCreated,
+  postStartHook,
   initContainer,
   outOfMemory,
   livenessKills,

@@ -4,6 +4,7 @@ import { logsOf } from '../commands.ts';
 import { exitText, lastExit } from '../facts/exits.ts';
 import { containersOf } from '../facts/pod-facts.ts';
 import { isLive } from '../facts/pod-gates.ts';
+import { neverStarted } from '../facts/start-failures.ts';
 import { ageText, counted } from '../words.ts';
 
 /** A step that takes longer than this is worth a look. */
@@ -22,6 +23,7 @@ export const initContainer = cause({
     const { namespace = '', name = '' } = pod.metadata;
     const step = `init container ${view.spec.name}${views.length > 1 ? ` (${at + 1} of ${views.length})` : ''}`;
     const exit = lastExit(view.status);
+    if (exit !== null && neverStarted(exit) && view.status.state?.running === undefined) return null;
     const rule = {
       text: 'Init containers run one after the other, each to its successful end, before any other container starts.',
       source: 'spec.initContainers',

@@ -1,3 +1,4 @@
+import { AT_REST } from '../../policy/policy.ts';
 import { cause } from '../cause.ts';
 import { risk, way } from '../chain.ts';
 import { kubectl } from '../commands.ts';
@@ -15,7 +16,7 @@ export const partitionHolds = cause({
     if (policyOf(set, world) !== undefined) return null;
     const facts = setFacts(set, world);
     const { partition, boundary, updateRevision, namespace, name } = facts;
-    if (partition === 0 || facts.onDelete || updateRevision === '') return null;
+    if (partition === 0 || partition === AT_REST || facts.onDelete || updateRevision === '') return null;
     const held = facts.members.filter(
       ({ ordinal, pod }) => ordinal < boundary && pod !== null && revisionLabel(pod) !== updateRevision,
     );

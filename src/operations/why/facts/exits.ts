@@ -1,6 +1,7 @@
 import { parseTime } from '../../../base/time.ts';
 import type { ContainerStatus } from '../observed.ts';
 import { shortened } from '../words.ts';
+import { runtimeMessage } from './runtime-message.ts';
 
 export type Exit = NonNullable<NonNullable<ContainerStatus['lastState']>['terminated']>;
 
@@ -22,7 +23,7 @@ const MEANING: Readonly<Record<number, string>> = {
 /** `exit code 137, killed, SIGKILL: "last words"`. */
 export function exitText({ exitCode, reason, message }: Exit): string {
   const meaning = reason === 'OOMKilled' ? 'out of memory' : MEANING[exitCode];
-  const words = message === undefined || message === '' ? '' : `: "${shortened(message, 120)}"`;
+  const words = message === undefined || message === '' ? '' : `: "${shortened(runtimeMessage(message), 120)}"`;
   return `exit code ${exitCode}${meaning === undefined ? '' : `, ${meaning}`}${words}`;
 }
 

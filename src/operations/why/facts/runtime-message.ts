@@ -1,0 +1,21 @@
+/** What the kubelet, containerd, CRI-O and runc each put in front of an error while they pass it up. */
+const WRAPPERS = new RegExp(
+  `^(?:(?:${[
+    'Error',
+    'Failed to create pod sandbox',
+    'failed to create containerd task',
+    'failed to create shim(?: task)?',
+    'failed to start (?:sandbox|container) "[^"]*"',
+    'OCI runtime (?:create|start) failed',
+    '(?:runc|crun|container) create failed',
+    'unable to start container process',
+    'error during container init',
+  ].join('|')}): |rpc error: code = \\w+ desc = |\\(combined from similar events\\): )+`,
+);
+
+/** The error of a container runtime without its wrappers and sandbox ID, so that shortening it keeps the cause. */
+export const runtimeMessage = (message: string): string =>
+  message
+    .replace(WRAPPERS, '')
+    .replace(/ "[0-9a-f]{64}"/, '')
+    .replace(/: unknown$/, '');

@@ -1,0 +1,83 @@
+import type { Lease, Observed } from '../observed.ts';
+import { at, type Case } from './cases.ts';
+import { ago, changed, healthy, NEW, revision, set } from './objects.ts';
+
+const subject = at('sts/web');
+const spec = { updateStrategy: { rollingUpdate: { partition: 1_000_000 } } };
+const updatedAgo = (seconds: number): Observed =>
+  changed(healthy(), {
+    statefulSets: [set({ spec, status: { updateRevision: NEW } })],
+    revisions: [revision(NEW, 2, seconds)],
+  });
+const policy = (status?: object) => ({
+  apiVersion: 'perdure.dev/v1alpha1',
+  kind: 'DataPolicy',
+  metadata: { name: 'web', namespace: 'shop', creationTimestamp: ago(3600) },
+  ...(status && { status }),
+});
+const lease = (namespace: string, seconds: number): Lease => ({
+  apiVersion: 'coordination.k8s.io/v1',
+  kind: 'Lease',
+  metadata: { name: 'perdure-operator', namespace },
+  spec: { renewTime: ago(seconds), leaseDurationSeconds: 15 },
+});
+
+const SETTLED = [policy({ phase: 'Settled' })];
+const UPDATING = [policy({ phase: 'Updating', message: 'web-2 is being updated' })];
+const WAITS = 'the update of web-0, web-1 and web-2 to revision 2 (web-new) waits at partition 1000000';
+
+export const OPERATOR_CASES: readonly Case[] = [
+  {
+    name: 'an update that the operator has had no time to start',
+    subject,
+    world: { ...updatedAgo(2), policies: SETTLED },
+    path: ['no-operator'],
+    state: 'waiting',
+    says: `${WAITS} for the operator to start it`,
+  },
+  {
+    name: 'an update that no operator starts, where Leases cannot be read',
+    subject,
+    world: { ...updatedAgo(300), policies: SETTLED },
+    path: ['no-operator'],
+    state: 'blocked',
+    says: `${WAITS}: no operator has started it in 5m`,
+    never: '"partition":0',
+  },
+  {
+    name: 'the operator stopped during an update',
+    subject,
+    world: { ...updatedAgo(300), policies: UPDATING, operatorLeases: [lease('perdure', 120)] },
+    path: ['no-operator'],
+    state: 'blocked',
+    says: `${WAITS}: no operator has renewed the Lease perdure/perdure-operator for 2m`,
+    never: 'held-by-policy',
+  },
+  {
+    name: 'an expired Lease beside one that is held',
+    subject,
+    world: { ...updatedAgo(300), policies: UPDATING, operatorLeases: [lease('default', 9000), lease('perdure', 1)] },
+    path: ['held-by-policy'],
+    state: 'waiting',
+    says: 'web-2 is being updated',
+    never: 'no-operator',
+  },
+  {
+    name: 'a policy that no operator has ever seen',
+    subject,
+    world: { ...healthy(), policies: [policy()] },
+    path: ['no-operator'],
+    state: 'warned',
+    says: 'its DataPolicy is not being applied: no operator has written its status',
+  },
+  {
+    name: 'the partition of a policy that was deleted while no operator ran',
+    subject,
+    world: updatedAgo(300),
+    path: ['no-operator'],
+    state: 'blocked',
+    says: `${WAITS}, which the operator sets for a DataPolicy; that policy was deleted, or you may not read it`,
+    never: 'on purpose',
+    ways: [['"partition":0', 'risk: members restart without a check of replication']],
+  },
+];
