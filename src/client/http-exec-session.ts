@@ -1,6 +1,7 @@
 import type { Readable, Writable } from 'node:stream';
 import type { WebSocket } from 'ws';
 import type { Clock } from '../base/clock.ts';
+import { noteStreamed } from '../base/streamed-bytes.ts';
 import { StatusError } from '../schema/status.ts';
 import type { ExecStreams } from './exec.ts';
 import { Heartbeat } from './http-exec-heartbeat.ts';
@@ -47,6 +48,7 @@ export class ExecSession {
     });
     socket.on('message', (data: Buffer) => {
       if (this.#settle === null || data.length < 2) return;
+      noteStreamed(data.length);
       const payload = data.subarray(1);
       if (data[0] === STDOUT) this.#write(output, payload);
       else if (data[0] === STATUS) this.#status = Buffer.concat([this.#status, payload]).subarray(0, MAX_STATUS_BYTES);
@@ -115,6 +117,7 @@ export class ExecSession {
 
   #sendChunk(input: Readable, chunk: Buffer | string): void {
     const bytes = typeof chunk === 'string' ? Buffer.from(chunk) : chunk;
+    noteStreamed(bytes.length);
     this.#heartbeat.sent(bytes.length);
     for (let start = 0; start < bytes.length; start += MAX_INPUT_MESSAGE_BYTES) {
       const end = start + MAX_INPUT_MESSAGE_BYTES;

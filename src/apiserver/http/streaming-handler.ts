@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { randomInt } from '../../base/random.ts';
+import { noteStreamed } from '../../base/streamed-bytes.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { badRequest, StatusError } from '../../schema/status.ts';
 import { type Core, lookupAll } from '../core.ts';
@@ -121,6 +122,7 @@ export class StreamingHandler {
     const out = exchange.stream(200, request.headers('text/plain'), LOG_BYTES);
     exchange.onClose(() => stream.destroy());
     stream.on('data', (chunk: Buffer) => {
+      noteStreamed(chunk.length);
       if (out.write(chunk)) return;
       stream.pause();
       out.drained(() => stream.resume());
@@ -163,6 +165,7 @@ export class StreamingHandler {
     const out = exchange.stream(answer.code, headers);
     exchange.onClose(() => answer.body.destroy());
     body.on('data', (chunk: Buffer) => {
+      noteStreamed(chunk.length);
       if (out.write(chunk)) return;
       body.pause();
       out.drained(() => body.resume());

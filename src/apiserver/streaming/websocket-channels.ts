@@ -1,5 +1,6 @@
 import { Readable, Writable } from 'node:stream';
 import type { RawData, WebSocket } from 'ws';
+import { noteStreamed } from '../../base/streamed-bytes.ts';
 import {
   type CommandEnd,
   endStatus,
@@ -38,6 +39,7 @@ export class ChannelSocket {
   }
 
   send(channel: number, payload: Buffer, done?: (error?: Error | null) => void): void {
+    noteStreamed(payload.length);
     const message = this.#base64
       ? `${channel}${payload.toString('base64')}`
       : Buffer.concat([Buffer.from([channel]), payload]);
@@ -48,6 +50,7 @@ export class ChannelSocket {
     this.#ws.on('message', (data: RawData) => {
       const bytes = data as Buffer;
       if (bytes.length === 0) return;
+      noteStreamed(bytes.length);
       if (this.#base64) callback(bytes[0]! - 0x30, Buffer.from(bytes.toString('latin1', 1), 'base64'));
       else callback(bytes[0]!, bytes.subarray(1));
     });

@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import { noteStreamed } from '../../../base/streamed-bytes.ts';
 import { controlFrame, dataFrameHeader, FLAG_FIN, FRAME, FrameReader, RESET, type SpdyFrame, words } from './frames.ts';
 import { decodeHeaderBlock, encodeHeaderBlock, HeaderCodec, type SpdyHeaders } from './headers.ts';
 import { SpdyStream, type StreamOwner } from './stream.ts';
@@ -80,6 +81,7 @@ export class SpdyConnection implements StreamOwner {
       done(new Error('the connection is closed'));
       return;
     }
+    noteStreamed(chunk.length);
     this.#transport.cork();
     this.#transport.write(dataFrameHeader(streamId, chunk.length, fin));
     this.#transport.write(chunk, done);
@@ -136,6 +138,7 @@ export class SpdyConnection implements StreamOwner {
 
   async #handle(frame: SpdyFrame): Promise<void> {
     if (frame.kind === 'data') {
+      noteStreamed(frame.payload.length);
       const room = this.#streams.get(frame.streamId)?.deliver(frame.payload, (frame.flags & FLAG_FIN) !== 0);
       if (!this.#gone) await room;
       return;

@@ -1,5 +1,6 @@
 import { GetObjectCommand } from '@aws-sdk/client-s3';
 import type { Clock } from '../../../base/clock.ts';
+import { noteStreamed } from '../../../base/streamed-bytes.ts';
 import type { Bucket } from './s3-client.ts';
 import { pauseAfter } from './s3-retries.ts';
 
@@ -21,6 +22,7 @@ export async function* downloadObject(bucket: Bucket, Key: string, clock: Clock)
       for await (const chunk of response.Body as AsyncIterable<Buffer>) {
         const fresh = chunk.subarray(Math.min(chunk.length, delivered - position));
         position += chunk.length;
+        noteStreamed(chunk.length);
         if (fresh.length === 0) continue;
         delivered += fresh.length;
         failures = 0;

@@ -1,0 +1,32 @@
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+
+const COLLECT_EVERY_BYTES = 4 * 1024 * 1024;
+
+type Collect = (options: { readonly type: 'minor' }) => void;
+
+let uncollectedBytes = 0;
+let collect: Collect | undefined;
+
+/**
+ * Call for each chunk of a stream that may be large. Streaming hardly touches the JavaScript heap, so V8 would let 40 MiB
+ * and more of dead buffers pile up before it collects. Collecting the young generation is cheap, and frees them.
+ */
+export function noteStreamed(bytes: number): void {
+  uncollectedBytes += bytes;
+  if (uncollectedBytes < COLLECT_EVERY_BYTES) return;
+  uncollectedBytes = 0;
+  collect ??= collector();
+  collect({ type: 'minor' });
+}
+
+/** Only contexts that are created while the flag is set get `gc`, so the program's own globals do not change. */
+function collector(): Collect {
+  const exposed = (): Collect | undefined => runInNewContext('globalThis.gc');
+  const already = exposed();
+  if (already !== undefined) return already;
+  setFlagsFromString('--expose-gc');
+  const found = exposed();
+  setFlagsFromString('--no-expose-gc');
+  return found ?? (() => {});
+}
