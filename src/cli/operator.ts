@@ -1,5 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { systemClock } from '../base/clock.ts';
+import type { Progress } from '../operations/context.ts';
 import { isDataDirNamed, withCommon } from './common.ts';
 import { type ReachOptions, reach, reachFromPod } from './reach.ts';
 
@@ -40,7 +41,10 @@ async function operate(options: ReachOptions & OperatorOptions, command: Command
   const own = named ? null : await reachFromPod();
   const { client, connection } = own ?? (await reach({ ...options, dataDirNamed: isDataDirNamed(command) }));
   const stop = new AbortController();
-  const onProgress = (line: string): void => void process.stdout.write(`${new Date().toISOString()} ${line}\n`);
+  const onProgress = (progress: Progress): void => {
+    const line = progress.kind === 'step' ? progress.description : progress.kind === 'warning' && progress.message;
+    if (line) process.stdout.write(`${new Date().toISOString()} ${line}\n`);
+  };
   try {
     const { releaseSets, runOperator } = await import('../operations/operator/index.ts');
     if (options.release) return await releaseSets({ client, onProgress });

@@ -1,7 +1,7 @@
 import type { Client } from '../../client/client.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import { OperatorError } from './error.ts';
+import { OperationError } from '../context.ts';
 
 /** The name of both webhook configurations in examples/operator/operator.yaml. */
 export const WEBHOOK = 'perdure-operator';
@@ -28,7 +28,7 @@ export const webhooksOf = (configuration: KubeObject | undefined): readonly Webh
 export function readValidating(client: Client): Promise<KubeObject> {
   return client.get(VALIDATING, WEBHOOK).catch((error: unknown) => {
     if (!isStatus(error, 'NotFound')) throw error;
-    throw new OperatorError(
+    throw new OperationError(
       `there is no ValidatingWebhookConfiguration ${WEBHOOK}: apply examples/operator/operator.yaml first`,
     );
   });

@@ -1,3 +1,2 @@
-export { OperatorError } from './error.ts';
 export { type ReleaseOptions, releaseSets } from './release.ts';
 export { type OperatorOptions, runOperator } from './run.ts';

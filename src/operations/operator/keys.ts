@@ -6,8 +6,8 @@ import { SECRETS } from '../../client/resources.ts';
 import { issue } from '../../cluster/pki/certificate.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
+import { OperationError } from '../context.ts';
 import { WEBHOOK } from './configuration.ts';
-import { OperatorError } from './error.ts';
 
 export const SECRET = 'perdure-operator-webhook';
 const AUTHORITY = 'perdure-operator-ca';
@@ -32,7 +32,7 @@ function certificateOf(keys: Keys): X509Certificate | null {
   try {
     return keys['tls.crt'] ? new X509Certificate(decoded(keys['tls.crt'])) : null;
   } catch {
-    throw new OperatorError(`tls.crt in the Secret ${SECRET} is no certificate: replace it, or delete the Secret`);
+    throw new OperationError(`tls.crt in the Secret ${SECRET} is no certificate: replace it, or delete the Secret`);
   }
 }
 
@@ -70,7 +70,7 @@ export async function sharedKeys(
     // Another's is renewed by whoever made it.
     if (certificate !== null && certificate.issuer !== `CN=${AUTHORITY}`) {
       if (serves(certificate, hosts, clock.now())) return found;
-      throw new OperatorError(
+      throw new OperationError(
         `the certificate in the Secret ${SECRET} has expired or is not for ${hosts.join(', ')}: replace it, or delete the Secret`,
       );
     }

@@ -3,14 +3,13 @@ import { keyOf } from '../../client/meta.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
+import { OperationError, type Progress } from '../context.ts';
 import { isPartitionManaged, partitionOf, releasePartition } from '../policy/partition.ts';
-import { OperatorError } from './error.ts';
 
 export interface ReleaseOptions {
   readonly client: Client;
   readonly signal?: AbortSignal;
-  /** Receives one log line per StatefulSet. */
-  readonly onProgress?: (line: string) => void;
+  readonly onProgress?: (progress: Progress) => void;
 }
 
 const TO_ZERO = JSON.stringify({ spec: { updateStrategy: { rollingUpdate: { partition: 0 } } } });
@@ -21,11 +20,12 @@ const isUpdated = ({ metadata, status }: KubeObject): boolean =>
 const isReleasable = (set: KubeObject): boolean => partitionOf(set) === 0 || isUpdated(set);
 
 /**
- * Gives updates back to Kubernetes: without an operator nobody would lower a partition again. Throws OperatorError for sets in the
+ * Gives updates back to Kubernetes: without an operator nobody would lower a partition again. Throws OperationError for sets in the
  * middle of an update, which stay as they are: it may have been held for a reason.
  */
 export async function releaseSets(options: ReleaseOptions): Promise<void> {
-  const { client, signal, onProgress: log = () => {} } = options;
+  const { client, signal, onProgress } = options;
+  const log = (description: string) => onProgress?.({ kind: 'step', step: 'release', description });
   const ours = (await client.list(STATEFUL_SETS)).items.filter(isPartitionManaged);
   for (const set of ours.filter(isReleasable)) {
     signal?.throwIfAborted();
@@ -43,7 +43,7 @@ export async function releaseSets(options: ReleaseOptions): Promise<void> {
       ({ metadata: { namespace, name } }) => `\n  kubectl -n ${namespace} patch statefulset ${name} -p '${TO_ZERO}'`,
     );
   if (commands.length > 0)
-    throw new OperatorError(
+    throw new OperationError(
       `sets in the middle of an update keep their partition. To let them go on, whatever their data say:${commands.join('')}`,
     );
   log('no set has a partition of the operator');

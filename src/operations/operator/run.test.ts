@@ -68,7 +68,7 @@ it('works on another cluster with the rights of its manifest', async () => {
   const stop = new AbortController();
   const running = runOperator({
     ...{ client, signal: stop.signal, namespace: 'perdure', webhookPort: port },
-    onProgress: (line) => told.push(line),
+    onProgress: (progress) => told.push(progress.description ?? progress.message),
   });
   await vi.waitFor(() => expect(told.join()).toContain('answers the webhook'), 20_000);
   await cluster.apply(example('ledger-store/ledger-store.yaml'));
@@ -142,7 +142,7 @@ const LEASE = [{ ...LEASES, ...IN_DEFAULT }, 'perdure-operator'] as const;
 function startReplica(clock: ManualClock, identity: string, client = cluster.client) {
   const lines: string[] = [];
   const stop = new AbortController();
-  const onProgress = (line: string) => lines.push(line);
+  const onProgress = (progress) => lines.push(progress.description ?? progress.message);
   const running = runOperator({ client, clock, signal: stop.signal, ...IN_DEFAULT, identity, onProgress });
   onTestFinished(async () => {
     stop.abort();

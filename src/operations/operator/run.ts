@@ -6,9 +6,9 @@ import { EventBroadcaster } from '../../client/events.ts';
 import type { PodExec } from '../../client/exec.ts';
 import { LeaderElection } from '../../client/leader-election.ts';
 import { isStatus } from '../../schema/status.ts';
+import { OperationError, type Progress } from '../context.ts';
 import { doorOf } from '../data/index.ts';
 import { answerMutatingReview, answerReview, DATA_POLICIES, Guard } from '../policy/index.ts';
-import { OperatorError } from './error.ts';
 import { startTerm } from './term.ts';
 import { serveWebhook } from './webhook-server.ts';
 
@@ -22,8 +22,8 @@ export interface OperatorOptions {
   readonly signal: AbortSignal;
   /** The namespace of the Lease and of the webhook's Secret. */
   readonly namespace: string;
-  /** Receives log lines. */
-  readonly onProgress?: (line: string) => void;
+  /** Receives the log: steps named `lease` and `webhook`, and failures that are retried as warnings. */
+  readonly onProgress?: (progress: Progress) => void;
   /** Serves the admission webhooks on this port; 0 picks a free one. Default: no webhooks. */
   readonly webhookPort?: number | undefined;
   /** The holder identity in the Lease, unique among the replicas. Default: the host name and a UUID. */
@@ -36,12 +36,14 @@ export interface OperatorOptions {
 
 /**
  * Runs one replica of the operator until `signal` aborts, then releases the Lease and resolves. A replica that loses the Lease keeps
- * serving the webhooks and stays a candidate. Rejects with an OperatorError if the installation is incomplete, and with the
+ * serving the webhooks and stays a candidate. Rejects with an OperationError if the installation is incomplete, and with the
  * StatusError if credentials that cannot be renewed are refused.
  */
 export async function runOperator(options: OperatorOptions): Promise<void> {
   const { client, clock = systemClock, signal, namespace, webhookPort, clusterName = 'the cluster' } = options;
-  const { onProgress: log = () => {}, identity = `${hostname()}_${randomUUID()}` } = options;
+  const { onProgress, identity = `${hostname()}_${randomUUID()}` } = options;
+  const logger = (step: string) => (description: string) => onProgress?.({ kind: 'step', step, description });
+  const log = logger('lease');
   await requirePolicies(client, clusterName);
   let end = (): void => {};
   let fail = (_error: unknown): void => {};
@@ -52,7 +54,7 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
   // It can reject before it is awaited.
   ended.catch(() => undefined);
   const onError = (key: string, error: unknown): void => {
-    log(`${key}: ${(error as Error).message}`);
+    onProgress?.({ kind: 'warning', message: `${key}: ${(error as Error).message}` });
     if (isStatus(error, 'Unauthorized') && options.renewsCredentials !== true) fail(error);
   };
   const common = { client, clock, door: doorOf(client, clock), onError };
@@ -81,7 +83,7 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
     if (webhookPort !== undefined) {
       const guard = new Guard(common);
       stopWebhook = await serveWebhook({
-        ...{ client, clock, namespace, port: webhookPort, log },
+        ...{ client, clock, namespace, port: webhookPort, log: logger('webhook') },
         validate: (review) => answerReview(review, guard, client),
         mutate: (review) => answerMutatingReview(review, guard),
       });
@@ -99,7 +101,7 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
 async function requirePolicies(client: Client, clusterName: string): Promise<void> {
   await client.list(DATA_POLICIES, { limit: 1 }).catch((error: unknown) => {
     throw isStatus(error, 'NotFound')
-      ? new OperatorError(`${clusterName} has no DataPolicies: apply examples/data-policy/definition.yaml first`)
-      : new OperatorError(`cannot read the DataPolicies of ${clusterName}: ${(error as Error).message}`);
+      ? new OperationError(`${clusterName} has no DataPolicies: apply examples/data-policy/definition.yaml first`)
+      : new OperationError(`cannot read the DataPolicies of ${clusterName}: ${(error as Error).message}`);
   });
 }

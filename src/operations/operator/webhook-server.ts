@@ -4,10 +4,10 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Clock } from '../../base/clock.ts';
 import { isStatus, type Status, StatusError } from '../../schema/status.ts';
+import { OperationError } from '../context.ts';
 import { DATA_POLICIES, type Review } from '../policy/index.ts';
 import { CallerTokens } from './caller-token.ts';
 import { readValidating, WEBHOOK } from './configuration.ts';
-import { OperatorError } from './error.ts';
 import type { KeysOptions } from './keys.ts';
 import { keepRegistered } from './registration.ts';
 
@@ -129,7 +129,7 @@ export async function serveWebhook(options: WebhookOptions): Promise<() => Promi
   });
   await once(server.listen(port), 'listening').catch(({ message }: Error) => {
     stopRegistration();
-    throw new OperatorError(`cannot answer the webhook on port ${port}: ${message}`);
+    throw new OperationError(`cannot answer the webhook on port ${port}: ${message}`);
   });
   log(`answers the webhook ${WEBHOOK} on port ${(server.address() as AddressInfo).port}`);
   return async () => {
