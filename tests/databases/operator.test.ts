@@ -13,7 +13,7 @@ const binaries = process.env.PERDURE_UPSTREAM;
 const helms = ['helm', 'helm3', 'helm4'].filter(has);
 const SET = 'sts/ledger-store';
 const POLICY = 'datapolicy/ledger-store';
-const DENIED = 'admission webhook "members.perdure.dev" denied the request';
+const DENIED = 'admission webhook "protected.members.perdure.dev" denied the request';
 
 let cluster: Upstream;
 const eventually = <T>(holds: () => Promise<T>): Promise<T> => vi.waitFor(holds, { timeout: 300_000, interval: 1000 });
@@ -79,6 +79,8 @@ describe.skipIf(!binaries || helms.length === 0)(
   () => {
     beforeAll(async () => {
       cluster = await startBareUpstream(binaries!);
+      // As after trying the operator without an installation.
+      await kubectl('apply', '-f', join(root, 'examples', 'data-policy', 'definition.yaml'));
       await install(helms[0]!);
       for (const folder of ['ledger-store', 'data-policy'])
         await kubectl('apply', '-f', join(root, 'examples', folder, 'ledger-store.yaml'));
@@ -95,6 +97,13 @@ describe.skipIf(!binaries || helms.length === 0)(
       expect(await may('create', 'pods', '--subresource=exec')).toBe('yes');
       expect(await may('create', 'pods', '--subresource=exec', '-n', 'kube-system')).toBe('no');
       expect(await may('list', 'secrets', '-n', 'perdure')).toBe('no');
+    });
+
+    it('lets the admin of a namespace read its policies, but not override them', async () => {
+      await kubectl('create', 'rolebinding', 'team', '--clusterrole=admin', '--user=team');
+      const may = async (verb: string) =>
+        (await cluster.kube.try(['auth', 'can-i', '--as=team', verb, 'datapolicies.perdure.dev'])).stdout.trim();
+      await eventually(async () => expect([await may('list'), await may('patch')]).toEqual(['yes', 'no']));
     });
 
     it('refuses a scale to 0 that takes all volumes, though that Scale names no number', async () => {
@@ -178,7 +187,7 @@ describe.skipIf(!binaries || helms.length === 0)(
       expect(
         await kubectl(
           'get',
-          'clusterroles,clusterrolebindings,rolebindings,validatingwebhookconfigurations',
+          'clusterroles,clusterrolebindings,rolebindings,validatingwebhookconfigurations,mutatingwebhookconfigurations',
           '-o',
           'name',
         ),

@@ -23,3 +23,12 @@ annotations:
   helm.sh/hook-weight: {{ quote . }}
   helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 {{- end }}
+
+{{- /* Not empty if the CRD exists and belongs to no release or another one. Helm would refuse to install over it. */}}
+{{- define "perdure.isForeign" -}}
+{{- $release := (first .).Release }}
+{{- with lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" (last .).metadata.name }}
+{{- $owner := .metadata.annotations | default dict }}
+{{- if or (ne (get $owner "meta.helm.sh/release-name") $release.Name) (ne (get $owner "meta.helm.sh/release-namespace") $release.Namespace) }}true{{ end }}
+{{- end }}
+{{- end }}

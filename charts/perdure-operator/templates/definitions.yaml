@@ -1,8 +1,11 @@
 {{- /* Not in crds/, which Helm never upgrades. Kept at removal: with them would go all policies, and their Services. */}}
 {{- if .Values.definitions }}
 {{- range $path, $_ := .Files.Glob "definitions/*.yaml" }}
+{{- $definition := $.Files.Get $path | fromYaml }}
+{{- if not (include "perdure.isForeign" (list $ $definition)) }}
 {{- $kept := dict "metadata" (dict "annotations" (dict "helm.sh/resource-policy" "keep")) }}
 ---
-{{ merge ($.Files.Get $path | fromYaml) $kept | toYaml }}
+{{ merge $definition $kept | toYaml }}
+{{- end }}
 {{- end }}
 {{- end }}
