@@ -15,8 +15,9 @@ import {
 import { DATA_PROFILES } from '../../../operations/data/profile.ts';
 import { DATA_POLICIES, type PolicyStatus } from '../../../operations/policy/index.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
-import { StatusError } from '../../../schema/status.ts';
+import { isStatus, StatusError } from '../../../schema/status.ts';
 import { WhatIfError } from '../what-if-error.ts';
+import { inferClasses, inferNodes, inferPriorityClasses, inferVolumes } from './inferred.ts';
 
 const PRIORITY_CLASSES: ResourceId = { group: 'scheduling.k8s.io', version: 'v1', resource: 'priorityclasses' };
 const PAGE = 500;
@@ -65,8 +66,8 @@ async function listAll(client: Client, target: Target): Promise<KubeObject[]> {
 
 /**
  * Reads a cluster: the objects of one namespace, or of all (null), and those of the cluster. Nothing is written; Secrets
- * and ConfigMaps are not read. What may not be listed is left out with a note, except StatefulSets, pods and nodes.
- * @throws WhatIfError when those cannot be listed or there is no StatefulSet
+ * and ConfigMaps are not read. What may not be listed is inferred or left out, with a note.
+ * @throws WhatIfError when StatefulSets or pods cannot be listed or there is no StatefulSet
  */
 export async function readSnapshot(client: Client, namespace: string | null, takenMs: number): Promise<Snapshot> {
   const notes: string[] = [];
@@ -84,22 +85,48 @@ export async function readSnapshot(client: Client, namespace: string | null, tak
       return [];
     }
   };
-  const [sets, here, claims, revisions, budgets, services, volumes, classes, priorityClasses, nodes] =
-    await Promise.all([
-      list({ ...STATEFUL_SETS, ...place }, true),
-      list({ ...PODS, ...place }, true),
-      list({ ...PERSISTENT_VOLUME_CLAIMS, ...place }),
-      list({ ...CONTROLLER_REVISIONS, ...place }),
-      list({ ...POD_DISRUPTION_BUDGETS, ...place }),
-      list({ ...SERVICES, ...place }),
-      list(PERSISTENT_VOLUMES),
-      list(STORAGE_CLASSES),
-      list(PRIORITY_CLASSES),
-      list(NODES, true),
-    ]);
+  const listOrInfer = (target: Target, infer: () => KubeObject[], assumption: string): Promise<KubeObject[]> =>
+    listAll(client, target).catch((error: unknown) => {
+      if (!isStatus(error, 'Forbidden')) throw error;
+      const inferred = infer();
+      if (inferred.length > 0) notes.push(`you may not list ${target.resource}, so ${assumption}`);
+      return inferred;
+    });
+  const [sets, here, claims, revisions, budgets, services] = await Promise.all([
+    list({ ...STATEFUL_SETS, ...place }, true),
+    list({ ...PODS, ...place }, true),
+    list({ ...PERSISTENT_VOLUME_CLAIMS, ...place }),
+    list({ ...CONTROLLER_REVISIONS, ...place }),
+    list({ ...POD_DISRUPTION_BUDGETS, ...place }),
+    list({ ...SERVICES, ...place }),
+  ]);
+  const nodes = await listOrInfer(
+    NODES,
+    () => inferNodes(here),
+    'only the nodes of these pods are simulated, as Ready; their zones, taints and capacity are unknown',
+  );
+  const volumes = await listOrInfer(
+    PERSISTENT_VOLUMES,
+    () => inferVolumes(claims, here),
+    'each volume is assumed to be tied to the node of its pod',
+  );
+  const classes = await listOrInfer(
+    STORAGE_CLASSES,
+    () => inferClasses(claims, sets),
+    'each class is assumed to provision volumes',
+  );
+  const priorityClasses = await listOrInfer(
+    PRIORITY_CLASSES,
+    () => inferPriorityClasses(here, sets),
+    'priorities are taken from the pods',
+  );
   if (sets.length === 0)
     throw new WhatIfError(
       `there is no StatefulSet ${namespace === null ? 'in this cluster' : `in namespace ${namespace}; name another with -n, or -A for all`}.`,
+    );
+  if (nodes.length === 0)
+    throw new WhatIfError(
+      'no node is known: none can be listed and no pod is scheduled. Simulate the manifests with -f instead.',
     );
   const everywhere = namespace === null ? here : await list(PODS);
   const played = here.filter(isPlayed);

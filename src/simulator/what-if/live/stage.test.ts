@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
 import { isReady } from '../../../api/shared/pod-state.ts';
+import type { Client } from '../../../client/client.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import { forbidden } from '../../../schema/status.ts';
 import { present } from '../../operations/lookup.ts';
 import { isMaterial } from '../../run/quiet.ts';
 import { World } from '../../world/world.ts';
@@ -17,7 +19,9 @@ import { stageOfSnapshot } from './stage.ts';
 const MINUTE_MS = 60_000;
 
 /** A cluster that stands, was rolled once, and is read as a client would. */
-async function snapshotOf(...objects: KubeObject[]): Promise<Snapshot> {
+const snapshotOf = (...objects: KubeObject[]): Promise<Snapshot> => snapshotThrough((client) => client, objects);
+
+async function snapshotThrough(view: (client: Client) => Client, objects: KubeObject[]): Promise<Snapshot> {
   const manifests = objects.map((object) => ({ source: 'test', object }));
   const stage = stageOfManifests(manifests, { count: 3, zones: ['a', 'b', 'c'] });
   const world = await World.start({
@@ -34,7 +38,7 @@ async function snapshotOf(...objects: KubeObject[]): Promise<Snapshot> {
   const scene = { world, conduct: new Conduct(DEFAULTS), lines: new MemberLines(), stopped: () => false };
   await clock.settle(perform(scene, scenarioOfWords('roll web:2')!.steps[0]!));
   await clock.run(clock.now() + MINUTE_MS, () => false);
-  const snapshot = await clock.settle(readSnapshot(world.client, 'default', clock.now()));
+  const snapshot = await clock.settle(readSnapshot(view(world.client), 'default', clock.now()));
   world.stop();
   return snapshot;
 }
@@ -148,3 +152,17 @@ function unready(pod: KubeObject): KubeObject {
   const containerStatuses = pod.status.containerStatuses.map((status: object) => ({ ...status, ready: false }));
   return { ...pod, status: { ...pod.status, conditions, containerStatuses } };
 }
+
+it('simulates for a user who can read one namespace only', async () => {
+  const namespaced = (client: Client) =>
+    ({
+      list: (target, options) =>
+        target.namespace === undefined
+          ? Promise.reject(forbidden(target, '', 'cannot list at the cluster scope'))
+          : client.list(target, options),
+    }) as Client;
+  const snapshot = await snapshotThrough(namespaced, [CLASS, set('web', { claims: 'disks' })]);
+  expect(snapshot.notes.join()).toContain('you may not list nodes');
+  const scenario = scenarioOfWords('roll web:3 then scale 4')!;
+  expect((await whatIf({ ...DEFAULTS, stage: stageOfSnapshot(snapshot), scenario })).outcome).toBe('as wanted');
+});
