@@ -1,5 +1,6 @@
 # Every night a backup of sts/ledger-store, of which two weeks are kept, and every Sunday a restore of the newest one that reads its data
 # and measures. A job that fails is there to see, and "perdure check" tells of backups that are late or never tested.
+# Apply it in the namespace of the StatefulSet. The restore test and custom DataProfiles also need cluster-access.yaml.
 # examples/patroni/backups.yaml also saves the log of its database, every five minutes.
 # Perdure has the image; for another cluster it is yours: Node.js with the package perdure in it.
 apiVersion: v1
@@ -61,11 +62,6 @@ spec:
               volumeMounts: [{ name: store, mountPath: /backups }]
               securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
 ---
-# Set aside for tests: these overwrite and delete what is in it.
-apiVersion: v1
-kind: Namespace
-metadata: { name: restore-tests, labels: { perdure.dev/restore-test: "true" } }
----
 apiVersion: v1
 kind: ServiceAccount
 metadata: { name: backups }
@@ -83,6 +79,9 @@ rules:
   - apiGroups: [""]
     resources: [pods, services]
     verbs: [list]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get, list]
   - apiGroups: [policy, networking.k8s.io, rbac.authorization.k8s.io, perdure.dev]
     resources: [poddisruptionbudgets, networkpolicies, roles, rolebindings, datapolicies]
     verbs: [get, list]
@@ -96,46 +95,5 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata: { name: backups }
-subjects: [{ kind: ServiceAccount, name: backups, namespace: default }]
+subjects: [{ kind: ServiceAccount, name: backups }]
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: backups }
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata: { name: backups, namespace: restore-tests }
-rules:
-  - apiGroups: [""]
-    resources: [namespaces]
-    verbs: [get]
-  # A test can give the set only rights that stand here.
-  - apiGroups: [""]
-    resources: [configmaps, endpoints, persistentvolumeclaims, pods, secrets, serviceaccounts, services]
-    verbs: [get, list, watch, create, update, patch, delete]
-  - apiGroups: [apps, policy, networking.k8s.io, rbac.authorization.k8s.io]
-    resources: [statefulsets, poddisruptionbudgets, networkpolicies, roles, rolebindings]
-    verbs: [get, list, create, patch, delete]
-  - apiGroups: [""]
-    resources: [pods/exec, pods/proxy]
-    verbs: [get, create]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata: { name: backups, namespace: restore-tests }
-subjects: [{ kind: ServiceAccount, name: backups, namespace: default }]
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: backups }
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRole
-metadata: { name: backups }
-rules:
-  - apiGroups: [storage.k8s.io, scheduling.k8s.io, rbac.authorization.k8s.io]
-    resources: [storageclasses, priorityclasses, clusterroles]
-    verbs: [get]
-  - apiGroups: [perdure.dev]
-    resources: [dataprofiles]
-    verbs: [list]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata: { name: backups }
-subjects: [{ kind: ServiceAccount, name: backups, namespace: default }]
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: backups }

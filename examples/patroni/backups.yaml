@@ -115,6 +115,9 @@ rules:
   - apiGroups: [""]
     resources: [pods, services]
     verbs: [list]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get, list]
   - apiGroups: [policy, networking.k8s.io, rbac.authorization.k8s.io, perdure.dev]
     resources: [poddisruptionbudgets, networkpolicies, roles, rolebindings, datapolicies]
     verbs: [get, list]
@@ -128,7 +131,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata: { name: backups }
-subjects: [{ kind: ServiceAccount, name: backups, namespace: default }]
+subjects: [{ kind: ServiceAccount, name: backups }]
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: backups }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -145,6 +148,12 @@ rules:
   - apiGroups: [apps, policy, networking.k8s.io, rbac.authorization.k8s.io]
     resources: [statefulsets, poddisruptionbudgets, networkpolicies, roles, rolebindings]
     verbs: [get, list, create, patch, delete]
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [get, list]
+  - apiGroups: [""]
+    resources: [pods/log]
+    verbs: [get]
   - apiGroups: [""]
     resources: [pods/exec, pods/proxy]
     verbs: [get, create]

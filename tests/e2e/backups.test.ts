@@ -91,7 +91,8 @@ describe.skipIf(kubectl === undefined)('a backup', () => {
   });
 
   it('is made and tested by CronJobs, with the rights of their manifest', async () => {
-    await perdure.up('-f', join(root, 'examples', 'backups', 'backups.yaml'));
+    const examples = join(root, 'examples', 'backups');
+    await perdure.up('-f', join(examples, 'backups.yaml'), '-f', join(examples, 'cluster-access.yaml'));
     for (const [job, says] of [
       ['backup', /^\/backups\/ledger-store-\d+t\d+z: \d+ bytes/],
       ['restore-test', /^verified: it answered after \d+ s \(RTO\), and [1-9]/],
