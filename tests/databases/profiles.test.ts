@@ -19,7 +19,8 @@ describe.skipIf(kubectl === undefined)('the profile of', () => {
   });
   afterEach(async ({ task }) => {
     await db.tellOf(task);
-    await db.kube.ok(['delete', 'sts', db.name]);
+    await db.kube.ok(['delete', 'sts,datapolicy', db.name, '--cascade=foreground']);
+    await db.kube.ok(['delete', 'pvc', '--all']);
   });
   afterAll(() => cluster?.remove());
 
@@ -28,10 +29,16 @@ describe.skipIf(kubectl === undefined)('the profile of', () => {
     const labels = { 'app.kubernetes.io/name': name };
     const command = ['sh', '-ec', `cd /data; n=$(hostname | sed 's/.*-//')\n${script}`];
     const containers = [{ name, image: name, command, volumeMounts: [{ name: 'data', mountPath: '/data' }] }];
-    const template = { metadata: { labels }, spec: { containers, volumes: [{ name: 'data', emptyDir: {} }] } };
+    const template = { metadata: { labels }, spec: { containers, terminationGracePeriodSeconds: 2 } };
+    const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+    const volumeClaimTemplates = [{ metadata: { name: 'data' }, spec: claim }];
     const items = [
       ['v1', 'Service', { clusterIP: 'None', selector: labels, publishNotReadyAddresses: true }],
-      ['apps/v1', 'StatefulSet', { serviceName: name, replicas, selector: { matchLabels: labels }, template }],
+      [
+        'apps/v1',
+        'StatefulSet',
+        { serviceName: name, replicas, selector: { matchLabels: labels }, template, volumeClaimTemplates },
+      ],
       ['perdure.dev/v1alpha1', 'DataPolicy', { labelRoles: true, observeSeconds: 2 }],
     ].map(([apiVersion, kind, spec]) => ({ apiVersion, kind, metadata: { name }, spec }));
     await db.kube.ok(['apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) });
@@ -53,6 +60,18 @@ describe.skipIf(kubectl === undefined)('the profile of', () => {
     await run(1, 'redis-cli', 'REPLICAOF', '127.0.0.1', '1');
     await run(0, 'redis-cli', 'SET', 'a', '2');
     expect(await refusal(0)).toMatch(/it holds the only copy of the last \d+ bytes/);
+  });
+
+  it.skipIf(!has('redis-server')).each([
+    ['exec redis-server --save ""', 'persistence is turned off'],
+    ['exec redis-server --dir /tmp', '/tmp is not on a persistent volume'],
+    ['exec redis-server --rename-command CONFIG ""', 'whether it persists its data is unknown'],
+    ['redis-server; exit', 'whether it persists its data is unknown'],
+    ['exec redis-server --save "" --appendonly yes', null],
+  ])('Redis knows whether it keeps its data over a restart: %s', async (script, reason) => {
+    await start('redis', 1, script);
+    await soon(() => db.facts('role')).toEqual(['leader']);
+    expect(await refusal(0)).toEqual(reason === null ? '' : expect.stringContaining(reason));
   });
 
   it.skipIf(!has('mariadb-install-db'))('MariaDB tells what is not applied from what is not received', async () => {

@@ -6,7 +6,7 @@ import { askFor, askMembers, type Door, NoAnswer, profileFor } from './ask.ts';
 import { extract } from './extract.ts';
 import type { DataOfSet, MemberFacts } from './facts.ts';
 import { profilesIn } from './in-cluster.ts';
-import { lagsOf, neededMembers } from './may-stop.ts';
+import { lagsOf, mayStop, neededMembers } from './may-stop.ts';
 import { PROFILES } from './profiles/index.ts';
 import { memberTable } from './table.ts';
 
@@ -269,4 +269,12 @@ describe('asking', () => {
     await expect(profilesIn(failing(403), { strictly: true })).rejects.toThrow('no');
     await expect(profilesIn(failing(503))).rejects.toThrow('no');
   });
+});
+
+it('does not say that a leader without persistence or failover may stop', () => {
+  const answer = (persistent: boolean | null) => {
+    const members = [member('a', { role: 'leader', term: null, persistent }), member('b', { term: null })];
+    return mayStop(members[0]!, { votes: false, unit: 'bytes', members } as DataOfSet);
+  };
+  expect([true, false, null].map(answer)).toEqual([true, false, null]);
 });

@@ -29,9 +29,12 @@ export function neededMembers(data: DataOfSet, maxLag = 0): readonly Needed[] {
 }
 
 /** The same of one member; null where it does not say how it is. */
-export function mayStop({ name, role, received }: MemberFacts, data: DataOfSet, maxLag = 0): boolean | null {
+export function mayStop(member: MemberFacts, data: DataOfSet, maxLag = 0): boolean | null {
+  const { name, role, received, term, persistent } = member;
   if (role === null || (!data.votes && received === null)) return null;
-  return !neededMembers(data, maxLag).some((needed) => needed.name === name);
+  if (neededMembers(data, maxLag).some((needed) => needed.name === name)) return false;
+  // A leader without a term has no failover: it returns as the leader, with whatever it has persisted.
+  return role === 'leader' && term === null && !data.votes && persistent !== undefined ? persistent : true;
 }
 
 /** Whether a voter could acknowledge the next write. One whose database reports no positions is taken to be current. */

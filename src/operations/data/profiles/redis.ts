@@ -2,14 +2,7 @@ import type { DataProfile } from '../profile.ts';
 import { shell } from '../shell/script.ts';
 import { redisBackup } from './redis/backup.ts';
 import { DISCOVER, LOGIN } from './redis/login.ts';
-
-/** Redis saves at shutdown if it has a save point. Where CONFIG is disabled, only an append-only file can be seen. */
-const REDIS_STORAGE = `setting() { cli CONFIG GET "$1" 2>/dev/null | awk -v name="$1" 'NR == 1 && $0 != name { exit } NR == 2 { print "=" $0 }'; }
-saves=$(setting save)
-if cli INFO persistence | grep -q '^aof_enabled:1'; then echo persistent:true
-elif [ "$saves" = = ]; then echo persistent:false
-elif [ -n "$saves" ]; then echo persistent:true; fi
-echo "directory$(setting dir)"`;
+import REDIS_STORAGE from './redis/storage.sh?raw' with { type: 'text' };
 
 /** Redis by itself and, where one runs in the pod, its Sentinel: that knows the term. */
 const REDIS = `if echo "$server" | grep -q '^redis_mode:cluster'; then
