@@ -23,7 +23,7 @@ function apiServer(name: string, secure = true): Promise<number> {
   server.on('request', ({ socket, url }, response) => {
     const user = secure ? (socket as TLSSocket).getPeerCertificate().subject?.CN : undefined;
     if (user === 'revoked') response.writeHead(401).end('{"kind":"Status","reason":"Unauthorized"}');
-    else response.end(JSON.stringify({ user, url }));
+    else response.end(JSON.stringify({ user, url, sni: (socket as { servername?: string }).servername || undefined }));
   });
   new WebSocketServer({ server }).on('connection', (peer) => {
     peer.send(Buffer.from('\x03{"status":"Success"}'));
@@ -76,6 +76,15 @@ it("verifies the server's name behind a proxy", async () => {
   const cluster = { server: 'https://127.0.0.9:1', 'proxy-url': url };
   await expect((await clientOf(cluster)).get(PODS, 'a')).rejects.toThrow('does not match');
   await useEveryWay(await clientOf({ ...cluster, 'tls-server-name': 'localhost' }));
+});
+
+it('checks an address in tls-server-name without sending it', async () => {
+  const server = `https://127.0.0.1:${await apiServer('127.0.0.9')}`;
+  const client = await clientOf({ server, 'tls-server-name': '127.0.0.9' });
+  expect(await client.get(PODS, 'a')).not.toHaveProperty('sni');
+  await expect((await clientOf({ server, 'tls-server-name': '127.0.0.8' })).get(PODS, 'a')).rejects.toThrow(
+    'does not match',
+  );
 });
 
 it('trusts an intermediate CA without its root, and no other CA', async () => {

@@ -1,7 +1,7 @@
 import { type Agent, type ClientRequest, Agent as PlainAgent } from 'node:http';
 import { Agent as SecureAgent } from 'node:https';
-import { isIPv6, type Socket } from 'node:net';
-import { type ConnectionOptions, rootCertificates } from 'node:tls';
+import { isIP, isIPv6, type Socket } from 'node:net';
+import { type ConnectionOptions, checkServerIdentity, rootCertificates } from 'node:tls';
 import { type Environment, proxyFromEnvironment } from './http-proxy-url.ts';
 import { connectToProxy, openTunnel, proxyHeaders } from './http-tunnel.ts';
 
@@ -39,7 +39,7 @@ export function createAgent(settings: AgentSettings): Agent {
   const pool = { keepAlive: true, keepAliveMsecs: KEEP_ALIVE_AFTER_MS, maxSockets };
   // Like Go, trust an intermediate CA without its root.
   const trust = { rejectUnauthorized: insecure !== true, allowPartialTrustChain: true };
-  const tls = { ...trust, ...(ca === undefined ? {} : { ca }), ...(servername === undefined ? {} : { servername }) };
+  const tls = { ...trust, ...(ca === undefined ? {} : { ca }), ...expectedName(servername) };
   const agent = secure ? new SecureAgent({ ...pool, ...tls }) : new PlainAgent(pool);
   const hooks = agent as unknown as AgentHooks;
   const connect = hooks.createConnection.bind(agent);
@@ -77,6 +77,13 @@ export function createAgent(settings: AgentSettings): Agent {
     destroy();
   };
   return agent;
+}
+
+/** An address is checked against the certificate, but must not be sent as SNI (RFC 6066). */
+function expectedName(name: string | undefined): ConnectionOptions {
+  if (name === undefined) return {};
+  if (isIP(name) === 0) return { servername: name };
+  return { servername: '', checkServerIdentity: (_host, certificate) => checkServerIdentity(name, certificate) };
 }
 
 /** An agent for any number of hosts, each reached directly or through the proxy that `env` names for it. */
