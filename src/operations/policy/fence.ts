@@ -21,7 +21,11 @@ export function lowestSafePartition(facts: Seen['facts'], permit: Permit | undef
   if (next === undefined) return 0;
   const isPermitted = permit?.member === next.name && (permit.reason === 'Update' || permit.reason === 'LetGo');
   const fence = facts.members.indexOf(next) + (isPermitted ? 0 : 1);
-  const ahead = firstAhead(facts);
-  if (ahead >= 0) return Math.min(ahead, fence);
+  // Below the partition a pod is recreated at the current revision, which may not read what a later one has written.
+  // A member without a pod may have run a later one.
+  const moved = facts.members.findIndex(
+    ({ pod }, index) => index >= facts.partition && (pod === null || revisionLabel(pod) !== facts.currentRevision),
+  );
+  if (moved >= 0) return Math.min(moved, fence);
   return fence === facts.members.length ? AT_REST : fence;
 }

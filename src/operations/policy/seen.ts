@@ -68,12 +68,16 @@ export const dataImage = (set: StatefulSet, { facts, profile }: Omit<Seen, 'data
 export const imageOf = ({ pod }: Member, { facts, profile }: Omit<Seen, 'data'>): string | undefined =>
   pod === null ? undefined : containerFor(facts.set, profile, pod.spec.containers)?.image;
 
-/** The format of a member's data: as it says, else the newest that its image was seen with. */
+/** The format of a member's data: as it says, else the newest that its image was seen with; without a pod, the newest of any image. */
 function formatOf(name: string, seen: Seen): string | null {
   const said = saidBy(name, seen)?.format ?? null;
   const member = seen.facts.members.find((each) => each.name === name);
   if (said !== null || member === undefined) return said;
   const image = imageOf(member, seen);
+  if (image === undefined) {
+    const all = (seen.status.formats ?? []).flatMap(({ formats }) => formats);
+    return all.sort((a, b) => a.localeCompare(b, undefined, { numeric: true })).at(-1) ?? null;
+  }
   return seen.status.formats?.find((each) => each.image === image)?.formats.at(-1) ?? null;
 }
 

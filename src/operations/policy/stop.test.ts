@@ -317,6 +317,12 @@ describe('a partition that another client has lowered', () => {
     expect(decide(see({ change, pods, members: { 'web-2': { received: 1 } } })).partition).toBe(2);
   });
 
+  it('is not raised above a member without a pod, which would come back at the oldest revision', () => {
+    const between = { metadata: { labels: { 'controller-revision-hash': 'between' } } };
+    const change = { ...lowered, status: { updateRevision: NEW } };
+    expect(decide(see({ change, pods: [pod(1, between), pod(2, between)] })).partition).toBeUndefined();
+  });
+
   it('opens no gate while the policy is paused', () => {
     const change = { spec: { ...lowered.spec, replicas: 1 }, status: { updateRevision: NEW } };
     const seen = see({ change, pods: [pod(0)], spec: { paused: true, pauseBeforeLeader: true } });
@@ -398,4 +404,14 @@ describe('a leader that cannot be switched over', () => {
     });
     expect(decide(seen).message).toContain('may be the leader');
   });
+});
+
+it('refuses an image that cannot read the data while no member has a pod', async () => {
+  const formats = [
+    { image: 'postgres:16', formats: ['1'] },
+    { image: 'postgres:17', formats: ['2'] },
+  ];
+  const seen = see({ pods: [], status: { formats } });
+  const older = set({ spec: { template: { spec: { containers: [container({ image: 'postgres:16' })] } } } });
+  expect(await barredChange(set(), older, seen, async () => seen)).toContain('have data of format 2');
 });
