@@ -7,6 +7,7 @@ import type { Connection } from '../client/kubeconfig.ts';
 import type { ResourceCatalog } from '../controllers/framework/catalog.ts';
 import type { Guard } from '../operations/policy/index.ts';
 import { judgeWith } from './data-guard.ts';
+import { ensurePolicyViewRole } from './data-policy-role.ts';
 
 const RESOURCE = { group: 'perdure.dev', resource: 'datapolicies' };
 
@@ -43,6 +44,7 @@ export function followDataPolicies(options: DataPoliciesOptions): () => void {
       policies.stop();
       http.close();
     };
+    ensurePolicyViewRole(client).catch((error: unknown) => onFailure('ClusterRole', error));
     await policies.start();
     return new Loaded(common);
   };

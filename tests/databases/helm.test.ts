@@ -95,6 +95,12 @@ describe.skipIf(!kubectl || !helms[3] || !helms[4])('a chart that sets the parti
     expect(await rounds()).toBe('3 3');
   });
 
+  it.concurrent('the admin of a namespace can read its DataPolicy', async () => {
+    const { kube } = await install(3, 'team');
+    await kube.ok(['create', 'rolebinding', 'team', '--clusterrole=admin', '--user=team']);
+    await shows(() => kube.ok(['get', 'datapolicies', '--as=team']), expect.stringContaining('ledger-store'));
+  });
+
   it.concurrent('kubectl apply opens no gate, client-side or server-side', async () => {
     const { kube, helm, heldAtLeader } = await install(3, 'gitops');
     const apply = async (round: number, ...words: string[]) => {

@@ -14,6 +14,7 @@ import {
 } from '../../../client/resources.ts';
 import { DATA_PROFILES } from '../../../operations/data/profile.ts';
 import { DATA_POLICIES, type PolicyStatus } from '../../../operations/policy/index.ts';
+import { isPartitionManaged } from '../../../operations/policy/partition.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { isStatus, StatusError } from '../../../schema/status.ts';
 import { WhatIfError } from '../what-if-error.ts';
@@ -72,14 +73,15 @@ async function listAll(client: Client, target: Target): Promise<KubeObject[]> {
 export async function readSnapshot(client: Client, namespace: string | null, takenMs: number): Promise<Snapshot> {
   const notes: string[] = [];
   const place = namespace === null ? {} : { namespace };
-  const list = async (target: Target, needed = false): Promise<KubeObject[]> => {
+  const nameOf = (target: Target): string =>
+    `${target.resource}${target.namespace === undefined ? '' : ` in ${target.namespace}`}`;
+  const list = async (target: Target, needed = false, what = nameOf(target)): Promise<KubeObject[]> => {
     try {
       return await listAll(client, target);
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
       // Few clusters have our own kinds.
       if (target.group === DATA_POLICIES.group && error.status.code === 404) return [];
-      const what = `${target.resource}${target.namespace === undefined ? '' : ` in ${target.namespace}`}`;
       if (needed) throw new WhatIfError(`cannot list ${what}: ${error.message}. Ask with a user who may.`);
       notes.push(`${what} could not be read and are left out: ${error.message}`);
       return [];
@@ -128,7 +130,7 @@ export async function readSnapshot(client: Client, namespace: string | null, tak
     throw new WhatIfError(
       'no node is known: none can be listed and no pod is scheduled. Simulate the manifests with -f instead.',
     );
-  const everywhere = namespace === null ? here : await list(PODS);
+  const everywhere = namespace === null ? here : await list(PODS, false, 'pods of other namespaces');
   const played = here.filter(isPlayed);
   const uids = new Set(played.map(({ metadata }) => metadata.uid));
   const others = everywhere.filter(({ metadata }) => !uids.has(metadata.uid)).filter(takesRoom);
@@ -151,7 +153,8 @@ export async function readSnapshot(client: Client, namespace: string | null, tak
     classes,
     priorityClasses: priorityClasses.filter(({ metadata }) => !metadata.name?.startsWith('system-')),
     nodes,
-    policies: await list({ ...DATA_POLICIES, ...place }),
+    // Without its policy, the rollout of such a set would be simulated as one that does nothing.
+    policies: await list({ ...DATA_POLICIES, ...place }, sets.some(isPartitionManaged)),
     profiles: await list(DATA_PROFILES),
     found: new Map(),
     taken: takenBy(others),

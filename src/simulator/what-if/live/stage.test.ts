@@ -166,3 +166,13 @@ it('simulates for a user who can read one namespace only', async () => {
   const scenario = scenarioOfWords('roll web:3 then scale 4')!;
   expect((await whatIf({ ...DEFAULTS, stage: stageOfSnapshot(snapshot), scenario })).outcome).toBe('as wanted');
 });
+
+it('refuses to simulate a set whose DataPolicy the user may not read', async () => {
+  const withoutPolicies = (client: Client) =>
+    ({
+      list: (target, options) =>
+        target.resource === 'datapolicies' ? Promise.reject(forbidden(target, '', 'no')) : client.list(target, options),
+    }) as Client;
+  const managed = set('web', { annotations: { 'perdure.dev/partition': '1000000' } });
+  await expect(snapshotThrough(withoutPolicies, [managed])).rejects.toThrow('cannot list datapolicies in default');
+});
