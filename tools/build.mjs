@@ -15,6 +15,7 @@ const entries = {
   cli: 'src/cli/main.ts',
   index: 'src/index.ts',
   client: 'src/client/index.ts',
+  operations: 'src/operations/index.ts',
   testing: 'src/testing/index.ts',
   etcd: 'src/cluster/envtest/etcd.ts',
   'kube-apiserver': 'src/cluster/envtest/kube-apiserver.ts',

@@ -1,10 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import type { Manifest } from '../client/manifests/index.ts';
-import type { CheckSeverity, Place, Report } from '../operations/check/index.ts';
-import type { DataOfSet } from '../operations/data/index.ts';
-import type { Observed } from '../operations/why/index.ts';
-import { askSet } from './ask-members.ts';
+import type { CheckResult, CheckSeverity, Place, Report } from '../operations/check/index.ts';
 import { isDataDirNamed, withCommon } from './common.ts';
 import { readManifests } from './manifests.ts';
 import { screenOf, UserError } from './output.ts';
@@ -61,11 +58,9 @@ export function registerCheck(program: Command): void {
     .action(check);
 }
 
-interface Looked {
-  readonly observed: Observed;
+interface Checked extends CheckResult {
   readonly placeOf: Report['placeOf'];
   readonly kubectl?: string;
-  readonly answers?: readonly DataOfSet[];
 }
 
 async function check(names: readonly string[], options: CheckOptions, command: Command): Promise<void> {
@@ -75,19 +70,16 @@ async function check(names: readonly string[], options: CheckOptions, command: C
     throw new UserError('-f checks manifests, --context and --kubeconfig a cluster: name one of them.');
   if (options.filename !== undefined && options.askMembers)
     throw new UserError('--ask-members needs a cluster: manifests have no members to ask.');
-  const { observed, placeOf, kubectl, answers } =
+  const { sets, findings, ignored, unseen, placeOf, kubectl } =
     options.filename === undefined
       ? await inCluster(names, options, isDataDirNamed(command))
-      : await inFiles(options.filename, options.namespace ?? 'default');
-  const only = await subjectsOf(names, observed, options.namespace);
-  const { sets, findings, ignored } = operations.survey(observed, Date.now(), only, answers);
+      : await inFiles(options.filename, names, options.namespace);
   if (options.writeBaseline !== undefined) {
     writeFileSync(options.writeBaseline, operations.baselineText(findings));
     process.stdout.write(`${findings.length} findings written to ${options.writeBaseline}.\n`);
     return;
   }
   const fresh = findings.filter((finding) => !accepted.has(operations.keyOf(finding)));
-  const unseen = observed.written ? [] : Object.entries(observed.unseen).map(([list, why]) => `${list}: ${why}`);
   const report = { sets, findings: fresh, ignored, accepted: findings.length - fresh.length, unseen, placeOf };
   const worst = operations.CHECK_SEVERITIES.indexOf(options.failOn as CheckSeverity);
   const fails = operations.CHECK_SEVERITIES.slice(0, worst + 1);
@@ -114,21 +106,20 @@ async function baseline(file: string): Promise<ReadonlySet<string>> {
 
 const placeKey = (kind: string, namespace: string, name: string): string => `${kind}/${namespace}/${name}`;
 
-async function inFiles(paths: readonly string[], namespace: string): Promise<Looked> {
-  const [{ observedInManifests }, { ManifestError }] = await Promise.all([
-    import('../operations/check/index.ts'),
-    import('../client/manifests/index.ts'),
-  ]);
+async function inFiles(
+  paths: readonly string[],
+  names: readonly string[],
+  namespace: string | undefined,
+): Promise<Checked> {
+  const { checkManifests } = await import('../operations/check/index.ts');
   const manifests = await readManifests(paths);
-  const places = new Map(manifests.map((manifest) => [keyOf(manifest, namespace), placeOfManifest(manifest)]));
-  try {
-    return {
-      observed: observedInManifests(manifests, namespace),
-      placeOf: (subject) => places.get(placeKey(subject.kind, subject.namespace, subject.name)),
-    };
-  } catch (error) {
-    throw error instanceof ManifestError ? new UserError(error.message) : error;
-  }
+  const places = new Map(
+    manifests.map((manifest) => [keyOf(manifest, namespace ?? 'default'), placeOfManifest(manifest)]),
+  );
+  return {
+    ...checkManifests(manifests, { names, namespace }, Date.now()),
+    placeOf: (subject) => places.get(placeKey(subject.kind, subject.namespace, subject.name)),
+  };
 }
 
 const keyOf = ({ object }: Manifest, namespace: string): string =>
@@ -136,42 +127,12 @@ const keyOf = ({ object }: Manifest, namespace: string): string =>
 
 const placeOfManifest = ({ file, source, line = 1 }: Manifest): Place => ({ file: file ?? source, line });
 
-async function inCluster(names: readonly string[], options: CheckOptions, dataDirNamed: boolean): Promise<Looked> {
-  const { observeAll } = await import('../operations/why/index.ts');
-  const { client, connection, kubectl } = await reach({ ...options, output: 'text', dataDirNamed });
+async function inCluster(names: readonly string[], options: CheckOptions, dataDirNamed: boolean): Promise<Checked> {
+  const operations = await import('../operations/check/index.ts');
+  const { client, kubectl } = await reach({ ...options, output: 'text', dataDirNamed });
   try {
-    const observed = await observeAll(client, options.namespace ?? '').catch((error: Error) => {
-      throw new UserError(`cannot ask ${connection.server}: ${error.message}`);
-    });
-    const blind = observed.unseen.statefulSets;
-    if (blind !== undefined)
-      throw new UserError(`cannot list the StatefulSets: ${blind}. Name a namespace you may read with -n.`);
-    const answers: DataOfSet[] = [];
-    const asked = names.length > 0 ? names : observed.statefulSets.map(({ metadata }) => metadata.name ?? '');
-    for (const subject of options.askMembers
-      ? await subjectsOf([...new Set(asked)], observed, options.namespace)
-      : []) {
-      const data = await askSet(subject, observed, client);
-      if (data !== undefined) answers.push(data);
-    }
-    return { observed, placeOf: () => undefined, kubectl, answers };
+    return { ...(await operations.check({ ...options, names }, { client })), placeOf: () => undefined, kubectl };
   } finally {
     client.close();
   }
-}
-
-/** The sets that were named. */
-async function subjectsOf(names: readonly string[], observed: Observed, namespace: string | undefined) {
-  const { parseSubject } = await import('../operations/why/index.ts');
-  return names.flatMap((text) => {
-    const { kind, name } = parseSubject(text.includes('/') ? text : `sts/${text}`, namespace ?? '');
-    const found = observed.statefulSets.filter(
-      ({ metadata }) => metadata.name === name && (namespace === undefined || metadata.namespace === namespace),
-    );
-    if (kind !== 'StatefulSet' || found.length === 0)
-      throw new UserError(
-        `there is no ${text} here. There ${observed.statefulSets.length === 0 ? 'is no StatefulSet at all' : `are ${observed.statefulSets.map(({ metadata }) => `sts/${metadata.name}`).join(', ')}`}.`,
-      );
-    return found.map(({ metadata }) => ({ kind, name, namespace: metadata.namespace ?? '' }));
-  });
 }

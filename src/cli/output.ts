@@ -81,3 +81,6 @@ function paintOf(terminal: boolean): Paint {
   const { bold, dim, green, yellow, red } = colors.createColors(terminal);
   return { bold, dim, good: green, warn: yellow, bad: red };
 }
+
+/** Names and messages from a database must not control the terminal. */
+export const printable = (text: string): string => text.replace(/[^\P{Cc}\n\t]/gu, '?');

@@ -1,45 +1,69 @@
 import type { Command } from 'commander';
-import { parseTime, rfc3339 } from '../base/time.ts';
-import { Report } from './backups/report.ts';
-import { isDataDirNamed, withCommon } from './common.ts';
+import { parseGoDuration } from '../base/time.ts';
+import type { RestoreOptions } from '../operations/index.ts';
+import { withCommon } from './common.ts';
 import { UserError } from './output.ts';
-import type { RestoreOptions } from './restore-set.ts';
+import type { ReachOptions } from './reach.ts';
+
+interface Options extends ReachOptions, Omit<RestoreOptions, 'backup'> {
+  readonly dryRun?: boolean;
+  readonly query?: readonly string[];
+  readonly database?: string;
+  readonly pendingTimeout?: number;
+}
 
 export function registerRestore(program: Command): void {
   withCommon(
     program
       .command('restore')
-      .description('make a StatefulSet anew from a backup, where there is none of its name')
-      .argument(
-        '<backup>',
-        'what "perdure backup" made: its directory, or s3://BUCKET/PREFIX/NAME; without the time: the newest, with the log after it',
-      ),
+      .description('restore a StatefulSet from a backup and check its data (never overwrites)')
+      .argument('<backup>', 'STORE/NAME-TIME; or STORE/NAME for the newest backup and the log after it'),
   )
-    .option('-n, --namespace <namespace>', 'where to; default: where it came from')
+    .option('-n, --namespace <namespace>', 'the target namespace; default: the one that it came from')
     .option(
       '--at <time>',
-      'the data as of this moment, such as 2026-01-15T12:30:00Z; where no log is kept, the last backup before it',
-      momentOf,
+      'recover to this point in time, such as 2026-01-15T12:30:00Z; without a log, to the last backup before it',
     )
-    .option('--test', 'restore one member into a namespace of its own, read all data, measure, and take it away again')
-    .option('--test-in <namespace>', 'the same in a namespace that is set aside for it')
-    .option('--storage-class <name>', 'for its volumes; default: the class they had')
-    .option('--source-is-gone', 'restore it although it shares something with its source, such as a lock in etcd')
-    .option('--key-file <file>', 'the secret key of a backup that is encrypted')
-    .option('--context <context>', 'the cluster of this context of your kubeconfig')
-    .option('--kubeconfig <file>', 'take the cluster from this kubeconfig; default: as for why')
-    .action(async (path: string, options: RestoreOptions, command: Command) => {
-      const { restoreFrom } = await import('./restore-set.ts');
-      const report = new Report(options.output);
-      const restored = await restoreFrom(path, { ...options, dataDirNamed: isDataDirNamed(command) }, report.warn);
-      report.end(restored, [restored.text]);
-    });
+    .option('--test', 'restore one member into a temporary namespace, check it, and delete it')
+    .option('--test-in <namespace>', 'the same in a namespace that is set aside for tests')
+    .option('--dry-run', 'print the steps, and change nothing')
+    .option(
+      '--query <query>',
+      'also run this query on the restored database; it fails on an error, false, 0 or no result; may be repeated',
+      (query: string, before: readonly string[] = []) => [...before, query],
+    )
+    .option('--database <name>', 'the database for --query; default: postgres, or 0 for Redis')
+    .option('--no-verify', "skip the comparison with the source and the database's verifiers")
+    .option('--storage-class <name>', 'the StorageClass of its volumes; default: the one that they had')
+    .option('--pending-timeout <duration>', 'how long a pod may lack a node, volume or image; default: 40s', durationOf)
+    .option('--source-is-gone', 'restore although the copy shares something with its source, such as a lock in etcd')
+    .option('--key-file <file>', 'the secret age key of an encrypted backup')
+    .option('--context <context>', 'the kubeconfig context to use')
+    .option('--kubeconfig <file>', 'the kubeconfig to use; default: $KUBECONFIG, then the local cluster')
+    .action(run);
 }
 
-/** A moment as RFC 3339 in UTC, to the microsecond at most. */
-function momentOf(text: string): string {
-  const moment = parseTime(text);
-  const fraction = /[.,](\d{1,6})/.exec(text)?.[1];
-  if (!Number.isNaN(moment)) return rfc3339(moment).replace('Z', fraction === undefined ? 'Z' : `.${fraction}Z`);
-  throw new UserError(`--at takes a time with its zone, such as 2026-01-15T12:30:00Z, not "${text}".`);
+async function run(backup: string, options: Options, command: Command): Promise<void> {
+  const [{ CheckFailed, planRestore, restore }, { operate, printResult }, text] = await Promise.all([
+    import('../operations/index.ts'),
+    import('./operation.ts'),
+    import('./backup-text.ts'),
+  ]);
+  const queries = options.query?.map((query) => ({ query, database: options.database }));
+  const request = { ...options, backup, queries, pendingTimeoutMs: options.pendingTimeout };
+  if (options.dryRun) {
+    const plan = await operate(options, command, (context) => planRestore(request, context));
+    return printResult(options, plan, text.planLines(plan));
+  }
+  const result = await operate(options, command, (context) => restore(request, context)).catch((error: unknown) => {
+    if (error instanceof CheckFailed)
+      printResult(options, { verified: false, checks: error.checks }, text.checkLines(error.checks));
+    throw error;
+  });
+  printResult(options, result, text.restoreLines(result));
+}
+
+function durationOf(text: string): number {
+  if (/^(\d+(\.\d+)?[hms])+$/.test(text)) return parseGoDuration(text);
+  throw new UserError(`--pending-timeout takes a duration such as 90s or 5m, not "${text}".`);
 }

@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
 import { shellQuote } from '../operations/why/words.ts';
-import { askSet } from './ask-members.ts';
 import { isDataDirNamed, withCommon } from './common.ts';
-import { screenOf, UserError } from './output.ts';
+import { screenOf } from './output.ts';
 import { type ReachOptions, reach } from './reach.ts';
 
 interface WhyOptions extends ReachOptions {
@@ -28,19 +27,13 @@ export function registerWhy(program: Command): void {
 }
 
 async function why(text: string, options: WhyOptions, command: Command): Promise<void> {
-  const { explain, observe, parseSubject, printChain } = await import('../operations/why/index.ts');
+  const [{ explain }, { printChain }] = await Promise.all([
+    import('../operations/explain.ts'),
+    import('../operations/why/index.ts'),
+  ]);
   const { client, connection, kubectl, dataDir } = await reach({ ...options, dataDirNamed: isDataDirNamed(command) });
   try {
-    const subject = userError(() => parseSubject(text, options.namespace ?? connection.namespace));
-    const objects = await observe(client, subject).catch((error: Error) => {
-      throw new UserError(`cannot ask ${connection.server}: ${error.message}`);
-    });
-    const data = await askSet(subject, objects, client);
-    const observed = data === undefined ? objects : { ...objects, data };
-    const chain = userError(
-      () => explain(subject, observed, Date.now()),
-      () => hint(subject, observed),
-    );
+    const chain = await explain({ subject: text, namespace: options.namespace ?? connection.namespace }, { client });
     if (options.output === 'json') {
       process.stdout.write(`${JSON.stringify(chain, null, 2)}\n`);
       return;
@@ -66,39 +59,4 @@ function reachText({ context, kubeconfig, dataDir }: WhyOptions, dataDirNamed: b
   return Object.entries(named)
     .map(([option, value]) => (value === undefined ? '' : ` --${option} ${shellQuote(value)}`))
     .join('');
-}
-
-/** Runs what throws RangeErrors that are for the user. */
-function userError<T>(run: () => T, more: () => string = () => ''): T {
-  try {
-    return run();
-  } catch (error) {
-    if (error instanceof RangeError) throw new UserError(`${error.message}${more()}`);
-    throw error;
-  }
-}
-
-type Subject = Parameters<typeof import('../operations/why/index.ts')['explain']>[0];
-type Observed = Parameters<typeof import('../operations/why/index.ts')['explain']>[1];
-
-/** What there is instead, or why that cannot be said. */
-function hint(subject: Subject, observed: Observed): string {
-  const lists = {
-    StatefulSet: 'statefulSets',
-    Pod: 'pods',
-    PersistentVolumeClaim: 'claims',
-    Node: 'nodes',
-    PodDisruptionBudget: 'budgets',
-    Service: 'services',
-  } as const;
-  const list = lists[subject.kind];
-  const unseen = observed.unseen[list];
-  if (unseen !== undefined) return `, as far as can be seen: ${unseen}. Ask with a user who may list them.`;
-  const names = observed[list].map(({ metadata }) => metadata.name ?? '');
-  if (names.length === 0)
-    return subject.namespace === ''
-      ? '. There is none at all.'
-      : '. There is none at all there; name another namespace with -n.';
-  const shown = names.slice(0, 8).join(', ');
-  return `. There ${names.length === 1 ? 'is' : 'are'} ${shown}${names.length > 8 ? ', …' : ''}${subject.namespace === '' ? '.' : '; another namespace is named with -n.'}`;
 }

@@ -26,3 +26,9 @@ export interface PodExec {
    */
   exec(request: ExecRequest, streams?: ExecStreams): Promise<void>;
 }
+
+/** Reads container logs (`pods/log`). */
+export interface PodLogs {
+  /** The last lines of a container's current run, or of its last one while it waits to restart. */
+  logs(request: Omit<ExecRequest, 'command'> & { readonly tailLines: number }): Promise<string>;
+}

@@ -10,7 +10,7 @@ import type {
   WatchHandlers,
   WriteOptions,
 } from './client.ts';
-import type { ExecRequest, ExecStreams, PodExec } from './exec.ts';
+import type { ExecRequest, ExecStreams, PodExec, PodLogs } from './exec.ts';
 import { Deadline, timedOut } from './http-deadline.ts';
 import { EXEC_PROTOCOLS, ExecSession } from './http-exec-session.ts';
 import { deleteBody, execPath, listQuery, PATCH_TYPES, pathOf, queryOf, writeQuery } from './http-paths.ts';
@@ -18,6 +18,7 @@ import { readText } from './http-status.ts';
 import { Busy, type HttpRequest, Transport } from './http-transport.ts';
 import { HttpWatch, type WatchOptions } from './http-watch.ts';
 import type { Connection } from './kubeconfig.ts';
+import { PODS } from './resources.ts';
 
 /** An API server answers within a minute, if only with a timeout; a pod behind its proxy may never. */
 const SILENCE_MS = 70_000;
@@ -25,9 +26,10 @@ const PROXIED = /\/(pods|services|nodes)\/[^/]+\/proxy\b/;
 const EVICTION = /\/pods\/[^/]+\/eviction\b/;
 /** As client-go. */
 const MAX_RETRIES = 10;
+const MAX_LOG_BYTES = 1024 * 1024;
 
 /** `Client` over HTTP, for any Kubernetes API server. Objects returned are this call's own. */
-export class HttpClient implements Client, PodExec {
+export class HttpClient implements Client, PodExec, PodLogs {
   readonly #transport: Transport;
   readonly #clock: Clock;
 
@@ -141,11 +143,20 @@ export class HttpClient implements Client, PodExec {
     }
   }
 
+  logs({ namespace, pod, container, tailLines }: Parameters<PodLogs['logs']>[0]): Promise<string> {
+    const query = queryOf({ container, tailLines, limitBytes: MAX_LOG_BYTES });
+    return this.#text({ method: 'GET', path: pathOf({ ...PODS, namespace }, pod, 'log') + query });
+  }
+
   async #call<T>(call: HttpRequest): Promise<T> {
+    return JSON.parse(await this.#text(call)) as T;
+  }
+
+  async #text(call: HttpRequest): Promise<string> {
     const isProxied = PROXIED.test(call.path);
     for (let retries = 0; ; retries++) {
       try {
-        return await this.#send<T>({ ...call, longRunning: isProxied });
+        return await this.#send({ ...call, longRunning: isProxied });
       } catch (error) {
         // From a pod or a disruption budget, 429 is the answer that the caller asked for.
         const isAnswer = isProxied || EVICTION.test(call.path);
@@ -159,7 +170,7 @@ export class HttpClient implements Client, PodExec {
   }
 
   /** The deadline covers the wait for a connection, the handshake, and each pause in the response. */
-  #send<T>(call: HttpRequest): Promise<T> {
+  #send(call: HttpRequest): Promise<string> {
     return this.#transport.authenticated(async (identity) => {
       const stop = new AbortController();
       const deadline = new Deadline(this.#clock, SILENCE_MS, () => {
@@ -168,7 +179,7 @@ export class HttpClient implements Client, PodExec {
       });
       try {
         const response = await this.#transport.request(call, identity, stop.signal);
-        return JSON.parse(await readText(response, () => deadline.extend(SILENCE_MS))) as T;
+        return await readText(response, () => deadline.extend(SILENCE_MS));
       } finally {
         deadline.cancel();
       }

@@ -1,7 +1,7 @@
 import { type Clock, foregroundClock } from '../base/clock.ts';
 import { type Random, systemRandom } from '../base/random.ts';
 import type { Client } from '../client/client.ts';
-import type { PodExec } from '../client/exec.ts';
+import type { PodExec, PodLogs } from '../client/exec.ts';
 
 /** What an operation reports while it runs. */
 export type Progress =
@@ -15,7 +15,7 @@ export type Progress =
 
 /** What every function of `perdure/operations` takes. */
 export interface OperationContext {
-  readonly client: Client & PodExec;
+  readonly client: Client & PodExec & Partial<PodLogs>;
   /** Default: real time. */
   readonly clock?: Clock | undefined;
   /** Default: the operating system's. */
@@ -30,7 +30,7 @@ export class OperationError extends Error {}
 
 /** A context with its defaults filled in, for one call. */
 export interface Context {
-  readonly client: Client & PodExec;
+  readonly client: Client & PodExec & Partial<PodLogs>;
   readonly clock: Clock;
   readonly random: Random;
   readonly signal: AbortSignal;
@@ -71,5 +71,23 @@ export function pause({ clock, signal }: Pick<Context, 'clock' | 'signal'>, dela
       resolve();
     });
     signal.addEventListener('abort', abort, { once: true });
+  });
+}
+
+/** For `catch`: says what failed before why. A cancellation passes unchanged. */
+export const failedTo =
+  ({ signal }: Pick<Context, 'signal'>, what: string) =>
+  (error: unknown): never => {
+    signal.throwIfAborted();
+    throw new OperationError(`${what}: ${(error as Error).message}`, { cause: error });
+  };
+
+/** Rejects as soon as the operation is cancelled; the work itself changes nothing and is left to time out. */
+export function unlessCancelled<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal.reason);
+    signal.addEventListener('abort', abort);
+    if (signal.aborted) abort();
+    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
   });
 }

@@ -4,6 +4,7 @@ import {
   CLUSTER_ROLES,
   CONFIG_MAPS,
   NETWORK_POLICIES,
+  PERSISTENT_VOLUME_CLAIMS,
   POD_DISRUPTION_BUDGETS,
   SECRETS,
   SERVICE_ACCOUNTS,
@@ -16,6 +17,7 @@ import { isStatus, StatusError } from '../../schema/status.ts';
 import { DATA_PROFILES } from '../data/profile.ts';
 import { AT_REST, DATA_POLICIES, LET_GO_ANNOTATION, PARTITION_ANNOTATION } from '../policy/policy.ts';
 import type { Container, Pod, StatefulSet } from '../why/observed.ts';
+import { claimSizesOf, namedClaimsOf, RESTORE_ANNOTATION } from './claims.ts';
 
 const ROLES = { ...CLUSTER_ROLES, resource: 'roles' };
 const ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'rolebindings' };
@@ -26,33 +28,41 @@ interface Names {
   readonly secrets: ReadonlySet<string>;
 }
 
-/** The ConfigMaps and Secrets without which the pods of a set do not start. */
-export function namesNeeded({ spec }: StatefulSet): Names {
+/** The ConfigMaps and Secrets that the pods of a set use. `optional: false`: only those without which they do not start. */
+export function namesNeeded({ spec }: StatefulSet, { optional = true } = {}): Names {
   const configMaps = new Set<string | undefined>();
   const secrets = new Set<string | undefined>();
+  const nameIn = (reference?: { readonly name?: string | undefined; readonly optional?: boolean | undefined }) =>
+    optional || !reference?.optional ? reference?.name : undefined;
   const { initContainers = [], containers = [], volumes = [], imagePullSecrets = [] } = spec.template.spec ?? {};
   for (const { env = [], envFrom = [] } of [...initContainers, ...containers] as readonly Container[]) {
     for (const { valueFrom } of env) {
-      configMaps.add(valueFrom?.configMapKeyRef?.name);
-      secrets.add(valueFrom?.secretKeyRef?.name);
+      configMaps.add(nameIn(valueFrom?.configMapKeyRef));
+      secrets.add(nameIn(valueFrom?.secretKeyRef));
     }
     for (const { configMapRef, secretRef } of envFrom) {
-      configMaps.add(configMapRef?.name);
-      secrets.add(secretRef?.name);
+      configMaps.add(nameIn(configMapRef));
+      secrets.add(nameIn(secretRef));
     }
   }
   for (const { configMap, secret, projected } of volumes) {
-    configMaps.add(configMap?.name);
-    secrets.add(secret?.secretName);
+    configMaps.add(nameIn(configMap));
+    secrets.add(nameIn(secret && { name: secret.secretName, optional: secret.optional }));
     for (const source of projected?.sources ?? []) {
-      configMaps.add(source.configMap?.name);
-      secrets.add(source.secret?.name);
+      configMaps.add(nameIn(source.configMap));
+      secrets.add(nameIn(source.secret));
     }
   }
-  for (const { name } of imagePullSecrets) secrets.add(name);
+  for (const { name } of imagePullSecrets) secrets.add(nameIn({ name, optional: true }));
   const named = (names: ReadonlySet<string | undefined>): ReadonlySet<string> =>
     new Set([...names].flatMap((name) => (name === undefined || name === '' ? [] : [name])));
   return { configMaps: named(configMaps), secrets: named(secrets) };
+}
+
+interface Manifests {
+  readonly manifests: readonly KubeObject[];
+  readonly unread: readonly string[];
+  readonly claimSizes: Readonly<Record<string, string>>;
 }
 
 interface Wanted {
@@ -66,10 +76,7 @@ interface Wanted {
  * A set with all it needs to run elsewhere; Secrets only where they are asked for. What a restore can do without, and may not be read,
  * is named in `unread`: a backup without it is better than none.
  */
-export async function manifestsFor(
-  client: Client,
-  { set, pods, profile, withSecrets }: Wanted,
-): Promise<{ readonly manifests: readonly KubeObject[]; readonly unread: readonly string[] }> {
+export async function manifestsFor(client: Client, { set, pods, profile, withSecrets }: Wanted): Promise<Manifests> {
   const { namespace = '', name = '' } = set.metadata;
   const typed = set as unknown as StatefulSet;
   const { template, volumeClaimTemplates = [] } = typed.spec;
@@ -106,10 +113,12 @@ export async function manifestsFor(
   );
   const { configMaps, secrets } = namesNeeded(typed);
   const policies = await tryRead(here(DATA_POLICIES), [name]);
+  const claims = await tryRead(here(PERSISTENT_VOLUME_CLAIMS));
+  const namedClaims = namedClaimsOf(typed, claims);
   const objects = [
     ...(await read(
       STORAGE_CLASSES,
-      volumeClaimTemplates.map(({ spec }) => spec?.storageClassName),
+      [...volumeClaimTemplates, ...namedClaims].map(({ spec }) => spec?.storageClassName),
     )),
     ...(await tryRead(PRIORITY_CLASSES, [template.spec.priorityClassName])),
     ...(await tryRead(DATA_PROFILES)).filter(({ metadata }) => metadata.name === profile),
@@ -125,10 +134,11 @@ export async function manifestsFor(
     ...(await tryRead(here(NETWORK_POLICIES)))
       .filter(selectsBy('podSelector'))
       .filter(({ spec }) => !labelSelectorMatcher(spec.podSelector).matches({})),
+    ...namedClaims,
     ownPartitionLeftOut(set, policies.length > 0),
     ...policies,
   ];
-  return { manifests: objects.map(asWritten).map(placeless), unread };
+  return { manifests: objects.map(asWritten).map(placeless), unread, claimSizes: claimSizesOf(typed, claims) };
 }
 
 /** Also where its whole kind is: that is answered without a reason. */
@@ -184,7 +194,7 @@ function ownPartitionLeftOut(set: KubeObject, hasPolicy: boolean): KubeObject {
 function placeless(object: KubeObject): KubeObject {
   const { namespace: _, ownerReferences: __, finalizers: ___, annotations, ...metadata } = object.metadata;
   const kept = Object.entries(annotations ?? {}).filter(
-    ([key]) => key !== LET_GO_ANNOTATION && key !== PARTITION_ANNOTATION,
+    ([key]) => key !== LET_GO_ANNOTATION && key !== RESTORE_ANNOTATION && key !== PARTITION_ANNOTATION,
   );
   return { ...object, metadata: { ...metadata, ...(kept.length > 0 && { annotations: Object.fromEntries(kept) }) } };
 }

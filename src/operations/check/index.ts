@@ -1,4 +1,5 @@
 export { baselineText, keyOf, readBaseline } from './baseline.ts';
+export { type CheckResult, check, checkManifests } from './check.ts';
 export { jsonReport } from './print/json.ts';
 export { junitReport } from './print/junit.ts';
 export { sarifReport } from './print/sarif.ts';

@@ -1,16 +1,28 @@
-/** Run in the container of the database. An argument that is a name in braces stands for its value, or for nothing. */
+/** Runs in the database's container. An argument that is a name in braces is replaced by its value, which may be empty. */
 type Command = readonly string[];
 
-/** How a database is copied, made anew, and kept apart from the one it was copied from. See docs/backups.md. */
+/** How a database is backed up, restored, verified, and kept apart from its source. See docs/backup-profiles.md. */
 export interface BackupProfile {
-  /** Prints all data as files. */
+  /** Prints where the running database keeps its data, and what `save` leaves out. */
+  readonly survey?: Command;
+  /** Prints the data. */
   readonly save: Command;
-  /** Takes that where no data are yet. */
+  /** Prints how much the database holds: after `save` with the survey's `{state}`, after a restore without it. */
+  readonly count?: Command;
+  /** Puts what `save` printed on new volumes, at the survey's `{locations}`. */
   readonly load: Command;
   /** Replays what was loaded, along `{term}` and until `{at}`, before any member runs. Prints what it found as JSON. */
   readonly recover?: Command;
-  /** Prints all a running database can read, to prove that it can. */
+  /** Removes what only the first start needed. */
+  readonly finish?: Command;
+  /** Prints all that a running database can read. */
   readonly read: Command;
+  /** The database's own verifiers: on the files right after `load`, or on the restored server. */
+  readonly checks?: readonly { readonly name: string; readonly on: 'files' | 'server'; readonly command: Command }[];
+  /** Prints the result of a user's `{query}` in `{database}`. */
+  readonly query?: Command;
+  /** False if a restored database does not report the position that its source had. */
+  readonly keepsPosition?: boolean;
   readonly log?: {
     /** Writes the time into the log, and prints where that stands as JSON. */
     readonly mark: Command;

@@ -1,20 +1,24 @@
 import { createHash } from 'node:crypto';
 
-/** Passes on what it counts and sums up. */
+/** Length and SHA-256 of a stream. */
 export class Digest {
   readonly #hash = createHash('sha256');
-  #bytes = 0;
+  bytes = 0;
+
+  add(chunk: Buffer): void {
+    this.#hash.update(chunk);
+    this.bytes += chunk.length;
+  }
 
   async *through(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const chunk of content) {
-      this.#hash.update(chunk);
-      this.#bytes += chunk.length;
+      this.add(chunk);
       yield chunk;
     }
   }
 
-  /** Of all that went through; asked once. */
+  /** Call once, at the end. */
   result(): { readonly bytes: number; readonly sha256: string } {
-    return { bytes: this.#bytes, sha256: this.#hash.digest('hex') };
+    return { bytes: this.bytes, sha256: this.#hash.digest('hex') };
   }
 }

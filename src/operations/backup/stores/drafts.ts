@@ -1,13 +1,13 @@
 import { readdir, readFile, readlink, rm, stat, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { isOwnFile } from './store.ts';
 
 export const DRAFT_SUFFIX = '.part';
 /** Names the process that writes a draft. */
 const WRITER = 'writer.json';
 /** The drafts of backups and of log pieces, and nothing else that a user may keep in the store. */
 const DRAFT = /(-\d{8}t\d{6}z|^log\..+-[0-9a-f]{4})\.part$/;
-const DRAFT_FILE = /^(writer\.json|backup\.yaml|(data|manifests\.yaml)(\.age)?)$/;
 /** A writer on another host, or in another container, counts as dead after this long without a write. */
 const ABANDONED_MS = 24 * 3_600_000;
 /** The writer is recorded right after the directory is created. */
@@ -36,7 +36,7 @@ function hasExited(pid: number): boolean {
 
 async function isAbandoned(path: string): Promise<boolean> {
   const files = await readdir(path);
-  if (!files.every((file) => DRAFT_FILE.test(file))) return false;
+  if (!files.every(isOwnFile)) return false;
   const text = await readFile(join(path, WRITER), 'utf8').catch(() => '');
   const writer: { readonly scope?: string; readonly pid?: number } = JSON.parse(text || '{}');
   if (writer.pid !== undefined && writer.scope === (await processScope())) return hasExited(writer.pid);

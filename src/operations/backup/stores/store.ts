@@ -1,6 +1,10 @@
 /** A backup is a few files under one name, and is complete once this one exists. */
 export const DESCRIPTION = 'backup.yaml';
 
+/** Whether Perdure wrote this file of a backup. The last two are left behind by a process that was killed. */
+export const isOwnFile = (file: string): boolean =>
+  /^((data|manifests\.yaml)(\.age)?|backup\.yaml|backup\.yaml\.tmp|writer\.json)$/.test(file);
+
 /** The store refused access: the credentials lack a permission. */
 export class AccessDenied extends Error {}
 

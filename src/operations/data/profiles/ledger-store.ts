@@ -6,6 +6,7 @@ import { shell } from '../shell/script.ts';
  * out: a restored set begins with its first member.
  */
 const SAVE_LEDGER = `tar -cf - --exclude=./LEADER -C "\${LEDGER_DATA:-/var/lib/ledger-store}" . || [ $? = 1 ]`;
+const SURVEY_LEDGER = `printf 'data\\tdata\\t%s\\n' "\${LEDGER_DATA:-/var/lib/ledger-store}"`;
 const LOAD_LEDGER = `tar -xf - -C "\${LEDGER_DATA:-/var/lib/ledger-store}" && sync`;
 const READ_LEDGER = `exec node -e 'const at = "http://" + require("os").hostname() + ":8080/entries?from=";
 (async () => { for (let from = 1, last = 1; from <= last; from += 1000) {
@@ -33,5 +34,10 @@ export const ledgerStore: DataProfile = {
     },
   ],
   handOver: { http: { port: 8080, path: 'hand-over', post: { to: '{candidate}' } } },
-  backup: { save: shell([SAVE_LEDGER]), load: shell([LOAD_LEDGER]), read: shell([READ_LEDGER]) },
+  backup: {
+    survey: shell([SURVEY_LEDGER]),
+    save: shell([SAVE_LEDGER]),
+    load: shell([LOAD_LEDGER]),
+    read: shell([READ_LEDGER]),
+  },
 };

@@ -1,10 +1,5 @@
 import type { DataProfile } from '../profile.ts';
-import { postgresqlBackup } from './postgresql-backup.ts';
-
-/** Without the data directory a backup could be made, and not restored. */
-const VARIABLES = `export PGDATA="\${PATRONI_POSTGRESQL_DATA_DIR:-\${PGDATA:?set it, or PATRONI_POSTGRESQL_DATA_DIR, in the container}}"
-export PGUSER="\${PATRONI_SUPERUSER_USERNAME:-postgres}" PGPASSWORD="\${PATRONI_SUPERUSER_PASSWORD:-$PGPASSWORD}"
-PATH="\${PATRONI_POSTGRESQL_BIN_DIR:+$PATRONI_POSTGRESQL_BIN_DIR:}$PATH"`;
+import { postgresqlBackup } from './postgresql/backup.ts';
 
 const switchover = (post: object) => ({ http: { port: 8008, path: 'switchover', post } });
 
@@ -43,7 +38,7 @@ export const patroni: DataProfile = {
     otherwise: switchover({ leader: '{leader}' }),
   },
   backup: {
-    ...postgresqlBackup(VARIABLES),
+    ...postgresqlBackup,
     // Left out, it is "default", wherever the pod runs.
     namespaceVariable: 'PATRONI_KUBERNETES_NAMESPACE',
     stateAnnotations: ['initialize', 'config', 'leader', 'optime', 'acquireTime', 'sync_standby', 'member'],

@@ -1,5 +1,5 @@
 import type { DataProfile } from '../profile.ts';
-import { postgresqlBackup } from './postgresql-backup.ts';
+import { postgresqlBackup } from './postgresql/backup.ts';
 
 /**
  * One row, whether the member leads or follows. The end of the log is `received`, what queries see is `applied`. A leader's term is
@@ -37,5 +37,5 @@ export const postgresql: DataProfile = {
       },
     },
   ],
-  backup: postgresqlBackup(`export PGUSER="\${POSTGRES_USER:-postgres}"`),
+  backup: postgresqlBackup,
 };

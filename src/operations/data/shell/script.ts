@@ -1,7 +1,10 @@
 import credentials from './credentials.sh?raw' with { type: 'text' };
+import locations from './locations.sh?raw' with { type: 'text' };
 
 /** Defines `secret`. */
 export const CREDENTIALS: string = credentials;
+/** Defines `row`, `location` and `skip`. */
+export const ROWS: string = locations;
 
 /** Without comments and indentation: a command travels in the URL of an exec request. */
 export const compact = (script: string): string => script.replace(/^[ \t]*((#|--) .*\n|\n)?/gm, '');

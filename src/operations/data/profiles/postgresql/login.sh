@@ -3,8 +3,10 @@
 # The variables are those of the official, Bitnami, Red Hat, Spilo and Patroni images.
 login() {
   query=$1 refusal='' tried='' given=${PGPASSWORD:-} socket=${PGHOST:-} address=''
-  if [ -r "${PGDATA:-}/postmaster.pid" ]; then
-    { read -r _; read -r _; read -r _; read -r port; read -r directory; read -r address; } <"$PGDATA/postmaster.pid" || :
+  lock=${PATRONI_POSTGRESQL_DATA_DIR:-${PGDATA:-}}/postmaster.pid
+  PATH=${PATRONI_POSTGRESQL_BIN_DIR:+$PATRONI_POSTGRESQL_BIN_DIR:}$PATH
+  if [ -r "$lock" ]; then
+    { read -r _; read -r _; read -r _; read -r port; read -r directory; read -r address; } <"$lock" || :
     export PGPORT="${PGPORT:-$port}"
     socket=${socket:-$directory}
   fi

@@ -1,0 +1,46 @@
+import type { Command } from 'commander';
+import { systemClock } from '../base/clock.ts';
+import type { OperationContext } from '../operations/context.ts';
+import { isDataDirNamed } from './common.ts';
+import { printable, UserError } from './output.ts';
+import { ProgressDisplay } from './progress-display.ts';
+import { type ReachOptions, reach } from './reach.ts';
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+/**
+ * Runs an operation on the cluster that the options name, with its progress on stderr. The first signal cancels it, which lets it
+ * clean up; a second one ends the process.
+ */
+export async function operate<T>(
+  options: ReachOptions,
+  command: Command,
+  run: (context: OperationContext, defaultNamespace: string) => Promise<T>,
+): Promise<T> {
+  const { client, connection } = await reach({ ...options, dataDirNamed: isDataDirNamed(command) });
+  const { stderr } = process;
+  stderr.on('error', () => {});
+  const columns = stderr.isTTY && process.env.TERM !== 'dumb' ? stderr.columns || 80 : null;
+  const display = new ProgressDisplay((text) => stderr.write(text), systemClock, columns);
+  const cancelled = new AbortController();
+  const stopListening = (): void => {
+    for (const signal of SIGNALS) process.off(signal, cancel);
+  };
+  const cancel = (): void => {
+    stopListening();
+    cancelled.abort(new UserError('interrupted'));
+  };
+  for (const signal of SIGNALS) process.on(signal, cancel);
+  try {
+    return await run({ client, signal: cancelled.signal, onProgress: display.show }, connection.namespace);
+  } finally {
+    stopListening();
+    display.end();
+    client.close();
+  }
+}
+
+/** Prints a result: as one JSON document, or as these lines. */
+export function printResult({ output }: ReachOptions, result: object, lines: readonly string[]): void {
+  process.stdout.write(`${output === 'json' ? JSON.stringify(result) : lines.map(printable).join('\n')}\n`);
+}

@@ -1,0 +1,75 @@
+import type { Clock, Timer } from '../base/clock.ts';
+import { humanDuration } from '../base/time.ts';
+import type { Progress } from '../operations/context.ts';
+import { printable } from './output.ts';
+
+const TERMINAL_MS = 200;
+const LOG_MS = 10_000;
+const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+
+export function humanBytes(bytes: number): string {
+  const power = Math.min(UNITS.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return `${(bytes / 1024 ** power).toFixed(power === 0 ? 0 : 1)} ${UNITS[power]}`;
+}
+
+/** On a terminal, one line for each step, redrawn while it runs. In a log, a plain line at its start and every ten seconds. */
+export class ProgressDisplay {
+  readonly #write: (text: string) => void;
+  readonly #clock: Clock;
+  /** Null: not a terminal. */
+  readonly #columns: number | null;
+  #step: { readonly description: string; readonly began: number } | undefined;
+  #latest: Progress | undefined;
+  #timer: Timer | undefined;
+
+  constructor(write: (text: string) => void, clock: Clock, columns: number | null) {
+    this.#write = write;
+    this.#clock = clock;
+    this.#columns = columns;
+  }
+
+  readonly show = (progress: Progress): void => {
+    if (progress.kind === 'step') {
+      this.end();
+      this.#step = { description: progress.description, began: this.#clock.monotonic() };
+      this.#draw();
+    } else if (progress.kind === 'warning') this.#line(`! ${progress.message}`);
+    else if (progress.kind === 'waiting' && this.#step === undefined) this.#line(progress.reason);
+    else this.#latest = progress;
+  };
+
+  /** Ends the current step. */
+  end(): void {
+    this.#timer?.cancel();
+    if (this.#latest?.kind === 'waiting') this.#latest = undefined;
+    if (this.#step !== undefined && (this.#columns !== null || this.#latest !== undefined)) this.#line(this.#status());
+    this.#step = this.#latest = undefined;
+  }
+
+  #line(text: string): void {
+    this.#write(`${this.#columns === null ? '' : '\r\u001b[K'}${printable(text)}\n`);
+  }
+
+  #status(): string {
+    const { description, began } = this.#step!;
+    const ms = this.#clock.monotonic() - began;
+    const latest = this.#latest;
+    const elapsed = ms < 1000 ? '' : ` (${humanDuration(ms)})`;
+    if (latest?.kind === 'waiting') return `${description}: ${latest.reason}${elapsed}`;
+    if (latest?.kind !== 'bytes') return `${description}${elapsed}`;
+    const { bytes, totalBytes = 0 } = latest;
+    const total = totalBytes > bytes ? ` of ${humanBytes(totalBytes)}` : '';
+    return `${description}: ${humanBytes(bytes)}${total}, ${humanBytes((bytes * 1000) / Math.max(1, ms))}/s${elapsed}`;
+  }
+
+  #draw(): void {
+    if (this.#columns === null) this.#line(this.#status());
+    else
+      this.#write(
+        `\r\u001b[K${printable(this.#status())
+          .replaceAll('\n', ' ')
+          .slice(0, this.#columns - 1)}`,
+      );
+    this.#timer = this.#clock.setTimer(this.#columns === null ? LOG_MS : TERMINAL_MS, () => this.#draw());
+  }
+}

@@ -1,0 +1,66 @@
+import { type Context, contextOf, failedTo, type OperationContext, OperationError } from '../context.ts';
+import type { BackupResult } from './backup.ts';
+import { backupsOfSet } from './catalog.ts';
+import { nextPiece, spanUntil } from './log.ts';
+import { pieceName, piecesOfLog } from './log-pieces.ts';
+import { Records } from './records.ts';
+import { describe, markLog, openSource, type SourceOptions } from './source.ts';
+import { writeBackup } from './write.ts';
+
+/**
+ * Copies the log that the leader has written since the last call, or since the newest backup, for point-in-time recovery.
+ * @throws OperationError
+ */
+export function backupLog(options: SourceOptions, given: OperationContext): Promise<BackupResult> {
+  const context = contextOf(given);
+  const failed = failedTo(context, `the log of ${options.namespace}/${options.name} was not saved`);
+  return saveLog(context, options).catch(failed);
+}
+
+async function saveLog(context: Context, options: SourceOptions): Promise<BackupResult> {
+  const source = await openSource(context, options);
+  const { profile, commands, member, store, recipients } = source;
+  const { log } = commands;
+  if (log === undefined) throw new OperationError(`profile ${profile.name} cannot save a log. Leave out --log.`);
+  const set = { statefulSet: options.name, uid: source.set.metadata.uid };
+  const [backup] = await backupsOfSet(store, set);
+  const span = backup?.status.log;
+  const restart = 'Take a backup without --log';
+  if (backup === undefined || span === undefined)
+    throw new OperationError(`${store.address('')} has no backup of this set that it could follow. ${restart} first.`);
+  const { name: base } = backup.metadata;
+  if ((backup.spec.encryption === undefined) !== (recipients === null))
+    throw new OperationError(
+      `${base} is ${recipients === null ? '' : 'not '}encrypted. Use --key-file for both, or for neither.`,
+    );
+  // Before the mark: a piece that another run saves meanwhile would seem to be ahead of the database.
+  const last = (await piecesOfLog(store, backup)).at(-1);
+  const mark = await markLog(member, log.mark);
+  if (mark.database !== span.database)
+    throw new OperationError(`the database was recreated since ${base}. ${restart}.`);
+  const next = nextPiece(span, last, mark);
+  const more = `raise ${log.keptBy ?? 'how much log the members keep'} or save it more often`;
+  if ('broken' in next)
+    throw new OperationError(
+      {
+        dropped: `there is a gap: ${member.name} has removed log that the store lacks. ${restart}, and ${more}.`,
+        diverged: `${member.name} lacks changes that ${base} has, as after a failover. ${restart}.`,
+        rewound: `the store has more log than ${member.name}. If its volume was rolled back, use another store.`,
+      }[next.broken],
+    );
+  const piece = spanUntil(next.after.to, mark);
+  const { from, to, term } = piece;
+  if (next.skips) context.warn(`the log has a gap before ${base}: no point in time within it can be restored`);
+  if (mark.keeps !== undefined && to - from > mark.keeps / 2)
+    context.warn(`${to - from} ${profile.unit} of log were waiting, and members keep only ${mark.keeps}: ${more}`);
+  const name = pieceName(set, piece, context.random);
+  context.report({ kind: 'step', step: 'copy', description: `copy the log from ${member.name}` });
+  const saved = await writeBackup(context, store, {
+    ...{ name, manifests: [], recipients, compress: true },
+    save: (output) => member.run(log.save, { fromTerm: next.after.term, from, term, to }, { output }),
+    describe: async (written) =>
+      describe(name, source, { holdsUntil: mark.time, position: to, log: piece, ...written }),
+  });
+  await new Records(context).update(backup, { logUntil: mark.time });
+  return { path: store.address(name), ...saved, warnings: context.warnings };
+}

@@ -1,0 +1,39 @@
+import { compareQuantity } from '../../base/quantity.ts';
+import { asWritten } from '../../client/manifests/index.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import type { StatefulSet } from '../why/observed.ts';
+import { kindOf, templateNames, volumesOf } from './proof/volumes.ts';
+
+/** On each object that a restore creates: which restore. It deletes nothing that lacks it. */
+export const RESTORE_ANNOTATION = 'perdure.dev/restore';
+
+export const largest = (sizes: readonly (string | undefined)[]): string | undefined =>
+  sizes.filter((size) => size !== undefined).sort((a, b) => compareQuantity(b, a))[0];
+
+/** What a claim requests now, which is more than its template after an expansion. */
+const requestOf = ({ spec }: KubeObject): string | undefined => spec?.resources?.requests?.storage;
+
+export const isClaimOf = (set: StatefulSet, template: string, claim: string): boolean => {
+  const prefix = `${template}-${set.metadata.name}-`;
+  return claim.startsWith(prefix) && /^\d+$/.test(claim.slice(prefix.length));
+};
+
+export function claimSizesOf(set: StatefulSet, claims: readonly KubeObject[]): Readonly<Record<string, string>> {
+  const sizes = templateNames(set).flatMap((template) => {
+    const size = largest(claims.filter(({ metadata }) => isClaimOf(set, template, metadata.name ?? '')).map(requestOf));
+    return size === undefined ? [] : [[template, size]];
+  });
+  return Object.fromEntries(sizes);
+}
+
+/** The claims that the pod template names, without what ties them to their present volumes. */
+export function namedClaimsOf(set: StatefulSet, claims: readonly KubeObject[]): readonly KubeObject[] {
+  const named = volumesOf(set, '').filter((volume) => kindOf(set, volume) === 'claim');
+  return claims
+    .filter(({ metadata }) => named.some((volume) => volume.persistentVolumeClaim?.claimName === metadata.name))
+    .map(asWritten)
+    .map(({ spec: { volumeName: _, selector: __, dataSource: ___, dataSourceRef: ____, ...spec }, ...claim }) => ({
+      ...claim,
+      spec,
+    }));
+}

@@ -1,0 +1,42 @@
+import { PODS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { type Context, OperationError, pause, unlessCancelled } from '../context.ts';
+import { askMembers, type DataProfile, doorOf, type MemberFacts, runningOf } from '../data/index.ts';
+import type { Pod, StatefulSet } from '../why/observed.ts';
+import { chooseSource } from './choose-source.ts';
+
+export interface Leader {
+  readonly facts: MemberFacts;
+  readonly pod: Pod;
+  /** All running members. */
+  readonly pods: readonly Pod[];
+  readonly warning?: string | undefined;
+}
+
+/** A backup can wait longer for a busy member than a rollout gate does. */
+const ANSWER_MS = 20_000;
+const RETRY_MS = 1000;
+
+/** @throws OperationError with each member's state if there is no single leader */
+export async function findLeader(
+  context: Context,
+  set: StatefulSet,
+  profile: DataProfile,
+  attempts = 1,
+): Promise<Leader> {
+  const { client, clock, signal } = context;
+  const { namespace = '', name } = set.metadata;
+  for (let attempt = 1; ; attempt++) {
+    const { items } = await client.list<KubeObject>({ ...PODS, namespace });
+    const pods = runningOf(set, items as unknown as readonly Pod[]);
+    const asked = askMembers(set, pods, profile, doorOf(client, clock, ANSWER_MS), () => clock.now());
+    const choice = chooseSource((await unlessCancelled(signal, asked)).members);
+    if ('leader' in choice) {
+      const pod = pods.find(({ metadata }) => metadata.name === choice.leader.name)!;
+      return { facts: choice.leader, pod, pods, warning: choice.warning };
+    }
+    if (!choice.mayPass || attempt >= attempts)
+      throw new OperationError(`${choice.refusal}. See: perdure why sts/${name} -n ${namespace}`);
+    await pause(context, RETRY_MS);
+  }
+}

@@ -1,0 +1,64 @@
+import { counted, listed } from '../../why/words.ts';
+import type { Contents, Counted, Reading } from '../format.ts';
+
+/** The result of one check of a restore. `skipped`: it did not run. `unknown`: it ran, and proved nothing. */
+export interface Outcome {
+  readonly result: 'passed' | 'failed' | 'skipped' | 'unknown';
+  readonly detail: string;
+}
+
+/** Keeps `backup.yaml` small. */
+const MAX_OBJECTS = 5000;
+
+const numberOf = (text: string | undefined): number | null => (/^\d+$/.test(text ?? '') ? Number(text) : null);
+
+/** Rows of `NAME [COUNT [AT-LEAST]]`; of two with one name the later counts. */
+export function countedIn(rows: readonly (readonly string[])[]): readonly Counted[] {
+  const entries = rows.map(([name = '', count, atLeast = count ?? '0']): [string, Counted] => [
+    name,
+    { name, count: numberOf(count), atLeast: numberOf(atLeast) },
+  ]);
+  return [...new Map(entries).values()];
+}
+
+export function contentsOf(all: readonly Counted[]): Contents {
+  const largest = new Set(all.toSorted((a, b) => (b.count ?? 0) - (a.count ?? 0)).slice(0, MAX_OBJECTS));
+  const total = all.reduce((sum, { count }) => sum + (count ?? 0), 0);
+  return { objectCount: all.length, total, objects: all.filter((each) => largest.has(each)) };
+}
+
+/** A restored database must have every object that is expected, with at least as many rows or keys. */
+export function compareCounts(expected: readonly Counted[], restored: readonly Counted[]): Outcome {
+  const found = new Map(restored.map((each) => [each.name, each.count]));
+  const required = expected.filter(({ atLeast }) => atLeast !== null);
+  const shortfalls = required.flatMap(({ name, atLeast }) => {
+    const count = found.get(name);
+    if (count === undefined) return `${name} is missing`;
+    if (count === null) return atLeast === 0 ? [] : `${name} cannot be counted`;
+    return count < atLeast! ? `${name} has ${count}, expected at least ${atLeast}` : [];
+  });
+  if (shortfalls.length > 0) return { result: 'failed', detail: listed(shortfalls, 5) };
+  if (required.length === 0 && expected.length > 0)
+    return {
+      result: 'unknown',
+      detail: 'the source changed too much during the copy to say what the backup must hold',
+    };
+  const exact = required.filter(({ name, count }) => count === null || count === found.get(name)).length;
+  const rest = exact === required.length ? '' : `; ${required.length - exact} within what writes during the copy allow`;
+  const total = required.reduce((sum, { name }) => sum + (found.get(name) ?? 0), 0);
+  return { result: 'passed', detail: `${counted(required.length, 'object')} with ${total} rows or keys${rest}` };
+}
+
+/** For a profile that cannot count: its `read` on the restored database, against the same before and after the copy. */
+export function compareReadings(source: readonly Reading[], restored: Reading): Outcome {
+  if (source.some(({ sha256 }) => sha256 === restored.sha256))
+    return { result: 'passed', detail: `read prints the same ${restored.bytes} bytes as on the source` };
+  const least = (field: 'bytes' | 'lines'): number => Math.min(...source.map((each) => each[field]));
+  const isSmaller = restored.lines < least('lines') || restored.bytes < least('bytes');
+  const wasIdle = new Set(source.map(({ sha256 }) => sha256)).size === 1;
+  const sizes = `${restored.lines} lines and ${restored.bytes} bytes; the source had ${least('lines')} and ${least('bytes')}`;
+  if (isSmaller && (wasIdle || restored.bytes < least('bytes') / 2))
+    return { result: 'failed', detail: `read prints only ${sizes}` };
+  if (wasIdle || isSmaller) return { result: 'unknown', detail: `read prints other data than on the source: ${sizes}` };
+  return { result: 'passed', detail: `only sizes compared, since the source was being written to: ${sizes}` };
+}

@@ -1,0 +1,98 @@
+import type { KubeObject } from '../../../schema/object.ts';
+import type { Container, Pod, StatefulSet } from '../../why/observed.ts';
+import { listed } from '../../why/words.ts';
+import type { Inventory, Omission } from '../format.ts';
+import { namesNeeded } from '../manifests.ts';
+import { isWithin, type Survey } from './survey.ts';
+import { kindOf, sourceOf, type Volume, volumesOf } from './volumes.ts';
+
+interface Source {
+  readonly set: StatefulSet;
+  /** The member that is copied, and its database's container. */
+  readonly pod: Pod;
+  readonly container: Container;
+  /** Null if the profile has none. */
+  readonly survey: Survey | null;
+  readonly withSecrets: boolean;
+  readonly manifests: readonly KubeObject[];
+  /** Resources that the user may not read. */
+  readonly unread: readonly string[];
+}
+
+const MAX_OMISSIONS = 200;
+
+/** Why a restore could not put this database's data back; null if it can. */
+export function unrestorable(set: StatefulSet, { data }: Survey): string | null {
+  const volumes = volumesOf(set, '');
+  for (const { path, volume: name } of data) {
+    const volume = volumes.find((each) => each.name === name);
+    if (volume === undefined)
+      return `${path} is not on a volume of the pod template, so a restore could not put the data back. Mount a volume there`;
+    if (kindOf(set, volume) === 'external' || kindOf(set, volume) === 'api')
+      return `${path} is on the ${sourceOf(volume)} volume ${name}, which a restored copy would share with its source. Use a PersistentVolumeClaim`;
+  }
+  return null;
+}
+
+function describe(set: StatefulSet, volume: Volume): string {
+  const kind = kindOf(set, volume);
+  if (kind === 'template') return `volume ${volume.name} (volumeClaimTemplate)`;
+  return `volume ${volume.name} (${kind === 'claim' ? `claim ${volume.persistentVolumeClaim?.claimName}` : sourceOf(volume)})`;
+}
+
+/** What is missing of one volume; null if nothing is. */
+function missingOf({ pod, container, survey }: Source, { name }: Volume): string | null {
+  const mountsIn = (each: Container) => (each.volumeMounts ?? []).filter((mount) => mount.name === name);
+  const mounts = mountsIn(container);
+  if (mounts.length === 0) {
+    const users = [...(pod.spec.initContainers ?? []), ...pod.spec.containers].filter(
+      (each) => mountsIn(each).length > 0,
+    );
+    return `not mounted in the database's container${users.length === 0 ? '' : `, only in ${listed(users.map((each) => each.name))}`}`;
+  }
+  const paths = listed(mounts.map(({ mountPath }) => mountPath));
+  if (survey === null) return `unknown: the profile has no survey to say how much of ${paths} it saves`;
+  if (!survey.data.some(({ volume }) => volume === name)) return `${paths} is not part of the database's backup`;
+  const others = survey.others.filter(({ volume }) => volume === name).map(({ path }) => path);
+  if (others.length > 0) return `only the database's files are saved, not ${listed(others, 8)}`;
+  const isPartial = mounts.every(({ subPath, subPathExpr }) => subPath || subPathExpr);
+  return isPartial ? "only the database's files are saved, nothing outside its subPath" : null;
+}
+
+/** Accounts for every volume of every container, every ConfigMap and Secret, and what the database keeps outside its backup. */
+export function inventoryOf(source: Source): Inventory {
+  const { set, pod, survey, manifests, unread } = source;
+  const saved: string[] = [];
+  const notSaved: Omission[] = [];
+  const account = (name: string, reason: string | null): unknown =>
+    reason === null ? saved.push(name) : notSaved.push({ name, reason });
+
+  const volumes = pod.spec.volumes ?? [];
+  for (const volume of volumes)
+    if (kindOf(set, volume) !== 'api') account(describe(set, volume), missingOf(source, volume));
+  const { configMaps, secrets } = namesNeeded(set);
+  const has = (kind: string, name: string): boolean =>
+    manifests.some((each) => each.kind === kind && each.metadata.name === name);
+  for (const name of configMaps) if (has('ConfigMap', name)) account(`ConfigMap ${name}`, null);
+  for (const name of secrets)
+    if (!source.withSecrets) account(`Secret ${name}`, 'Secrets are saved only with --with-secrets');
+    else if (has('Secret', name)) account(`Secret ${name}`, null);
+  for (const resource of unread) account(resource, 'no permission to read them');
+
+  if (survey === null) account('data outside the volumes', 'unknown: the profile has no survey');
+  for (const { name, path, volume } of survey?.uses ?? []) {
+    // A file on a volume is accounted for with that volume.
+    if (volume === undefined && !survey?.data.some((each) => isWithin(path, each.path)))
+      account(`${name} ${path}`, "it is in the container's file system, so changes that are not in the image are lost");
+  }
+  notSaved.push(...(survey?.missing ?? []));
+
+  const more = notSaved.length - MAX_OMISSIONS;
+  return {
+    complete: notSaved.length === 0,
+    saved,
+    notSaved:
+      more <= 0 ? notSaved : [...notSaved.slice(0, MAX_OMISSIONS), { name: `${more} more`, reason: 'not listed' }],
+    ...(survey && { locations: survey.data.map(({ name, path, volume = '' }) => ({ role: name, path, volume })) }),
+  };
+}

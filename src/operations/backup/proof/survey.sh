@@ -1,0 +1,23 @@
+# shellcheck shell=sh
+# "resolve PATH...": prints each path without symbolic links.
+# "others DIRECTORY LOCATION...": prints what else the directory holds, apart from empty directories and sockets.
+if [ "$1" = resolve ]; then
+  shift
+  for path; do readlink -f "$path" 2>/dev/null || printf '%s\n' "$path"; done
+  exit 0
+fi
+walk() (
+  directory=$1
+  shift
+  [ -r "$directory" ] || printf '%s\n' "$directory"
+  for name in "$directory"/* "$directory"/.[!.]* "$directory"/..?*; do
+    for location; do
+      case $location in "$name") continue 2 ;; "$name"/*) walk "$name" "$@"; continue 2 ;; esac
+    done
+    if [ -d "$name" ]; then [ "${name##*/}" != lost+found ] && [ -n "$(ls -A "$name" 2>&1)" ] || continue
+    elif [ ! -f "$name" ]; then continue; fi
+    printf '%s\n' "$name"
+  done
+)
+shift
+walk "$@"

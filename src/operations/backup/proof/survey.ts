@@ -1,0 +1,78 @@
+import { compact } from '../../data/shell/script.ts';
+import type { Container } from '../../why/observed.ts';
+import type { Omission } from '../format.ts';
+import { type Member, rowsOf } from '../transfer/member.ts';
+import script from './survey.sh?raw' with { type: 'text' };
+
+/** A path in the database's container, and the volume that it is on. */
+interface Placed {
+  readonly name: string;
+  readonly path: string;
+  readonly volume: string | undefined;
+}
+
+/** What a running database says about its storage. */
+export interface Survey {
+  /** What the profile's `save` covers, by role. */
+  readonly data: readonly Placed[];
+  /** Other files that the database reads. */
+  readonly uses: readonly Placed[];
+  /** Other files on the volumes that hold its data. */
+  readonly others: readonly Placed[];
+  readonly missing: readonly Omission[];
+  readonly identity: string | undefined;
+  /** For the profile's `count`. */
+  readonly state: string;
+  /** About how large the backup will be. */
+  readonly bytes: number | undefined;
+}
+
+export const isWithin = (path: string, directory: string): boolean => `${path}/`.startsWith(`${directory}/`);
+
+/** Runs a profile's `survey`, and finds the volume of each path that it names. */
+export async function surveyOf(member: Member, command: readonly string[], container: Container): Promise<Survey> {
+  const rows = rowsOf(await member.text(command));
+  const all = (kind: string): readonly (readonly string[])[] => rows.filter(([first]) => first === kind);
+  const lines = async (...args: readonly string[]): Promise<readonly string[]> =>
+    (await member.text(['sh', '-c', compact(script), 'sh', ...args])).split('\n').slice(0, -1);
+
+  const mounts = container.volumeMounts ?? [];
+  const given = [
+    ...mounts.map(({ mountPath }) => mountPath),
+    ...[...all('data'), ...all('uses')].map((row) => row[2]!),
+  ];
+  const wrong = given.find((path) => !path?.startsWith('/'));
+  if (wrong !== undefined || given.includes(undefined!))
+    throw new Error(`the profile's survey printed "${wrong ?? ''}" where an absolute path is expected`);
+  const resolved = new Map((await lines('resolve', ...given)).map((path, index) => [given[index]!, path]));
+  const real = (path: string): string => resolved.get(path) ?? path;
+  const innermostFirst = mounts
+    .map(({ name, mountPath }) => ({ name, path: real(mountPath) }))
+    .sort((a, b) => b.path.length - a.path.length);
+  const place = (name: string, path: string): Placed => ({
+    name,
+    path,
+    volume: innermostFirst.find((mount) => isWithin(path, mount.path))?.name,
+  });
+  const placed = (kind: string): readonly Placed[] =>
+    all(kind).map(([, name = '', path = '']) => place(name, real(path)));
+
+  const data = placed('data');
+  const others: Placed[] = [];
+  for (const mount of innermostFirst) {
+    if (!data.some(({ volume }) => volume === mount.name) || data.some(({ path }) => isWithin(mount.path, path)))
+      continue;
+    const known = [...data, ...innermostFirst].map(({ path }) => path);
+    for (const path of await lines('others', mount.path, ...known))
+      others.push({ name: path, path, volume: mount.name });
+  }
+  return {
+    data,
+    uses: placed('uses'),
+    others,
+    missing: all('missing').map(([, name = '', reason = '']) => ({ name, reason })),
+    identity: all('identity')[0]?.[1],
+    state: all('state')[0]?.[1] ?? '',
+    bytes: Number(all('bytes')[0]?.[1]) || undefined,
+  };
+}

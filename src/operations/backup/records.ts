@@ -1,0 +1,78 @@
+import { basename } from 'node:path';
+import type { Client, Target } from '../../client/client.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { isStatus } from '../../schema/status.ts';
+import type { Context } from '../context.ts';
+import { type Backup, withoutObjects } from './format.ts';
+import { isMissing } from './manifests.ts';
+
+/** Of each set, in a namespace. */
+const MOST_RESTORES = 20;
+
+const targetIn = (namespace: string, resource: string): Target => ({
+  group: 'perdure.dev',
+  version: 'v1alpha1',
+  resource,
+  namespace,
+});
+
+/**
+ * What `kubectl get backups,restores` shows where examples/backups/definitions.yaml is applied. The store alone counts, so nothing
+ * fails for the sake of a record.
+ */
+export class Records {
+  readonly #client: Client;
+  readonly #warn: (text: string) => void;
+
+  constructor({ client, warn }: Pick<Context, 'client' | 'warn'>) {
+    this.#client = client;
+    this.#warn = warn;
+  }
+
+  async #try(write: () => Promise<unknown>): Promise<void> {
+    await write().catch((error: Error) => {
+      // Without permission the answer is Forbidden, whether or not the CRD is installed.
+      if (!isMissing(error) && !isStatus(error, 'Forbidden'))
+        this.#warn(`it was not recorded in the cluster: ${(error as Error).message}`);
+    });
+  }
+
+  saved(backup: Backup, path: string): Promise<void> {
+    const object = { ...withoutObjects(backup), spec: { ...backup.spec, path } };
+    return this.#try(() => this.#client.create(targetIn(backup.metadata.namespace, 'backups'), object));
+  }
+
+  update({ metadata }: Backup, status: object): Promise<void> {
+    return this.#try(() =>
+      this.#client.patch(targetIn(metadata.namespace, 'backups'), metadata.name, 'merge', { status }),
+    );
+  }
+
+  async deleted(namespace: string, paths: readonly string[]): Promise<void> {
+    for (const path of paths)
+      await this.#try(() => this.#client.delete(targetIn(namespace, 'backups'), basename(path)));
+  }
+
+  restored(
+    namespace: string,
+    spec: { readonly statefulSet: string },
+    status: { readonly startedAt: string },
+  ): Promise<void> {
+    const target = targetIn(namespace, 'restores');
+    const metadata = { generateName: `${spec.statefulSet}-` };
+    return this.#try(async () => {
+      await this.#client.create(target, {
+        apiVersion: 'perdure.dev/v1alpha1',
+        kind: 'Restore',
+        metadata,
+        spec,
+        status,
+      });
+      const own = (await this.#client.list<KubeObject>(target)).items.filter(
+        (each) => each.spec.statefulSet === spec.statefulSet,
+      );
+      own.sort((a, b) => (a.status.startedAt < b.status.startedAt ? 1 : -1));
+      for (const old of own.slice(MOST_RESTORES)) await this.#client.delete(target, old.metadata.name ?? '');
+    });
+  }
+}

@@ -1,0 +1,138 @@
+import { OperationError } from '../../context.ts';
+import { containerFor } from '../../data/index.ts';
+import { shortened } from '../../why/words.ts';
+import type { Counted } from '../format.ts';
+import { compareCounts, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
+import { surveyOf } from '../proof/survey.ts';
+import { type Member, rowsOf } from '../transfer/member.ts';
+import { CommandFailed } from '../transfer/transfer.ts';
+import { loaderOf, locationsOf } from './load.ts';
+import type { Query, Run } from './run.ts';
+import { restoredMember } from './start.ts';
+
+export interface Check extends Outcome {
+  readonly name: string;
+  /** `contents`: it looked at the data in the restored database. Only such a check can verify a backup. */
+  readonly proves: 'bytes' | 'placement' | 'contents';
+}
+
+/** The restored data failed a check. */
+export class CheckFailed extends OperationError {
+  readonly checks: readonly Check[];
+
+  constructor(checks: readonly Check[]) {
+    const failed = checks.filter(({ result }) => result === 'failed');
+    super(failed.map(({ name, detail }) => `check ${name} failed: ${detail}`).join('\n'));
+    this.checks = checks;
+  }
+}
+
+const passed = (detail: string): Outcome => ({ result: 'passed', detail });
+const failed = (detail: string): Outcome => ({ result: 'failed', detail });
+const skipped = (detail: string): Outcome => ({ result: 'skipped', detail });
+
+/** A command that fails is a failed check. A broken connection is not: it says nothing about the data. */
+async function check({ context, found }: Run, name: string, proves: Check['proves'], work: () => Promise<Outcome>) {
+  context.report({ kind: 'waiting', reason: `running check ${name}` });
+  const outcome = await work().catch((error: unknown) => {
+    if (error instanceof CommandFailed) return failed(error.message);
+    throw error;
+  });
+  found.checks.push({ name, proves, ...outcome });
+}
+
+function throwIfFailed({ found }: Run): void {
+  if (found.checks.some(({ result }) => result === 'failed')) throw new CheckFailed(found.checks);
+}
+
+/** Runs the profile's verifiers, and returns the counts that they promise. */
+async function runVerifiers(run: Run, on: 'files' | 'server', member: Member): Promise<Record<string, number>> {
+  const expected: Record<string, number> = {};
+  for (const { name, command } of (run.target.commands.checks ?? []).filter((each) => each.on === on))
+    await check(run, name, on === 'files' ? 'bytes' : 'contents', async () => {
+      const rows = rowsOf(await member.text(command, locationsOf(run)));
+      const value = (kind: string): string | undefined => rows.find(([first]) => first === kind)?.[1];
+      for (const [kind, object = '', count] of rows) if (kind === 'expect') expected[object] = Number(count);
+      const reason = value('skipped');
+      return reason === undefined ? passed(value('detail') ?? 'no errors') : skipped(reason);
+    });
+  return expected;
+}
+
+export async function checkFiles(run: Run): Promise<void> {
+  const expected = await runVerifiers(run, 'files', loaderOf(run));
+  throwIfFailed(run);
+  await run.journal.save({ expected, checks: run.found.checks });
+}
+
+/** The server must run on the volumes that were loaded, and not on others or on a new, empty database. */
+async function placement({ target, stored }: Run, member: Member): Promise<Outcome> {
+  const { set, profile, commands, storage } = target;
+  if (commands.survey === undefined) return skipped('the profile has no survey');
+  const { data, identity } = await surveyOf(member, commands.survey, containerFor(set, profile)!);
+  const elsewhere = data.find(({ volume }) => !storage.writable.includes(volume ?? ''));
+  if (elsewhere !== undefined) return failed(`the database uses ${elsewhere.path}, which this restore did not fill`);
+  const { contents, log } = stored.backup.status;
+  const original = contents?.identity ?? log?.database;
+  if (original === undefined || identity === undefined) return passed('the database runs on the restored volumes');
+  if (original !== identity)
+    return failed(`it is another database: its ID is ${identity}, the source's was ${original}`);
+  return passed("the database runs on the restored volumes, and has the source's ID");
+}
+
+function position({ target, stored, journal, found }: Run): Outcome {
+  const least = Math.max(stored.backup.status.position ?? 0, journal.state.recovered?.position ?? 0);
+  if (target.commands.keepsPosition === false || least === 0)
+    return skipped('the database keeps no position across a restore');
+  const { received } = found;
+  const { unit } = target.profile;
+  return (received ?? 0) < least
+    ? failed(`its log ends at ${received} ${unit}, the backup's at ${least}`)
+    : passed(`its log reaches the backup's ${least} ${unit}`);
+}
+
+async function contents(run: Run, member: Member): Promise<Outcome> {
+  const { stored, target, journal } = run;
+  const { count, read } = target.commands;
+  const recorded = stored.backup.status.contents;
+  if (journal.state.logPieces > 0)
+    return skipped('the log was replayed beyond the moment at which the source was counted');
+  const promised = Object.entries(journal.state.expected ?? {}).map(
+    ([name, atLeast]): Counted => ({ name, count: null, atLeast }),
+  );
+  if (count !== undefined && (recorded?.objects !== undefined || promised.length > 0)) {
+    const restored = countedIn(rowsOf(await member.text(count, { state: '' })));
+    const ofFile = compareCounts(promised, restored);
+    const ofSource = compareCounts(recorded?.objects ?? [], restored);
+    if (ofFile.result === 'failed') return ofFile;
+    const isFileOnly = promised.length > 0 && (recorded?.objects === undefined || ofSource.result === 'unknown');
+    return isFileOnly ? passed('the database holds what the file does; not compared with the source') : ofSource;
+  }
+  if (recorded?.read === undefined) return skipped(recorded?.unknown ?? 'a backup of format 1 records no contents');
+  const reading = await member.run(read);
+  run.found.bytesRead = reading.bytes;
+  return compareReadings(recorded.read, reading);
+}
+
+async function answer({ target }: Run, member: Member, { query, database = '' }: Query): Promise<Outcome> {
+  const result = (await member.text(target.commands.query!, { query, database })).trim();
+  const text = `${shortened(query, 100)} returned ${result === '' ? 'nothing' : shortened(result, 100)}`;
+  return /^(|f|false|0)$/.test(result) ? failed(text) : passed(text);
+}
+
+export async function checkServer(run: Run): Promise<void> {
+  const { target, found, verify, queries } = run;
+  const member = restoredMember(run);
+  await check(run, 'placement', 'placement', () => placement(run, member));
+  await check(run, 'position', 'placement', async () => position(run));
+  throwIfFailed(run);
+  await check(run, 'contents', 'contents', async () => (verify ? contents(run, member) : skipped('--no-verify')));
+  if (verify) await runVerifiers(run, 'server', member);
+  if (target.test && found.bytesRead === undefined)
+    await check(run, 'read', 'placement', async () => {
+      found.bytesRead = (await member.run(target.commands.read)).bytes;
+      return passed(`the profile's read printed ${found.bytesRead} bytes`);
+    });
+  for (const query of queries) await check(run, 'query', 'contents', () => answer(run, member, query));
+  throwIfFailed(run);
+}

@@ -1,0 +1,87 @@
+import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
+import { failedTo, OperationError } from '../../context.ts';
+import { nullIfMissing } from '../manifests.ts';
+import { contentOf } from '../stored-log.ts';
+import { type Member, memberOf } from '../transfer/member.ts';
+import { withProgress } from '../transfer/progress.ts';
+import { mismatch } from '../transfer/receipt.ts';
+import type { Recovered } from './journal.ts';
+import { LOADER, loaderPod, loaderPodName } from './loader.ts';
+import { create, type Run } from './run.ts';
+import { claimIn } from './target.ts';
+import { untilGone, untilPod } from './wait.ts';
+
+/** Enough for an image pull and the init containers. */
+const LOADER_MS = 15 * 60_000;
+
+export const loaderOf = ({ context, target }: Run): Member =>
+  memberOf(context, target.set, target.profile, loaderPodName(target), LOADER);
+
+/** The argument `{locations}` of a profile's commands. */
+export const locationsOf = ({ stored }: Run): { readonly locations: string } => ({
+  locations: (stored.backup.status.inventory?.locations ?? []).map(({ role, path }) => `${role}\t${path}`).join('\n'),
+});
+
+export async function startLoader(run: Run): Promise<void> {
+  const { context, target, patienceMs } = run;
+  const { namespace, storage } = target;
+  const claims = { ...PERSISTENT_VOLUME_CLAIMS, namespace };
+  for (const claim of [...storage.newClaims, ...storage.otherClaims]) {
+    const { name = '' } = claim.metadata;
+    if (storage.otherClaims.includes(claim) && (await claimIn(context, namespace, name)) !== null) {
+      context.warn(`claim ${name} exists and is used as it is: it is not restored`);
+      continue;
+    }
+    await create(run, claims, claim);
+    if (storage.guessed.includes(name))
+      context.warn(`the backup does not describe claim ${name}: created with ${claim.spec.resources.requests.storage}`);
+  }
+  await create(run, { ...PODS, namespace }, loaderPod(target));
+  await untilPod(context, {
+    ...{ namespace, name: loaderPodName(target), withinMs: LOADER_MS, patienceMs },
+    holds: ({ status }) =>
+      [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].some(
+        ({ name, state }) => name === LOADER && state?.running !== undefined,
+      ),
+  });
+}
+
+export async function loadData(run: Run): Promise<void> {
+  const { context, stored, target } = run;
+  const { source, bytes } = stored.backup.status;
+  const input = withProgress(context, stored.data(), source?.bytes ?? bytes);
+  const failed = failedTo(context, 'the data could not be loaded');
+  const arrived = await loaderOf(run).run(target.commands.load, locationsOf(run), { input }).catch(failed);
+  const wrong = source && mismatch(source, arrived);
+  if (wrong) failed(new Error(`it is not what the source sent: ${wrong}`));
+}
+
+export async function loadLog(run: Run): Promise<void> {
+  const { context, target, pieces } = run;
+  await loaderOf(run)
+    .run(target.commands.log!.load, locationsOf(run), { input: withProgress(context, contentOf(pieces)) })
+    .catch(failedTo(context, 'the log could not be loaded'));
+}
+
+export async function recover(run: Run): Promise<void> {
+  const { context, target, pieces, at, journal } = run;
+  const end = pieces.at(-1)?.backup.status.log;
+  const values = { ...locationsOf(run), term: end?.term ?? '', at: end === undefined ? '' : (at ?? '') };
+  const recovered: Recovered = await loaderOf(run)
+    .json(target.commands.recover!, values)
+    .catch(failedTo(context, 'the data could not be recovered'));
+  // A database takes the first record that it cannot read for the end of its log.
+  if (end !== undefined && at === undefined && (recovered.position ?? 0) < end.marked)
+    throw new OperationError(
+      `the log goes until ${end.time}, but could be replayed only until ${recovered.time}. Name an earlier time with --at.`,
+    );
+  await journal.save({ recovered });
+}
+
+/** A member's own pod stays until the StatefulSet has adopted it. */
+export async function stopLoader({ context, target }: Run): Promise<void> {
+  if (target.storage.loadsInMember) return;
+  const pods = { ...PODS, namespace: target.namespace };
+  await context.client.delete(pods, loaderPodName(target)).catch(nullIfMissing);
+  await untilGone(context, pods, loaderPodName(target));
+}

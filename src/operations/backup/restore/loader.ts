@@ -1,0 +1,78 @@
+import type { KubeObject } from '../../../schema/object.ts';
+import { containerFor } from '../../data/index.ts';
+import type { Container, StatefulSet } from '../../why/observed.ts';
+import { volumesOf } from '../proof/volumes.ts';
+import { firstMember } from './storage.ts';
+import type { Target } from './target.ts';
+
+/** The container that the profile's `load` runs in, and a volume of its own. */
+export const LOADER = 'perdure-restore';
+/** Creating this file lets a member's pod go on to start. */
+export const LOADED_FILE = `/${LOADER}/loaded`;
+const WAIT = `trap "exit 1" TERM; until [ -e ${LOADED_FILE} ]; do sleep 1; done`;
+
+type Loading = Pick<Target, 'set' | 'profile' | 'storage'>;
+
+export const loaderPodName = ({ set, storage }: Pick<Target, 'set' | 'storage'>): string =>
+  storage.loadsInMember ? firstMember(set) : `${set.metadata.name}-restore`;
+
+/** The labels that the StatefulSet controller gives the first member, except for its revision. */
+export const memberLabels = (set: StatefulSet): Readonly<Record<string, string>> => ({
+  ...set.spec.template.metadata?.labels,
+  'statefulset.kubernetes.io/pod-name': firstMember(set),
+  'apps.kubernetes.io/pod-index': String(set.spec.ordinals?.start ?? 0),
+});
+
+/** With the member's name and labels in its variables: the loader's own would put it behind the set's Services. */
+function asMember(set: StatefulSet, container: Container): Container {
+  const labels = memberLabels(set);
+  const env = container.env?.map((variable) => {
+    const path = variable.valueFrom?.fieldRef?.fieldPath ?? '';
+    const value =
+      path === 'metadata.name' ? firstMember(set) : labels[/^metadata\.labels\['(.*)'\]$/.exec(path)?.[1] ?? ''];
+    return value === undefined ? variable : { name: variable.name, value };
+  });
+  return { ...container, ...(env && { env }) };
+}
+
+/** The database's container, idle. It can write only to volumes that are new. */
+function loaderContainer({ set, profile, storage }: Loading): object {
+  const { image, imagePullPolicy, env, envFrom, resources, securityContext, workingDir, volumeMounts, volumeDevices } =
+    asMember(set, containerFor(set, profile)!);
+  const mounts = (volumeMounts ?? []).map((mount) =>
+    storage.writable.includes(mount.name) ? mount : { ...mount, readOnly: true },
+  );
+  return {
+    ...{ name: LOADER, image, imagePullPolicy, env, envFrom, resources, securityContext, workingDir, volumeDevices },
+    command: ['sh', '-c', WAIT],
+    volumeMounts: [...mounts, { name: LOADER, mountPath: `/${LOADER}` }],
+  };
+}
+
+/**
+ * A pod that has the first member's volumes, user and variables, and has run its init containers, but starts no database. If the data
+ * is on an emptyDir, it is the member's own pod, held at one more init container; the StatefulSet adopts it later.
+ */
+export function loaderPod(target: Loading): KubeObject {
+  const { set, storage } = target;
+  const { metadata, spec } = set.spec.template;
+  const inits = (spec.initContainers ?? []).map((each) => asMember(set, each));
+  const common = {
+    ...spec,
+    hostname: firstMember(set),
+    volumes: [...volumesOf(set, firstMember(set)), { name: LOADER, emptyDir: {} }],
+  };
+  const pod = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: loaderPodName(target), annotations: metadata?.annotations },
+  };
+  if (storage.loadsInMember) {
+    const initContainers = [...inits, loaderContainer(target)];
+    return { ...pod, spec: { ...common, subdomain: set.spec.serviceName, initContainers } } as KubeObject;
+  }
+  // A sidecar is needed only if an init container comes after it.
+  const initContainers = inits.slice(0, inits.findLastIndex(({ restartPolicy }) => restartPolicy !== 'Always') + 1);
+  const containers = [loaderContainer(target)];
+  return { ...pod, spec: { ...common, initContainers, containers, terminationGracePeriodSeconds: 1 } } as KubeObject;
+}

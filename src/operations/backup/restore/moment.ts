@@ -1,0 +1,15 @@
+import { parseTime, rfc3339 } from '../../../base/time.ts';
+import { OperationError } from '../../context.ts';
+
+const MOMENT = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(?::(\d\d)(?:[.,](\d+))?)? ?(?:Z|UTC|GMT|([+-]\d\d):?(\d\d)?)$/i;
+
+/** A time in RFC 3339, or as PostgreSQL prints it, as RFC 3339 in UTC to the microsecond. The zone is required. */
+export function momentOf(text: string): string {
+  const [, date, minute, second = '00', fraction, hours = '+00', minutes = '00'] = MOMENT.exec(text.trim()) ?? [];
+  const moment = parseTime(`${date}T${minute}:${second}${hours}:${minutes}`);
+  if (Number.isNaN(moment))
+    throw new OperationError(
+      `--at takes a time with its zone, such as 2026-01-15T12:30:00Z or "2026-01-15 14:30:00+02", not "${text}".`,
+    );
+  return fraction === undefined ? rfc3339(moment) : rfc3339(moment).replace('Z', `.${fraction.slice(0, 6)}Z`);
+}

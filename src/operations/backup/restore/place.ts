@@ -1,0 +1,155 @@
+import type { Target as ApiTarget } from '../../../client/client.ts';
+import {
+  CONFIG_MAPS,
+  ENDPOINTS,
+  NAMESPACES,
+  PERSISTENT_VOLUME_CLAIMS,
+  PODS,
+  SECRETS,
+  SERVICE_ACCOUNTS,
+  STATEFUL_SETS,
+} from '../../../client/resources.ts';
+import { targetOf } from '../../../client/target-of.ts';
+import type { KubeObject, ResourceId } from '../../../schema/object.ts';
+import { labelSelectorMatcher } from '../../../schema/selectors.ts';
+import { isStatus } from '../../../schema/status.ts';
+import { type Context, OperationError } from '../../context.ts';
+import { DATA_PROFILES } from '../../data/profile.ts';
+import { DATA_POLICIES } from '../../policy/policy.ts';
+import { isStateOf } from '../apart.ts';
+import { isClaimOf } from '../claims.ts';
+import { isMissing, namesNeeded, nullIfMissing } from '../manifests.ts';
+import { kindOf, sourceOf, templateNames, volumesOf } from '../proof/volumes.ts';
+import { loaderPodName } from './loader.ts';
+import { announce, marked, type Run } from './run.ts';
+import { firstMember } from './storage.ts';
+import { type Target, TEST_LABEL } from './target.ts';
+import { until } from './wait.ts';
+
+/** On the namespace that a test creates: the name of its StatefulSet. */
+export const TEST_OF_LABEL = 'perdure.dev/restore-test-of';
+/** Other workloads may depend on these. Like cluster-scoped objects, they are left as they are if they exist. */
+const SHARED = ['ServiceAccount', 'Role', 'RoleBinding', 'NetworkPolicy'];
+const fieldManager = 'perdure-restore';
+
+interface Placed {
+  readonly target: ApiTarget;
+  readonly object: KubeObject;
+}
+
+/** The objects of built-in kinds. */
+const placed = ({ objects, namespace }: Target): readonly Placed[] =>
+  objects.flatMap((object) => {
+    const target = targetOf({ ...object, metadata: { namespace } });
+    return target === null ? [] : { target, object };
+  });
+
+/** The objects in which members of such a StatefulSet record their leader. */
+export async function leaderRecords(
+  { client }: Context,
+  { namespace, set, profile }: Target,
+): Promise<readonly Placed[]> {
+  if (profile.backup?.stateAnnotations === undefined) return [];
+  const found: Placed[] = [];
+  for (const target of [CONFIG_MAPS, ENDPOINTS].map((resource): ApiTarget => ({ ...resource, namespace })))
+    for (const object of (await client.list<KubeObject>(target)).items)
+      if (isStateOf(set, profile, object)) found.push({ target, object });
+  return found;
+}
+
+/**
+ * Refuses to overwrite: a StatefulSet, a claim that would be taken for restored data, or a pod that would be taken for a member.
+ * `isLeftOver`: what an abandoned restore left, and this one removes first.
+ */
+export async function checkPlace(
+  context: Context,
+  target: Target,
+  isLeftOver: (object: KubeObject) => boolean = () => false,
+): Promise<void> {
+  const { client } = context;
+  const { namespace, set, objects, storage } = target;
+  const all = async (resource: ResourceId): Promise<readonly KubeObject[]> =>
+    (await client.list<KubeObject>({ ...resource, namespace })).items.filter((each) => !isLeftOver(each));
+  const find = (resource: ResourceId, name: string): Promise<KubeObject | null> =>
+    client.get<KubeObject>({ ...resource, namespace }, name).catch(nullIfMissing);
+  const other = await find(STATEFUL_SETS, set.metadata.name ?? '');
+  const taken = other === null || isLeftOver(other) ? [] : [`statefulset ${set.metadata.name}`];
+  for (const { name = '' } of (await all(PERSISTENT_VOLUME_CLAIMS)).map(({ metadata }) => metadata))
+    if (
+      templateNames(set).some((template) => isClaimOf(set, template, name)) ||
+      storage.newClaims.some(({ metadata }) => metadata.name === name)
+    )
+      taken.push(`pvc ${name}`);
+  const peers = (await leaderRecords(context, target)).map(({ object }) =>
+    labelSelectorMatcher({ matchLabels: object.metadata.labels ?? {} }),
+  );
+  for (const { metadata } of await all(PODS))
+    if (
+      [loaderPodName(target), firstMember(set)].includes(metadata.name ?? '') ||
+      peers.some((each) => each.matches(metadata.labels))
+    )
+      taken.push(`pod ${metadata.name}`);
+  if (taken.length > 0)
+    throw new OperationError(
+      `${namespace} has ${taken.join(', ')} already, and a restore never overwrites. Nothing was changed. Name another namespace with -n.`,
+    );
+  const saved = new Set(objects.filter(({ kind }) => kind === 'Secret').map(({ metadata }) => metadata.name));
+  for (const secret of namesNeeded(set, { optional: false }).secrets)
+    if (!saved.has(secret) && (await find(SECRETS, secret)) === null)
+      throw new OperationError(
+        `it needs Secret ${secret}, which is not in the backup. Nothing was changed. Create it in ${namespace}, or back up with --with-secrets.`,
+      );
+}
+
+/** Creates the namespace, the journal, and all objects that the pods need. */
+export async function prepare(run: Run): Promise<void> {
+  const { context, target, journal } = run;
+  const { client, warn } = context;
+  const { namespace, changed, test, set } = target;
+  if ((await client.get(NAMESPACES, namespace).catch(nullIfMissing)) === null) {
+    const labels = test ? { [TEST_LABEL]: 'true', [TEST_OF_LABEL]: set.metadata.name } : {};
+    await client.create(NAMESPACES, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels } });
+  }
+  await journal.acquire();
+  await until(context, 'the namespace has its service account', () =>
+    client.get({ ...SERVICE_ACCOUNTS, namespace }, 'default').then(() => true),
+  );
+  for (const { target: where, object } of await leaderRecords(context, target)) {
+    await client.delete(where, object.metadata.name ?? '').catch(nullIfMissing);
+    warn(`deleted ${where.resource}/${object.metadata.name}, which former members left behind`);
+  }
+  await announce(run, placed(target));
+  for (const { target: where, object } of placed(target)) {
+    context.signal.throwIfAborted();
+    const { name = '' } = object.metadata;
+    const isShared = where.namespace === undefined || SHARED.includes(object.kind ?? '');
+    try {
+      const exists = (await client.get(where, name).catch(nullIfMissing)) !== null;
+      if (isShared && exists) continue;
+      // A rollback deletes only what is marked, so an object that was there before survives a real restore.
+      const applied = exists && !test ? object : marked(run, object);
+      await client.patch(where, name, 'apply', applied, undefined, { fieldManager, force: true });
+    } catch (error) {
+      const text = `${object.kind} ${name} was refused: ${(error as Error).message}`;
+      // A user who may not grant permissions can restore where an administrator has.
+      if (isShared && isStatus(error, 'Forbidden')) warn(text);
+      else throw new OperationError(text);
+    }
+  }
+  if (changed.length > 0 && !test) warn(`changed, to keep the copy apart from its source: ${changed.join(', ')}`);
+  for (const volume of volumesOf(set, ''))
+    if (kindOf(set, volume) === 'external' && volume.csi === undefined)
+      warn(`the ${sourceOf(volume)} volume ${volume.name} is not restored: the copy mounts whatever is there`);
+}
+
+/** Its DataProfile and DataPolicy, unless they exist. The StatefulSet runs without them. */
+export async function applyPolicy({ client, warn }: Context, { namespace, objects }: Target): Promise<void> {
+  const targets = { DataProfile: DATA_PROFILES, DataPolicy: { ...DATA_POLICIES, namespace } };
+  for (const [kind, target] of Object.entries(targets))
+    for (const object of objects.filter((each) => each.kind === kind))
+      await client.create(target, object, { fieldManager }).catch((error: unknown) => {
+        if (isStatus(error, 'AlreadyExists')) return;
+        const why = isMissing(error) ? 'its CRD is not installed' : (error as Error).message;
+        warn(`${kind} ${object.metadata.name} was not restored: ${why}`);
+      });
+}

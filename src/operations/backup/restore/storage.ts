@@ -1,0 +1,101 @@
+import type { KubeObject } from '../../../schema/object.ts';
+import { containerFor, type DataProfile } from '../../data/index.ts';
+import type { StatefulSet } from '../../why/observed.ts';
+import { largest } from '../claims.ts';
+import type { Backup } from '../format.ts';
+import { kindOf, volumesOf } from '../proof/volumes.ts';
+
+/** The volumes of a restore. */
+export interface Storage {
+  /** Claims that must be new: the first member's, and those that the pod template names for the data. */
+  readonly newClaims: readonly KubeObject[];
+  /** Other claims that the pod template names. They are created empty unless they exist. */
+  readonly otherClaims: readonly KubeObject[];
+  /** Claims of the other members, where the template's size is too small. */
+  readonly laterClaims: readonly KubeObject[];
+  /** Names of the volumes that start empty, and that the loader may write to. */
+  readonly writable: readonly string[];
+  /** Data is on a volume that ends with its pod, so it is loaded in the first member's own pod. */
+  readonly loadsInMember: boolean;
+  /** Claims that the backup does not describe. */
+  readonly guessed: readonly string[];
+}
+
+const GIB = 2 ** 30;
+const startOf = ({ spec }: StatefulSet): number => spec.ordinals?.start ?? 0;
+export const firstMember = (set: StatefulSet): string => `${set.metadata.name}-${startOf(set)}`;
+
+const claimOf = (metadata: object, spec: object | undefined): KubeObject =>
+  ({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec }) as KubeObject;
+
+/** A member's claims as the StatefulSet controller would create them, but as large as those that were backed up. */
+function claimsOf(set: StatefulSet, ordinal: number, sizes: Readonly<Record<string, string>>) {
+  return (set.spec.volumeClaimTemplates ?? []).map(({ metadata, spec }) => {
+    const asked = spec?.resources?.requests?.storage;
+    const storage = largest([asked, sizes[metadata?.name ?? '']]);
+    const claim = claimOf(
+      {
+        name: `${metadata?.name}-${set.metadata.name}-${ordinal}`,
+        labels: { ...metadata?.labels, ...set.spec.selector?.matchLabels },
+        annotations: metadata?.annotations,
+      },
+      { ...spec, resources: { ...spec?.resources, requests: { ...spec?.resources?.requests, storage } } },
+    );
+    return { claim, hasGrown: storage !== asked };
+  });
+}
+
+/** Where the backup does not say, the data is taken to be on the first kind of volume that the database can write to. */
+function dataVolumes(set: StatefulSet, profile: DataProfile, { status }: Backup): readonly string[] {
+  const located = status.inventory?.locations?.map(({ volume }) => volume);
+  if (located !== undefined) return located;
+  const mounts = (containerFor(set, profile)?.volumeMounts ?? []).filter(({ readOnly }) => !readOnly);
+  const mounted = volumesOf(set, '').filter(({ name }) => mounts.some((mount) => mount.name === name));
+  const byKind = ['template', 'claim', 'scratch'].map((kind) => mounted.filter((each) => kindOf(set, each) === kind));
+  return (byKind.find((volumes) => volumes.length > 0) ?? []).map(({ name }) => name);
+}
+
+/** `saved`: the claims among the backup's manifests. */
+export function storageOf(
+  set: StatefulSet,
+  profile: DataProfile,
+  backup: Backup,
+  saved: readonly KubeObject[],
+  storageClassName: string | undefined,
+): Storage {
+  const sizes = backup.status.inventory?.claimSizes ?? {};
+  const data = dataVolumes(set, profile, backup);
+  const volumes = volumesOf(set, firstMember(set));
+  const named = (holdsData: boolean): readonly string[] =>
+    volumes
+      .filter((each) => kindOf(set, each) === 'claim' && data.includes(each.name) === holdsData)
+      .map((each) => each.persistentVolumeClaim?.claimName ?? '');
+  const dataClaims = [...new Set(named(true))];
+  const otherClaims = [...new Set(named(false))].filter((name) => !dataClaims.includes(name));
+  const find = (name: string): KubeObject | undefined => saved.find(({ metadata }) => metadata.name === name);
+  const storage = `${Math.ceil((3 * backup.status.bytes + 1) / GIB)}Gi`;
+  const manifestOf = (name: string): KubeObject =>
+    find(name) ??
+    claimOf({ name }, { accessModes: ['ReadWriteOnce'], storageClassName, resources: { requests: { storage } } });
+  const laterOrdinals = Array.from(
+    { length: Math.max(0, (set.spec.replicas ?? 1) - 1) },
+    (_, i) => startOf(set) + i + 1,
+  );
+  const isScratch = (name: string): boolean =>
+    volumes.some((each) => each.name === name && kindOf(set, each) === 'scratch');
+  return {
+    newClaims: [...claimsOf(set, startOf(set), sizes).map(({ claim }) => claim), ...dataClaims.map(manifestOf)],
+    otherClaims: otherClaims.map(manifestOf),
+    laterClaims: laterOrdinals
+      .flatMap((ordinal) => claimsOf(set, ordinal, sizes))
+      .flatMap(({ claim, hasGrown }) => (hasGrown ? claim : [])),
+    writable: volumes
+      .filter((each) => {
+        const kind = kindOf(set, each);
+        return kind === 'template' || kind === 'scratch' || (kind === 'claim' && data.includes(each.name));
+      })
+      .map(({ name }) => name),
+    loadsInMember: data.some(isScratch),
+    guessed: [...dataClaims, ...otherClaims].filter((name) => find(name) === undefined),
+  };
+}

@@ -1,0 +1,47 @@
+import type { Pod } from '../../why/observed.ts';
+
+/** `failed`: waiting is pointless. `blocked`: it goes on only if something else changes. `starting`: it may just be slow. */
+export interface PodState {
+  readonly state: 'failed' | 'blocked' | 'starting';
+  readonly reason: string;
+  /** The container whose log says more. */
+  readonly container?: string;
+}
+
+/** The third restart comes about 30 s after the first start. Some databases exit once or twice while they wait for a peer. */
+const CRASH_LOOP_RESTARTS = 3;
+const ORDINARY_WAITS = ['ContainerCreating', 'PodInitializing', 'CrashLoopBackOff'];
+
+/** `events`: the reasons of the events about the pod and its claims. */
+export function stateOf(pod: Pod | null, events: readonly string[]): PodState {
+  if (pod === null) return { state: 'blocked', reason: 'the pod has not been created' };
+  const { phase, message, conditions = [], initContainerStatuses = [], containerStatuses = [] } = pod.status;
+  if (phase === 'Failed' || phase === 'Succeeded') return { state: 'failed', reason: message ?? 'the pod has ended' };
+  const containers = [...initContainerStatuses, ...containerStatuses];
+  const crashing = containers.find(
+    ({ ready, restartCount, state }) =>
+      !ready && !state?.running && state?.terminated?.exitCode !== 0 && restartCount >= CRASH_LOOP_RESTARTS,
+  );
+  if (crashing !== undefined)
+    return { state: 'failed', reason: `container ${crashing.name} is in a crash loop`, container: crashing.name };
+  if (pod.spec.nodeName === undefined) {
+    if (events.includes('TriggeredScaleUp') || events.includes('Nominated'))
+      return { state: 'starting', reason: 'a node is being added' };
+    if (events.includes('Provisioning') && !events.includes('ProvisioningFailed'))
+      return { state: 'starting', reason: 'its volume is being provisioned' };
+    const scheduled = conditions.find(({ type }) => type === 'PodScheduled');
+    return { state: 'blocked', reason: scheduled?.message ?? 'the pod is not scheduled' };
+  }
+  const waiting = containers.find(
+    ({ state }) => state?.waiting?.reason && !ORDINARY_WAITS.includes(state.waiting.reason),
+  );
+  if (waiting !== undefined) {
+    const { reason, message } = waiting.state!.waiting!;
+    return { state: 'blocked', reason: `container ${waiting.name}: ${[reason, message].filter(Boolean).join(': ')}` };
+  }
+  const running = containers.find(({ state, ready }) => state?.running && !ready);
+  return {
+    state: 'starting',
+    reason: running ? `container ${running.name} is not ready yet` : 'its containers are starting',
+  };
+}

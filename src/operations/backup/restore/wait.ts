@@ -1,0 +1,125 @@
+import { humanDuration } from '../../../base/time.ts';
+import type { Target } from '../../../client/client.ts';
+import { EVENTS, PODS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, OperationError, pause } from '../../context.ts';
+import { explain, observe, type Subject, summary } from '../../why/index.ts';
+import type { Pod } from '../../why/observed.ts';
+import { nullIfMissing } from '../manifests.ts';
+import { type PodState, stateOf } from './stuck.ts';
+import { claimIn } from './target.ts';
+
+const POLL_MS = 500;
+/** For what the control plane does by itself. */
+const SOON_MS = 5 * 60_000;
+const LOG_LINES = 5;
+
+/** Thrown by a condition that will never hold. */
+export class Hopeless extends OperationError {}
+
+/** Polls until a condition holds. Other errors are retried, and the last one is reported when time is up. */
+export async function until(
+  context: Context,
+  what: string,
+  holds: () => Promise<boolean>,
+  withinMs = SOON_MS,
+): Promise<void> {
+  const end = context.clock.monotonic() + withinMs;
+  let last = '';
+  for (;;) {
+    const done = await holds().catch((error: Error) => {
+      if (error instanceof Hopeless) throw error;
+      last = ` (${error.message})`;
+      return false;
+    });
+    if (done) return;
+    if (context.clock.monotonic() > end)
+      throw new OperationError(`timed out after ${humanDuration(withinMs)} waiting until ${what}${last}`);
+    await pause(context, POLL_MS);
+  }
+}
+
+export const untilGone = (context: Context, target: Target, name: string, withinMs?: number): Promise<void> =>
+  until(
+    context,
+    `${target.resource}/${name} in ${target.namespace} is gone`,
+    async () => (await context.client.get(target, name).catch(nullIfMissing)) === null,
+    withinMs,
+  );
+
+export interface PodWait {
+  readonly namespace: string;
+  readonly name: string;
+  /** Its StatefulSet, which knows why a pod is missing. */
+  readonly owner?: string | undefined;
+  readonly withinMs: number;
+  /** How long it may stay blocked. */
+  readonly patienceMs: number;
+  holds(pod: Pod): boolean;
+}
+
+const claimsOf = (pod: Pod | null): readonly string[] =>
+  (pod?.spec.volumes ?? []).flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
+
+async function eventsOf({ client }: Context, { namespace, name }: PodWait, pod: Pod): Promise<readonly string[]> {
+  const { items } = await client.list<KubeObject>({ ...EVENTS, namespace }).catch(() => ({ items: [] }));
+  const names = [name, ...claimsOf(pod)];
+  return items
+    .filter((each) => names.includes((each.involvedObject as { name: string }).name))
+    .map(({ reason }) => String(reason));
+}
+
+/** The cause as `perdure why` finds it, the end of the log, and what to do about a volume. */
+async function explained(context: Context, wait: PodWait, pod: Pod | null, { reason, container }: PodState) {
+  const { client, clock } = context;
+  const { namespace, name, owner } = wait;
+  const subject: Subject =
+    pod === null && owner !== undefined
+      ? { kind: 'StatefulSet', namespace, name: owner }
+      : { kind: 'Pod', namespace, name };
+  const chain = await observe(client, subject)
+    .then((observed) => explain(subject, observed, clock.now()))
+    .catch(() => null);
+  const lines = [`${namespace}/${name} does not start: ${reason}`];
+  if (chain !== null && chain.findings.length > 0) lines.push(`Cause: ${summary(chain)}`);
+  const log =
+    container && (await client.logs?.({ namespace, pod: name, container, tailLines: LOG_LINES }).catch(() => ''));
+  if (log?.trim())
+    lines.push(
+      'The end of its log:',
+      ...log
+        .trimEnd()
+        .split('\n')
+        .map((line) => `  ${line}`),
+    );
+  for (const claim of claimsOf(pod)) {
+    const found = await claimIn(context, namespace, claim).catch(() => null);
+    if (found?.status?.phase !== 'Pending') continue;
+    const kind = found.spec.storageClassName ? `of class ${found.spec.storageClassName}` : 'without a class';
+    lines.push(`Claim ${claim} ${kind} has no volume. To use another class, pass --storage-class NAME.`);
+  }
+  return lines.join('\n');
+}
+
+/** Waits for a pod, and gives up early, with the cause, if it crashes or stays blocked. */
+export async function untilPod(context: Context, wait: PodWait): Promise<void> {
+  const { client, clock } = context;
+  const { namespace, name, withinMs, patienceMs } = wait;
+  const began = clock.monotonic();
+  let unblockedAt = began;
+  let told = '';
+  const look = async (): Promise<boolean> => {
+    const pod = (await client.get({ ...PODS, namespace }, name).catch(nullIfMissing)) as Pod | null;
+    if (pod !== null && wait.holds(pod)) return true;
+    const now = clock.monotonic();
+    const isDue = now - unblockedAt > patienceMs;
+    const found = stateOf(pod, pod !== null && isDue ? await eventsOf(context, wait, pod) : []);
+    if (found.state === 'starting') unblockedAt = now;
+    if (found.state === 'failed' || (found.state === 'blocked' && isDue) || now - began > withinMs)
+      throw new Hopeless(await explained(context, wait, pod, found));
+    if (found.reason !== told) context.report({ kind: 'waiting', reason: found.reason });
+    told = found.reason;
+    return false;
+  };
+  await until(context, `pod ${namespace}/${name} has started`, look, withinMs + SOON_MS);
+}

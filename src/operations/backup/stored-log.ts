@@ -1,0 +1,52 @@
+import { pipeline, Readable } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import { parseTime } from '../../base/time.ts';
+import { OperationError } from '../context.ts';
+import { shellQuote } from '../why/words.ts';
+import { chainOf, isAfter, type LogSpan, startOf } from './log.ts';
+import { piecesOfLog } from './log-pieces.ts';
+import { openBackup, type StoredBackup } from './stored.ts';
+
+/**
+ * The pieces of the log that lead from a backup to a moment, or as far as the store goes; none where no log is kept.
+ * @throws OperationError if they do not reach it, with the last time that they do
+ */
+export async function logAfter(
+  stored: StoredBackup,
+  keyFile: string | undefined,
+  moment?: string,
+): Promise<readonly StoredBackup[]> {
+  const { store, backup, address } = stored;
+  const { log, holdsUntil } = backup.status;
+  const all = await piecesOfLog(store, backup);
+  if (log === undefined || all.length === 0) return [];
+  const pieces: StoredBackup[] = [];
+  const spans: LogSpan[] = [];
+  // No further than needed: what is damaged after the moment does not matter.
+  for (const { name } of all.filter((each) => isAfter(each, startOf(log)))) {
+    const piece = await openBackup(store, name, keyFile);
+    const { metadata, status } = piece.backup;
+    if (metadata.name !== name || status.log === undefined)
+      throw new OperationError(`${piece.address} is not a piece of this log`);
+    pieces.push(piece);
+    spans.push(status.log);
+    if (isAfter(status.log, log) && parseTime(status.log.time) >= parseTime(moment)) break;
+  }
+  const chain = chainOf(log, spans, moment);
+  if (chain.endsAt === (moment === undefined ? 'end' : 'moment')) return pieces.slice(0, chain.count);
+  const reach = spans[chain.count - 1]?.time;
+  const what =
+    chain.endsAt === 'gap'
+      ? `has a gap after ${reach ?? holdsUntil}, before ${pieces[chain.count]?.address}`
+      : `ends at ${reach ?? holdsUntil}, before ${moment}`;
+  const way = reach === undefined ? `perdure restore ${shellQuote(address)}` : `--at ${reach}`;
+  throw new OperationError(
+    `the log of ${backup.spec.statefulSet} ${what}: nothing was changed. For the data until then: ${way}`,
+  );
+}
+
+/** What the database printed for each of them, one after the other. */
+export async function* contentOf(pieces: readonly StoredBackup[]): AsyncGenerator<Buffer> {
+  // An error ends the last stream, and is thrown here.
+  for (const piece of pieces) yield* pipeline(Readable.from(piece.data()), createGunzip(), () => {});
+}

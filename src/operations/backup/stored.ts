@@ -1,0 +1,96 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { KubeObject } from '../../schema/object.ts';
+import { OperationError } from '../context.ts';
+import { decrypt } from './age/decrypt.ts';
+import { type Identity, readKeys } from './age/keys.ts';
+import { asBackup, dataFileOf, describedIn, formatVersionOf, isReadable } from './description.ts';
+import { formatDocuments, readDocuments } from './documents.ts';
+import { type Backup, type TestStatus, withoutObjects } from './format.ts';
+import { Digest } from './stores/digest.ts';
+import { type BackupStore, DESCRIPTION } from './stores/store.ts';
+
+/** The store does not hold what was written. */
+export class CorruptBackup extends OperationError {}
+
+/** As it was before any test. */
+function asSaved({ status, ...rest }: Backup): Backup {
+  const { verifiedAt: _, verifiedBy: __, restoreSeconds: ___, testFailedAt: ____, ...saved } = status;
+  return { ...rest, status: saved };
+}
+
+/** A key is required exactly if the backup is encrypted: otherwise anyone with write access could substitute plain data. */
+function identitiesFor(backup: Backup, keyFile: string | undefined): readonly Identity[] | null {
+  const isEncrypted = backup.spec.encryption !== undefined;
+  if (!isEncrypted && keyFile === undefined) return null;
+  if (!isEncrypted) throw new Error('it is not encrypted: leave out --key-file if that is expected');
+  if (keyFile === undefined) throw new Error('it is encrypted: name its key with --key-file');
+  const { identities } = readKeys(keyFile);
+  if (identities.length === 0) throw new Error(`${keyFile} has only public keys; a secret key is needed`);
+  return identities;
+}
+
+/** One backup in a store, opened for a restore. */
+export interface StoredBackup {
+  readonly store: BackupStore;
+  readonly address: string;
+  readonly backup: Backup;
+  readonly manifests: readonly KubeObject[];
+  /** `manifests.yaml` is no longer as it was written. */
+  readonly isEdited: boolean;
+  /** The data file as it is stored. Fails at the end if its checksum is wrong. */
+  stored(): AsyncIterable<Buffer>;
+  /** The same, decrypted. */
+  data(): AsyncIterable<Buffer>;
+  /** Changes these fields of `backup.yaml`; undefined removes one. */
+  recordTest(status: { readonly [Field in keyof TestStatus]: TestStatus[Field] | undefined }): Promise<void>;
+}
+
+async function manifestsOf(store: BackupStore, name: string, readable: Backup, identities: readonly Identity[] | null) {
+  if (identities === null) {
+    const digest = new Digest();
+    const manifests = await readDocuments(digest.through(store.read(name, 'manifests.yaml')));
+    const { sha256 } = digest.result();
+    return { backup: readable, manifests, isEdited: (readable.status.manifestsSha256 ?? sha256) !== sha256 };
+  }
+  const [first, ...manifests] = await readDocuments(decrypt(store.read(name, 'manifests.yaml.age'), identities));
+  const sealed = asBackup(first);
+  if (!isDeepStrictEqual(asSaved(readable), withoutObjects(sealed))) throw new Error(`${DESCRIPTION} was changed`);
+  return { backup: { ...sealed, status: { ...readable.status, ...sealed.status } }, manifests, isEdited: false };
+}
+
+/** @throws OperationError if there is no such backup, or it cannot be read with this key */
+export async function openBackup(store: BackupStore, name: string, keyFile: string | undefined): Promise<StoredBackup> {
+  const address = store.address(name);
+  const readable = await describedIn(store, name).catch((error: Error) => {
+    throw new OperationError(`${address} is not a backup: ${error.message}`);
+  });
+  try {
+    if (!isReadable(readable)) throw new Error(`it has format ${formatVersionOf(readable)}: upgrade Perdure`);
+    const identities = identitiesFor(readable, keyFile);
+    async function* stored(): AsyncGenerator<Buffer> {
+      const digest = new Digest();
+      yield* digest.through(store.read(name, dataFileOf(readable)));
+      const { bytes, sha256 } = digest.result();
+      const { status } = readable;
+      if (sha256 === status.sha256) return;
+      const what = bytes === status.bytes ? 'SHA-256 mismatch' : `${bytes} bytes instead of ${status.bytes}`;
+      throw new CorruptBackup(`${address} is corrupt: ${what} in ${dataFileOf(readable)}`);
+    }
+    return {
+      ...{ store, address, stored },
+      ...(await manifestsOf(store, name, readable, identities)),
+      data: () => (identities === null ? stored() : decrypt(stored(), identities)),
+      async recordTest(status) {
+        // A backup that was deleted meanwhile must not look like one again.
+        if (!(await store.list(name)).has(name)) throw new OperationError(`${address} was deleted during its test`);
+        await store.replace(
+          name,
+          DESCRIPTION,
+          formatDocuments([{ ...readable, status: { ...readable.status, ...status } }]),
+        );
+      },
+    };
+  } catch (error) {
+    throw new OperationError(`${address} cannot be restored: ${(error as Error).message}`);
+  }
+}

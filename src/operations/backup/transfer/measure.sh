@@ -1,0 +1,30 @@
+# shellcheck shell=sh
+# Runs a command, and reports on stderr how it exited and the length and SHA-256 of the data that it printed or was sent.
+# Arguments: a tag for those lines, the direction (out, in, or none to discard the output), the command.
+perdure_tag=$1 perdure_direction=$2
+shift 2
+report() { printf '\n%s %s\n' "$perdure_tag" "$*" >&2; }
+if command -v sha256sum >/dev/null; then checksum() { sha256sum; }
+elif command -v openssl >/dev/null; then checksum() { openssl dgst -sha256 -r; }
+else report lacks sha256sum; exit 0; fi
+for perdure_program in cat tee wc; do command -v $perdure_program >/dev/null || { report lacks $perdure_program; exit 0; }; done
+
+# Copies stdin to stdout. tee writes to this shell's own pipes: the container's user may be unable to open the runtime's.
+measure() {
+  {
+    { { tee /proc/self/fd/4 /proc/self/fd/5 >&3 && report copied; } 4>&1 | report sha256 "$(checksum)"; } 5>&1 | report size "$(wc -lc)"
+  } 3>&1
+}
+
+if [ "$perdure_direction" = in ]; then
+  measure | { "$@" >/dev/null && cat >/dev/null; report exit $?; }
+  exit 0
+fi
+[ "$perdure_direction" = out ] || exec >/dev/null
+{ "$@" </dev/null; report exit $?; } | measure | cat &
+# A runtime may drop output that is unread when the process exits (kubernetes#124571), so this waits for the client's receipt.
+if ! read -r _; then
+  # The client is gone. containerd then keeps stdout open without reading it, so the command would block for ever.
+  read -r perdure_word 2>/dev/null <"/proc/$!/comm" && [ "$perdure_word" = cat ] && kill $!
+fi
+wait 2>/dev/null

@@ -1,0 +1,59 @@
+import { Writable } from 'node:stream';
+import type { Context } from '../../context.ts';
+import { commandIn, containerFor, type DataProfile } from '../../data/index.ts';
+import type { StatefulSet } from '../../why/observed.ts';
+import { type Streams, type Transferred, transfer } from './transfer.ts';
+
+/** For arguments such as `{from}`. */
+type Values = Readonly<Record<string, string | number>>;
+
+/** Runs the commands of a profile in one container. */
+export interface Member {
+  readonly name: string;
+  run(command: readonly string[], values?: Values, streams?: Streams): Promise<Transferred>;
+  /** What a command prints. */
+  text(command: readonly string[], values?: Values): Promise<string>;
+  /** The JSON object that a command prints. */
+  json(command: readonly string[], values?: Values): Promise<Record<string, unknown>>;
+}
+
+const MAX_TEXT_BYTES = 64 * 1024 * 1024;
+
+/** The database's container in a pod, or another container that has its image and variables. */
+export function memberOf(
+  context: Context,
+  set: StatefulSet,
+  profile: DataProfile,
+  pod: string,
+  other?: string,
+): Member {
+  const database = containerFor(set, profile);
+  const place = { namespace: set.metadata.namespace ?? '', pod, container: other ?? database?.name ?? '' };
+  const run: Member['run'] = (words, values = {}, streams = {}) => {
+    const filled = words.map((word) => word.replace(/^\{(\w+)\}$/, (whole, name) => String(values[name] ?? whole)));
+    return transfer(context, { ...place, command: commandIn(database, profile, filled) }, streams);
+  };
+  const text: Member['text'] = async (command, values) => {
+    const chunks: Buffer[] = [];
+    let bytes = 0;
+    const output = new Writable({
+      write(chunk: Buffer, _encoding, done) {
+        chunks.push(chunk);
+        bytes += chunk.length;
+        done(bytes > MAX_TEXT_BYTES ? new Error('the command printed more than 64 MiB') : null);
+      },
+    });
+    await run(command, values, { output });
+    return Buffer.concat(chunks).toString('utf8');
+  };
+  const json: Member['json'] = async (command, values) => {
+    const printed = (await text(command, values)).trim();
+    if (!printed.startsWith('{')) throw new Error(`expected a JSON object, but got "${printed.slice(0, 200)}"`);
+    return JSON.parse(printed);
+  };
+  return { name: pod, run, text, json };
+}
+
+/** The tab-separated lines that `survey`, `count` and checks print. */
+export const rowsOf = (text: string): readonly (readonly string[])[] =>
+  text.split('\n').flatMap((line) => (line === '' ? [] : [line.split('\t')]));

@@ -1,0 +1,18 @@
+import { noteStreamed } from '../../../base/streamed-bytes.ts';
+import type { Context } from '../../context.ts';
+
+/** Passes a stream on, reports how far it is, and stops when the operation is cancelled. */
+export async function* withProgress(
+  { signal, report }: Pick<Context, 'signal' | 'report'>,
+  content: AsyncIterable<Buffer>,
+  totalBytes?: number,
+): AsyncGenerator<Buffer> {
+  let bytes = 0;
+  for await (const chunk of content) {
+    signal.throwIfAborted();
+    bytes += chunk.length;
+    noteStreamed(chunk.length);
+    report({ kind: 'bytes', bytes, ...(totalBytes !== undefined && { totalBytes }) });
+    yield chunk;
+  }
+}

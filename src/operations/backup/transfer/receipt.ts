@@ -1,0 +1,39 @@
+/** Length and checksum of a stream. */
+export interface Measured {
+  readonly bytes: number;
+  readonly sha256: string;
+}
+
+/** What measure.sh has reported so far. */
+export interface Receipt {
+  readonly exit?: number;
+  readonly copied?: boolean;
+  readonly bytes?: number;
+  readonly lines?: number;
+  readonly sha256?: string;
+  /** A program that the image lacks. */
+  readonly lacks?: string;
+}
+
+/** Takes in one line of measure.sh, without its tag. */
+export function withLine(receipt: Receipt, line: string): Receipt {
+  const [name, first = '', second = ''] = line.trim().split(/\s+/);
+  if (name === 'exit') return { ...receipt, exit: Number(first) };
+  if (name === 'copied') return { ...receipt, copied: true };
+  if (name === 'size') return { ...receipt, lines: Number(first), bytes: Number(second) };
+  if (name === 'sha256') return { ...receipt, sha256: first };
+  return name === 'lacks' ? { ...receipt, lacks: first } : receipt;
+}
+
+export const isComplete = (receipt: Receipt): receipt is Receipt & Measured & { readonly lines: number } =>
+  receipt.exit !== undefined && receipt.bytes !== undefined && receipt.sha256 !== undefined;
+
+/** Why two ends of a transfer disagree; null if they agree. */
+export function mismatch(sent: Measured, received: Measured): string | null {
+  if (sent.bytes !== received.bytes) return `${sent.bytes} bytes were sent, but ${received.bytes} arrived`;
+  return sent.sha256 === received.sha256 ? null : `SHA-256 mismatch in ${sent.bytes} bytes`;
+}
+
+/** The request that bootstrap.sh reads. */
+export const encodeWords = (words: readonly string[]): string =>
+  `${[words.length, ...words.map((word) => word.replaceAll('\\', '\\\\').replaceAll('\n', '\\n'))].join('\n')}\n`;

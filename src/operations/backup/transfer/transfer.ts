@@ -1,0 +1,138 @@
+import { PassThrough, Readable, Writable } from 'node:stream';
+import { StringDecoder } from 'node:string_decoder';
+import { nameSuffix } from '../../../base/random.ts';
+import type { ExecRequest } from '../../../client/exec.ts';
+import type { Context } from '../../context.ts';
+import { compact } from '../../data/shell/script.ts';
+import { Digest } from '../stores/digest.ts';
+import bootstrap from './bootstrap.sh?raw' with { type: 'text' };
+import measure from './measure.sh?raw' with { type: 'text' };
+import { encodeWords, isComplete, type Measured, mismatch, type Receipt, withLine } from './receipt.ts';
+
+/** With neither stream, the output is measured in the container and discarded there. */
+export interface Streams {
+  readonly input?: AsyncIterable<Buffer> | undefined;
+  /** Is not ended. */
+  readonly output?: Writable | undefined;
+}
+
+export interface Transferred extends Measured {
+  readonly lines: number;
+}
+
+/** The command ran, and exited with a status other than 0. The message is the end of its stderr. */
+export class CommandFailed extends Error {}
+
+const STDERR_TAIL = 2000;
+/** How long the rest of the output may stay away after the command has ended. */
+const TAIL_MS = 120_000;
+
+/** Splits stderr into the receipt and what the command wrote. */
+class Stderr extends Writable {
+  receipt: Receipt = {};
+  text = '';
+  #line = '';
+  readonly #decoder = new StringDecoder();
+  readonly #tag: string;
+  readonly #onReceipt: () => void;
+
+  constructor(tag: string, onReceipt: () => void) {
+    super();
+    this.#tag = `${tag} `;
+    this.#onReceipt = onReceipt;
+  }
+
+  override _write(chunk: Buffer, _encoding: string, done: () => void): void {
+    const lines = (this.#line + this.#decoder.write(chunk)).split('\n');
+    this.#line = lines.pop()!.slice(-STDERR_TAIL);
+    for (const line of lines) {
+      const [own = '', reported] = line.split(this.#tag);
+      if (own !== '') this.text = `${this.text}${own}\n`.slice(-STDERR_TAIL);
+      if (reported !== undefined) this.receipt = withLine(this.receipt, reported);
+    }
+    this.#onReceipt();
+    done();
+  }
+}
+
+/**
+ * Runs a command in a container, and proves that its output or input arrived whole: length and SHA-256 are computed at both ends.
+ * The status of the exec request itself is not trusted. The container needs `sh`, `cat`, `tee`, `wc`, and `sha256sum` or `openssl`.
+ * @throws CommandFailed, or Error if the transfer failed
+ */
+export async function transfer(
+  { client, clock, random, signal }: Context,
+  request: ExecRequest,
+  { input, output }: Streams,
+): Promise<Transferred> {
+  signal.throwIfAborted();
+  const tag = `perdure-${nameSuffix(random, 12)}`;
+  const direction = input !== undefined ? 'in' : output !== undefined ? 'out' : 'none';
+  const words = Buffer.from(encodeWords([compact(measure), tag, direction, ...request.command]));
+  const digest = new Digest();
+  const connection = new AbortController();
+  const cancel = (): void => connection.abort(signal.reason);
+  const fail = (error: Error): void => connection.abort(error);
+  const acknowledgement = new PassThrough();
+  let isWriting = false;
+  let isAcknowledged = false;
+  let tail: { cancel(): void } | undefined;
+
+  const review = (): void => {
+    const { receipt, text } = stderr;
+    tail?.cancel();
+    if (receipt.lacks !== undefined) fail(new Error(`the container has no ${receipt.lacks} to verify the transfer`));
+    else if (receipt.exit) fail(new CommandFailed(text.trim() || `the command exited with status ${receipt.exit}`));
+    else if (direction === 'in' || isAcknowledged || isWriting || !isComplete(receipt)) return;
+    else if (direction === 'out' && digest.bytes < receipt.bytes)
+      tail = clock.setTimer(TAIL_MS, () => fail(new Error(`only ${digest.bytes} of ${receipt.bytes} bytes arrived`)));
+    else {
+      isAcknowledged = true;
+      acknowledgement.write('\n');
+    }
+  };
+  const stderr = new Stderr(tag, review);
+  const stdout = new Writable({
+    write(chunk: Buffer, _encoding, done) {
+      if (output === undefined) return done();
+      digest.add(chunk);
+      isWriting = true;
+      tail?.cancel();
+      output.write(chunk, (error) => {
+        isWriting = false;
+        if (error) return fail(output.errored ?? error);
+        done();
+        review();
+      });
+    },
+  });
+  async function* withData(data: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+    yield words;
+    yield* digest.through(data);
+  }
+  acknowledgement.write(words);
+  const stdin = input === undefined ? acknowledgement : Readable.from(withData(input), { objectMode: false });
+
+  signal.addEventListener('abort', cancel);
+  output?.on('error', fail);
+  try {
+    const command = ['sh', '-c', compact(bootstrap), 'perdure'];
+    const streams = { input: stdin, output: stdout, errors: stderr, signal: connection.signal };
+    await client.exec({ ...request, command }, streams).catch((error: unknown) => {
+      // Once everything has arrived, it does not matter how the connection ends.
+      if (!isAcknowledged) throw error;
+    });
+  } finally {
+    tail?.cancel();
+    signal.removeEventListener('abort', cancel);
+    stdin.destroy();
+  }
+  connection.signal.throwIfAborted();
+  const { receipt } = stderr;
+  if (!isComplete(receipt) || !receipt.copied)
+    throw new Error(stderr.text.trim() || 'the command ended before the transfer was confirmed');
+  const here = digest.result();
+  const wrong = direction === 'none' ? null : direction === 'in' ? mismatch(here, receipt) : mismatch(receipt, here);
+  if (wrong !== null) throw new Error(`the transfer was damaged: ${wrong}`);
+  return { bytes: receipt.bytes, sha256: receipt.sha256, lines: receipt.lines };
+}

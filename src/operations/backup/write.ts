@@ -1,0 +1,97 @@
+import { PassThrough, Readable, type Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { createGzip } from 'node:zlib';
+import type { KubeObject } from '../../schema/object.ts';
+import type { Context } from '../context.ts';
+import { encrypt } from './age/encrypt.ts';
+import { formatDocuments } from './documents.ts';
+import { type Backup, withoutObjects } from './format.ts';
+import { Digest } from './stores/digest.ts';
+import { AccessDenied, type BackupStore, type Draft } from './stores/store.ts';
+import { withProgress } from './transfer/progress.ts';
+import { type Measured, mismatch } from './transfer/receipt.ts';
+
+interface Content {
+  readonly name: string;
+  readonly manifests: readonly KubeObject[];
+  /** Null: not encrypted. */
+  readonly recipients: readonly Buffer[] | null;
+  /** With gzip. */
+  readonly compress?: boolean;
+  readonly expectedBytes?: number | undefined;
+  /** Writes all data and leaves the stream open. Returns what the source measured. */
+  save(output: Writable): Promise<Measured>;
+  /** Called as soon as the data is stored. */
+  describe(written: Measured & { readonly source: Measured }): Promise<Backup>;
+}
+
+type Writer = Pick<Context, 'signal' | 'report' | 'warn'>;
+
+/** False if the store may only be written to. @throws Error if it holds something else */
+async function readBack(context: Writer, draft: Draft, file: string, written: Measured): Promise<boolean> {
+  const digest = new Digest();
+  try {
+    for await (const chunk of withProgress(context, draft.read(file), written.bytes)) digest.add(chunk);
+  } catch (error) {
+    if (!(error instanceof AccessDenied)) throw error;
+    context.warn(
+      `the backup could not be read back, so retention does not count it until a test passes: ${error.message}`,
+    );
+    return false;
+  }
+  const wrong = mismatch(written, digest.result());
+  if (wrong !== null) throw new Error(`the store does not hold ${file} as it was written: ${wrong}`);
+  return true;
+}
+
+/** Stores a backup and reads it back. A failure leaves nothing that looks like a backup. */
+export async function writeBackup(context: Writer, store: BackupStore, content: Content): Promise<Backup> {
+  const { name, manifests, recipients, compress = false } = content;
+  const fileOf = (file: string): string => (recipients === null ? file : `${file}.age`);
+  const draft = await store.begin(name);
+  const write = async (file: string, plain: AsyncIterable<Buffer>, expectedBytes?: number): Promise<Measured> => {
+    const digest = new Digest();
+    const stored = recipients === null ? plain : encrypt(plain, recipients);
+    await draft.write(fileOf(file), digest.through(stored), expectedBytes);
+    return digest.result();
+  };
+  try {
+    const output = compress ? createGzip({ level: 1 }) : new PassThrough();
+    const writing = pipeline(output, (data) => write('data', withProgress(context, data), content.expectedBytes));
+    const saving = content.save(output).then(
+      ({ bytes, sha256 }) => {
+        output.end();
+        return { bytes, sha256 };
+      },
+      (error: Error) => {
+        output.destroy(error);
+        throw error;
+      },
+    );
+    // Both have to end before the draft is discarded. Whichever fails first makes the other fail with the same error.
+    await Promise.allSettled([writing, saving]);
+    const [written, source] = await Promise.all([writing, saving]);
+    const changed = compress || recipients !== null ? null : mismatch(source, written);
+    if (changed !== null) throw new Error(`the transfer was damaged: ${changed}`);
+    const described = await content.describe({ ...written, source });
+
+    context.report({ kind: 'step', step: 'read-back', description: 'read it back from the store' });
+    const isRead = await readBack(context, draft, fileOf('data'), written);
+    const spec = { ...described.spec, ...(recipients !== null && { encryption: 'age' as const }) };
+    const backup: Backup = { ...described, spec, status: { ...described.status, readBack: isRead } };
+    // The encrypted copy of the description stops anyone without the key from passing off other data under it.
+    const text = formatDocuments(recipients === null ? manifests : [backup, ...manifests]);
+    const stored = await write('manifests.yaml', Readable.from([Buffer.from(text)]));
+    if (isRead) await readBack({ ...context, report: () => {} }, draft, fileOf('manifests.yaml'), stored);
+    const readable: Backup =
+      recipients === null
+        ? { ...backup, status: { ...backup.status, manifestsSha256: stored.sha256 } }
+        : withoutObjects(backup);
+    context.signal.throwIfAborted();
+    await draft.finish(formatDocuments([readable]));
+    return readable;
+  } catch (error) {
+    await draft.discard().catch(() => {});
+    throw error;
+  }
+}

@@ -1,0 +1,61 @@
+# shellcheck shell=sh
+# The parts of the archive, called by save.sql in the data directory. Nothing is written to a disk.
+set -e
+# The server recreates the contents of these directories.
+EMPTY='pg_dynshmem pg_notify pg_replslot pg_serial pg_snapshots pg_stat_tmp pg_subtrans pg_tblspc pg_wal'
+
+zeros() { printf "%$1s" '' | tr ' ' '\000'; }
+# header NAME TYPE MODE SIZE CHECKSUM: a ustar header, as POSIX defines it for pax.
+header() {
+  printf %s "$1"; zeros $((100 - ${#1}))
+  printf '%07d\000%07o\000%07o\000%011o\000%011o\000%8s%s' "$3" "$uid" "$gid" "$4" "$now" "$5" "$2"
+  zeros 100; printf 'ustar\00000'; zeros 247
+}
+entry() {
+  sum=0
+  for byte in $(header "$@" '' | od -An -v -tu1); do sum=$((sum + byte)); done
+  header "$@" "$(printf '%07o ' "$sum")"
+}
+# The header has room for seven octal digits; load.sh sets the owner anyway.
+uid=$(($(stat -c %u PG_VERSION) % 2097152)) gid=$(($(stat -c %g PG_VERSION) % 2097152)) now=$(date +%s)
+
+files() {
+  set --
+  for name in * .[!.]* pg_tblspc/*/PG_*; do
+    case " $EMPTY postmaster.pid postmaster.opts backup_label backup_manifest tablespace_map lost+found " in *" $name "*) continue ;; esac
+    if [ -e "$name" ] || [ -L "$name" ]; then set -- "$@" "./$name"; fi
+  done
+  # GNU tar exits with 1 if a file changed or vanished, which replaying the WAL repairs.
+  changed=0
+  if tar --version 2>/dev/null | grep -q GNU; then changed=1; set -- -b1 --warning=no-file-changed --warning=no-file-removed "$@"; fi
+  # head removes the two blocks that end an archive.
+  { failed=$({
+    { tar -cf - --exclude='pgsql_tmp*' --exclude='pg_internal.init*' "$@" || [ $? = $changed ] || echo tar >&4; } | head -c -1024 >&3 || echo head
+  } 4>&1); } 3>&1
+  [ -z "$failed" ]
+}
+
+# wal TIMELINE SEGMENT-SIZE FIRST LAST
+wal() {
+  timeline=$1 per=$((4294967296 / $2)) segment=$3 last=$4
+  size=$(printf %s "$PERDURE_LABEL" | wc -c)
+  entry backup_label 0 600 "$size"
+  printf %s "$PERDURE_LABEL"; zeros $(((512 - size % 512) % 512))
+  set --
+  for name in pg_wal/*.history; do [ ! -e "$name" ] || set -- "$@" "$name"; done
+  while [ "$segment" -le "$last" ]; do
+    set -- "$@" "$(printf pg_wal/%s%08X%08X "$timeline" $((segment / per)) $((segment % per)))"
+    segment=$((segment + 1))
+  done
+  tar -cf - "$@" || exit 1
+  # A segment is renamed before it is reused.
+  for name; do [ -e "$name" ] || { echo "$name was removed during the backup: free a replication slot" >&2; exit 1; }; done
+}
+
+case $1 in
+  basebackup) exec pg_basebackup -w --pgdata=- --format=tar --wal-method=fetch --checkpoint=fast ;;
+  files) for name in $EMPTY; do entry "$name/" 5 700 0; done; files ;;
+  wal)
+    # shellcheck disable=SC2086
+    wal $PERDURE_SEGMENTS ;;
+esac

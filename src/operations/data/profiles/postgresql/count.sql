@@ -1,0 +1,16 @@
+-- Runs after the copy; :before is the transaction snapshot from before it. A row that is visible now and was written before that
+-- snapshot existed during the whole copy, so a restore must have it, whatever else was written meanwhile.
+set lock_timeout = '5s';
+set max_parallel_workers_per_gather = 0;
+select case :'before' when '' then 'true' else format(
+  '(age(%%1$s.xmin) not between 0 and age(%L::xid) or txid_current_snapshot()::text = %L)',
+  nullif(split_part(:'before', ':', 1), '')::bigint % 4294967296, :'before') end as old \gset
+select format('select regexp_replace(quote_ident(datname), ''[[:cntrl:]]'', ''?'', ''g'') from pg_database d
+  where datname = current_database() and %s', format(:'old', 'd')) \gexec
+select format('select coalesce(array_agg(c.oid), ''{}'') as tables from pg_class c join pg_namespace n on n.oid = relnamespace, pg_database d
+  where datname = current_database() and c.oid >= 16384 and relkind in (''r'', ''m'') and relpersistence = ''p'' and relispopulated
+  and %s and %s and %s', format(:'old', 'c'), format(:'old', 'n'), format(:'old', 'd')) as listing \gset
+:listing \gset
+select format('select %L', name), format('select %L, count(*), count(*) filter (where %s) from only %s t', name, format(:'old', 't'), relation)
+from unnest(:'tables'::regclass[]) relation,
+  regexp_replace(format('%I.%s', current_database(), relation), '[[:cntrl:]]', '?', 'g') name \gexec

@@ -1,0 +1,24 @@
+# shellcheck shell=sh disable=SC2154
+# The volumes are new: anything in these directories was put there by an init container, such as an empty database.
+each() { printf '%s\n' "${LOCATIONS:-data$tab$PGDATA}" | while IFS=$tab read -r role path; do "$1" "$role" "$path"; done; }
+empty() { for name in "$2"/* "$2"/.[!.]*; do [ "$name" = "$2/lost+found" ] || rm -rf "$name" 2>/dev/null || :; done; }
+create() {
+  # The server's user has to pass through the directories above.
+  (umask 022; mkdir -p "${2%/*}/")
+  mkdir -p "$2"
+  case $1 in tablespace-*) mkdir -p "$PGDATA/pg_tblspc"; ln -s "$2" "$PGDATA/pg_tblspc/${1#*-}" ;; esac
+}
+own() { chown -R "$(stat -c %u:%g "$PGDATA/PG_VERSION")" "$2" 2>/dev/null || :; }
+umask 077
+each empty
+each create
+cd "$PGDATA" || exit 1
+tar -xhf -
+wal=$(location wal)
+if [ "${wal:-$PGDATA/pg_wal}" != "$PGDATA/pg_wal" ]; then
+  mv pg_wal/* "$wal/"
+  rmdir pg_wal
+  ln -s "$wal" pg_wal
+fi
+[ "$(id -u)" != 0 ] || each own
+sync

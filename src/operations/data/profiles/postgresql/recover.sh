@@ -1,0 +1,48 @@
+# shellcheck shell=sh disable=SC2154
+# The restored member is the primary of a new set. postgresql.auto.conf takes precedence over other files.
+cd "$PGDATA" || exit 1
+umask 077
+rm -f standby.signal recovery.signal backup_manifest
+touch postgresql.auto.conf
+sed -i -E '/^ *(archive_mode|archive_cleanup_command|primary_conninfo|primary_slot_name|recovery_(target|end|min))/d' postgresql.auto.conf
+echo "archive_mode = 'off'" >>postgresql.auto.conf
+[ ! -e patroni.dynamic.json ] || sed -i 's/"pause": *true/"pause": false/' patroni.dynamic.json
+as=
+if [ "$(id -u)" = 0 ]; then
+  user=$(stat -c %u PG_VERSION) group=$(stat -c %g PG_VERSION)
+  chown -R "$user:$group" . pg_wal/
+  if as=$(command -v gosu || command -v su-exec); then as="$as $user:$group"
+  else as="setpriv --reuid $user --regid $group --clear-groups"; fi
+fi
+chmod 700 .
+# Before version 13 a member recovers when it starts.
+[ "${major%%.*}" -ge 13 ] || { echo '{}'; exit; }
+
+# Single-user mode needs a name for its user ID. Images that run under any ID have nss_wrapper for that.
+if ! $as id -un >/dev/null 2>&1; then
+  for library in "${NSS_WRAPPER_LIB:-}" /usr/lib/libnss_wrapper.so /usr/lib*/*/libnss_wrapper.so /usr/lib64/libnss_wrapper.so; do
+    [ -e "$library" ] || continue
+    trap 'rm -f perdure.passwd perdure.group' EXIT
+    # shellcheck disable=SC2016
+    $as sh -c 'echo "postgres:x:$(id -u):$(id -g)::/:/bin/false" >perdure.passwd; echo "postgres:x:$(id -g):" >perdure.group'
+    as="$as env LD_PRELOAD=$library NSS_WRAPPER_PASSWD=perdure.passwd NSS_WRAPPER_GROUP=perdure.group"
+    break
+  done
+fi
+
+# In single-user mode nothing listens, archives or subscribes. The configuration may name files that only a member has,
+# so the settings that recovery needs are taken from the control file.
+control() { LC_ALL=C TZ=UTC pg_controldata . | sed -n "s/^$1: *//p"; }
+checkpoint=$(control 'Time of latest checkpoint')
+set -- -c recovery_target_timeline="${1:-current}" -c recovery_target_time="$(echo "$2" | sed 's/T/ /; s/Z/+00/')"
+for name in wal_level wal_log_hints track_commit_timestamp max_connections max_worker_processes max_wal_senders \
+  max_prepared_xacts:max_prepared_transactions max_locks_per_xact:max_locks_per_transaction; do
+  set -- "$@" -c "${name#*:}=$(control "${name%:*} setting")"
+done
+[ "$major" -lt 18 ] || set -- "$@" -c max_active_replication_origins=10000
+$as touch recovery.signal
+said=$(printf '%s\n' "$RECOVER_SQL" | sed "s/@checkpoint@/$checkpoint/" |
+  $as postgres --single -j -D . -c config_file=/dev/null -c exit_on_error=on -c restore_command=false \
+    -c recovery_target_action=promote -c hot_standby=off -c synchronous_commit=local -c default_transaction_read_only=off \
+    -c max_replication_slots=1000 "$@" template1)
+printf '%s\n' "$said" | sed -n 's/.*found = "\(.*}\)".*/\1/p'

@@ -1,0 +1,14 @@
+# shellcheck shell=sh
+# Prints one tar archive: the data directory, its tablespaces, and the WAL that makes them consistent.
+# pg_basebackup needs a replication entry in pg_hba.conf, and cannot print tablespaces or keep symbolic links.
+# Where it cannot be used, the files are copied between pg_backup_start and pg_backup_stop.
+# https://www.postgresql.org/docs/current/continuous-archiving.html#BACKUP-LOWLEVEL-BASE-BACKUP
+basebackup=true
+for link in * pg_tblspc/*; do [ ! -L "$link" ] || [ "$link" = pg_wal ] || basebackup=false; done
+command -v pg_basebackup >/dev/null || basebackup=false
+! $basebackup || psql -Xw -d replication=true -c IDENTIFY_SYSTEM >/dev/null 2>&1 || basebackup=false
+tablespaces=$(echo pg_tblspc/*)
+export PERDURE_COPY
+{ result=$(printf '%s\n' "$SAVE_SQL" | sql -d postgres -v basebackup=$basebackup); } 3>&1
+case $result in *copied) ;; *) exit 1 ;; esac
+[ "$tablespaces" = "$(echo pg_tblspc/*)" ] || { echo 'a tablespace was created or dropped during the backup' >&2; exit 1; }

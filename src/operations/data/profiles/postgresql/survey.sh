@@ -1,0 +1,12 @@
+# shellcheck shell=sh
+row data data "$PGDATA"
+row data wal "$(readlink -f pg_wal)"
+for link in pg_tblspc/*; do
+  [ ! -L "$link" ] || row data "tablespace-${link#*/}" "$(readlink -f "$link")"
+done
+for link in *; do
+  [ ! -L "$link" ] || [ "$link" = pg_wal ] || row uses "$link" "$(readlink -f "$link")"
+done
+printf '%s\n' "$SERVER_SQL" | sql -d postgres
+all=$(databases)
+for database in $all; do sql -d "$database" -c "$DATABASE_SQL"; done
