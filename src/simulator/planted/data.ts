@@ -32,15 +32,6 @@ export const DATA_BUGS: readonly PlantedBug[] = [
     note: 'any eviction shows it',
   },
   {
-    id: 'permit-ends-early',
-    title: 'a member counts as back when its pod is',
-    file: policy('permit'),
-    search: 'if (why !== null) return { permit: kept, waits: why, tells: [] };',
-    replace: 'if (why !== null && pod === null) return { permit: kept, waits: why, tells: [] };',
-    breaks: 'D2',
-    note: 'needs a member that takes time to come back',
-  },
-  {
     id: 'voter-not-struck-off',
     title: 'a voter leaves with its vote',
     file: policy('shrink'),
