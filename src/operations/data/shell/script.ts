@@ -15,9 +15,11 @@ export const assign = (name: string, text: string): string => `${name}='${text.r
 /**
  * Runs a script so that a kill of the command cannot harm the database. The runtime kills only the first process; its children pass
  * to process 1, and PostgreSQL as process 1 starts crash recovery when one ends with a signal or a status above 1. So the only child
- * is a subshell that outlives all others, writes nothing, and exits with 0 or 1.
+ * is a subshell that outlives all others, writes nothing, and exits with 0 or 1. No `||` may follow it: a shell ignores
+ * `set -e` on the left of that operator.
  */
-export const supervised = (script: string): string => `(trap : HUP INT PIPE TERM; (\n${script}\n) || exit 1) || exit 1`;
+export const supervised = (script: string): string =>
+  `(trap : HUP INT PIPE TERM; (\n${script}\n); [ $? = 0 ]); [ $? = 0 ]`;
 
 /** A command of shell scripts, one after the other, with `args` as `$1` and so on. */
 export const shell = (scripts: readonly string[], ...args: readonly string[]): readonly string[] => [
