@@ -20,8 +20,9 @@ const GNU_PROGRAMS =
   tac tail tar tee test timeout touch tr true truncate uname uniq wc whoami xargs`.split(/\s+/);
 
 const GOSU = {
-  gnu: '#!/bin/sh\nuser=$1; shift\nexec setpriv --reuid "$user" --regid "$user" --clear-groups -- "$@"\n',
-  busybox: `#!/bin/sh\nuser=$1; shift\nexec su -p -s /bin/sh "$user" -c 'exec "$@"' -- sh "$@"\n`,
+  // biome-ignore lint/suspicious/noTemplateCurlyInString: a shell variable
+  gnu: '#!/bin/sh\nuser=${1%:*}; shift\nexec setpriv --reuid "$user" --regid "$user" --clear-groups -- "$@"\n',
+  busybox: `#!/bin/sh\nuser=$(grep -E "^\${1%:*}:|:x:\${1%:*}:" /etc/passwd | cut -d: -f1); shift\nexec su -p -s /bin/sh "$user" -c 'exec "$@"' -- sh "$@"\n`,
 };
 
 const onHost = (name: string) => ['/usr/bin', '/bin'].map((directory) => join(directory, name)).find(existsSync);
