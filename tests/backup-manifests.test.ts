@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import type { KeptBackup } from '../src/cli/backups/kept.ts';
-import { applyPolicy, checkPlace, prepare } from '../src/cli/backups/place.ts';
-import { taskOf } from '../src/cli/backups/task.ts';
 import type { Client } from '../src/client/client.ts';
-import { manifestsFor } from '../src/operations/backup/index.ts';
+import { manifestsFor } from '../src/operations/backup/manifests.ts';
+import { applyPolicy, checkPlace } from '../src/operations/backup/restore/place.ts';
+import { targetOf } from '../src/operations/backup/restore/target.ts';
+import { contextOf } from '../src/operations/context.ts';
 import { DATA_PROFILES } from '../src/operations/data/profile.ts';
 import { patroni } from '../src/operations/data/profiles/patroni.ts';
 import { resources, StatusError, startCluster, type TestCluster } from '../src/testing/index.ts';
@@ -27,19 +27,14 @@ async function saved(client: Client = source.client) {
   return manifestsFor(client, { set, pods, profile: 'mine', withSecrets: true });
 }
 
-async function task(
-  namespace: string,
-  { more = [] as object[], sourceIsGone = false, warnings = [] as string[] } = {},
-) {
+async function task(namespace: string, { more = [] as object[], sourceIsGone = false } = {}) {
   const manifests = [...(await saved()).manifests, ...more];
-  const kept = {
-    manifests,
-    backup: { metadata: { namespace: 'default' }, spec: { statefulSet: 'pg', profile: 'mine' } },
-  } as KeptBackup;
-  return taskOf(
-    { client: other.client, namespace, kept, test: false, warn: (text) => warnings.push(text) },
-    { sourceIsGone },
-  );
+  const backup = {
+    metadata: { namespace: 'default' },
+    spec: { statefulSet: 'pg', profile: 'mine' },
+    status: { bytes: 0 },
+  };
+  return targetOf(contextOf({ client: other.client }), { manifests, backup }, { namespace, test: false, sourceIsGone });
 }
 
 beforeAll(async () => {
@@ -87,12 +82,10 @@ it('a backup names what it may not read', async () => {
 });
 
 it('a restore goes by the profile in the backup, and says what the cluster cannot take', async () => {
-  const warnings: string[] = [];
-  const restore = await task('default', { warnings });
-  await prepare(restore);
-  await applyPolicy(restore);
+  const context = contextOf({ client: other.client });
+  await applyPolicy(context, await task('default'));
   expect((await other.client.get(DATA_PROFILES, 'mine')).spec).toEqual(spec);
-  expect(warnings).toEqual(['DataPolicy pg was not restored: this cluster lacks the definition of its kind']);
+  expect(context.warnings).toEqual(['DataPolicy pg was not restored: its CRD is not installed']);
 });
 
 it('a restore is refused where it would meet its source', async () => {
@@ -108,5 +101,7 @@ it('a restore is refused where it would meet its source', async () => {
       spec: { containers: [{ name: 'a', image: 'a' }] },
     },
   ]);
-  await expect(checkPlace(await task('default'))).rejects.toThrow('has pod pg-2 already');
+  await expect(checkPlace(contextOf({ client: other.client }), await task('default'))).rejects.toThrow(
+    'has pod pg-2 already',
+  );
 });

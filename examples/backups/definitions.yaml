@@ -28,6 +28,7 @@ spec:
               type: object
               properties:
                 path: { type: string, description: What "perdure restore" takes. }
+                formatVersion: { type: integer, description: Of the files in the store. }
                 statefulSet: { type: string }
                 uid: { type: string, description: Of the StatefulSet. }
                 profile: { type: string }
@@ -39,7 +40,8 @@ spec:
               properties:
                 holdsUntil: { type: string, description: All that was acknowledged by then is in it. }
                 logUntil: { type: string, description: How far the log was saved while this was the newest backup. }
-                verifiedAt: { type: string, description: When a test last restored it and read its data. }
+                verifiedAt: { type: string, description: When a restore test last proved its contents. }
+                testFailedAt: { type: string, description: Set while its latest restore test has failed. }
                 bytes: { type: integer }
 ---
 apiVersion: apiextensions.k8s.io/v1

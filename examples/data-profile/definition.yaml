@@ -109,8 +109,37 @@ spec:
                   type: object
                   required: [save, load, read]
                   properties:
+                    survey:
+                      description: Prints where the running database keeps its data and what save leaves out (docs/backup-profiles.md).
+                      type: array
+                      items: { type: string }
+                    count:
+                      description: "Prints one line for each table or keyspace: its name, its count, and how many a restore must have."
+                      type: array
+                      items: { type: string }
+                    finish:
+                      description: Runs in the restored member, and removes what only its first start needed.
+                      type: array
+                      items: { type: string }
+                    query:
+                      description: "Prints the result of a user's {query} in {database}, for restore --query."
+                      type: array
+                      items: { type: string }
+                    checks:
+                      description: The database's own verifiers. A restore fails if one exits with a status other than 0.
+                      type: array
+                      items:
+                        type: object
+                        required: [name, stage, command]
+                        properties:
+                          name: { type: string }
+                          stage: { type: string, enum: [files, server], description: "Right after load, or in the restored member." }
+                          command: { type: array, items: { type: string } }
+                    keepsPosition:
+                      description: False if a restored database does not report the position that its source had.
+                      type: boolean
                     save:
-                      description: Prints all data as files.
+                      description: Prints the data.
                       type: array
                       items: { type: string }
                     load:

@@ -1,5 +1,7 @@
 import type { Client, ListOptions, ObjectList, Target } from '../client/client.ts';
 import type { ResourceOf } from '../client/objects.ts';
+import type { BackupStore } from '../operations/backup/stores/store.ts';
+import type { OperationContext } from '../operations/context.ts';
 import type { Chain } from '../operations/why/index.ts';
 import type { FeatureGates } from '../schema/kind.ts';
 import type { KubeObject } from '../schema/object.ts';
@@ -66,6 +68,8 @@ export interface TestPod {
   ignoreSigterm(): Promise<void>;
   /** How its container last ended on a machine: exit code, and when by the cluster's clock; null: none has ended. */
   lastExit(): { readonly code: number; readonly at: number } | null;
+  /** The rows of the simulated database on its first volume. Change the array to write. */
+  rows(): Promise<string[]>;
 }
 
 export interface TestCluster {
@@ -103,6 +107,13 @@ export interface TestCluster {
   uncordon(node: string): Promise<void>;
   /** What `perdure why KIND/NAME` knows: the chain of causes with the ways out. The namespace is `default` unless given. */
   explain(subject: string, namespace?: string): Promise<Chain>;
+  /**
+   * Runs a function of `perdure/operations` in the cluster's time. Backups need a StatefulSet with the profile `simulated`.
+   * @example await cluster.operate((context) => backup({ namespace: 'default', name: 'db', store: cluster.store }, context));
+   */
+  operate<T>(run: (context: OperationContext) => Promise<T>): Promise<T>;
+  /** A backup store in memory. `files` holds its content, by `NAME/FILE`. */
+  readonly store: BackupStore & { readonly files: Map<string, Buffer> };
   /**
    * Every breach of at-most-one since the start, in words, judged at the machines and without excuses: a container of a member
    * started while another of the same pod name ran, or a ReadWriteOnce claim in use on two machines.

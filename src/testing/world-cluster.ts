@@ -1,6 +1,9 @@
 import { systemClock } from '../base/clock.ts';
 import type { Target } from '../client/client.ts';
 import type { KubeObject } from '../schema/object.ts';
+import { operationsClient } from '../simulator/backup/client.ts';
+import { SimulatedContainers } from '../simulator/backup/containers.ts';
+import { MemoryBackupStore } from '../simulator/backup/memory-store.ts';
 import { VirtualClock } from '../simulator/time/virtual-clock.ts';
 import { World } from '../simulator/world/world.ts';
 import { apply, manifestsOf } from './apply.ts';
@@ -100,6 +103,12 @@ export async function startWorldCluster(options: TestClusterOptions): Promise<Te
   const drainLocated = calledFrom((node: string, drainOptions: DrainOptions) =>
     flow.settle(drain(world.client, clock, node, drainOptions)),
   );
+  const containers = new SimulatedContainers(world.client, clock);
+  const operations = {
+    client: operationsClient(world.client, containers),
+    clock,
+    random: world.random.fork('operations'),
+  };
   return {
     client,
     kubeconfig: endpoint?.kubeconfig ?? null,
@@ -121,6 +130,8 @@ export async function startWorldCluster(options: TestClusterOptions): Promise<Te
     },
     uncordon: (node) => flow.settle(cordon(world.client, node, false)),
     explain: (subject, namespace = 'default') => flow.settle(explainSubject(world.client, clock, subject, namespace)),
+    operate: (run) => flow.settle(run(operations)),
+    store: new MemoryBackupStore(),
     doubles: truth.doubles,
     advance: (ms) => flow.settle(new Promise<void>((resolve) => void clock.setTimer(ms, resolve))),
     node: (name) => {
@@ -146,6 +157,7 @@ export async function startWorldCluster(options: TestClusterOptions): Promise<Te
     pod: (name, namespace = 'default') => ({
       ...podHandle(client, namespace, name),
       lastExit: () => truth.lastExit(namespace, name),
+      rows: async () => (await flow.settle(containers.member(namespace, name))).rows,
     }),
     controlPlane: {
       restartControllers: () => {

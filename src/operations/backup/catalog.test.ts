@@ -2,9 +2,9 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { Backup } from '../../operations/backup/index.ts';
-import { openStore } from '../../operations/backup/stores/index.ts';
-import { nameOf, prune } from './in-store.ts';
+import { nameOf, prune } from './catalog.ts';
+import type { Backup } from './format.ts';
+import { openStore } from './stores/index.ts';
 
 let folder: string;
 beforeEach(() => {
@@ -13,13 +13,24 @@ beforeEach(() => {
 afterEach(() => rmSync(folder, { recursive: true }));
 
 /** A backup of a day of January. */
-function put(day: number, { uid = 'u1', namespace = 'shop', verified = false, name = '', endedAt = '' } = {}): Backup {
+function put(
+  day: number,
+  { uid = 'u1', namespace = 'shop', verified = false, name = '', endedAt = '', status = {} } = {},
+): Backup {
   const holdsUntil = `2026-01-${String(day).padStart(2, '0')}T02:00:00Z`;
   const own = `db-${holdsUntil.replace(/[-:]/g, '').toLowerCase()}`;
   const backup = {
     ...{ apiVersion: 'perdure.dev/v1alpha1', kind: 'Backup', metadata: { name: own, namespace } },
     spec: { statefulSet: 'db', uid },
-    status: { holdsUntil, ...(endedAt && { endedAt }), ...(verified ? { verifiedAt: holdsUntil } : {}) },
+    status: {
+      holdsUntil,
+      bytes: 0,
+      source: { bytes: 0 },
+      readBack: true,
+      ...(endedAt && { endedAt }),
+      ...(verified ? { verifiedAt: holdsUntil } : {}),
+      ...status,
+    },
   };
   const path = join(folder, name || own);
   mkdirSync(path);
@@ -38,6 +49,19 @@ it('keeps the newest, and the last one that was proved', async () => {
   const { deleted, left } = await prune(store, put(7), 2);
   expect(days()).toEqual([2, 6, 7]);
   expect([deleted.length, left]).toEqual([3, []]);
+});
+
+it.for([
+  ['was written by a release that proved no bytes', { source: undefined, readBack: undefined }],
+  ['could not be read back', { readBack: false }],
+  ['failed its test', { testFailedAt: '2026-01-04T00:00:00Z' }],
+  ['has lost its size', { bytes: 10 }],
+] as const)('does not count a backup that %s', async ([, status]) => {
+  put(1);
+  put(2);
+  put(3, { status });
+  await prune(await openStore(folder), put(4), 2);
+  expect(days()).toEqual([2, 3, 4]);
 });
 
 it('deletes only whole backups of the very set', async () => {

@@ -18,7 +18,7 @@ export interface BackupProfile {
   /** Prints all that a running database can read. */
   readonly read: Command;
   /** The database's own verifiers: on the files right after `load`, or on the restored server. */
-  readonly checks?: readonly { readonly name: string; readonly on: 'files' | 'server'; readonly command: Command }[];
+  readonly checks?: readonly { readonly name: string; readonly stage: 'files' | 'server'; readonly command: Command }[];
   /** Prints the result of a user's `{query}` in `{database}`. */
   readonly query?: Command;
   /** False if a restored database does not report the position that its source had. */

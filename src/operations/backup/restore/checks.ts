@@ -46,10 +46,10 @@ function throwIfFailed({ found }: Run): void {
 }
 
 /** Runs the profile's verifiers, and returns the counts that they promise. */
-async function runVerifiers(run: Run, on: 'files' | 'server', member: Member): Promise<Record<string, number>> {
+async function runVerifiers(run: Run, stage: 'files' | 'server', member: Member): Promise<Record<string, number>> {
   const expected: Record<string, number> = {};
-  for (const { name, command } of (run.target.commands.checks ?? []).filter((each) => each.on === on))
-    await check(run, name, on === 'files' ? 'bytes' : 'contents', async () => {
+  for (const { name, command } of (run.target.commands.checks ?? []).filter((each) => each.stage === stage))
+    await check(run, name, stage === 'files' ? 'bytes' : 'contents', async () => {
       const rows = rowsOf(await member.text(command, locationsOf(run)));
       const value = (kind: string): string | undefined => rows.find(([first]) => first === kind)?.[1];
       for (const [kind, object = '', count] of rows) if (kind === 'expect') expected[object] = Number(count);

@@ -50,7 +50,7 @@ export function loadingSteps({ target, pieces, at, verify }: Omit<Run, 'journal'
   const claims = [...storage.newClaims, ...storage.otherClaims].map(
     ({ metadata, spec }) => `claim ${metadata.name} (${spec.resources?.requests?.storage})`,
   );
-  const verifiers = (commands.checks ?? []).filter(({ on }) => on === 'files').map(({ name }) => name);
+  const verifiers = (commands.checks ?? []).filter(({ stage }) => stage === 'files').map(({ name }) => name);
   const log = counted(pieces.length, 'log piece');
   return [
     {

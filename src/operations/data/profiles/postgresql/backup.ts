@@ -42,8 +42,8 @@ export const postgresqlBackup: BackupProfile = {
   recover: onFiles([programs, assign('RECOVER_SQL', recoverSql), recover], '{term}', '{at}'),
   read: inServer(['pg_dumpall -w']),
   checks: [
-    { name: 'pg_verifybackup', on: 'files', command: onFiles([programs, verifyFiles]) },
-    { name: 'amcheck', on: 'server', command: inServer([assign('AMCHECK_SQL', amcheckSql), amcheck]) },
+    { name: 'pg_verifybackup', stage: 'files', command: onFiles([programs, verifyFiles]) },
+    { name: 'amcheck', stage: 'server', command: inServer([assign('AMCHECK_SQL', amcheckSql), amcheck]) },
   ],
   query: inServer([QUERY], '{query}', '{database}'),
   log: {

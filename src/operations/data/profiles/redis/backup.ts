@@ -32,6 +32,6 @@ export const redisBackup: BackupProfile = {
   load: onFiles(load),
   finish: onFiles(...LOGIN, finish),
   read: inServer(read),
-  checks: [{ name: 'redis-check-rdb', on: 'files', command: onFiles(checkRdb) }],
+  checks: [{ name: 'redis-check-rdb', stage: 'files', command: onFiles(checkRdb) }],
   query: inServer(QUERY, '{query}', '{database}'),
 };

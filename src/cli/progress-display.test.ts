@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest';
+import { ManualClock } from '../client/testing/manual-clock.ts';
+import { ProgressDisplay } from './progress-display.ts';
+
+async function shown(columns: number | null): Promise<string> {
+  const clock = new ManualClock();
+  let text = '';
+  const display = new ProgressDisplay((more) => (text += more), clock, columns);
+  display.show({ kind: 'step', step: 'load', description: 'load' });
+  display.show({ kind: 'bytes', bytes: 50 * 2 ** 20, totalBytes: 2 ** 30 });
+  await clock.advance(10_000);
+  display.show({ kind: 'warning', message: 'table \u001b[2Jx' });
+  display.end();
+  await clock.advance(60_000);
+  return text;
+}
+
+it('writes plain lines to a log', async () => {
+  const status = 'load: 50.0 MiB of 1.0 GiB, 5.0 MiB/s (10s)';
+  expect((await shown(null)).split('\n')).toEqual(['load', status, '! table ?[2Jx', status, '']);
+});
+
+it('redraws one line on a terminal, within its width', async () => {
+  const [first] = (await shown(20)).split('\n');
+  expect(first!.split('\r\u001b[K').slice(1, 4)).toEqual(['load', 'load: 50.0 MiB of 1', 'load: 50.0 MiB of 1']);
+});

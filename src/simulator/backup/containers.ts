@@ -1,0 +1,72 @@
+import { createHash } from 'node:crypto';
+import type { Readable } from 'node:stream';
+import { type Clock, sleep } from '../../base/clock.ts';
+import type { Client } from '../../client/client.ts';
+import type { ExecRequest, ExecStreams, PodExec } from '../../client/exec.ts';
+import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { type RowsMember, runCommand } from './rows.ts';
+
+const EXEC_MS = 100;
+
+/** The words of a transfer request, and the data after them: the container's side of operations/backup/transfer. */
+async function readRequest(input: Readable): Promise<{ readonly words: readonly string[]; readonly data: string }> {
+  const chunks = input[Symbol.asyncIterator]();
+  let received = Buffer.alloc(0);
+  for (;;) {
+    const { done, value } = await chunks.next();
+    if (!done) received = Buffer.concat([received, value]);
+    const [count = '', ...lines] = received.toString('utf8').split('\n');
+    const words = lines
+      .slice(0, Number(count))
+      .map((line) => line.replace(/\\(.)/g, (_, next) => (next === 'n' ? '\n' : next)));
+    if (done || (lines.length > Number(count) && words[2] !== 'in'))
+      return { words, data: lines.slice(Number(count)).join('\n') };
+  }
+}
+
+/** Runs the commands of the simulated database in simulated pods. Its rows live and die with their claim. */
+export class SimulatedContainers implements PodExec {
+  readonly #client: Client;
+  readonly #clock: Clock;
+  /** By the UID of the claim, or of the pod for any other volume. */
+  readonly #volumes = new Map<string, string[]>();
+
+  constructor(client: Client, clock: Clock) {
+    this.#client = client;
+    this.#clock = clock;
+  }
+
+  async member(namespace: string, pod: string): Promise<RowsMember> {
+    const { metadata, spec, status } = await this.#client.get<KubeObject>({ ...PODS, namespace }, pod);
+    if (status.phase !== 'Running') throw new Error(`pod ${pod} is not running`);
+    const { name, mountPath = '/' } = spec.containers[0].volumeMounts?.[0] ?? {};
+    const claimName = spec.volumes?.find((each: { name: string }) => each.name === name)?.persistentVolumeClaim
+      ?.claimName;
+    const owner = claimName && (await this.#client.get({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, claimName));
+    const uid: string = (owner?.metadata ?? metadata).uid;
+    if (!this.#volumes.has(uid)) this.#volumes.set(uid, []);
+    return { pod, mountPath, rows: this.#volumes.get(uid)! };
+  }
+
+  async exec(
+    { namespace, pod, command }: ExecRequest,
+    { input, output, errors, signal }: ExecStreams = {},
+  ): Promise<void> {
+    await sleep(this.#clock, EXEC_MS);
+    const member = await this.member(namespace, pod);
+    if (input === undefined) return void output?.write(runCommand(member, command[1], ''));
+    const { words, data } = await readRequest(input);
+    signal?.throwIfAborted();
+    const [, tag, direction, program, name, , , helper, ...paths] = words;
+    // The engine's own script, which resolves paths and looks for other files: there are neither links nor such files here.
+    const own = (): string => (helper === 'resolve' ? paths.map((path) => `${path}\n`).join('') : '');
+    const printed = program === 'sh' ? own() : runCommand(member, name, data);
+    const measured = Buffer.from(direction === 'in' ? data : printed);
+    if (direction === 'out') await new Promise((resolve) => output?.write(measured, resolve));
+    const sha256 = createHash('sha256').update(measured).digest('hex');
+    const size = `size ${measured.toString('utf8').split('\n').length - 1} ${measured.length}`;
+    errors?.write(['exit 0', 'copied', size, `sha256 ${sha256}`].map((line) => `${tag} ${line}\n`).join(''));
+    await sleep(this.#clock, EXEC_MS);
+  }
+}

@@ -1,0 +1,40 @@
+import type { KubeObject } from '../../schema/object.ts';
+
+const command = (name: string): readonly string[] => ['simulated', name];
+
+/** The profile of a database that is a list of rows on its container's first volume. The member with ordinal 0 leads. */
+export const SIMULATED_PROFILE: KubeObject = {
+  apiVersion: 'perdure.dev/v1alpha1',
+  kind: 'DataProfile',
+  metadata: { name: 'simulated' },
+  spec: {
+    observe: [{ exec: { command: command('role') }, facts: { role: { match: '(\\w+)' } } }],
+    backup: Object.fromEntries(['survey', 'save', 'count', 'load', 'read'].map((name) => [name, command(name)])),
+  },
+};
+
+export interface RowsMember {
+  readonly pod: string;
+  readonly mountPath: string;
+  readonly rows: string[];
+}
+
+/** What a command of that profile prints. */
+export function runCommand({ pod, mountPath, rows }: RowsMember, name: string | undefined, input: string): string {
+  switch (name) {
+    case 'role':
+      return pod.endsWith('-0') ? 'leader' : 'follower';
+    case 'survey':
+      return `data\tdata\t${mountPath}\n`;
+    case 'count':
+      return `rows\t${rows.length}\n`;
+    case 'save':
+    case 'read':
+      return rows.map((row) => `${JSON.stringify(row)}\n`).join('');
+    case 'load':
+      for (const line of input.split('\n').slice(0, -1)) rows.push(JSON.parse(line));
+      return '';
+    default:
+      throw new Error('simulated pods run only the commands of the profile "simulated"');
+  }
+}

@@ -1,0 +1,316 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { backup, listBackups, planRestore, restore } from '../src/operations/index.ts';
+import { resources, startCluster, type TestCluster } from '../src/testing/index.ts';
+
+const ROWS = Array.from({ length: 50 }, (_, n) => `row ${n}`);
+const manifests = ({ annotations = {}, pod = {}, claim = {} } = {}) => [
+  { apiVersion: 'v1', kind: 'Service', metadata: { name: 'db' }, spec: { clusterIP: 'None', selector: { app: 'db' } } },
+  {
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: { name: 'db', annotations: { 'perdure.dev/data-profile': 'simulated' } },
+    spec: {
+      serviceName: 'db',
+      replicas: 2,
+      selector: { matchLabels: { app: 'db' } },
+      template: {
+        metadata: { labels: { app: 'db' }, annotations },
+        spec: {
+          containers: [{ name: 'db', image: 'db:1', volumeMounts: [{ name: 'data', mountPath: '/data' }] }],
+          ...pod,
+        },
+      },
+      volumeClaimTemplates: [
+        {
+          metadata: { name: 'data' },
+          spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } }, ...claim },
+        },
+      ],
+    },
+  },
+];
+
+let cluster: TestCluster;
+beforeEach(async () => {
+  cluster = await startCluster();
+});
+afterEach(() => cluster.stop());
+
+const sets = (namespace: string) => ({ ...resources.STATEFUL_SETS, namespace });
+const ready = (namespace: string) => cluster.waitFor(sets(namespace), 'db', (set) => set.status.readyReplicas === 2);
+async function source(options?: object): Promise<void> {
+  await cluster.apply(manifests(options));
+  await ready('default');
+  (await cluster.pod('db-0').rows()).push(...ROWS);
+}
+const save = (options = {}, change = (context) => context) =>
+  cluster.operate((context) =>
+    backup({ namespace: 'default', name: 'db', store: cluster.store, ...options }, change(context)),
+  );
+const request = (options: object) => ({ backup: { store: cluster.store, name: 'db' }, ...options });
+const load = (options: object, change = (context) => context) =>
+  cluster.operate((context) => restore(request(options), change(context)));
+const states = async () => (await listBackups(cluster.store)).map(({ state }) => state);
+
+/** Edits the stored manifests, as a user might, so that the restored pods behave otherwise than the source's. */
+function edit(from: string, to: string): void {
+  for (const [name, bytes] of cluster.store.files)
+    if (name.endsWith('manifests.yaml'))
+      cluster.store.files.set(name, Buffer.from(bytes.toString().replaceAll(from, to)));
+}
+
+async function objectsIn(namespace: string): Promise<string[]> {
+  const { STATEFUL_SETS, PODS, PERSISTENT_VOLUME_CLAIMS, SERVICES, CONFIG_MAPS } = resources;
+  const found: string[] = [];
+  for (const resource of [STATEFUL_SETS, PODS, PERSISTENT_VOLUME_CLAIMS, SERVICES, CONFIG_MAPS])
+    for (const { metadata } of (await cluster.client.list({ ...resource, namespace })).items)
+      if (metadata.name !== 'kube-root-ca.crt') found.push(`${resource.resource}/${metadata.name}`);
+  return found;
+}
+const RESTORED = [
+  'statefulsets/db',
+  'pods/db-0',
+  'pods/db-1',
+  'persistentvolumeclaims/data-db-0',
+  'persistentvolumeclaims/data-db-1',
+  'services/db',
+];
+async function testNamespaces(): Promise<string[]> {
+  await cluster.advance(60_000);
+  const { items } = await cluster.client.list(resources.NAMESPACES);
+  return items.map(({ metadata }) => metadata.name!).filter((name) => name.startsWith('restore-test'));
+}
+
+/** A context whose client calls `at` before its request number `count`; if that returns true, the process is dead from then on. */
+const interrupted = (count: number, at: () => boolean) => (context) => {
+  let [made, isDead] = [0, false];
+  const wrapped = Object.entries(context.client).map(([name, call]) => [
+    name,
+    (...args) => {
+      if (++made === count) isDead = at();
+      return isDead ? new Promise(() => {}) : call(...args);
+    },
+  ]);
+  return { ...context, client: Object.fromEntries(wrapped) };
+};
+/** Resolves with false if the operation ends before that request. */
+function killedAt(count: number, options: object): Promise<boolean> {
+  return cluster.operate(
+    (context) =>
+      new Promise((resolve, reject) => {
+        const kill = interrupted(count, () => {
+          resolve(true);
+          return true;
+        });
+        restore(request(options), kill(context)).then(() => resolve(false), reject);
+      }),
+  );
+}
+
+it('backs up, tests and restores in virtual time', async () => {
+  await source();
+  expect((await save()).status).toMatchObject({
+    readBack: true,
+    inventory: { complete: true },
+    contents: { total: 50 },
+  });
+  expect(await states()).toEqual(['Stored']);
+  expect((await load({ test: true })).text).toMatch(/^verified: .* with all data until/);
+  expect([await states(), await testNamespaces()]).toEqual([['Verified'], []]);
+
+  const plan = await cluster.operate((context) => planRestore(request({ namespace: 'copy' }), context));
+  expect(await objectsIn('copy')).toEqual([]);
+  const steps: string[] = [];
+  const onProgress = (progress) => progress.kind === 'step' && steps.push(progress.step);
+  await cluster.advance(3_600_000);
+  const { rtoSeconds } = await load({ namespace: 'copy' }, (context) => ({ ...context, onProgress }));
+  expect(steps).toEqual(plan.steps.map(({ name }) => name));
+  expect(rtoSeconds).toBeLessThan(60);
+  await ready('copy');
+  expect([await cluster.pod('db-0', 'copy').rows(), await objectsIn('copy')]).toEqual([ROWS, RESTORED]);
+});
+
+it('names a volume that it does not save, at backup and at restore', async () => {
+  await source({ pod: { volumes: [{ name: 'uploads', emptyDir: {} }] } });
+  const { notSaved } = (await save()).status.inventory!;
+  expect(notSaved).toMatchObject([{ name: 'volume uploads (emptyDir)' }]);
+  const { text, notRestored } = await load({ test: true });
+  expect(notRestored).toEqual(notSaved);
+  expect(text).not.toContain('all data');
+});
+
+describe('a backup that is not whole', () => {
+  const withExec = (change) => (context) => ({
+    ...context,
+    client: { ...context.client, exec: (where, streams) => context.client.exec(where, change(streams)) },
+  });
+  /** Changes the rows on their way out of the container. */
+  const relay = (change: (chunk: Buffer) => Buffer) =>
+    withExec((streams) => ({
+      ...streams,
+      output: { write: (chunk, done) => streams.output.write(chunk.includes('row 0') ? change(chunk) : chunk, done) },
+    }));
+
+  it.for([
+    ['cut short', relay((chunk) => chunk.subarray(0, -9)), 'bytes were sent, but'],
+    ['changed', relay((chunk) => Buffer.from(chunk.toString().replace('row 7', 'row 8'))), 'SHA-256 mismatch'],
+  ] as const)('fails if it is %s on the way, and deletes no older one', async ([, fault, message]) => {
+    await source();
+    const { metadata } = await save();
+    await expect(save({ keep: 1 }, fault)).rejects.toThrow(message);
+    expect([...(await cluster.store.list('')).keys()]).toEqual([metadata.name]);
+  });
+
+  it('fails if the store does not return it', async () => {
+    await source();
+    const { files } = cluster.store;
+    const set = files.set.bind(files);
+    files.set = (name, bytes) => set(name, name.endsWith('/data') ? bytes.subarray(1) : bytes);
+    await expect(save()).rejects.toThrow('the store does not hold data as it was written');
+    expect(files.size).toBe(0);
+  });
+
+  it('fails its test if the restored database lacks rows, and no longer counts', async () => {
+    await source();
+    await save();
+    const loseRows = (context) => ({
+      ...context,
+      onProgress: ({ step }) =>
+        step === 'check' &&
+        cluster
+          .pod('db-0', 'tests')
+          .rows()
+          .then((rows) => rows.pop()),
+    });
+    await cluster.apply({
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name: 'tests', labels: { 'perdure.dev/restore-test': 'true' } },
+    });
+    await expect(load({ testIn: 'tests' }, loseRows)).rejects.toThrow('rows has 49, expected at least 50');
+    expect([await states(), await objectsIn('tests')]).toEqual([['TestFailed'], []]);
+    await load({ testIn: 'tests' });
+    expect(await states()).toEqual(['Verified']);
+  });
+
+  it('is not called verified if nothing was compared', async () => {
+    await source();
+    await save({ counts: false });
+    expect(await load({ test: true })).toMatchObject({
+      verified: false,
+      text: expect.stringMatching(/^contents unknown/),
+    });
+    expect(await states()).toEqual(['Stored']);
+  });
+});
+
+describe('a restore that cannot succeed ends within a minute', () => {
+  const fails = async (message: RegExp): Promise<void> => {
+    const began = cluster.now();
+    await expect(load({ namespace: 'copy' })).rejects.toThrow(message);
+    expect(cluster.now() - began).toBeLessThan(60_000);
+  };
+
+  it('if its pod is unschedulable', async () => {
+    await source({ pod: { nodeSelector: { 'kubernetes.io/os': 'linux' } } });
+    await save();
+    edit('linux', 'plan9');
+    await fails(/Cause: pod\/db-restore: .*plan9/);
+    expect(await objectsIn('copy')).toEqual([]);
+  });
+
+  it('if no provisioner serves its class', async () => {
+    const { provisioner } = (await cluster.client.list(resources.STORAGE_CLASSES)).items[0]!;
+    await cluster.apply({
+      apiVersion: 'storage.k8s.io/v1',
+      kind: 'StorageClass',
+      metadata: { name: 'fast' },
+      provisioner,
+    });
+    await source({ claim: { storageClassName: 'fast' } });
+    await save();
+    await cluster.client.delete(resources.STORAGE_CLASSES, 'fast');
+    edit(provisioner, 'disk.example.com');
+    await fails(/disk\.example\.com.*--storage-class/s);
+    await expect(cluster.client.get(resources.STORAGE_CLASSES, 'fast')).rejects.toThrow('not found');
+  });
+
+  it('if its member is in a crash loop', async () => {
+    await source({ annotations: { 'simulate.perdure.dev/crash-loop.db': 'false' } });
+    await save();
+    edit('crash-loop.db: "false"', 'crash-loop.db: "true"');
+    await fails(/container db is in a crash loop/);
+  });
+});
+
+describe('an interrupted restore', () => {
+  beforeEach(async () => {
+    await source();
+    await save();
+  });
+
+  it('is finished by the next one, at whichever request it was killed', async () => {
+    let count = 1;
+    for (; await killedAt(count, { namespace: `copy-${count}` }); count++) {
+      const namespace = `copy-${count}`;
+      const objects = await objectsIn(namespace);
+      const hadFinished = objects.includes('statefulsets/db') && !objects.includes('configmaps/perdure-restore-db');
+      if (!hadFinished) expect((await load({ namespace })).verified, namespace).toBe(true);
+      await ready(namespace);
+      expect([await cluster.pod('db-0', namespace).rows(), await objectsIn(namespace)], namespace).toEqual([
+        ROWS,
+        RESTORED,
+      ]);
+      await cluster.client.delete(resources.NAMESPACES, namespace);
+    }
+    expect(count).toBeGreaterThan(30);
+  });
+
+  it('leaves nothing of a test that was killed, once another has run', async () => {
+    for (let count = 1; await killedAt(count, { test: true }); count += 3) {
+      await load({ test: true });
+      expect(await testNamespaces(), `request ${count}`).toEqual([]);
+    }
+  });
+
+  it('deletes what it created when it is cancelled, unless the database has started', async () => {
+    const outcomes = new Set<string>();
+    for (let count = 1; !outcomes.has('finished'); count += 2) {
+      const namespace = `copy-${count}`;
+      const cancel = new AbortController();
+      const abort = interrupted(count, () => !!void cancel.abort(new Error('cancelled')));
+      const error = await load({ namespace }, (context) => ({ ...abort(context), signal: cancel.signal })).then(
+        () => null,
+        (caught) => caught,
+      );
+      const objects = await objectsIn(namespace);
+      outcomes.add(error === null ? 'finished' : objects.length === 0 ? 'deleted' : 'kept');
+      if (error === null) continue;
+      expect(error.message).toBe('cancelled');
+      if (objects.length > 0) expect(objects, namespace).toContain('statefulsets/db');
+      await load({ namespace });
+      expect(await cluster.pod('db-0', namespace).rows()).toEqual(ROWS);
+      await cluster.client.delete(resources.NAMESPACES, namespace);
+    }
+    expect([...outcomes]).toEqual(['deleted', 'kept', 'finished']);
+  });
+
+  it('keeps its claims after an hour, since they may hold real data by then', async () => {
+    let count = 1;
+    do await killedAt(++count, { namespace: `copy-${count}` });
+    while (!(await objectsIn(`copy-${count}`)).includes('persistentvolumeclaims/data-db-0'));
+    await cluster.advance(2 * 3_600_000);
+    await expect(load({ namespace: `copy-${count}` })).rejects.toThrow('has pvc data-db-0');
+  });
+
+  it('is not taken over while it runs', async () => {
+    edit(
+      'labels:\n        app: db',
+      'labels:\n        app: db\n      annotations: {simulate.perdure.dev/ready-after.db: 60s}',
+    );
+    const first = load({ namespace: 'copy' });
+    await cluster.waitFor(sets('copy'), 'db', () => true);
+    await expect(load({ namespace: 'copy' })).rejects.toThrow('another restore of copy/db is running');
+    expect((await first).verified).toBe(true);
+  });
+});
