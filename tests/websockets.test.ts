@@ -3,11 +3,13 @@ import { PassThrough, Readable } from 'node:stream';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type ClientOptions, WebSocket } from 'ws';
 import type { ApiServer } from '../src/apiserver/server.ts';
+import { systemClock } from '../src/base/clock.ts';
 import { systemRandom } from '../src/base/random.ts';
-import { execIn } from '../src/client/http-exec.ts';
+import { HttpClient } from '../src/client/http.ts';
 import type { LocalClient } from '../src/client/local.ts';
 import { CONFIG_MAPS, PODS } from '../src/client/resources.ts';
 import { issue } from '../src/cluster/pki/certificate.ts';
+import { doorOf } from '../src/operations/data/index.ts';
 import { testServer } from './support/test-server.ts';
 
 /** Watches and logs as browsers and fabric8 ask for them. */
@@ -68,13 +70,16 @@ describe('a command in a container, for our own client', () => {
   });
   const request = { namespace: 'default', pod: 'p', container: 'c', command: ['echo', 'a b&c'] };
 
+  const execIn = (to, { namespace, pod: name, container, command }) =>
+    doorOf(new HttpClient(to), systemClock, 60_000).exec({ metadata: { namespace, name } }, container, command);
+
   it('gives what it prints', async () => {
-    expect(await execIn(connection(), request, 10_000)).toBe('9');
+    expect(await execIn(connection(), request)).toBe('9');
   });
 
   it('says why there is no answer', async () => {
-    await expect(execIn(connection(), { ...request, pod: 'none' }, 10_000)).rejects.toThrow('pods "none" not found');
-    await expect(execIn({ ...connection(), token: 'nobody' }, request, 10_000)).rejects.toThrow('Unauthorized');
+    await expect(execIn(connection(), { ...request, pod: 'none' })).rejects.toThrow('pods "none" not found');
+    await expect(execIn({ ...connection(), token: 'nobody' }, request)).rejects.toThrow('Unauthorized');
   });
 });
 

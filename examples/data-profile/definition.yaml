@@ -155,7 +155,7 @@ spec:
                       type: array
                       items: { type: string }
                     log:
-                      description: For a restore to any moment (docs/backups.md); needs recover.
+                      description: For point-in-time recovery (docs/backup-profiles.md); needs recover.
                       type: object
                       required: [mark, save, load]
                       properties:

@@ -3,7 +3,6 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { HttpClient } from './http.ts';
-import { execIn } from './http-exec.ts';
 import { parseKubeconfig } from './kubeconfig.ts';
 import { CONFIG_MAPS, PODS } from './resources.ts';
 
@@ -57,9 +56,7 @@ it.each([{ tokenFile: 'token' }, { exec: { command: 'login' } }])('follows a tok
   expect(
     await new Promise((onEnd) => client.watch(PODS, { resourceVersion: '1' }, { onEvents() {}, onEnd })),
   ).toBeNull();
-  await expect(execIn(connection, { namespace: 'a', pod: 'b', container: 'c', command: [] }, 60_000)).rejects.toThrow(
-    '200',
-  );
+  await expect(client.exec({ namespace: 'a', pod: 'b', container: 'c', command: [] })).rejects.toThrow('200');
   token = 'revoked';
   await expect(client.get(PODS, 'a')).rejects.toMatchObject({ code: 401 });
   expect(sent).toEqual(['1', '2', '2', '3', '3', '3', 'revoked']);

@@ -14,5 +14,5 @@ export type { BackupStore, Draft } from './backup/stores/store.ts';
 export { type CheckOptions, type CheckResult, check, checkManifests } from './check/check.ts';
 export { type OperationContext, OperationError, type Progress } from './context.ts';
 export { type ExplainOptions, explain } from './explain.ts';
-export { type OperatorOptions, runOperator } from './operator/index.ts';
+export { type OperatorOptions, type ReleaseOptions, releaseSets, runOperator } from './operator/index.ts';
 export type { Chain, Finding } from './why/index.ts';

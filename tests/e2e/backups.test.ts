@@ -60,7 +60,7 @@ describe.skipIf(kubectl === undefined)('a backup', () => {
 
   it('is proved by a restore that reads its data, and leaves nothing behind', async () => {
     expect(await perdure.command(['restore', backup(), '--test'])).toMatch(
-      /^verified: it answered after \d+ s \(RTO\), and [1-9]\d* bytes were read/,
+      /^verified: it answered after \d+ s \(RTO\), with all data .*passed +contents/s,
     );
     expect(readFileSync(join(backup(), 'backup.yaml'), 'utf8')).toMatch(/"?verifiedAt"?: /);
     await kube.ok(['wait', '--for=delete', 'namespace', '-l', 'perdure.dev/restore-test', '--timeout=200s']);
@@ -73,7 +73,7 @@ describe.skipIf(kubectl === undefined)('a backup', () => {
     expect(path).toContain(`${elsewhere()}/${SET}-`);
     const [moment, place] = [new Date(Date.now() + 60_000).toISOString(), ['--key-file', key, '-n', 'again']];
     expect(await perdure.command(['restore', `${elsewhere()}/${SET}`, '--at', moment, ...place])).toMatch(
-      /, with all data until \S+Z, \d+\w* before \S+Z and \d+s ago/,
+      /, with all data until \S+Z, \d+\w* before \S+Z and \w+ before the restore/,
     );
     const again = new Kube(kubectl!, perdure.kubeconfig, 'again');
     await again.ok(['rollout', 'status', `sts/${SET}`, '--timeout=200s']);
@@ -86,7 +86,7 @@ describe.skipIf(kubectl === undefined)('a backup', () => {
   it('is written over nothing, and not used when it is damaged', async () => {
     await expect(perdure.command(['restore', backup()])).rejects.toThrow(`default has statefulset ${SET}, pvc`);
     appendFileSync(join(backup(), 'data'), 'x');
-    await expect(perdure.command(['restore', backup(), '-n', 'other'])).rejects.toThrow('its data are damaged');
+    await expect(perdure.command(['restore', backup(), '-n', 'other'])).rejects.toThrow('is corrupt');
     expect(await kube.ok(['get', 'namespaces', '-o', 'name'])).not.toContain('other');
   });
 
@@ -94,8 +94,8 @@ describe.skipIf(kubectl === undefined)('a backup', () => {
     const examples = join(root, 'examples', 'backups');
     await perdure.up('-f', join(examples, 'backups.yaml'), '-f', join(examples, 'cluster-access.yaml'));
     for (const [job, says] of [
-      ['backup', /^\/backups\/ledger-store-\d+t\d+z: \d+ bytes/],
-      ['restore-test', /^verified: it answered after \d+ s \(RTO\), and [1-9]/],
+      ['backup', /^\/backups\/ledger-store-\d+t\d+z: \d+ bytes/m],
+      ['restore-test', /^verified: it answered after \d+ s \(RTO\)/m],
     ] as const) {
       await kube.ok(['create', 'job', `--from=cronjob/${job}`, job]);
       await kube.ok(['wait', '--for=condition=Complete', `job/${job}`, '--timeout=200s']);

@@ -50,7 +50,7 @@ const PLACES: readonly (readonly [RegExp, string])[] = [
   [/--at \S+/g, '--at $(date -u +%FT%TZ)'],
   [/^export AWS_.*/gm, ''],
   // A set that is there is never written over.
-  [/^perdure restore (?!.*--test).*?(-n \w+)?(?= *#|$)/gm, 'kubectl delete sts/db pvc/data-db-0 $1 && $&'],
+  [/^perdure restore (?!.*--(?:test|dry-run)).*?(-n \w+)?(?= *#|$)/gm, 'kubectl delete sts/db pvc/data-db-0 $1 && $&'],
 ];
 
 /** What the pages speak of. */

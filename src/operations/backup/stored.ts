@@ -9,9 +9,6 @@ import { type Backup, type TestStatus, withoutObjects } from './format.ts';
 import { Digest } from './stores/digest.ts';
 import { type BackupStore, DESCRIPTION } from './stores/store.ts';
 
-/** The store does not hold what was written. */
-export class CorruptBackup extends OperationError {}
-
 /** As it was before any test. */
 function asSaved({ status, ...rest }: Backup): Backup {
   const { verifiedAt: _, verifiedBy: __, restoreSeconds: ___, testFailedAt: ____, ...saved } = status;
@@ -74,7 +71,7 @@ export async function openBackup(store: BackupStore, name: string, keyFile: stri
       const { status } = readable;
       if (sha256 === status.sha256) return;
       const what = bytes === status.bytes ? 'SHA-256 mismatch' : `${bytes} bytes instead of ${status.bytes}`;
-      throw new CorruptBackup(`${address} is corrupt: ${what} in ${dataFileOf(readable)}`);
+      throw new OperationError(`${address} is corrupt: ${what} in ${dataFileOf(readable)}`);
     }
     return {
       ...{ store, address, stored },

@@ -15,7 +15,7 @@ const SOON_MS = 5 * 60_000;
 const LOG_LINES = 5;
 
 /** Thrown by a condition that will never hold. */
-export class Hopeless extends OperationError {}
+class Hopeless extends OperationError {}
 
 /** Polls until a condition holds. Other errors are retried, and the last one is reported when time is up. */
 export async function until(
@@ -47,7 +47,7 @@ export const untilGone = (context: Context, target: Target, name: string, within
     withinMs,
   );
 
-export interface PodWait {
+interface PodWait {
   readonly namespace: string;
   readonly name: string;
   /** Its StatefulSet, which knows why a pod is missing. */
