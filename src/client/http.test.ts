@@ -41,7 +41,7 @@ it('sends what a deletion asks for', async () => {
 it.each([{ tokenFile: 'token' }, { exec: { command: 'login' } }])('follows a token that rotates: %j', async (user) => {
   let token = '1';
   const sent: string[] = [];
-  const { client, connection } = await served(
+  const { client } = await served(
     ({ headers: { authorization = '' } }, response) => {
       sent.push(authorization.replace('Bearer ', ''));
       if (sent.at(-1) === token && token !== 'revoked') response.end('{}');

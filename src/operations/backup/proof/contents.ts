@@ -43,9 +43,9 @@ export function compareCounts(expected: readonly Counted[], restored: readonly C
       result: 'unknown',
       detail: 'the source changed too much during the copy to say what the backup must hold',
     };
-  const exact = required.filter(({ name, count }) => count === null || count === found.get(name)).length;
-  const rest = exact === required.length ? '' : `; ${required.length - exact} within what writes during the copy allow`;
+  const differing = required.filter(({ name, count }) => count !== null && count !== found.get(name)).length;
   const total = required.reduce((sum, { name }) => sum + (found.get(name) ?? 0), 0);
+  const rest = differing === 0 ? '' : `; ${differing} not as counted after the copy, but none below its minimum`;
   return { result: 'passed', detail: `${counted(required.length, 'object')} with ${total} rows or keys${rest}` };
 }
 

@@ -92,6 +92,11 @@ it("loads as the member, after its init containers, and cannot write to a volume
   expect(container).not.toHaveProperty('args');
 });
 
+it('mounts no configuration over the files that it loads', () => {
+  const storage = storageFor({ locations: [{ role: 'data', path: '/etc', volume: 'data' }] });
+  expect(JSON.stringify(loaderPod({ set: db, profile, storage }).spec.containers)).not.toContain('/etc/db');
+});
+
 it("loads an emptyDir in the member's own pod", () => {
   const { metadata, spec } = loaderPod({ set: db, profile, storage: storageFor(on('cache')) });
   const names = (containers) => containers.map(({ name }) => name);

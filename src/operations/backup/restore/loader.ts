@@ -1,6 +1,7 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import { containerFor } from '../../data/index.ts';
 import type { Container, StatefulSet } from '../../why/observed.ts';
+import { isWithin } from '../proof/survey.ts';
 import { volumesOf } from '../proof/volumes.ts';
 import { firstMember } from './storage.ts';
 import type { Target } from './target.ts';
@@ -39,9 +40,11 @@ function asMember(set: StatefulSet, container: Container): Container {
 function loaderContainer({ set, profile, storage }: Loading): object {
   const { image, imagePullPolicy, env, envFrom, resources, securityContext, workingDir, volumeMounts, volumeDevices } =
     asMember(set, containerFor(set, profile)!);
-  const mounts = (volumeMounts ?? []).map((mount) =>
-    storage.writable.includes(mount.name) ? mount : { ...mount, readOnly: true },
-  );
+  const mounts = (volumeMounts ?? []).flatMap((mount) => {
+    if (storage.writable.includes(mount.name)) return mount;
+    // A configuration file that is mounted into the data directory is in the backup too, and could not be unpacked.
+    return storage.dataPaths.some((path) => isWithin(mount.mountPath, path)) ? [] : { ...mount, readOnly: true };
+  });
   return {
     ...{ name: LOADER, image, imagePullPolicy, env, envFrom, resources, securityContext, workingDir, volumeDevices },
     command: ['sh', '-c', WAIT],

@@ -97,7 +97,7 @@ export async function checkPlace(
   for (const secret of namesNeeded(set, { optional: false }).secrets)
     if (!saved.has(secret) && (await find(SECRETS, secret)) === null)
       throw new OperationError(
-        `it needs Secret ${secret}, which is not in the backup. Nothing was changed. Create it in ${namespace}, or back up with --with-secrets.`,
+        `it needs Secret ${secret}, which is not in the backup. Nothing was changed. Back up with --with-secrets, or create it in the target namespace (for a test, that of --test-in).`,
       );
 }
 

@@ -15,6 +15,8 @@ export interface Storage {
   readonly laterClaims: readonly KubeObject[];
   /** Names of the volumes that start empty, and that the loader may write to. */
   readonly writable: readonly string[];
+  /** Where the loader writes, if the backup says. */
+  readonly dataPaths: readonly string[];
   /** Data is on a volume that ends with its pod, so it is loaded in the first member's own pod. */
   readonly loadsInMember: boolean;
   /** Claims that the backup does not describe. */
@@ -95,6 +97,7 @@ export function storageOf(
         return kind === 'template' || kind === 'scratch' || (kind === 'claim' && data.includes(each.name));
       })
       .map(({ name }) => name),
+    dataPaths: backup.status.inventory?.locations?.map(({ path }) => path) ?? [],
     loadsInMember: data.some(isScratch),
     guessed: [...dataClaims, ...otherClaims].filter((name) => find(name) === undefined),
   };

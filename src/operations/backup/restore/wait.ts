@@ -1,4 +1,4 @@
-import { humanDuration } from '../../../base/time.ts';
+import { humanDuration, parseTime } from '../../../base/time.ts';
 import type { Target } from '../../../client/client.ts';
 import { EVENTS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -13,6 +13,8 @@ const POLL_MS = 500;
 /** For what the control plane does by itself. */
 const SOON_MS = 5 * 60_000;
 const LOG_LINES = 5;
+/** Claims are created just before their pod. */
+const CLAIMS_FIRST_MS = 5000;
 
 /** Thrown by a condition that will never hold. */
 class Hopeless extends OperationError {}
@@ -61,12 +63,21 @@ interface PodWait {
 const claimsOf = (pod: Pod | null): readonly string[] =>
   (pod?.spec.volumes ?? []).flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
 
-async function eventsOf({ client }: Context, { namespace, name }: PodWait, pod: Pod): Promise<readonly string[]> {
-  const { items } = await client.list<KubeObject>({ ...EVENTS, namespace }).catch(() => ({ items: [] }));
+/** The reasons of the events about a pod and its claims, without those of an earlier restore; null if they cannot be read. */
+async function eventsOf(
+  { client }: Context,
+  { namespace, name }: PodWait,
+  pod: Pod,
+): Promise<readonly string[] | null> {
+  const list = await client.list<KubeObject>({ ...EVENTS, namespace }).catch(() => null);
   const names = [name, ...claimsOf(pod)];
-  return items
-    .filter((each) => names.includes((each.involvedObject as { name: string }).name))
-    .map(({ reason }) => String(reason));
+  const since = parseTime(pod.metadata.creationTimestamp) - CLAIMS_FIRST_MS;
+  const isRecent = ({ lastTimestamp, eventTime }: KubeObject): boolean =>
+    !(parseTime(String(lastTimestamp ?? eventTime)) < since);
+  const own = list?.items.filter(
+    (each) => names.includes((each.involvedObject as { name: string }).name) && isRecent(each),
+  );
+  return own?.map(({ reason }) => String(reason)) ?? null;
 }
 
 /** The cause as `perdure why` finds it, the end of the log, and what to do about a volume. */
@@ -112,8 +123,11 @@ export async function untilPod(context: Context, wait: PodWait): Promise<void> {
     const pod = (await client.get({ ...PODS, namespace }, name).catch(nullIfMissing)) as Pod | null;
     if (pod !== null && wait.holds(pod)) return true;
     const now = clock.monotonic();
-    const isDue = now - unblockedAt > patienceMs;
-    const found = stateOf(pod, pod !== null && isDue ? await eventsOf(context, wait, pod) : []);
+    const isLate = now - unblockedAt > patienceMs;
+    const events = pod !== null && isLate ? await eventsOf(context, wait, pod) : [];
+    // Without events, a slow provisioner looks like a missing one.
+    const isDue = isLate && (events !== null || now - unblockedAt > SOON_MS);
+    const found = stateOf(pod, events ?? []);
     if (found.state === 'starting') unblockedAt = now;
     if (found.state === 'failed' || (found.state === 'blocked' && isDue) || now - began > withinMs)
       throw new Hopeless(await explained(context, wait, pod, found));

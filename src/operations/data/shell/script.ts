@@ -18,8 +18,7 @@ export const assign = (name: string, text: string): string => `${name}='${text.r
  * is a subshell that outlives all others, writes nothing, and exits with 0 or 1. No `||` may follow it: a shell ignores
  * `set -e` on the left of that operator.
  */
-const supervised = (script: string): string =>
-  `(trap : HUP INT PIPE TERM; (\n${script}\n); [ $? = 0 ]); [ $? = 0 ]`;
+const supervised = (script: string): string => `(trap : HUP INT PIPE TERM; (\n${script}\n); [ $? = 0 ]); [ $? = 0 ]`;
 
 /** A command of shell scripts, one after the other, with `args` as `$1` and so on. */
 export const shell = (scripts: readonly string[], ...args: readonly string[]): readonly string[] => [

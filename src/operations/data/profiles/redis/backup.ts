@@ -6,6 +6,7 @@ import finish from './finish.sh?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
 import { LOGIN } from './login.ts';
 import read from './read.sh?raw' with { type: 'text' };
+import save from './save.sh?raw' with { type: 'text' };
 import survey from './survey.sh?raw' with { type: 'text' };
 import target from './target.sh?raw' with { type: 'text' };
 
@@ -27,7 +28,7 @@ export const redisBackup: BackupProfile = {
   // Before version 7 a server that starts from an RDB file counts from 0, and so does any that starts from an AOF.
   keepsPosition: false,
   survey: inServer(survey),
-  save: inServer('cli --rdb -'),
+  save: inServer(save),
   count: inServer(count, '{state}'),
   load: onFiles(load),
   finish: onFiles(...LOGIN, finish),

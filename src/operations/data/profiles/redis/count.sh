@@ -3,6 +3,7 @@
 # to the offset, which bounds how many of today's keys the copy may lack. Keys with an expiry may be gone by the time of a restore.
 before=$1 keyspace='' offset=0 present=0 loaded=0
 info=$(cli INFO | tr -d '\r')
+case $info in *'# Keyspace'*) ;; *) echo "INFO failed: $info" >&2; exit 1 ;; esac
 for line in $info; do
   case $line in
     master_repl_offset:*) offset=${line#*:} ;;

@@ -1,0 +1,126 @@
+import { createHash } from 'node:crypto';
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { hasPostgres } from '../e2e/support/postgres.ts';
+import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
+import { backUp, psqlIn, restore } from './support/commands.ts';
+import { fromConda, imagesOf } from './support/releases.ts';
+
+const redis = fromConda('redis-server=7.4.0', 'redis-server');
+
+const set = (name: string, container: object): string =>
+  JSON.stringify({
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: { name },
+    spec: {
+      selector: { matchLabels: { app: name } },
+      template: {
+        metadata: { labels: { app: name } },
+        spec: { containers: [{ name, volumeMounts: [{ name: 'data', mountPath: '/data' }], ...container }] },
+      },
+      volumeClaimTemplates: [
+        {
+          metadata: { name: 'data' },
+          spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+        },
+      ],
+    },
+  });
+
+/** Each check of a restore fails when what it looks at is wrong. */
+describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the checks of a restore', () => {
+  let home: string;
+  let cluster: Cluster;
+  const saved: Record<string, string> = {};
+  const sql = (text: string) => psqlIn(cluster.kube, 'pg-0', text);
+  const cli = (...words: string[]) => cluster.kube.ok(['exec', 'cache-0', '--', 'redis-cli', ...words]);
+  const test = (path: string, ...args: string[]) => restore(cluster.kube, path, '--test', ...args);
+  const sha256 = (bytes: Buffer) => createHash('sha256').update(bytes).digest('hex');
+
+  /** A copy of a backup that is wrong, with checksums that are right: as if the source had sent it so. */
+  function forged(name: string, { text = '', from = '', to = '' }): string {
+    const path = mkdtempSync(join(home, 'forged-'));
+    cpSync(saved[name]!, path, { recursive: true });
+    const data = readFileSync(join(path, 'data'));
+    const before = sha256(data);
+    if (text !== '') data[data.indexOf(text)]! ^= 1;
+    writeFileSync(join(path, 'data'), data);
+    const description = readFileSync(join(path, 'backup.yaml'), 'utf8');
+    writeFileSync(join(path, 'backup.yaml'), description.replaceAll(before, sha256(data)).replace(from, to));
+    return path;
+  }
+
+  beforeAll(async () => {
+    home = mkdtempSync(join(tmpdir(), 'perdure-checks-'));
+    cluster = await startCluster({ images: imagesOf('checks', { 'redis:7.4.0': redis! }) });
+    const pg = set('pg', {
+      image: 'postgres',
+      env: Object.entries({ POSTGRES_PASSWORD: 'secret', PGDATA: '/data/pg' }).map(([name, value]) => ({
+        name,
+        value,
+      })),
+      readinessProbe: { exec: { command: ['pg_isready'] }, periodSeconds: 1, timeoutSeconds: 9 },
+    });
+    const cache = set('cache', {
+      image: 'redis:7.4.0',
+      args: '--dir /data --appendonly yes --repl-diskless-sync no'.split(' '),
+      readinessProbe: { tcpSocket: { port: 6379 }, periodSeconds: 1 },
+    });
+    await cluster.kube.ok(['apply', '-f', '-'], { input: pg + cache });
+    for (const name of ['pg', 'cache']) await cluster.kube.ok(['rollout', 'status', `sts/${name}`]);
+    await sql(
+      "create table t (id int primary key, note text); insert into t select generate_series(1, 1000), 'a-known-value'",
+    );
+    await cli('-n', '3', 'MSET', 'a', 'a-known-value', 'b', '2');
+    for (const name of ['pg', 'cache'])
+      saved[name] = (await backUp(cluster.kube, `sts/${name}`, join(home, 'store'))).path;
+  });
+  afterAll(async () => {
+    await cluster?.remove();
+    rmSync(home, { recursive: true, force: true });
+  });
+
+  it.for([
+    ['pg', { text: 'a-known-value' }, /check pg_verifybackup failed: .*checksum mismatch/],
+    ['pg', { from: 'atLeast: 1000', to: 'atLeast: 1001' }, /postgres\.public\.t has 1000, expected at least 1001/],
+    ['cache', { text: 'a-known-value' }, /check redis-check-rdb failed/],
+    ['cache', { from: 'name: db3', to: 'name: db4' }, /db4 \(keys without expiry\) is missing/],
+  ] as const)('%s with %j', async ([name, fault, message]) => {
+    const path = forged(name, fault);
+    await expect(test(path)).rejects.toThrow(message);
+    expect(readFileSync(join(path, 'backup.yaml'), 'utf8')).not.toContain('verifiedAt');
+  });
+
+  it("runs the user's queries", async () => {
+    const queries = (...all: string[]) => all.flatMap((query) => ['--query', query]);
+    await expect(
+      test(saved.pg!, ...queries('select count(*) = 1000 from t', 'select count(*) = 7 from t', 'table nope')),
+    ).rejects.toThrow(
+      /perdure: check query failed: select count\(\*\) = 7 from t returned f\ncheck query failed: .*"nope" does not exist/,
+    );
+    await expect(test(saved.cache!, '--database', '3', ...queries('EXISTS a', 'EXISTS c', 'NOPE'))).rejects.toThrow(
+      /perdure: check query failed: EXISTS c returned 0\ncheck query failed: \(error\)/,
+    );
+  });
+
+  it('finds an index that lacks entries', async () => {
+    await sql(`update pg_index set indisready = false where indexrelid = 't_pkey'::regclass; insert into t values (0);
+      update pg_index set indisready = true where indexrelid = 't_pkey'::regclass`);
+    const { path } = await backUp(cluster.kube, 'sts/pg', join(home, 'store'));
+    await expect(test(path)).rejects.toThrow(/check amcheck failed: .*lacks matching index tuple/);
+  });
+
+  it('takes no snapshot that Redis began before the backup', async () => {
+    await cli('CONFIG', 'SET', 'rdb-key-save-delay', '3000000');
+    const earlier = cli('--rdb', '/tmp/earlier.rdb');
+    await expect.poll(() => cli('INFO', 'persistence'), { timeout: 60_000 }).toContain('rdb_bgsave_in_progress:1');
+    await cli('CONFIG', 'SET', 'rdb-key-save-delay', '0');
+    await cli('SET', 'late', 'written-last');
+    const { path } = await backUp(cluster.kube, 'sts/cache', join(home, 'store'));
+    await earlier;
+    expect(readFileSync(join(path, 'data')).includes('written-last')).toBe(true);
+  });
+});
