@@ -14,7 +14,8 @@ walk() (
     for location; do
       case $location in "$name") continue 2 ;; "$name"/*) walk "$name" "$@"; continue 2 ;; esac
     done
-    if [ -d "$name" ]; then [ "${name##*/}" != lost+found ] && [ -n "$(ls -A "$name" 2>&1)" ] || continue
+    if [ -d "$name" ]; then
+      if [ "${name##*/}" = lost+found ] || [ -z "$(ls -A "$name" 2>&1)" ]; then continue; fi
     elif [ ! -f "$name" ]; then continue; fi
     printf '%s\n' "$name"
   done

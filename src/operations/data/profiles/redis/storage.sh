@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Prints persistent:true or persistent:false, or neither if that is unknown, and directory=PATH.
 
 # Prints "=VALUE", or nothing if CONFIG is disabled or the setting does not exist.
