@@ -225,3 +225,24 @@ it('asks a metadata service only when a variable says so', async () => {
   });
   expect([...keys]).toEqual(['profile', 'static', 'instance', 'pod']);
 });
+
+it.each([100, data.length])('leaves another backup with the same name alone (%i bytes)', async (bytes) => {
+  const { store, requests } = await storeWith(
+    ({ headers }, response) => headers['if-none-match'] === '*' && refuse(response, 412, 'PreconditionFailed'),
+  );
+  const draft = await store.begin('db-1');
+  await expect(draft.write('data', Readable.from([data.subarray(0, bytes)]))).rejects.toThrow(
+    'another backup has this name',
+  );
+  requests.length = 0;
+  await draft.discard();
+  expect(requests).toEqual([]);
+});
+
+it('writes to a store that has no conditional writes', async () => {
+  const { store, parts } = await storeWith(
+    ({ headers }, response) => 'if-none-match' in headers && refuse(response, 501, 'NotImplemented'),
+  );
+  await upload(store);
+  expect(Buffer.concat(parts).equals(data)).toBe(true);
+});

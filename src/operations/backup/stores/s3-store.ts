@@ -76,18 +76,15 @@ export class S3Store implements BackupStore {
     const written: string[] = [];
     const fixed = this.#partBytes;
     return {
-      write: (file, content, expectedBytes) => {
+      write: async (file, content, expectedBytes) => {
+        const sizes = fixed === undefined ? partSizes(expectedBytes) : () => fixed;
+        await uploadObject(this.#bucket, this.#key(name, file), content, sizes);
         written.push(file);
-        return uploadObject(
-          this.#bucket,
-          this.#key(name, file),
-          content,
-          fixed === undefined ? partSizes(expectedBytes) : () => fixed,
-        );
       },
       read: (file) => this.read(name, file),
       finish: (description) => this.replace(name, DESCRIPTION, description),
-      discard: () => this.remove(name, [DESCRIPTION, ...written]),
+      // If nothing was written, whatever has this name belongs to another backup.
+      discard: () => this.remove(name, written.length === 0 ? [] : [DESCRIPTION, ...written]),
     };
   }
 

@@ -16,12 +16,30 @@ const ABORT_MS = 10_000;
 
 const withChecksum = (Body: Buffer) => ({ Body, ContentMD5: createHash('md5').update(Body).digest('base64') });
 
-export async function putObject(bucket: Bucket, Key: string, body: Buffer): Promise<void> {
-  const input = { Bucket: bucket.name, Key, ...withChecksum(body) };
-  await bucket.call(Key, (client) => client.send(new PutObjectCommand(input)));
+/** Two backups that start in the same second have the same name; the second must not replace the first one's data. */
+async function unlessItExists(send: (condition: { readonly IfNoneMatch?: string }) => Promise<unknown>): Promise<void> {
+  await send({ IfNoneMatch: '*' }).catch((error: Error) => {
+    // Some S3-compatible stores have no conditional writes.
+    if (error.name === 'NotImplemented') return send({});
+    throw error.name === 'PreconditionFailed'
+      ? new Error('another backup has this name; run the command again')
+      : error;
+  });
 }
 
-/** Stores a stream of unknown length, sending one part while the next fills. A failure leaves no unfinished upload. */
+const putOf = (bucket: Bucket, Key: string, body: Buffer) => ({ Bucket: bucket.name, Key, ...withChecksum(body) });
+
+export async function putObject(bucket: Bucket, Key: string, body: Buffer): Promise<void> {
+  await bucket.call(Key, (client) => client.send(new PutObjectCommand(putOf(bucket, Key, body))));
+}
+
+function createObject(bucket: Bucket, Key: string, body: Buffer): Promise<void> {
+  return bucket.call(Key, (client) =>
+    unlessItExists((condition) => client.send(new PutObjectCommand({ ...putOf(bucket, Key, body), ...condition }))),
+  );
+}
+
+/** Creates an object from a stream of unknown length, sending one part while the next fills. A failure leaves no unfinished upload. */
 export async function uploadObject(
   bucket: Bucket,
   Key: string,
@@ -32,7 +50,7 @@ export async function uploadObject(
   let sending = Promise.resolve();
   try {
     for await (const { bytes, isLast } of partsOf(content, sizeOf)) {
-      if (upload === undefined && isLast) return await putObject(bucket, Key, bytes);
+      if (upload === undefined && isLast) return await createObject(bucket, Key, bytes);
       upload ??= await MultipartUpload.begin(bucket, Key);
       await sending;
       sending = upload.add(bytes);
@@ -85,7 +103,10 @@ class MultipartUpload {
     const { Bucket, Key } = this.#id;
     await this.#bucket.call(Key, async (client) => {
       try {
-        await client.send(new CompleteMultipartUploadCommand({ ...this.#id, MultipartUpload: { Parts: this.#parts } }));
+        const input = { ...this.#id, MultipartUpload: { Parts: this.#parts } };
+        await unlessItExists((condition) =>
+          client.send(new CompleteMultipartUploadCommand({ ...input, ...condition })),
+        );
       } catch (error) {
         // An earlier attempt may have succeeded, and its response been lost.
         if ((error as Error).name !== 'NoSuchUpload') throw error;
