@@ -314,3 +314,41 @@ describe('an interrupted restore', () => {
     expect((await first).verified).toBe(true);
   });
 });
+
+describe('server-side apply after a restore', () => {
+  const applyAsHelm = async (objects: ReturnType<typeof manifests>, namespace: string) => {
+    for (const object of objects) {
+      const resource = object.kind === 'Service' ? resources.SERVICES : resources.STATEFUL_SETS;
+      await cluster.client.patch({ ...resource, namespace }, 'db', 'apply', object, undefined, {
+        fieldManager: 'helm',
+      });
+    }
+  };
+  beforeEach(async () => {
+    await applyAsHelm(manifests({ annotations: { changed: '1', removed: '1' } }), 'default');
+    await ready('default');
+    (await cluster.pod('db-0').rows()).push(...ROWS);
+    await save();
+  });
+  async function upgrade(namespace: string): Promise<void> {
+    const [service, set] = manifests({ annotations: { changed: '2' } });
+    service.spec.selector = { app: 'other' };
+    set.spec.replicas = 3;
+    await applyAsHelm([service, set], namespace);
+    const { metadata, spec } = await cluster.client.get(sets(namespace), 'db');
+    expect(spec.template.metadata.annotations).toEqual({ changed: '2' });
+    expect(metadata.annotations).not.toHaveProperty(['perdure.dev/managed-fields']);
+  }
+
+  it('changes and removes fields without a conflict', async () => {
+    await load({ namespace: 'copy' });
+    await upgrade('copy');
+  });
+
+  it('does so too for an object that was there before the restore', async () => {
+    await cluster.client.create(resources.NAMESPACES, { metadata: { name: 'copy' } });
+    await applyAsHelm(manifests().slice(0, 1), 'copy');
+    await load({ namespace: 'copy' });
+    await upgrade('copy');
+  });
+});

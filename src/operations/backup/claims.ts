@@ -1,5 +1,4 @@
 import { compareQuantity } from '../../base/quantity.ts';
-import { asWritten } from '../../client/manifests/index.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { StatefulSet } from '../why/observed.ts';
 import { kindOf, templateNames, volumesOf } from './proof/volumes.ts';
@@ -31,7 +30,6 @@ export function namedClaimsOf(set: StatefulSet, claims: readonly KubeObject[]): 
   const named = volumesOf(set, '').filter((volume) => kindOf(set, volume) === 'claim');
   return claims
     .filter(({ metadata }) => named.some((volume) => volume.persistentVolumeClaim?.claimName === metadata.name))
-    .map(asWritten)
     .map(({ spec: { volumeName: _, selector: __, dataSource: ___, dataSourceRef: ____, ...spec }, ...claim }) => ({
       ...claim,
       spec,

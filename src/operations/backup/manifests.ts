@@ -18,6 +18,7 @@ import { DATA_PROFILES } from '../data/profile.ts';
 import { AT_REST, DATA_POLICIES, LET_GO_ANNOTATION, PARTITION_ANNOTATION } from '../policy/policy.ts';
 import type { Container, Pod, StatefulSet } from '../why/observed.ts';
 import { claimSizesOf, namedClaimsOf, RESTORE_ANNOTATION } from './claims.ts';
+import { withManagersOf } from './field-managers.ts';
 
 const ROLES = { ...CLUSTER_ROLES, resource: 'roles' };
 const ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'rolebindings' };
@@ -138,7 +139,8 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
     ownPartitionLeftOut(set, policies.length > 0),
     ...policies,
   ];
-  return { manifests: objects.map(asWritten).map(placeless), unread, claimSizes: claimSizesOf(typed, claims) };
+  const manifests = objects.map((object) => withManagersOf(object, placeless(asWritten(object))));
+  return { manifests, unread, claimSizes: claimSizesOf(typed, claims) };
 }
 
 /** Also where its whole kind is: that is answered without a reason. */

@@ -30,7 +30,7 @@ import { until } from './wait.ts';
 export const TEST_OF_LABEL = 'perdure.dev/restore-test-of';
 /** Other workloads may depend on these. Like cluster-scoped objects, they are left as they are if they exist. */
 const SHARED = ['ServiceAccount', 'Role', 'RoleBinding', 'NetworkPolicy'];
-const fieldManager = 'perdure-restore';
+export const FIELD_MANAGER = 'perdure-restore';
 
 interface Placed {
   readonly target: ApiTarget;
@@ -128,7 +128,7 @@ export async function prepare(run: Run): Promise<void> {
       if (isShared && exists) continue;
       // A rollback deletes only what is marked, so an object that was there before survives a real restore.
       const applied = exists && !test ? object : marked(run, object);
-      await client.patch(where, name, 'apply', applied, undefined, { fieldManager, force: true });
+      await client.patch(where, name, 'apply', applied, undefined, { fieldManager: FIELD_MANAGER, force: true });
     } catch (error) {
       const text = `${object.kind} ${name} was refused: ${(error as Error).message}`;
       // A user who may not grant permissions can restore where an administrator has.
@@ -147,7 +147,7 @@ export async function applyPolicy({ client, warn }: Context, { namespace, object
   const targets = { DataProfile: DATA_PROFILES, DataPolicy: { ...DATA_POLICIES, namespace } };
   for (const [kind, target] of Object.entries(targets))
     for (const object of objects.filter((each) => each.kind === kind))
-      await client.create(target, object, { fieldManager }).catch((error: unknown) => {
+      await client.create(target, object, { fieldManager: FIELD_MANAGER }).catch((error: unknown) => {
         if (isStatus(error, 'AlreadyExists')) return;
         const why = isMissing(error) ? 'its CRD is not installed' : (error as Error).message;
         warn(`${kind} ${object.metadata.name} was not restored: ${why}`);

@@ -10,6 +10,7 @@ import { type Member, memberOf } from '../transfer/member.ts';
 import { loaderOf, locationsOf, stopLoader } from './load.ts';
 import { LOADED_FILE, LOADER, memberLabels } from './loader.ts';
 import { applyPolicy } from './place.ts';
+import { releaseFields } from './release-fields.ts';
 import { create, type Run } from './run.ts';
 import { firstMember } from './storage.ts';
 import { claimIn } from './target.ts';
@@ -109,4 +110,5 @@ export async function startOthers(run: Run): Promise<void> {
   if (replicas > 1 && (await client.get<KubeObject>(sets, name)).spec.replicas === 1)
     await client.patch(sets, name, 'merge', { spec: { replicas } });
   await applyPolicy(context, target);
+  await releaseFields(context, target, run.journal.state.token);
 }

@@ -6,6 +6,7 @@ import { type DataProfile, PROFILES, profilesIn } from '../../data/index.ts';
 import { profileOf } from '../../data/profile.ts';
 import type { StatefulSet } from '../../why/observed.ts';
 import { setApart } from '../apart.ts';
+import { type FieldManagers, recordedManagers, withoutManagers } from '../field-managers.ts';
 import { nullIfMissing } from '../manifests.ts';
 import type { StoredBackup } from '../stored.ts';
 import { type Storage, storageOf } from './storage.ts';
@@ -33,6 +34,7 @@ export interface Target {
   /** Where they differ from the backup. */
   readonly changed: readonly string[];
   readonly storage: Storage;
+  readonly fieldManagers: FieldManagers;
 }
 
 /** With all claims in this class, and without the classes that they had. */
@@ -53,7 +55,8 @@ export async function targetOf(
 ): Promise<Target> {
   const { client } = context;
   const { metadata, spec } = stored.backup;
-  let saved = stored.manifests;
+  const fieldManagers = recordedManagers(stored.manifests);
+  let saved: readonly KubeObject[] = stored.manifests.map(withoutManagers);
   if (storageClass !== undefined) {
     const found = await client
       .get<KubeObject>(STORAGE_CLASSES, storageClass)
@@ -82,7 +85,7 @@ export async function targetOf(
   const isClaim = ({ kind }: KubeObject): boolean => kind === 'PersistentVolumeClaim';
   const storage = storageOf(set, profile, stored.backup, objects.filter(isClaim), storageClass);
   const rest = objects.filter((object) => object !== found && !isClaim(object));
-  return { namespace, test, profile, commands, set, changed, storage, objects: rest };
+  return { namespace, test, profile, commands, set, changed, storage, fieldManagers, objects: rest };
 }
 
 export async function checkSetAside(context: Context, namespace: string): Promise<void> {

@@ -1,0 +1,47 @@
+import type { Target as ApiTarget } from '../../../client/client.ts';
+import { targetOf } from '../../../client/target-of.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { isStatus } from '../../../schema/status.ts';
+import type { Context } from '../../context.ts';
+import { DATA_PROFILES } from '../../data/profile.ts';
+import { DATA_POLICIES } from '../../policy/policy.ts';
+import { managersOf } from '../field-managers.ts';
+import { isMissing } from '../manifests.ts';
+import { FIELD_MANAGER } from './place.ts';
+import { isMarked } from './run.ts';
+import type { Target } from './target.ts';
+
+/**
+ * Returns the fields of the restored objects to the clients that managed them at the source. Otherwise the next server-side apply by
+ * Helm or a GitOps controller conflicts with the restore, and does not remove what a new chart no longer has.
+ */
+export async function releaseFields({ client, warn }: Context, target: Target, token: string): Promise<void> {
+  const { namespace, objects, set, storage, fieldManagers } = target;
+  const custom = new Map<string, ApiTarget>([
+    ['DataProfile', DATA_PROFILES],
+    ['DataPolicy', { ...DATA_POLICIES, namespace }],
+  ]);
+  for (const object of [...objects, ...storage.newClaims, ...storage.otherClaims, set as unknown as KubeObject]) {
+    const {
+      kind = '',
+      metadata: { name = '' },
+    } = object;
+    const where = custom.get(kind) ?? targetOf({ ...object, metadata: { namespace } });
+    if (where === null) continue;
+    // What may not be read was not restored either.
+    const live = await client.get<KubeObject>(where, name).catch((error: unknown) => {
+      if (isMissing(error) || isStatus(error, 'Forbidden')) return null;
+      throw error;
+    });
+    if (live === null) continue;
+    const others = managersOf(live).filter(({ manager }) => manager !== FIELD_MANAGER);
+    const isCreated = isMarked(live, token);
+    if (!isCreated && others.length === managersOf(live).length) continue;
+    // An object that was there before keeps the managers that it has.
+    const managedFields = isCreated || others.length === 0 ? (fieldManagers.get(`${kind}/${name}`) ?? []) : others;
+    if (managedFields.length === 0) continue;
+    await client
+      .patch(where, name, 'merge', { metadata: { managedFields } })
+      .catch((error: Error) => warn(`a server-side apply of ${kind} ${name} may report conflicts: ${error.message}`));
+  }
+}
