@@ -12,6 +12,8 @@ import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
 import { backUp, psqlIn, restore, type Saved } from './support/commands.ts';
 
 const KEY = 'AGE-SECRET-KEY-1EGTZVFFV20835NWYV6270LXYVK2VKNX2MMDKWYKLMGR48UAWX40Q2P2LM0';
+/** Tells Bitnami's image that its init scripts have run. */
+const MARKER = '/data/.user_scripts_initialized';
 
 /** As many run it: started as root, set up on the command line, with an archive. Its segments are small, so pieces span several. */
 const DB = `
@@ -73,6 +75,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
     ({ kube } = cluster);
     await kube.ok(['apply', '-f', '-', '-f', join(root, 'examples/backups/definitions.yaml')], { input: DB });
     await kube.ok(['rollout', 'status', 'sts/db']);
+    await kube.ok(['exec', 'db-0', '--', 'touch', MARKER]);
     await sql(`create table ledger (n serial, pad text); alter table ledger alter pad set storage external;
       create subscription orders connection 'host=/nowhere' publication orders with (connect = false); alter subscription orders enable`);
   });
@@ -100,6 +103,13 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
     const restored = await restore(within('moment'), `${store}/db`, '--at', await committed(157));
     expect(await rows(within('moment'))).toBe('157|157');
     expect(restored).toMatchObject({ rpoSeconds: 0, rpoFrom: 'time', logPieces: 2 });
+  });
+
+  it('restores the file that keeps init scripts from running again', async () => {
+    await within('moment').ok(['exec', 'db-0', '--', 'test', '-f', MARKER]);
+    expect(base.status).toMatchObject({
+      inventory: { saved: expect.arrayContaining([expect.stringContaining('volume data')]) },
+    });
   });
 
   it('restores all that the store has, and leaves archive, publisher and log of the source alone', async () => {

@@ -5,7 +5,7 @@ empty() { for name in "$2"/* "$2"/.[!.]*; do [ "$name" = "$2/lost+found" ] || rm
 create() {
   # The server's user has to pass through the directories above.
   (umask 022; mkdir -p "${2%/*}/")
-  mkdir -p "$2"
+  if [ "$1" = marker ]; then : >"$2"; else mkdir -p "$2"; fi
   case $1 in tablespace-*) mkdir -p "$PGDATA/pg_tblspc"; ln -s "$2" "$PGDATA/pg_tblspc/${1#*-}" ;; esac
 }
 own() { chown -R "$(stat -c %u:%g "$PGDATA/PG_VERSION")" "$2" 2>/dev/null || :; }
