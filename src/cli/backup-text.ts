@@ -36,7 +36,7 @@ export function backupLines(result: BackupResult): readonly string[] {
     summary,
     ...(objectCount === undefined
       ? []
-      : [`The source held ${counted(objectCount, 'object')} with ${total} rows or keys.`]),
+      : [`Counted for the restore check: ${counted(objectCount, 'object')} with ${total} rows or keys.`]),
     ...omissionLines('Not saved:', inventory.notSaved),
     `Not restored yet. To test it: perdure restore ${shellQuote(path)} --test`,
     ...deleted.map((each) => `deleted ${each}`),

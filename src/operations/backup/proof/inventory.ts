@@ -52,7 +52,8 @@ function missingOf({ pod, container, survey }: Source, { name }: Volume): string
   }
   const paths = listed(mounts.map(({ mountPath }) => mountPath));
   if (survey === null) return `unknown: the profile has no survey to say how much of ${paths} it saves`;
-  if (!survey.data.some(({ volume }) => volume === name)) return `${paths} is not part of the database's backup`;
+  if (!survey.data.some(({ volume }) => volume === name))
+    return `${paths} ${mounts.length > 1 ? 'are' : 'is'} not part of the database's backup`;
   const others = survey.others.filter(({ volume }) => volume === name).map(({ path }) => path);
   if (others.length > 0) return `only the database's files are saved, not ${listed(others, 8)}`;
   const isPartial = mounts.every(({ subPath, subPathExpr }) => subPath || subPathExpr);
