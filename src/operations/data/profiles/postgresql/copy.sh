@@ -19,18 +19,29 @@ entry() {
 # The header has room for seven octal digits; load.sh sets the owner anyway.
 uid=$(($(stat -c %u PG_VERSION) % 2097152)) gid=$(($(stat -c %g PG_VERSION) % 2097152)) now=$(date +%s)
 
+# A file that changes or vanishes meanwhile is no error: replaying the WAL repairs it.
+archive() {
+  if tar --version 2>/dev/null | grep -q GNU; then
+    tar -cf - -b1 --warning=no-file-changed --warning=no-file-removed "$@" || [ $? = 1 ]
+    return
+  fi
+  # BusyBox exits with 1 after any error, and prints its last message only if it has finished the archive.
+  { errors=$(tar -cf - "$@" 2>&1 >&5) && return; } 5>&1
+  finished='tar: error exit delayed from previous errors'
+  [ "$(printf '%s\n' "$errors" | grep -v ': No such file or directory$')" = "$finished" ] || { echo "$errors" >&2; return 1; }
+}
+
 files() {
   set --
   for name in * .[!.]* pg_tblspc/*/PG_*; do
     case " $EMPTY postmaster.pid postmaster.opts backup_label backup_manifest tablespace_map lost+found " in *" $name "*) continue ;; esac
     if [ -e "$name" ] || [ -L "$name" ]; then set -- "$@" "./$name"; fi
   done
-  # GNU tar exits with 1 if a file changed or vanished, which replaying the WAL repairs.
-  changed=0
-  if tar --version 2>/dev/null | grep -q GNU; then changed=1; set -- -b1 --warning=no-file-changed --warning=no-file-removed "$@"; fi
+  # The server deletes these when it starts. Some builds of BusyBox cannot leave them out.
+  if tar --help 2>&1 | grep -q -e --exclude; then set -- --exclude='pgsql_tmp*' --exclude='pg_internal.init*' "$@"; fi
   # head removes the two blocks that end an archive.
   { failed=$({
-    { tar -cf - --exclude='pgsql_tmp*' --exclude='pg_internal.init*' "$@" || [ $? = $changed ] || echo tar >&4; } | head -c -1024 >&3 || echo head
+    { archive "$@" || echo tar >&4; } | head -c -1024 >&3 || echo head
   } 4>&1); } 3>&1
   [ -z "$failed" ]
 }

@@ -13,7 +13,8 @@ umask 077
 each empty
 each create
 cd "$PGDATA" || exit 1
-tar -xhf -
+# Before version 15, pg_basebackup does not fill the last block of its archive, and BusyBox tar rejects that.
+{ cat; head -c 1024 /dev/zero; } | tar -xhf -
 wal=$(location wal)
 if [ "${wal:-$PGDATA/pg_wal}" != "$PGDATA/pg_wal" ]; then
   mv pg_wal/* "$wal/"
