@@ -33,9 +33,16 @@ function combine({ dimensions, conflicts }, trait: string, seed: string): string
   return traits;
 }
 
+/** Combinations that once failed. Every seed has them. */
+const REGRESSIONS = [
+  'pg13+busybox+no-replication-line+ddl+recycled-wal',
+  'redis7+config-command-disabled+rdb-other-names',
+  'valkey+busybox+config-command-disabled+aof-other-names+password-in-config-file',
+];
+
 /** One set-up with all defaults, one for each trait and one for each refusal. The releases take turns. */
 export function matrix(seed: string): string[] {
-  return [POSTGRES, REDIS].flatMap((database) => {
+  const drawn = [POSTGRES, REDIS].flatMap((database) => {
     const releases = Object.keys(database.releases);
     const combined = database.dimensions.flatMap(Object.keys).map((trait) => combine(database, trait, seed));
     const first = draw(releases.length, seed);
@@ -43,4 +50,5 @@ export function matrix(seed: string): string[] {
       [releases[(first + i) % releases.length], ...traits].join('+'),
     );
   });
+  return [...drawn, ...REGRESSIONS];
 }

@@ -1,19 +1,37 @@
 # shellcheck shell=sh disable=SC2154
 case $server in *_mode:cluster*) echo 'this profile cannot back up a Redis Cluster' >&2; exit 1 ;; esac
 field() { printf '%s\n' "$1" | tr -d '\r' | sed -n "s/^$2://p"; }
-# setting NAME DEFAULT: CONFIG may be disabled.
-setting() { value=$(cli CONFIG GET "$1" 2>/dev/null | sed -n 2p); printf '%s\n' "${value:-$2}"; }
-directory=$(setting dir "$(readlink "/proc/$(field "$server" process_id)/cwd")")
-[ -n "$directory" ] || { echo 'cannot find the data directory: CONFIG GET is disabled' >&2; exit 1; }
+configuration=$(field "$server" config_file)
+# setting NAME [ARGUMENT]: where CONFIG is disabled, the value from the command line, or else from the configuration file.
+setting() {
+  value=$(cli CONFIG GET "$1" 2>/dev/null | sed -n 2p)
+  : "${value:=${2:-}}"
+  [ -n "$value" ] || [ ! -r "$configuration" ] ||
+    value=$(sed -n "s/^ *$1  *[\"']\{0,1\}\([^\"']*\).*/\1/p" "$configuration" | tail -n 1)
+  printf '%s\n' "$value"
+}
+# Without CAP_SYS_PTRACE, only the server's own user may read its working directory.
+working_directory() {
+  process=/proc/$(field "$server" process_id)
+  readlink "$process/cwd" && return
+  owner=$(stat -c %u:%g "$process")
+  gosu "$owner" readlink "$process/cwd" || su-exec "$owner" readlink "$process/cwd" ||
+    setpriv --reuid "${owner%:*}" --regid "${owner#*:}" --clear-groups readlink "$process/cwd"
+}
+directory=$(cli CONFIG GET dir 2>/dev/null | sed -n 2p)
+[ -n "$directory" ] || directory=$(working_directory 2>/dev/null) ||
+  { echo 'cannot find the data directory: CONFIG GET is disabled' >&2; exit 1; }
 directory=${directory%/}
-row data rdb "$directory/$(setting dbfilename dump.rdb)"
-row data aof "$directory/$(setting appendfilename appendonly.aof)"
-row data aof-directory "$directory/$(setting appenddirname appendonlydir)"
+rdb=$(setting dbfilename "${PERDURE_RDB:-}")
+aof=$(setting appendfilename "${PERDURE_AOF:-}")
+aofDirectory=$(setting appenddirname "${PERDURE_AOF_DIRECTORY:-}")
+row data rdb "$directory/${rdb:-dump.rdb}"
+row data aof "$directory/${aof:-appendonly.aof}"
+row data aof-directory "$directory/${aofDirectory:-appendonlydir}"
 row state "$(field "$(cli INFO replication)" master_repl_offset)"
 row bytes "$(field "$(cli INFO memory)" used_memory)"
-configuration=$(field "$server" config_file)
 [ -z "$configuration" ] || row uses 'configuration file' "$configuration"
-acl=$(setting aclfile '')
+acl=$(setting aclfile)
 case $acl in
   /*) row uses 'ACL file' "$acl" ;;
   ?*) row uses 'ACL file' "$directory/$acl" ;;
