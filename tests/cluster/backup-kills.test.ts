@@ -16,7 +16,6 @@ import { inventory, namesOf, strayFiles } from './support/leftovers.ts';
 import { type Engine, POSTGRESQL, REDIS, shell, snapshotOf, startStandalone } from './support/standalone.ts';
 import { randomFor, runTrials } from './support/trials.ts';
 
-const WORKERS = Number(process.env.PERDURE_WORKERS ?? 3);
 const COMMANDS = ['backup', 'restore', 'restore --test'] as const;
 const SIGNALS = ['SIGKILL', 'SIGTERM', 'SIGINT'] as const;
 /** For what ends by itself once the command has exited: a terminating pod, a process whose stream was closed. */
@@ -126,34 +125,40 @@ function expectNone(what: string, found: readonly string[]) {
 type Durations = Partial<Record<Command, number>>;
 
 async function runToEnd(source: Source, command: Command, durations: Durations) {
-  const started = performance.now();
-  await perdureOk(...source.args(command));
-  durations[command] = performance.now() - started;
+  const { code, output, ms } = await perdure(...source.args(command));
+  expect(code, output).toBe(0);
+  durations[command] = ms;
   await source.expectClean({ isRestored: command === 'restore' });
 }
 
 /** Returns null if the command finished before the signal took effect. */
-async function killAndRepeat(source: Source, command: Command, signal: string, afterMs: number) {
+async function killAndRepeat(source: Source, command: Command, signal: string, fraction: number, durations: Durations) {
   const isRestored = command === 'restore';
+  const afterMs = fraction * durations[command];
   const { child, done } = startPerdure(...source.args(command));
   const timer = setTimeout(() => child.kill(signal), afterMs);
   const first = await done;
   clearTimeout(timer);
   try {
     if (first.code === 0) {
+      durations[command] = first.ms;
       await source.expectClean({ isRestored });
       return null;
     }
     expect(child.killed, 'the command failed before the signal').toBe(true);
-    if (signal === 'SIGKILL') await source.expectUntouched();
+    // Once the StatefulSet exists, clients may have written to it: restore keeps it and says so (docs/restore.md).
+    const keptSet = isRestored && first.output.includes('is left with one member');
+    if (keptSet) await kubeIn(source.target).ok(['get', 'sts', source.name]);
+    if (signal === 'SIGKILL' || keptSet) await source.expectUntouched();
     else await source.expectClean({ isRestored: false });
 
     const second = await perdure(...source.args(command));
     // Killed between its last step and its exit: restore never overwrites, and the data must be there.
     const wasComplete = isRestored && signal === 'SIGKILL' && /already/.test(second.output) && second.code !== 0;
     if (second.code !== 0 && !wasComplete) throw new Error(`the second run failed: ${second.output}`);
+    if (signal !== 'SIGKILL' && !keptSet) durations[command] = second.ms;
     await source.expectClean({ isRestored });
-    return `${command}, ${signal}${wasComplete ? ', already complete' : ''}`;
+    return `${command}, ${signal}${wasComplete ? ', already complete' : ''}${keptSet ? ', kept the StatefulSet' : ''}`;
   } catch (error) {
     await source.deleteLeftovers();
     throw new Error(
@@ -184,24 +189,21 @@ it.concurrent.for([POSTGRESQL, REDIS])(
   'a killed backup or restore of $name harms nothing, leaves nothing, and can be run again',
   { timeout: 3_600_000 },
   async (engine, { onTestFinished }) => {
-    const sources = Array.from({ length: WORKERS }, (_, worker) => new Source(engine, worker));
+    const sources = COMMANDS.map((_, worker) => new Source(engine, worker));
     onTestFinished(() => Promise.all(sources.map((source) => source.remove())));
     await Promise.all(sources.map((source) => source.start()));
     const durations: Durations = {};
     await Promise.all(
-      sources.map(async (source, worker) => {
-        for (const command of COMMANDS.filter((_, index) => index % WORKERS === worker))
-          await source.withTarget(() => runToEnd(source, command, durations));
-      }),
+      COMMANDS.map((command, index) => sources[index].withTarget(() => runToEnd(sources[index], command, durations))),
     );
-    console.log(`${engine.name}, milliseconds without a kill:`, durations);
 
     const { failures } = await runTrials(`kills of ${engine.name}`, sources, async (source, index) => {
       const command = COMMANDS[index % 3];
       const signal = SIGNALS[Math.floor(index / 3) % 3];
-      // A signal that comes too late is not a kill, so the trial is repeated with an earlier one.
-      for (let afterMs = randomFor('kill', engine.name, index)() * durations[command]; ; afterMs *= 0.7) {
-        const outcome = await source.withTarget(() => killAndRepeat(source, command, signal, afterMs));
+      const random = randomFor('kill', engine.name, index);
+      // A signal that comes too late is not a kill, so the trial is repeated.
+      for (;;) {
+        const outcome = await source.withTarget(() => killAndRepeat(source, command, signal, random(), durations));
         if (outcome !== null) return outcome;
       }
     });

@@ -39,9 +39,17 @@ export async function newNamespace(name: string) {
 
 /** Starts the built command. `done` never rejects. */
 export function startPerdure(...args: string[]) {
+  const started = performance.now();
   const child = spawn(process.execPath, [join(root, 'bin/perdure'), ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
   const done = Promise.all([once(child, 'exit'), text(child.stdout), text(child.stderr)]).then(
-    ([[code, signal], stdout, stderr]) => ({ code, signal, stdout, stderr, output: `${stderr}${stdout}`.trim() }),
+    ([[code, signal], stdout, stderr]) => ({
+      code,
+      signal,
+      stdout,
+      stderr,
+      ms: performance.now() - started,
+      output: `${stderr}${stdout}`.trim(),
+    }),
   );
   return { child, done };
 }

@@ -28,6 +28,7 @@ export async function runTrials<W>(
       const index = next++;
       try {
         const outcome = await trial(worker, index);
+        console.log(`${name}, trial ${index}: ${outcome}`);
         outcomes[outcome] = (outcomes[outcome] ?? 0) + 1;
       } catch (error) {
         failures.push(`trial ${index}: ${error.message}`);
