@@ -74,7 +74,10 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     await sql(
       "create table t (id int primary key, note text); insert into t select generate_series(1, 1000), 'a-known-value'",
     );
-    await cli('-n', '3', 'MSET', 'a', 'a-known-value', 'b', '2');
+    // An automatic ANALYZE is a transaction, after which the source would not count as idle.
+    await sql('alter system set autovacuum = off; select pg_reload_conf()');
+    await cli('-n', '3', 'MSET', 'a', 'a-known-value', 'b', '2', 'c1', '', 'c2', '', 'c3', '', 'c4', '');
+    await cli('SET', 'session', '1', 'EX', '86400');
     for (const name of ['pg', 'cache'])
       saved[name] = (await backUp(cluster.kube, `sts/${name}`, join(home, 'store'))).path;
   });
@@ -86,6 +89,12 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
   it.for([
     ['pg', { text: 'a-known-value' }, /check pg_verifybackup failed: .*checksum mismatch/],
     ['pg', { from: 'atLeast: 1000', to: 'atLeast: 1001' }, /postgres\.public\.t has 1000, expected at least 1001/],
+    ['pg', { from: 'atLeast: 1000', to: 'atLeast: 999' }, /has 1000, expected exactly 999/],
+    [
+      'cache',
+      { from: /(with an expiry\s+count: 1\s+atLeast:) \S+/, to: '$1 2' },
+      /keys with an expiry has 1, expected/,
+    ],
     ['cache', { text: 'a-known-value' }, /check redis-check-rdb failed/],
     ['cache', { from: 'name: db3', to: 'name: db4' }, /db4 \(keys without expiry\) is missing/],
   ] as const)('%s with %j', async ([name, fault, message]) => {

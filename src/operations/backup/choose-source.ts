@@ -16,7 +16,10 @@ export function chooseSource(members: readonly MemberFacts[]): Choice {
   const [leader] = leaders;
   const mayPass = unknown.length > 0;
   if (members.length === 0) return { refusal: 'no member is running', mayPass };
-  if (leader === undefined) return { refusal: `no leader was found (${members.map(stateOf).join('; ')})`, mayPass };
+  if (leader === undefined) {
+    const hint = mayPass ? '' : '; if they replicate from another StatefulSet, back up that one';
+    return { refusal: `no leader was found (${members.map(stateOf).join('; ')})${hint}`, mayPass };
+  }
   if (leaders.length > 1)
     return { refusal: `${leaders.map(({ name }) => name).join(' and ')} each report being the leader`, mayPass };
   const later = members.find(({ term }) => (term ?? 0) > (leader.term ?? 0));

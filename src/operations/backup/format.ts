@@ -102,6 +102,8 @@ export interface Counted {
   readonly count: number | null;
   /** How many the backup must hold, given the writes during the copy; null if it may lack the object. */
   readonly atLeast: number | null;
+  /** Nothing was written during the copy, so the backup holds exactly `count`. */
+  readonly exact?: true;
 }
 
 export interface Reading extends Measured {

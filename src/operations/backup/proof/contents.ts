@@ -12,11 +12,11 @@ const MAX_OBJECTS = 5000;
 
 const numberOf = (text: string | undefined): number | null => (/^\d+$/.test(text ?? '') ? Number(text) : null);
 
-/** Rows of `NAME [COUNT [AT-LEAST]]`; of two with one name the later counts. */
+/** Rows of `NAME [COUNT [AT-LEAST [exact]]]`; of two with one name the later counts. */
 export function countedIn(rows: readonly (readonly string[])[]): readonly Counted[] {
-  const entries = rows.map(([name = '', count, atLeast = count ?? '0']): [string, Counted] => [
+  const entries = rows.map(([name = '', count, atLeast = count ?? '0', exact]): [string, Counted] => [
     name,
-    { name, count: numberOf(count), atLeast: numberOf(atLeast) },
+    { name, count: numberOf(count), atLeast: numberOf(atLeast), ...(exact === 'exact' && { exact: true as const }) },
   ]);
   return [...new Map(entries).values()];
 }
@@ -27,17 +27,21 @@ export function contentsOf(all: readonly Counted[]): Contents {
   return { objectCount: all.length, total, objects: all.filter((each) => largest.has(each)) };
 }
 
-/** A restored database must have every object that is expected, with at least as many rows or keys. */
-export function compareCounts(expected: readonly Counted[], restored: readonly Counted[]): Outcome {
+/**
+ * A restored database must have every object that is expected, with at least as many rows or keys. If it has had no clients, it must
+ * not have more than an idle source had either.
+ */
+export function compareCounts(expected: readonly Counted[], restored: readonly Counted[], hasClients = true): Outcome {
   const found = new Map(restored.map((each) => [each.name, each.count]));
   const required = expected.filter(({ atLeast }) => atLeast !== null);
-  const shortfalls = required.flatMap(({ name, atLeast }) => {
+  const problems = required.flatMap(({ name, atLeast, exact }) => {
     const count = found.get(name);
     if (count === undefined) return `${name} is missing`;
     if (count === null) return atLeast === 0 ? [] : `${name} cannot be counted`;
+    if (exact && !hasClients && count > atLeast!) return `${name} has ${count}, expected exactly ${atLeast}`;
     return count < atLeast! ? `${name} has ${count}, expected at least ${atLeast}` : [];
   });
-  if (shortfalls.length > 0) return { result: 'failed', detail: listed(shortfalls, 5) };
+  if (problems.length > 0) return { result: 'failed', detail: listed(problems, 5) };
   if (required.length === 0 && expected.length > 0)
     return {
       result: 'unknown',

@@ -19,6 +19,17 @@ describe('counts', () => {
     expect(compareCounts(source, counts(...restored)).result).toBe(result);
   });
 
+  it('may exceed those of an idle source only if clients could have written', () => {
+    const results = [true, false].map(
+      (hasClients) => compareCounts(counts('t 1 1 exact'), counts('t 2'), hasClients).result,
+    );
+    expect([...results, compareCounts(counts('t 1 1'), counts('t 2'), false).result]).toEqual([
+      'passed',
+      'failed',
+      'passed',
+    ]);
+  });
+
   it('prove nothing if writes during the copy could explain any loss', () => {
     expect(compareCounts(counts('cache 7 -'), []).result).toBe('unknown');
   });

@@ -103,7 +103,7 @@ async function contents(run: Run, member: Member): Promise<Outcome> {
   if (count !== undefined && (recorded?.objects !== undefined || promised.length > 0)) {
     const restored = countedIn(rowsOf(await member.text(count, { state: '' })));
     const ofFile = compareCounts(promised, restored);
-    const ofSource = compareCounts(recorded?.objects ?? [], restored);
+    const ofSource = compareCounts(recorded?.objects ?? [], restored, !target.test);
     if (ofFile.result === 'failed') return ofFile;
     const isFileOnly = promised.length > 0 && (recorded?.objects === undefined || ofSource.result === 'unknown');
     return isFileOnly ? passed('the database holds what the file does; not compared with the source') : ofSource;

@@ -11,6 +11,8 @@ select format('select coalesce(array_agg(c.oid), ''{}'') as tables from pg_class
   where datname = current_database() and c.oid >= 16384 and relkind in (''r'', ''m'') and relpersistence = ''p'' and relispopulated
   and %s and %s and %s', format(:'old', 'c'), format(:'old', 'n'), format(:'old', 'd')) as listing \gset
 :listing \gset
-select format('select %L', name), format('select %L, count(*), count(*) filter (where %s) from only %s t', name, format(:'old', 't'), relation)
+select format('select %L', name), format(
+    'select %L, count(*), count(*) filter (where %s), case txid_current_snapshot()::text when %L then ''exact'' end from only %s t',
+    name, format(:'old', 't'), :'before', relation)
 from unnest(:'tables'::regclass[]) relation,
   regexp_replace(format('%I.%s', current_database(), relation), '[[:cntrl:]]', '?', 'g') name \gexec

@@ -1,28 +1,38 @@
 # shellcheck shell=sh
 # Runs after the copy; $1 is the replication offset from before it. Each key that was created since then added at least 7 bytes
-# to the offset, which bounds how many of today's keys the copy may lack. Keys with an expiry may be gone by the time of a restore.
-before=$1 keyspace='' offset=0 present=0 loaded=0
+# to the offset, which bounds how many of today's keys the copy may lack. A restored server is asked without an offset.
+before=$1 keyspace='' offset=0 all=0 volatile=0 gone=0 dropped=''
 info=$(cli INFO | tr -d '\r')
 case $info in *'# Keyspace'*) ;; *) echo "INFO failed: $info" >&2; exit 1 ;; esac
 for line in $info; do
   case $line in
     master_repl_offset:*) offset=${line#*:} ;;
-    expired_keys:*) present=$((present + ${line#*:})) ;;
-    rdb_last_load_keys_loaded:* | rdb_last_load_keys_expired:*) loaded=$((loaded + ${line#*:})) ;;
+    expired_keys:* | evicted_keys:*) gone=$((gone + ${line#*:})) ;;
+    rdb_last_load_keys_expired:*) dropped=${line#*:} ;;
     db[0-9]*:keys=*) keyspace="$keyspace $line" ;;
   esac
 done
 [ "$offset" -ge "${before:=$offset}" ] || before=0
+# counted NAME COUNT [exact]
+counted() {
+  least=$(($2 - (offset - before) / 7))
+  if [ "$least" -le 0 ]; then row "$1" "$2" -
+  elif [ "$offset" = "$before" ]; then row "$1" "$2" "$least" "${3:-}"
+  else row "$1" "$2" "$least"; fi
+}
 for line in $keyspace; do
   keys=${line#*keys=} expiring=${line#*expires=}
   keys=${keys%%,*} expiring=${expiring%%,*}
-  lasting=$((keys - expiring)) present=$((present + keys)) all=$((${all:-0} + keys - expiring))
-  least=$((lasting - (offset - before) / 7))
-  [ "$least" -gt 0 ] || least=-
-  row "${line%%:*} (keys without expiry)" "$lasting" "$least"
+  all=$((all + keys - expiring)) volatile=$((volatile + expiring))
+  counted "${line%%:*} (keys without expiry)" $((keys - expiring)) exact
 done
-# Only a restored server is asked without an offset. check-rdb.sh says what these two must be.
-if [ -z "$1" ]; then
-  row 'keys without expiry in the RDB file' "${all:-0}"
-  row 'keys loaded from the RDB file' $((loaded > present ? loaded : present))
+if [ -n "$1" ]; then
+  # Before version 7 a restored server does not say how many keys had expired when it loaded them.
+  [ -z "$dropped" ] || [ $volatile = 0 ] || counted 'keys with an expiry' $volatile
+else
+  volatile=$((volatile + gone + ${dropped:-0}))
+  row 'keys with an expiry' $volatile
+  # check-rdb.sh says what these two must be.
+  row 'keys without expiry in the RDB file' $all
+  row 'keys loaded from the RDB file' $((all + volatile))
 fi
