@@ -39,6 +39,7 @@ export function registerCheck(program: Command): void {
       several,
     )
     .option('-n, --namespace <namespace>', 'only this one; for manifests: where objects go that name none')
+    .addOption(new Option('-A, --all-namespaces', 'all namespaces, which is the default').conflicts('namespace'))
     .option('--context <context>', 'check the cluster of this context of your kubeconfig')
     .option(
       '--kubeconfig <file>',
@@ -129,7 +130,7 @@ const placeOfManifest = ({ file, source, line = 1 }: Manifest): Place => ({ file
 
 async function inCluster(names: readonly string[], options: CheckOptions, dataDirNamed: boolean): Promise<Checked> {
   const operations = await import('../operations/check/index.ts');
-  const { client, kubectl } = await reach({ ...options, output: 'text', dataDirNamed });
+  const { client, kubectl } = await reach({ ...options, output: 'text', dataDirNamed }, { reads: true });
   try {
     return { ...(await operations.check({ ...options, names }, { client })), placeOf: () => undefined, kubectl };
   } finally {

@@ -50,6 +50,12 @@ export function withCommon(command: Command): Command {
     .addOption(new Option('-o, --output <format>', 'how to print').choices(['text', 'json']).default('text'));
 }
 
+/** Keeps a released flag working, unlisted, as another name of an option. */
+export function withOldSpelling(command: Command, flags: string, current: string): Command {
+  const old = new Option(flags).hideHelp();
+  return command.addOption(old).on(`option:${old.name()}`, (value) => command.emit(`option:${current}`, value));
+}
+
 /** Whether the data directory was named by an option or a variable, and is not merely the usual one. */
 export function isDataDirNamed(command: Command): boolean {
   return process.env.PERDURE_DATA_DIR !== undefined || command.getOptionValueSource('dataDir') === 'cli';

@@ -2,6 +2,7 @@ import { Command } from 'commander';
 import { leave } from '../store/backends/leave.ts';
 import { registerBackup } from './backup.ts';
 import { registerCheck } from './check.ts';
+import { registerCompletion } from './completion.ts';
 import { registerDown } from './down.ts';
 import { registerEnv } from './env.ts';
 import { registerEnvtest } from './envtest.ts';
@@ -35,6 +36,7 @@ for (const register of [
   registerOperator,
   registerBackup,
   registerRestore,
+  registerCompletion,
 ])
   register(program);
 

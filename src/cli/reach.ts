@@ -35,25 +35,33 @@ export async function reachFromPod(): Promise<Reached | null> {
 }
 
 /**
- * The cluster of a kubeconfig, or the Perdure on the data directory, or where none is named and none runs that of the pod.
- * Throws UserError with what to name instead.
+ * The cluster that the options or `$KUBECONFIG` name; else the local Perdure; else, in a pod, that pod's cluster. A command that only
+ * `reads` goes on to kubectl's current context if there is no local cluster, and says so. One that writes never does.
+ * @throws UserError with what to name instead
  */
-export async function reach(options: ReachOptions): Promise<Reached> {
-  if (!isNamed(options) && dataDirectory(options).running() === null) {
-    const own = await reachFromPod();
-    if (own !== null) return own;
-  }
+export async function reach(options: ReachOptions, { reads = false } = {}): Promise<Reached> {
+  const isUndecided = !isNamed(options) && dataDirectory(options).running() === null;
+  const inPod = isUndecided ? await reachFromPod() : null;
+  if (inPod !== null) return inPod;
   const [{ HttpClient }, { kubeconfigPaths, loadKubeconfig }] = await Promise.all([
     import('../client/http.ts'),
     import('../client/kubeconfig-files.ts'),
   ]);
-  const { paths, kubectl } = kubeconfigsOf(options, kubeconfigPaths());
+  const usual = kubeconfigPaths();
+  const hasOnlyKubectls =
+    isUndecided && !existsSync(dataDirectory(options).kubeconfig) && usual.some((path) => existsSync(path));
+  if (hasOnlyKubectls && !reads)
+    throw new UserError(
+      'there is no local Perdure, and this command makes changes. Name the cluster with --context ("kubectl config get-contexts" lists them), or start one with "perdure up".',
+    );
+  const { paths, kubectl } = hasOnlyKubectls ? { paths: usual, kubectl: 'kubectl' } : kubeconfigsOf(options, usual);
   if (!paths.some((path) => existsSync(path))) throw new UserError(`there is no kubeconfig at ${paths.join(' or ')}.`);
   try {
     const connection = await loadKubeconfig({
       paths,
       ...(options.context === undefined ? {} : { context: options.context }),
     });
+    if (hasOnlyKubectls) process.stderr.write(`Using kubectl's current context: ${connection.server}\n`);
     const own = dataDirOf(paths);
     const isUsual = own === dataDirectory(options).path && options.dataDirNamed !== true;
     return {
@@ -75,8 +83,9 @@ function dataDirOf(kubeconfigs: readonly string[]): string | undefined {
   return own && resolve(dirname(own));
 }
 
+/** As `kubectl perdure`, it always means kubectl's cluster. */
 const isAsKubectl = ({ dataDirNamed }: ReachOptions): boolean =>
-  process.env.KUBECONFIG !== undefined && process.env.KUBECONFIG !== '' && !dataDirNamed;
+  !dataDirNamed && (Boolean(process.env.KUBECONFIG) || basename(process.argv[1] ?? '') === 'kubectl-perdure');
 
 const isNamed = (options: ReachOptions): boolean =>
   options.context !== undefined ||

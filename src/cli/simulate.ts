@@ -7,13 +7,14 @@ import { packageDirectory } from '../cluster/package-directory.ts';
 import type { Report } from '../simulator/what-if/report.ts';
 import type { Scenario } from '../simulator/what-if/scenario.ts';
 import type { Stage } from '../simulator/what-if/stage.ts';
-import { type CommonOptions, isDataDirNamed, withCommon } from './common.ts';
+import { type CommonOptions, isDataDirNamed, withCommon, withOldSpelling } from './common.ts';
 import { readManifests } from './manifests.ts';
 import { screenOf, UserError } from './output.ts';
 import { reach } from './reach.ts';
 
 interface SimulateOptions extends CommonOptions {
-  readonly file?: readonly string[];
+  readonly filename?: readonly string[];
+  readonly context?: string;
   readonly fromKubeconfig?: string | true;
   readonly kubeconfig?: string;
   readonly namespace?: string;
@@ -61,11 +62,12 @@ const option = <T>(flags: string, about: string, read: (text: string) => T, fall
   new Option(flags, about).argParser(read).default(fallback, shown);
 
 export function registerSimulate(program: Command): void {
-  withCommon(
+  const command = withCommon(
     program
       .command('simulate')
       .description('play what would happen to StatefulSets, in virtual time; nothing real is touched')
-      .option('-f, --file <path...>', 'files or directories of manifests to begin with (- is standard input)')
+      .option('-f, --filename <path...>', 'start from these files or directories of manifests (- is standard input)')
+      .option('--context <context>', 'start from the objects of this kubeconfig context, which are only read')
       .option(
         '--from-kubeconfig [context]',
         'begin with what a live cluster has, which is only read; without a name that of --kubeconfig, or the Perdure on --data-dir',
@@ -101,6 +103,7 @@ Steps about data: leader POD, lag POD[,POD], catch-up POD[,POD], roll IMAGE form
 Exit status: 0 when everything is as wanted at the end, 2 when something is stuck or writes are lost, 1 for errors.`,
     )
     .action(simulate);
+  withOldSpelling(command, '--file <path...>', 'filename');
 }
 
 async function simulate(options: SimulateOptions, command: Command): Promise<void> {
@@ -169,23 +172,24 @@ async function readScenarioOption(words: readonly string[]): Promise<Scenario> {
 }
 
 async function stageOf(options: SimulateOptions, scenario: Scenario, dataDirNamed: boolean): Promise<Stage> {
-  const { file, fromKubeconfig, nodes, zones } = options;
+  const { filename: file, context, fromKubeconfig = context, nodes, zones } = options;
   if ((file === undefined) === (fromKubeconfig === undefined))
-    throw new UserError(
-      'simulate begins either with manifests (-f PATH) or with a live cluster (--from-kubeconfig CONTEXT).',
-    );
+    throw new UserError('simulate begins either with manifests (-f PATH) or with a live cluster (--context CONTEXT).');
   const { readSnapshot, stageOfManifests, stageOfSnapshot, withMembers } = await import(
     '../simulator/what-if/index.ts'
   );
   if (file !== undefined) return stageOfManifests(await readManifests(file), { count: nodes, zones });
   const { kubeconfig, namespace, allNamespaces } = options;
-  const { client, connection } = await reach({
-    dataDir: options.dataDir,
-    dataDirNamed,
-    output: options.output,
-    ...(kubeconfig === undefined ? {} : { kubeconfig }),
-    ...(typeof fromKubeconfig === 'string' ? { context: fromKubeconfig } : {}),
-  });
+  const { client, connection } = await reach(
+    {
+      dataDir: options.dataDir,
+      dataDirNamed,
+      output: options.output,
+      ...(kubeconfig === undefined ? {} : { kubeconfig }),
+      ...(typeof fromKubeconfig === 'string' ? { context: fromKubeconfig } : {}),
+    },
+    { reads: true },
+  );
   try {
     const wanted = allNamespaces === true ? null : (namespace ?? connection.namespace);
     const { doorOf } = await import('../operations/data/index.ts');

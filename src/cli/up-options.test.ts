@@ -4,7 +4,7 @@ import { clusterOptions, type UpOptions } from './up-options.ts';
 const GIVEN: UpOptions = {
   dataDir: '/tmp/x',
   output: 'text',
-  file: [],
+  filename: [],
   nodes: '3',
   runtime: 'simulated',
   network: 'auto',

@@ -9,7 +9,7 @@ import { UserError } from './output.ts';
 
 /** What commander collects for `up`. */
 export interface UpOptions extends CommonOptions {
-  readonly file: readonly string[];
+  readonly filename: readonly string[];
   readonly nodes: string;
   readonly zones?: string;
   readonly runtime: RuntimeName;
@@ -95,6 +95,7 @@ export function waitLimit({ timeout = DEFAULT_TIMEOUT }: Pick<UpOptions, 'timeou
 const ANY_TIME: ReadonlySet<string> = new Set([
   'dataDir',
   'output',
+  'filename',
   'file',
   'wait',
   'timeout',

@@ -6,7 +6,7 @@ import type { DataDirectory } from '../cluster/data-directory.ts';
 import { shellQuote } from '../operations/why/words.ts';
 import type { KubeObject } from '../schema/object.ts';
 import { leave } from '../store/backends/leave.ts';
-import { dataDirectory, selfName, withCommon } from './common.ts';
+import { dataDirectory, selfName, withCommon, withOldSpelling } from './common.ts';
 import { startDetached } from './detach.ts';
 import { readManifests } from './manifests.ts';
 import { type Output, outputFor, UserError } from './output.ts';
@@ -86,7 +86,7 @@ async function useRunning(
   ignored: readonly string[],
 ): Promise<void> {
   const state = directory.running()!;
-  const manifests = await readManifests(options.file, (text) => output.warn(text));
+  const manifests = await readManifests(options.filename, (text) => output.warn(text));
   const { connect } = await import('../cluster/connect.ts');
   const client = await connect(directory);
   output.line(`Perdure already runs here (pid ${state.pid}).`);
@@ -113,7 +113,7 @@ async function mergeIntoKubeconfig(directory: DataDirectory, output: Output): Pr
 }
 
 async function runInFront(directory: DataDirectory, options: UpOptions, output: Output): Promise<void> {
-  const manifests = await readManifests(options.file, (text) => output.warn(text));
+  const manifests = await readManifests(options.filename, (text) => output.warn(text));
   const { startCluster } = await import('../cluster/cluster.ts');
   const { shrinkHeapInOnePass } = await import('../cluster/heap.ts');
   const cluster = await startCluster(clusterOptions(options), {
@@ -170,8 +170,11 @@ async function runInFront(directory: DataDirectory, options: UpOptions, output: 
 }
 
 export function registerUp(program: Command): void {
-  withCommon(program.command('up').description('start the control plane, apply manifests, stay until Ctrl-C'))
-    .option('-f, --file <path>', 'manifest: a file, a directory, or - for standard input (repeatable)', collect, [])
+  const up = withCommon(
+    program.command('up').description('start the control plane, apply manifests, stay until Ctrl-C'),
+  );
+  withOldSpelling(up, '--file <path>', 'filename')
+    .option('-f, --filename <path>', 'manifest: a file, a directory, or - for standard input (repeatable)', collect, [])
     .option('--nodes <n>', 'how many virtual nodes', '1')
     .option('--zones <a,b,c>', 'zones given to the nodes in turn')
     .addOption(

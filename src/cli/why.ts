@@ -31,7 +31,10 @@ async function why(text: string, options: WhyOptions, command: Command): Promise
     import('../operations/explain.ts'),
     import('../operations/why/index.ts'),
   ]);
-  const { client, connection, kubectl, dataDir } = await reach({ ...options, dataDirNamed: isDataDirNamed(command) });
+  const { client, connection, kubectl, dataDir } = await reach(
+    { ...options, dataDirNamed: isDataDirNamed(command) },
+    { reads: true },
+  );
   try {
     const chain = await explain({ subject: text, namespace: options.namespace ?? connection.namespace }, { client });
     if (options.output === 'json') {

@@ -9,15 +9,48 @@ let project: string;
 const run = (command: string, ...args: string[]) =>
   execFileSync(command, args, { cwd: project, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
 
+/** Runs the README's line that has this flag, on this checkout. */
+function install(flag: string, ...more: string[]): void {
+  const lines = readFileSync(join(repository, 'README.md'), 'utf8').split('\n');
+  const [, ...words] = lines
+    .find((line) => line.startsWith(`npm install ${flag} `))!
+    .split('#')[0]!
+    .trim()
+    .split(' ');
+  run(
+    'npm',
+    ...words.map((word) => (word.startsWith('git+') ? `git+file://${repository}` : word)),
+    '--no-fund',
+    '--no-audit',
+    ...more,
+  );
+}
+
 beforeAll(() => {
   project = mkdtempSync(join(tmpdir(), 'perdure-install-'));
   writeFileSync(join(project, 'package.json'), '{"private":true}');
-  run('npm', 'install', '--no-fund', '--no-audit', '--loglevel=error', `git+file://${repository}`);
+  install('--save-dev');
 }, 300_000);
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
 it('installs from git as a command', () => {
   expect(run('npx', 'perdure', '--version')).toMatch(/^\d+\.\d+\.\d+\n$/);
+});
+
+it('installs globally, with the manual, the chart and the kubectl plug-in', () => {
+  const prefix = join(project, 'global');
+  install('-g', '--prefix', prefix);
+  for (const name of ['perdure', 'kubectl-perdure']) expect(run(join(prefix, 'bin', name), '--version')).toMatch(/^\d/);
+  for (const file of ['docs/restore.md', 'charts/perdure-operator/definitions/data-policy.yaml'])
+    expect(readFileSync(join(prefix, 'lib/node_modules/perdure', file), 'utf8')).toBe(
+      run('git', '-C', repository, 'show', `HEAD:${file}`),
+    );
+});
+
+it('exports the operations', () => {
+  expect(run('node', '-p', "Object.keys(require('perdure/operations')).join()")).toMatch(
+    /backup,.*check,.*explain,.*restore/,
+  );
 });
 
 it.each([
@@ -39,6 +72,7 @@ it('brings types that a strict project can use', () => {
     join(project, 'use.mts'),
     `import { startCluster } from 'perdure/testing';
 import type { Client } from 'perdure/client';
+export { restore, type RestoreResult } from 'perdure/operations';
 export const client: Promise<Client> = startCluster({ nodes: 2 }).then((cluster) => cluster.client);
 // @ts-expect-error: nodes are counted
 void startCluster({ nodes: 'two' });
