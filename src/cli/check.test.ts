@@ -67,6 +67,30 @@ it('says what is wrong with what it was given', async () => {
   await expect(run('-f', file('good.json'), '--context', 'prod')).rejects.toThrow('name one of them');
 });
 
+it.for([
+  ['nothing', () => [], 'has no objects'],
+  ['a misspelled kind', (set) => [{ ...set, kind: 'Statefulset' }], 'write StatefulSet in apps/v1'],
+  ['a kind in the wrong group', (set) => [{ ...set, apiVersion: 'v1' }], 'write StatefulSet in apps/v1'],
+  ['an unknown kind', (set) => [{ ...set, kind: 'StatefullSet' }], 'no kind StatefullSet in apps/v1'],
+  ['an invalid StatefulSet', (set) => [over(set, { spec: { replicas: -1 } })], 'spec.replicas: Invalid value: -1'],
+] as const)('does not pass %s', async ([, change, message]) => {
+  write('wrong.json', change(PRODUCTION.find(({ kind }) => kind === 'StatefulSet')));
+  await expect(run('-f', file('wrong.json'))).rejects.toThrow(message);
+});
+
+it('passes over custom resources and older versions of other kinds', async () => {
+  const others = [
+    'apps.kruise.io/v1beta1 StatefulSet',
+    'autoscaling/v2beta2 HorizontalPodAutoscaler',
+    'extensions/v1beta1 Ingress',
+  ];
+  write(
+    'others.json',
+    others.map((each) => ({ apiVersion: each.split(' ')[0], kind: each.split(' ')[1], metadata: { name: 'a' } })),
+  );
+  expect((await run('-f', file('others.json')))[1]).toBe(0);
+});
+
 it('prints for code hosts and CI servers', async () => {
   const [sarif, status] = await run('-f', file('bad.json'), '-o', 'sarif');
   const log = JSON.parse(sarif);

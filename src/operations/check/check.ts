@@ -1,4 +1,5 @@
 import type { Manifest } from '../../client/manifests/index.ts';
+import type { KubeObject } from '../../schema/object.ts';
 import { askSet } from '../ask-members.ts';
 import {
   type Context,
@@ -10,6 +11,7 @@ import {
 } from '../context.ts';
 import type { DataOfSet } from '../data/index.ts';
 import { type Observed, observeAll, parseSubject, type Subject } from '../why/index.ts';
+import { invalidFields, misspelling } from './refusals.ts';
 import type { Report } from './report.ts';
 import { survey } from './survey.ts';
 import { observedInManifests } from './written.ts';
@@ -86,7 +88,20 @@ export function checkManifests(
   { names = [], namespace }: CheckOptions,
   now: number,
 ): CheckResult {
+  if (manifests.length === 0)
+    throw new OperationError('the input has no objects. Did the command that prints them fail?');
   const observed = observedInManifests(manifests, namespace ?? 'default');
+  for (const manifest of manifests) {
+    const wrong = misspelling(manifest);
+    if (wrong !== null) throw new OperationError(`${manifest.source}: ${wrong}.`);
+  }
+  for (const set of observed.statefulSets) {
+    const invalid = invalidFields(set as unknown as KubeObject);
+    if (invalid.length > 0)
+      throw new OperationError(
+        `the API server would refuse StatefulSet ${set.metadata.name}:\n  ${invalid.join('\n  ')}`,
+      );
+  }
   const { sets, findings, ignored } = survey(observed, now, subjectsOf(names, observed, namespace));
   return { sets, findings, ignored, unseen: [] };
 }
