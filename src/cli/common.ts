@@ -1,3 +1,4 @@
+import type { EventEmitter } from 'node:events';
 import { homedir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
@@ -53,7 +54,10 @@ export function withCommon(command: Command): Command {
 /** Keeps a released flag working, unlisted, as another name of an option. */
 export function withOldSpelling(command: Command, flags: string, current: string): Command {
   const old = new Option(flags).hideHelp();
-  return command.addOption(old).on(`option:${old.name()}`, (value) => command.emit(`option:${current}`, value));
+  // A Command is an EventEmitter, though its types leave out `emit`.
+  return command
+    .addOption(old)
+    .on(`option:${old.name()}`, (value) => (command as unknown as EventEmitter).emit(`option:${current}`, value));
 }
 
 /** Whether the data directory was named by an option or a variable, and is not merely the usual one. */

@@ -10,19 +10,13 @@ const run = (command: string, ...args: string[]) =>
   execFileSync(command, args, { cwd: project, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
 
 /** Runs the README's line that has this flag, on this checkout. */
-function install(flag: string, ...more: string[]): void {
+function install(flag: string, more = ''): void {
   const lines = readFileSync(join(repository, 'README.md'), 'utf8').split('\n');
-  const [, ...words] = lines
-    .find((line) => line.startsWith(`npm install ${flag} `))!
-    .split('#')[0]!
-    .trim()
-    .split(' ');
+  const [command] = lines.find((line) => line.startsWith(`npm install ${flag} `))!.split('#');
   run(
-    'npm',
-    ...words.map((word) => (word.startsWith('git+') ? `git+file://${repository}` : word)),
-    '--no-fund',
-    '--no-audit',
-    ...more,
+    'sh',
+    '-c',
+    `${command!.replace(/git\+https:\S+\.git/, `git+file://${repository}`)} --no-fund --no-audit ${more}`,
   );
 }
 
@@ -39,7 +33,7 @@ it('installs from git as a command', () => {
 
 it('installs globally, with the manual, the chart and the kubectl plug-in', () => {
   const prefix = join(project, 'global');
-  install('-g', '--prefix', prefix);
+  install('-g', `--prefix ${prefix}`);
   for (const name of ['perdure', 'kubectl-perdure']) expect(run(join(prefix, 'bin', name), '--version')).toMatch(/^\d/);
   for (const file of ['docs/restore.md', 'charts/perdure-operator/definitions/data-policy.yaml'])
     expect(readFileSync(join(prefix, 'lib/node_modules/perdure', file), 'utf8')).toBe(
