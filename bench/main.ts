@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import type { Figure, Scenario } from './scenario.ts';
 import { api, list, watch } from './scenarios/api.ts';
+import { backup } from './scenarios/backup.ts';
 import { bringUps, hundred } from './scenarios/bring-up.ts';
 import { coldStart } from './scenarios/cold-start.ts';
 import { idle } from './scenarios/idle.ts';
@@ -27,6 +28,7 @@ const SCENARIOS: readonly Scenario[] = [
   idle,
   idlePolicy,
   imageStarts,
+  backup,
 ];
 const HELP = `usage: npm run bench -- [SCENARIO…] [--server URL --token T | --cert F --key F] [--keep] [--rounds N] [--json]
 
