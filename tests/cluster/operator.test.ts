@@ -1,6 +1,8 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { cluster, deleteNamespace, eventually } from './support/bed.ts';
+import { PODS } from '../../src/client/resources.ts';
+import { client, cluster, deleteNamespace, eventually } from './support/bed.ts';
 import {
+  closeWebhookConnections,
   dropConnections,
   failedWebhookCalls,
   healthyOperators,
@@ -108,18 +110,19 @@ it.for([
 ])('no forced delete of a database leader passes while the node of the %s operator is dead', async (replica, {
   onTestFinished,
 }) => {
-  const pod = (await healthyOperators())[replica];
+  const operators = await healthyOperators();
+  const pod = operators[replica];
+  const survivor = Object.values(operators).find((other) => other !== pod);
   const [before, leaders] = [await forEach(uids), await forEach((db) => db.leader())];
   async function forceDeleteLeaders() {
+    await closeWebhookConnections(survivor);
     const attempts = databases.flatMap((db, index) =>
-      Array.from({ length: 5 }, () => db.kube.try(['delete', 'pod', leaders[index], '--force', '--grace-period=0'])),
+      Array.from({ length: 20 }, () => client.delete(db.in(PODS), leaders[index], { gracePeriodSeconds: 0 })),
     );
-    for (const { stderr } of await Promise.all(attempts))
-      expect(stderr).toMatch(/denied the request|failed calling webhook/);
+    for (const { reason } of await Promise.allSettled(attempts))
+      expect(reason?.message ?? 'admitted').toMatch(/denied the request|failed calling webhook/);
     return attempts.length;
   }
-  // This also gives the API server pooled connections to both replicas.
-  await forceDeleteLeaders();
   const failedBefore = failedWebhookCalls();
   onTestFinished(await powerOff(pod));
   let refused = 0;

@@ -82,3 +82,6 @@ export async function powerOff({ metadata, spec }) {
 /** How many webhook calls of the API server have timed out or failed to connect so far. */
 export const failedWebhookCalls = () =>
   readFileSync(join(state, 'log/apiserver.log'), 'utf8').match(/Failed calling webhook, failing/g)?.length ?? 0;
+
+/** Closes the API server's pooled connections to a replica, so that it has to pick an endpoint again. */
+export const closeWebhookConnections = ({ status }) => run('ss', '--kill', '-t', 'dst', `${status.podIP}:9443`);
