@@ -17,7 +17,7 @@ const GRACE_MS = 15_000;
 const FIRST_PERIOD_MS = 300_000;
 const MAX_LINE_LENGTH = 64 * 1024 * 1024;
 
-export interface WatchOptions {
+interface WatchOptions {
   readonly resourceVersion: string;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;

@@ -16,7 +16,7 @@ import { EXEC_PROTOCOLS, ExecSession } from './http-exec-session.ts';
 import { deleteBody, execPath, listQuery, PATCH_TYPES, pathOf, queryOf, writeQuery } from './http-paths.ts';
 import { readText } from './http-status.ts';
 import { Busy, type HttpRequest, Transport } from './http-transport.ts';
-import { HttpWatch, type WatchOptions } from './http-watch.ts';
+import { HttpWatch } from './http-watch.ts';
 import type { Connection } from './kubeconfig.ts';
 import { PODS } from './resources.ts';
 
@@ -118,7 +118,11 @@ export class HttpClient implements Client, PodExec, PodLogs {
     return answer.kind === 'Status' ? null : answer;
   }
 
-  watch<T extends KubeObject>(target: Target, options: WatchOptions, handlers: WatchHandlers<T>): () => void {
+  watch<T extends KubeObject>(
+    target: Target,
+    options: Parameters<Client['watch']>[1],
+    handlers: WatchHandlers<T>,
+  ): () => void {
     const watch = new HttpWatch(this.#transport, this.#clock, target, options, handlers);
     return () => watch.stop();
   }
