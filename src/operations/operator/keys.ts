@@ -67,7 +67,7 @@ export async function sharedKeys(
     });
     const found: Keys = secret?.data ?? {};
     const certificate = certificateOf(found);
-    // Another's is renewed by whoever made it.
+    // A certificate that the user supplied is theirs to renew.
     if (certificate !== null && certificate.issuer !== `CN=${AUTHORITY}`) {
       if (serves(certificate, hosts, clock.now())) return found;
       throw new OperationError(

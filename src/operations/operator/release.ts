@@ -20,7 +20,7 @@ const isUpdated = ({ metadata, status }: KubeObject): boolean =>
 const isReleasable = (set: KubeObject): boolean => partitionOf(set) === 0 || isUpdated(set);
 
 /**
- * Gives updates back to Kubernetes: without an operator nobody would lower a partition again. Throws OperationError for sets in the
+ * Gives updates back to Kubernetes: without an operator a partition would never be lowered. Throws OperationError for sets in the
  * middle of an update, which stay as they are: it may have been held for a reason.
  */
 export async function releaseSets(options: ReleaseOptions): Promise<void> {
