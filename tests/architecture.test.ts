@@ -112,6 +112,20 @@ describe('architecture', () => {
     expect(breaches).toEqual([]);
   });
 
+  it('has no cycle between the folders of src/operations', () => {
+    const order = ['base', 'databases', 'members', 'policy', 'operator', 'why', 'check', 'backup', ''];
+    const rank = (name: string) => order.indexOf(layerOf(name.slice('operations/'.length)));
+    const inside = files.filter(({ name }) => name.startsWith('operations/'));
+    expect(inside.filter(({ name }) => rank(name) < 0).map(({ name }) => name)).toEqual([]);
+    const breaches = inside.flatMap(({ path, name, text }) =>
+      [...text.matchAll(/(?:from|import\()\s*'(\.[^']+)'/g)]
+        .map((match) => relative(src, resolve(dirname(path), match[1]!)))
+        .filter((target) => target.startsWith('operations/') && rank(target) > rank(name))
+        .map((target) => `${name} imports ${target}`),
+    );
+    expect(breaches).toEqual([]);
+  });
+
   it('takes time, chance and the outside world through the adapters only', () => {
     const breaches: string[] = [];
     for (const file of files) {

@@ -4,9 +4,9 @@ import type { Client } from '../src/client/client.ts';
 import { manifestsFor } from '../src/operations/backup/manifests.ts';
 import { applyPolicy, checkPlace } from '../src/operations/backup/restore/place.ts';
 import { targetOf } from '../src/operations/backup/restore/target.ts';
-import { contextOf } from '../src/operations/context.ts';
-import { DATA_PROFILES } from '../src/operations/data/profile.ts';
-import { patroni } from '../src/operations/data/profiles/patroni.ts';
+import { contextOf } from '../src/operations/base/context.ts';
+import { patroni } from '../src/operations/databases/patroni/profile.ts';
+import { DATA_PROFILES } from '../src/operations/databases/profile.ts';
 import { resources, StatusError, startCluster, type TestCluster } from '../src/testing/index.ts';
 
 const example = (path: string): string => readFileSync(new URL(`../examples/${path}.yaml`, import.meta.url), 'utf8');

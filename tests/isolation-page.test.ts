@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 const root = join(import.meta.dirname, '..');
 const sources = [
-  'tests/e2e/support/ways-out.ts',
+  'tests/e2e/support/fixes.ts',
   ...['src/node/runtimes', 'src/node/runtimes/process', 'src/node/adapters'].flatMap((folder) =>
     readdirSync(join(root, folder))
       .filter((name) => name.endsWith('.test.ts') || name === 'runtime-contract.ts')

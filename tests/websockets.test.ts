@@ -9,7 +9,7 @@ import { HttpClient } from '../src/client/http.ts';
 import type { LocalClient } from '../src/client/local.ts';
 import { CONFIG_MAPS, PODS } from '../src/client/resources.ts';
 import { issue } from '../src/cluster/pki/certificate.ts';
-import { doorOf } from '../src/operations/data/index.ts';
+import { memberTransport } from '../src/operations/members/index.ts';
 import { testServer } from './support/test-server.ts';
 
 /** Watches and logs as browsers and fabric8 ask for them. */
@@ -71,7 +71,11 @@ describe('a command in a container, for our own client', () => {
   const request = { namespace: 'default', pod: 'p', container: 'c', command: ['echo', 'a b&c'] };
 
   const execIn = (to, { namespace, pod: name, container, command }) =>
-    doorOf(new HttpClient(to), systemClock, 60_000).exec({ metadata: { namespace, name } }, container, command);
+    memberTransport(new HttpClient(to), systemClock, 60_000).exec(
+      { metadata: { namespace, name } },
+      container,
+      command,
+    );
 
   it('gives what it prints', async () => {
     expect(await execIn(connection(), request)).toBe('9');

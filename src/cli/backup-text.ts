@@ -1,6 +1,6 @@
 import { scopeOf } from '../operations/backup/format.ts';
+import { counted, shellQuote } from '../operations/base/text.ts';
 import type { BackupResult, Check, ListedBackup, Omission, RestorePlan, RestoreResult } from '../operations/index.ts';
-import { counted, shellQuote } from '../operations/why/words.ts';
 import { humanBytes } from './progress-display.ts';
 
 const MAX_OMISSIONS = 20;

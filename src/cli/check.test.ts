@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import { over } from '../operations/base/testing/objects.ts';
 import { container, PRODUCTION } from '../operations/check/testing/cases.ts';
-import { over } from '../operations/why/testing/objects.ts';
 import { registerCheck } from './check.ts';
 
 let directory: string;

@@ -14,7 +14,7 @@ interface CheckOptions extends Omit<ReachOptions, 'output'> {
   readonly filename?: readonly string[];
   readonly namespace?: string;
   readonly failOn: CheckSeverity | 'none';
-  readonly askMembers?: boolean;
+  readonly queryMembers?: boolean;
   readonly baseline?: string;
   readonly writeBaseline?: string;
 }
@@ -69,7 +69,7 @@ async function check(names: readonly string[], options: CheckOptions, command: C
   const accepted = options.baseline === undefined ? new Set<string>() : await baseline(options.baseline);
   if (options.filename !== undefined && (options.context ?? options.kubeconfig) !== undefined)
     throw new UserError('-f checks manifests, --context and --kubeconfig a cluster: name one of them.');
-  if (options.filename !== undefined && options.askMembers)
+  if (options.filename !== undefined && options.queryMembers)
     throw new UserError('--ask-members needs a cluster: manifests have no members to ask.');
   const { sets, findings, ignored, unseen, placeOf, kubectl } =
     options.filename === undefined

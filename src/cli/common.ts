@@ -3,7 +3,7 @@ import { homedir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
 import { DataDirectory, isAlive, type RunningState } from '../cluster/data-directory.ts';
-import { shellQuote } from '../operations/why/words.ts';
+import { shellQuote } from '../operations/base/text.ts';
 import { type OutputFormat, UserError } from './output.ts';
 
 /** `$PERDURE_DATA_DIR`, else the user's data folder (XDG Base Directory). */

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { shellQuote } from '../operations/why/words.ts';
+import { shellQuote } from '../operations/base/text.ts';
 import { type CommonOptions, dataDirectory, requireRunning, withCommon } from './common.ts';
 
 export function registerEnv(program: Command): void {

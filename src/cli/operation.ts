@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { systemClock } from '../base/clock.ts';
-import type { OperationContext } from '../operations/context.ts';
+import type { OperationContext } from '../operations/base/context.ts';
 import { isDataDirNamed } from './common.ts';
 import { printable, UserError } from './output.ts';
 import { ProgressDisplay } from './progress-display.ts';

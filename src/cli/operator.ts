@@ -1,6 +1,6 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { systemClock } from '../base/clock.ts';
-import type { Progress } from '../operations/context.ts';
+import type { Progress } from '../operations/base/context.ts';
 import { isDataDirNamed, withCommon } from './common.ts';
 import { type ReachOptions, reach, reachFromPod } from './reach.ts';
 

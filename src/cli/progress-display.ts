@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../base/clock.ts';
 import { humanDuration } from '../base/time.ts';
-import type { Progress } from '../operations/context.ts';
+import type { Progress } from '../operations/base/context.ts';
 import { printable } from './output.ts';
 
 const TERMINAL_MS = 200;

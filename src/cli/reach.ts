@@ -4,7 +4,7 @@ import type { Client } from '../client/client.ts';
 import type { PodExec } from '../client/exec.ts';
 import type { Connection } from '../client/kubeconfig.ts';
 import { MARK } from '../cluster/directory-shape.ts';
-import { shellQuote } from '../operations/why/words.ts';
+import { shellQuote } from '../operations/base/text.ts';
 import { type CommonOptions, dataDirectory, requireRunning } from './common.ts';
 import { UserError } from './output.ts';
 

@@ -192,9 +192,9 @@ async function stageOf(options: SimulateOptions, scenario: Scenario, dataDirName
   );
   try {
     const wanted = allNamespaces === true ? null : (namespace ?? connection.namespace);
-    const { doorOf } = await import('../operations/data/index.ts');
+    const { memberTransport } = await import('../operations/members/index.ts');
     const snapshot = await readSnapshot(client, wanted, Date.now());
-    return stageOfSnapshot(await withMembers(snapshot, scenario, doorOf(client, systemClock)));
+    return stageOfSnapshot(await withMembers(snapshot, scenario, memberTransport(client, systemClock)));
   } catch (error) {
     const { WhatIfError } = await import('../simulator/what-if/index.ts');
     if (error instanceof WhatIfError) throw error;

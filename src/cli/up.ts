@@ -3,7 +3,7 @@ import { systemClock } from '../base/clock.ts';
 import type { Client } from '../client/client.ts';
 import { applyManifests, type Manifest, ManifestError, writtenManifests } from '../client/manifests/index.ts';
 import type { DataDirectory } from '../cluster/data-directory.ts';
-import { shellQuote } from '../operations/why/words.ts';
+import { shellQuote } from '../operations/base/text.ts';
 import type { KubeObject } from '../schema/object.ts';
 import { leave } from '../store/backends/leave.ts';
 import { dataDirectory, selfName, withCommon, withOldSpelling } from './common.ts';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { shellQuote } from '../operations/why/words.ts';
+import { shellQuote } from '../operations/base/text.ts';
 import { isDataDirNamed, withCommon } from './common.ts';
 import { screenOf } from './output.ts';
 import { type ReachOptions, reach } from './reach.ts';

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, openSync, readlinkSync, rmdirSync, rmSync } from
 import { join } from 'node:path';
 import { parsedObject } from '../base/json.ts';
 import { processStat } from '../node/runtimes/process/processes.ts';
-import { shellQuote } from '../operations/why/words.ts';
+import { shellQuote } from '../operations/base/text.ts';
 import type { Backend } from '../store/store.ts';
 import { admitDirectory, inspectDirectory, markDirectory } from './directory-mark.ts';
 import { placeOf } from './directory-place.ts';

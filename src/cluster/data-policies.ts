@@ -29,14 +29,14 @@ export function followDataPolicies(options: DataPoliciesOptions): () => void {
   let stopped = false;
   let end = (): void => {};
   const begin = async (): Promise<Guard | null> => {
-    const [{ DataPolicies, Guard: Loaded }, { doorOf }, { HttpClient }] = await Promise.all([
+    const [{ DataPolicies, Guard: Loaded }, { memberTransport }, { HttpClient }] = await Promise.all([
       import('../operations/policy/index.ts'),
-      import('../operations/data/index.ts'),
+      import('../operations/members/index.ts'),
       import('../client/http.ts'),
     ]);
     if (stopped) return null;
     const http = new HttpClient(connection);
-    const door = doorOf(http, clock);
+    const door = memberTransport(http, clock);
     const onFailure = (key: string, error: unknown): void => onError?.('data-policy', key, error);
     const common = { client, informers, clock, door, onError: onFailure };
     const policies = new DataPolicies({ ...common, events });

@@ -1,13 +1,7 @@
-import { askSet } from './ask-members.ts';
-import { contextOf, failedTo, type OperationContext, OperationError, unlessCancelled } from './context.ts';
-import {
-  type Chain,
-  explain as explainObserved,
-  type Observed,
-  observe,
-  parseSubject,
-  type Subject,
-} from './why/index.ts';
+import { contextOf, failedTo, type OperationContext, OperationError, unlessCancelled } from './base/context.ts';
+import { explainWithChecks } from './check/findings.ts';
+import { querySet } from './members/query-set.ts';
+import { type Chain, type Observed, observe, parseSubject, type Subject } from './why/index.ts';
 
 export interface ExplainOptions {
   /** As kubectl names it: `sts/web`, `pod/web-2`, `pvc/data-web-2`, `node/n1`, `pdb/web`, `svc/web`. */
@@ -27,10 +21,10 @@ export async function explain(options: ExplainOptions, given: OperationContext):
   const objects = await unlessCancelled(signal, observe(client, subject)).catch(
     failedTo(context, 'cannot query the cluster'),
   );
-  const data = await unlessCancelled(signal, askSet(subject, objects, context));
+  const data = await unlessCancelled(signal, querySet(subject, objects, context));
   const observed = data === undefined ? objects : { ...objects, data };
   return forUser(
-    () => explainObserved(subject, observed, clock.now()),
+    () => explainWithChecks(subject, observed, clock.now()),
     () => hint(subject, observed),
   );
 }

@@ -1,6 +1,6 @@
 export type * from '../client/objects.ts';
 export * as resources from '../client/resources.ts';
-export type { Chain, DataEffect, Finding, Severity, Way } from '../operations/why/index.ts';
+export type { Chain, DataEffect, Finding, Fix, Fix as Way, Severity } from '../operations/why/index.ts';
 export { isStatus, StatusError } from '../schema/status.ts';
 export { startCluster } from './cluster.ts';
 export type { DrainOptions } from './drain.ts';

@@ -1,7 +1,7 @@
 import type { Client, ListOptions, ObjectList, Target } from '../client/client.ts';
 import type { ResourceOf } from '../client/objects.ts';
 import type { BackupStore } from '../operations/backup/stores/store.ts';
-import type { OperationContext } from '../operations/context.ts';
+import type { OperationContext } from '../operations/base/context.ts';
 import type { Chain } from '../operations/why/index.ts';
 import type { FeatureGates } from '../schema/kind.ts';
 import type { KubeObject } from '../schema/object.ts';

@@ -1,6 +1,6 @@
 import { afterEach, expect, it } from 'vitest';
 import { STATEFUL_SETS } from '../../src/client/resources.ts';
-import { AT_REST } from '../../src/operations/policy/index.ts';
+import { IDLE_PARTITION } from '../../src/operations/policy/index.ts';
 import { DataWorld } from './support.ts';
 
 const SETS = { ...STATEFUL_SETS, namespace: 'default' };
@@ -32,7 +32,7 @@ it.each([
   ['a replace', replace],
 ])('keeps the partition through %s that sets it to 0', async (_, write) => {
   db = await DataWorld.start({ guard: true, policy: { rollout: { pauseBeforeLeader: true } } });
-  expect(await write(2)).toMatchObject({ spec: { updateStrategy: { rollingUpdate: { partition: AT_REST } } } });
+  expect(await write(2)).toMatchObject({ spec: { updateStrategy: { rollingUpdate: { partition: IDLE_PARTITION } } } });
   await db.phase('Held');
   expect(await write(2)).toMatchObject({ spec: { updateStrategy: { rollingUpdate: { partition: 1 } } } });
   await db.pass(60_000);
@@ -43,7 +43,7 @@ it.each([true, false])('causes no conflict for a chart that sets the partition (
   db = await DataWorld.start({ guard });
   await serverSideApply(2, true);
   await db.settled(2);
-  await db.until('the partition is restored', async () => (await partition()) === AT_REST);
+  await db.until('the partition is restored', async () => (await partition()) === IDLE_PARTITION);
   await serverSideApply(3);
   await db.settled(3);
 });

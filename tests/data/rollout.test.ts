@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from 'vitest';
-import { AT_REST } from '../../src/operations/policy/index.ts';
+import { IDLE_PARTITION } from '../../src/operations/policy/index.ts';
 import { DataWorld } from './support.ts';
 
 let db: DataWorld;
@@ -10,7 +10,7 @@ const partition = async (): Promise<number> => (await db.settle(db.set())).spec?
 
 it('updates the highest ordinal first, the leader last, and one member at a time', async () => {
   db = await DataWorld.start();
-  expect(await partition()).toBe(AT_REST);
+  expect(await partition()).toBe(IDLE_PARTITION);
   await db.until('all were asked', async () => (await db.status()).members?.filter(({ role }) => role).length === 3);
   const { asked } = db;
   await db.pass(10 * 60_000);
@@ -18,7 +18,7 @@ it('updates the highest ordinal first, the leader last, and one member at a time
   await db.setImage(2);
   await db.settled(2);
   expect(db.order).toEqual(['db-2', 'db-1', 'db-0']);
-  expect([db.mostAway, await db.images(), await partition()]).toEqual([1, ['2', '2', '2'], AT_REST]);
+  expect([db.mostAway, await db.images(), await partition()]).toEqual([1, ['2', '2', '2'], IDLE_PARTITION]);
   expect((await says()).filter((text) => text.includes('updated'))).toEqual([
     'db-2 is updated',
     'db-1 is updated',
@@ -63,7 +63,7 @@ it('goes back through the gates when it is undone on its way', async () => {
   await db.until('both are well', async () => (await db.set()).status?.readyReplicas === 3);
   await db.setImage(1);
   await db.settled(1);
-  expect([db.mostAway, await db.images(), await partition()]).toEqual([1, ['1', '1', '1'], AT_REST]);
+  expect([db.mostAway, await db.images(), await partition()]).toEqual([1, ['1', '1', '1'], IDLE_PARTITION]);
 });
 
 it('does not update a leader before those that follow it, unless its user says so', async () => {

@@ -6,7 +6,7 @@ import { InformerFactory } from '../../src/client/informer-factory.ts';
 import { LocalClient } from '../../src/client/local.ts';
 import { PODS, STATEFUL_SETS } from '../../src/client/resources.ts';
 import { judgeWith } from '../../src/cluster/data-guard.ts';
-import { type Door, PROFILES } from '../../src/operations/data/index.ts';
+import { type MemberTransport, PROFILES } from '../../src/operations/members/index.ts';
 import { DATA_POLICIES, DataPolicies, type DataPolicy, Guard } from '../../src/operations/policy/index.ts';
 import type { KubeObject } from '../../src/schema/object.ts';
 import type { Outside } from '../../src/simulator/world/outside.ts';
@@ -291,7 +291,7 @@ export class DataWorld {
   /** What happens before the next answers of members, each once. */
   readonly whileAsked = [];
 
-  readonly door: Door = {
+  readonly door: MemberTransport = {
     http: async (pod, port, path, post) => {
       this.asked++;
       const name = pod.metadata.name ?? '';

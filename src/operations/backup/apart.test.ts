@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { KubeObject } from '../../schema/object.ts';
-import { patroni } from '../data/profiles/patroni.ts';
-import type { StatefulSet } from '../why/observed.ts';
+import type { StatefulSet } from '../base/observed.ts';
+import { patroni } from '../databases/patroni/profile.ts';
 import { isStateOf, setApart } from './apart.ts';
 
 const object = (kind: string, rest: object): KubeObject => ({

@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
-import { containerFor, type DataProfile } from '../data/index.ts';
-import type { Container, StatefulSet } from '../why/observed.ts';
+import type { Container, StatefulSet } from '../base/observed.ts';
+import { containerFor, type DataProfile } from '../members/index.ts';
 
 interface Move {
   /** Namespaces. */

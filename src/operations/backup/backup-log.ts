@@ -1,4 +1,4 @@
-import { type Context, contextOf, failedTo, type OperationContext, OperationError } from '../context.ts';
+import { type Context, contextOf, failedTo, type OperationContext, OperationError } from '../base/context.ts';
 import type { BackupResult } from './backup.ts';
 import { backupsOfSet } from './catalog.ts';
 import { nextPiece, spanUntil } from './log.ts';

@@ -1,7 +1,7 @@
 import { rfc3339 } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { type Context, contextOf, failedTo, type OperationContext, OperationError, pause } from '../context.ts';
-import { containerFor } from '../data/index.ts';
+import { type Context, contextOf, failedTo, type OperationContext, OperationError, pause } from '../base/context.ts';
+import { containerFor } from '../members/index.ts';
 import { type Pruned, prune } from './catalog.ts';
 import type { Backup, Contents, Inventory, Reading } from './format.ts';
 import { type Mark, spanUntil } from './log.ts';

@@ -1,4 +1,4 @@
-import { OperationError } from '../context.ts';
+import { OperationError } from '../base/context.ts';
 import { dataFileOf, describedIn, isReadable } from './description.ts';
 import type { Backup } from './format.ts';
 import { pruneLog, type SetOfLog } from './log-pieces.ts';

@@ -1,4 +1,4 @@
-import type { MemberFacts } from '../data/index.ts';
+import type { MemberFacts } from '../members/index.ts';
 
 type Choice =
   | { readonly leader: MemberFacts; readonly warning?: string }

@@ -1,6 +1,6 @@
 import { compareQuantity } from '../../base/quantity.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import type { StatefulSet } from '../why/observed.ts';
+import type { StatefulSet } from '../base/observed.ts';
 import { kindOf, templateNames, volumesOf } from './proof/volumes.ts';
 
 /** On each object that a restore creates: which restore. It deletes nothing that lacks it. */

@@ -1,8 +1,8 @@
 import { PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { type Context, OperationError, pause, unlessCancelled } from '../context.ts';
-import { askMembers, type DataProfile, doorOf, type MemberFacts, runningOf } from '../data/index.ts';
-import type { Pod, StatefulSet } from '../why/observed.ts';
+import { type Context, OperationError, pause, unlessCancelled } from '../base/context.ts';
+import type { Pod, StatefulSet } from '../base/observed.ts';
+import { type DataProfile, type MemberFacts, memberTransport, queryMembers, runningOf } from '../members/index.ts';
 import { chooseSource } from './choose-source.ts';
 
 export interface Leader {
@@ -29,7 +29,7 @@ export async function findLeader(
   for (let attempt = 1; ; attempt++) {
     const { items } = await client.list<KubeObject>({ ...PODS, namespace });
     const pods = runningOf(set, items as unknown as readonly Pod[]);
-    const asked = askMembers(set, pods, profile, doorOf(client, clock, ANSWER_MS), () => clock.now());
+    const asked = queryMembers(set, pods, profile, memberTransport(client, clock, ANSWER_MS), () => clock.now());
     const choice = chooseSource((await unlessCancelled(signal, asked)).members);
     if ('leader' in choice) {
       const pod = pods.find(({ metadata }) => metadata.name === choice.leader.name)!;

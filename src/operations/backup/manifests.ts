@@ -14,9 +14,9 @@ import {
 import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import { isStatus, StatusError } from '../../schema/status.ts';
-import { DATA_PROFILES } from '../data/profile.ts';
-import { AT_REST, DATA_POLICIES, LET_GO_ANNOTATION, PARTITION_ANNOTATION } from '../policy/policy.ts';
-import type { Container, Pod, StatefulSet } from '../why/observed.ts';
+import { DATA_POLICIES, IDLE_PARTITION, OVERRIDE_ANNOTATION, PARTITION_ANNOTATION } from '../base/data-policy.ts';
+import type { Container, Pod, StatefulSet } from '../base/observed.ts';
+import { DATA_PROFILES } from '../databases/profile.ts';
 import { claimSizesOf, namedClaimsOf, RESTORE_ANNOTATION } from './claims.ts';
 import { withManagersOf } from './field-managers.ts';
 
@@ -188,7 +188,7 @@ function isServiceOf(set: StatefulSet, pods: readonly Pod[], { metadata, spec }:
 function ownPartitionLeftOut(set: KubeObject, hasPolicy: boolean): KubeObject {
   const { updateStrategy = {}, ...spec } = set.spec ?? {};
   const { partition, ...rollingUpdate } = updateStrategy.rollingUpdate ?? {};
-  if (partition === undefined || (partition !== AT_REST && !hasPolicy)) return set;
+  if (partition === undefined || (partition !== IDLE_PARTITION && !hasPolicy)) return set;
   return { ...set, spec: { ...spec, updateStrategy: { ...updateStrategy, rollingUpdate } } };
 }
 
@@ -196,7 +196,7 @@ function ownPartitionLeftOut(set: KubeObject, hasPolicy: boolean): KubeObject {
 function placeless(object: KubeObject): KubeObject {
   const { namespace: _, ownerReferences: __, finalizers: ___, annotations, ...metadata } = object.metadata;
   const kept = Object.entries(annotations ?? {}).filter(
-    ([key]) => key !== LET_GO_ANNOTATION && key !== RESTORE_ANNOTATION && key !== PARTITION_ANNOTATION,
+    ([key]) => key !== OVERRIDE_ANNOTATION && key !== RESTORE_ANNOTATION && key !== PARTITION_ANNOTATION,
   );
   return { ...object, metadata: { ...metadata, ...(kept.length > 0 && { annotations: Object.fromEntries(kept) }) } };
 }

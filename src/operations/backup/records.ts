@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import type { Client, Target } from '../../client/client.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import type { Context } from '../context.ts';
+import type { Context } from '../base/context.ts';
 import { type Backup, withoutObjects } from './format.ts';
 import { isMissing } from './manifests.ts';
 

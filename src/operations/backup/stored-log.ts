@@ -1,8 +1,8 @@
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { parseTime } from '../../base/time.ts';
-import { OperationError } from '../context.ts';
-import { shellQuote } from '../why/words.ts';
+import { OperationError } from '../base/context.ts';
+import { shellQuote } from '../base/text.ts';
 import { chainOf, isAfter, type LogSpan, startOf } from './log.ts';
 import { piecesOfLog } from './log-pieces.ts';
 import { openBackup, type StoredBackup } from './stored.ts';

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { KubeObject } from '../../schema/object.ts';
-import { OperationError } from '../context.ts';
+import { OperationError } from '../base/context.ts';
 import { decrypt } from './age/decrypt.ts';
 import { type Identity, readKeys } from './age/keys.ts';
 import { asBackup, dataFileOf, describedIn, formatVersionOf, isReadable } from './description.ts';

@@ -2,7 +2,7 @@ import { PassThrough, Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import type { KubeObject } from '../../schema/object.ts';
-import type { Context } from '../context.ts';
+import type { Context } from '../base/context.ts';
 import { encrypt } from './age/encrypt.ts';
 import { formatDocuments } from './documents.ts';
 import { type Backup, withoutObjects } from './format.ts';

@@ -1,5 +1,5 @@
 import { isRecord } from '../../base/json.ts';
-import { shortName } from '../why/subject.ts';
+import { shortName } from '../base/subject.ts';
 import type { CheckFinding } from './survey.ts';
 
 const VERSION = 1;

@@ -1,5 +1,5 @@
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
-import type { Pod, PodDisruptionBudget } from '../why/observed.ts';
+import type { Pod, PodDisruptionBudget } from '../base/observed.ts';
 
 /** A number, or a percentage of `total` rounded up (pkg/controller/disruption, getExpectedScale). */
 function amount(value: number | string | undefined, total: number): number {

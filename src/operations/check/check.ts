@@ -1,6 +1,5 @@
 import type { Manifest } from '../../client/manifests/index.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { askSet } from '../ask-members.ts';
 import {
   type Context,
   contextOf,
@@ -8,8 +7,9 @@ import {
   type OperationContext,
   OperationError,
   unlessCancelled,
-} from '../context.ts';
-import type { DataOfSet } from '../data/index.ts';
+} from '../base/context.ts';
+import type { SetDataFacts } from '../members/index.ts';
+import { querySet } from '../members/query-set.ts';
 import { type Observed, observeAll, parseSubject, type Subject } from '../why/index.ts';
 import { invalidFields, misspelling } from './refusals.ts';
 import type { Report } from './report.ts';
@@ -44,21 +44,21 @@ function subjectsOf(names: readonly string[], observed: Observed, namespace: str
 
 async function answersOf(context: Context, observed: Observed, { names = [], namespace }: CheckOptions) {
   const asked = names.length > 0 ? names : observed.statefulSets.map(({ metadata }) => metadata.name ?? '');
-  const answers: DataOfSet[] = [];
+  const answers: SetDataFacts[] = [];
   for (const subject of subjectsOf([...new Set(asked)], observed, namespace)) {
-    const data = await unlessCancelled(context.signal, askSet(subject, observed, context));
+    const data = await unlessCancelled(context.signal, querySet(subject, observed, context));
     if (data !== undefined) answers.push(data);
   }
   return answers;
 }
 
 /**
- * Checks the StatefulSets of a cluster for production readiness. Only reads. `askMembers` also queries the databases for roles and lag.
+ * Checks the StatefulSets of a cluster for production readiness. Only reads. `queryMembers` also queries the databases for roles and lag.
  * @example const { findings } = await check({ namespace: 'shop' }, { client });
  * @throws OperationError
  */
 export async function check(
-  options: CheckOptions & { readonly askMembers?: boolean | undefined },
+  options: CheckOptions & { readonly queryMembers?: boolean | undefined },
   given: OperationContext,
 ): Promise<CheckResult> {
   const context = contextOf(given);
@@ -69,7 +69,7 @@ export async function check(
   const denied = observed.unseen.statefulSets;
   if (denied !== undefined)
     throw new OperationError(`cannot list the StatefulSets: ${denied}. Name a namespace you may read with -n.`);
-  const answers = options.askMembers ? await answersOf(context, observed, options) : [];
+  const answers = options.queryMembers ? await answersOf(context, observed, options) : [];
   const { sets, findings, ignored } = survey(
     observed,
     context.clock.now(),

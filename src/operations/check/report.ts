@@ -1,4 +1,4 @@
-import type { Subject } from '../why/subject.ts';
+import type { Subject } from '../base/subject.ts';
 import type { CheckFinding, CheckSeverity } from './survey.ts';
 
 /** Where an object stands in files. */

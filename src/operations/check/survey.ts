@@ -1,11 +1,11 @@
-import type { DataOfSet } from '../data/facts.ts';
-import { bySeverity, type Rule, type Severity, type Way } from '../why/chain.ts';
-import { findingsAbout } from '../why/explain.ts';
-import { isForPod } from '../why/facts/budget-facts.ts';
-import { claimsOfMember, setFacts } from '../why/facts/set-facts.ts';
-import type { Observed } from '../why/observed.ts';
-import { type Subject, sameSubject, subjectOf } from '../why/subject.ts';
-import { World } from '../why/world.ts';
+import { isForPod } from '../base/facts/budget-facts.ts';
+import { claimsOfMember, setFacts } from '../base/facts/set-facts.ts';
+import { bySeverity, type Fix, type Rule, type Severity } from '../base/finding.ts';
+import type { SetDataFacts } from '../base/member-facts.ts';
+import type { Observed } from '../base/observed.ts';
+import { type Subject, sameSubject, subjectOf } from '../base/subject.ts';
+import { World } from '../base/world.ts';
+import { findingsAbout } from './findings.ts';
 
 export type CheckSeverity = Extract<Severity, 'warning' | 'risk' | 'note'>;
 
@@ -22,7 +22,7 @@ export interface CheckFinding {
   readonly subject: Subject;
   readonly says: string;
   readonly rule?: Rule;
-  readonly ways: readonly Way[];
+  readonly ways: readonly Fix[];
 }
 
 export interface Survey {
@@ -55,7 +55,7 @@ export function survey(
   observed: Observed,
   now: number,
   only: readonly Subject[] = [],
-  answers: readonly DataOfSet[] = [],
+  answers: readonly SetDataFacts[] = [],
 ): Survey {
   const unasked = new World(observed, now);
   const sets = observed.statefulSets

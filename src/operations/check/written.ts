@@ -3,7 +3,7 @@ import { kindOf } from '../../client/target-of.ts';
 import { DecodeError, decodeObject } from '../../schema/decode.ts';
 import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { NOTHING_OBSERVED, type ObjectList, type Observed, type Pod, type StatefulSet } from '../why/observed.ts';
+import { NOTHING_OBSERVED, type ObjectList, type Observed, type Pod, type StatefulSet } from '../base/observed.ts';
 import { budgetStatus } from './budget-status.ts';
 
 const LISTS: Readonly<Record<string, ObjectList>> = {

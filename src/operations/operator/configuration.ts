@@ -1,7 +1,7 @@
 import type { Client } from '../../client/client.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import { OperationError } from '../context.ts';
+import { OperationError } from '../base/context.ts';
 
 /** The name of both webhook configurations in examples/operator/operator.yaml. */
 export const WEBHOOK = 'perdure-operator';

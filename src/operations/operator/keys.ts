@@ -6,7 +6,7 @@ import { SECRETS } from '../../client/resources.ts';
 import { issue } from '../../cluster/pki/certificate.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import { OperationError } from '../context.ts';
+import { OperationError } from '../base/context.ts';
 import { WEBHOOK } from './configuration.ts';
 
 export const SECRET = 'perdure-operator-webhook';

@@ -1,7 +1,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import { startCluster } from '../../testing/index.ts';
-import { AT_REST } from '../policy/index.ts';
+import { IDLE_PARTITION } from '../policy/index.ts';
 import { writePartition } from '../policy/partition.ts';
 import { releaseSets } from './release.ts';
 
@@ -24,7 +24,7 @@ it("gives back the partitions of sets at rest, but not of a held update, nor a u
       metadata: { name },
       spec: { selector: { matchLabels: { name } }, template, updateStrategy },
     });
-    if (name !== 'canary') await writePartition(client, await observed(name), AT_REST);
+    if (name !== 'canary') await writePartition(client, await observed(name), IDLE_PARTITION);
   }
   await client.patch(SETS, 'held', 'json', [
     { op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'db:2' },
@@ -32,5 +32,5 @@ it("gives back the partitions of sets at rest, but not of a held update, nor a u
   for (const name of ['held', 'rest']) await observed(name);
   await expect(releaseSets({ client })).rejects.toThrow('kubectl -n default patch statefulset held');
   const { items } = await client.list(SETS);
-  expect(items.map(({ spec }) => spec.updateStrategy.rollingUpdate.partition)).toEqual([1, AT_REST, 0]);
+  expect(items.map(({ spec }) => spec.updateStrategy.rollingUpdate.partition)).toEqual([1, IDLE_PARTITION, 0]);
 });

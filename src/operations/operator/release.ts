@@ -3,7 +3,7 @@ import { keyOf } from '../../client/meta.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import { OperationError, type Progress } from '../context.ts';
+import { OperationError, type Progress } from '../base/context.ts';
 import { isPartitionManaged, partitionOf, releasePartition } from '../policy/partition.ts';
 
 export interface ReleaseOptions {

@@ -8,7 +8,7 @@ import { parseKubeconfig } from '../../client/kubeconfig.ts';
 import { LEASES, PODS, SERVICE_ACCOUNTS, STATEFUL_SETS } from '../../client/resources.ts';
 import { ManualClock } from '../../client/testing/manual-clock.ts';
 import { startCluster, type TestCluster } from '../../testing/index.ts';
-import { AT_REST, DATA_POLICIES, type DataPolicy, LET_GO_ANNOTATION } from '../policy/index.ts';
+import { DATA_POLICIES, type DataPolicy, IDLE_PARTITION, OVERRIDE_ANNOTATION } from '../policy/index.ts';
 import { MUTATING, VALIDATING, WEBHOOK } from './configuration.ts';
 import { runOperator } from './run.ts';
 
@@ -73,7 +73,7 @@ it('works on another cluster with the rights of its manifest', async () => {
   await vi.waitFor(() => expect(told.join()).toContain('answers the webhook'), 20_000);
   await cluster.apply(example('ledger-store/ledger-store.yaml'));
   await cluster.apply(example('data-policy/ledger-store.yaml'));
-  await partition(AT_REST);
+  await partition(IDLE_PARTITION);
   await cluster.waitFor(SETS, NAME, ({ status }) => status?.readyReplicas === 3, 60_000);
 
   const pods = { ...PODS, ...IN_DEFAULT };
@@ -84,7 +84,7 @@ it('works on another cluster with the rights of its manifest', async () => {
   // `kubectl drain` tries those again.
   const evicted = cluster.client.createSub(pods, member, 'eviction', eviction);
   await expect(evicted).rejects.toMatchObject({ code: 429, reason: 'TooManyRequests', message: why });
-  const annotations = { [LET_GO_ANNOTATION]: member };
+  const annotations = { [OVERRIDE_ANNOTATION]: member };
   await cluster.client.patch(POLICIES, NAME, 'merge', { metadata: { annotations } });
   await cluster.client.delete(pods, member);
   await cluster.waitFor(SETS, NAME, ({ status }) => status?.readyReplicas === 2, 60_000);
@@ -95,7 +95,7 @@ it('works on another cluster with the rights of its manifest', async () => {
     { op: 'replace', path: '/spec/updateStrategy/rollingUpdate/partition', value: 0 },
   ];
   const changed = await cluster.client.patch(SETS, NAME, 'json', image);
-  expect(changed.spec.updateStrategy.rollingUpdate.partition).toBe(AT_REST);
+  expect(changed.spec.updateStrategy.rollingUpdate.partition).toBe(IDLE_PARTITION);
   const held = await cluster.waitFor<DataPolicy>(POLICIES, NAME, ({ status }) => status?.phase === 'Held', 60_000);
   expect(held.status?.message).toContain('does not say how it is');
 

@@ -6,8 +6,8 @@ import { EventBroadcaster } from '../../client/events.ts';
 import type { PodExec } from '../../client/exec.ts';
 import { LeaderElection } from '../../client/leader-election.ts';
 import { isStatus } from '../../schema/status.ts';
-import { OperationError, type Progress } from '../context.ts';
-import { doorOf } from '../data/index.ts';
+import { OperationError, type Progress } from '../base/context.ts';
+import { memberTransport } from '../members/index.ts';
 import { answerMutatingReview, answerReview, DATA_POLICIES, Guard } from '../policy/index.ts';
 import { startTerm } from './term.ts';
 import { serveWebhook } from './webhook-server.ts';
@@ -57,7 +57,7 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
     onProgress?.({ kind: 'warning', message: `${key}: ${(error as Error).message}` });
     if (isStatus(error, 'Unauthorized') && options.renewsCredentials !== true) fail(error);
   };
-  const common = { client, clock, door: doorOf(client, clock), onError };
+  const common = { client, clock, door: memberTransport(client, clock), onError };
   const events = new EventBroadcaster(client, clock);
   let stopTerm = (): void => {};
   const onStale = (reason: string): void => {

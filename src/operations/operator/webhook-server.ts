@@ -4,7 +4,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Clock } from '../../base/clock.ts';
 import { isStatus, type Status, StatusError } from '../../schema/status.ts';
-import { OperationError } from '../context.ts';
+import { OperationError } from '../base/context.ts';
 import { DATA_POLICIES, type Review } from '../policy/index.ts';
 import { CallerTokens } from './caller-token.ts';
 import { readValidating, WEBHOOK } from './configuration.ts';

@@ -1,9 +1,9 @@
 import { deepEqual } from '../../base/json.ts';
 import { rfc3339 } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { kubectl } from '../why/commands.ts';
+import { kubectl } from '../base/commands.ts';
+import { PARTITION_ANNOTATION } from '../base/data-policy.ts';
 import { PARTITION_MANAGER, partitionOf, recordedPartition } from './partition.ts';
-import { PARTITION_ANNOTATION } from './policy.ts';
 
 /** An update of a StatefulSet during mutating admission. */
 export interface SetUpdate {

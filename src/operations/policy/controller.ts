@@ -7,10 +7,11 @@ import { PODS, STATEFUL_SETS } from '../../client/resources.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import type { DataOfSet } from '../data/index.ts';
+import type { KnownLeader } from '../base/data-policy.ts';
+import { DATA_POLICIES, type DataPolicy, OVERRIDE_ANNOTATION } from '../base/data-policy.ts';
+import type { SetDataFacts } from '../members/index.ts';
 import { decide, needsAnswers } from './decide.ts';
 import { type Decision, type HandOver, HELD } from './decision.ts';
-import { type Found, Look, type LookOptions } from './look.ts';
 import { areMembersNews } from './members.ts';
 import {
   isPartitionManaged,
@@ -19,10 +20,10 @@ import {
   releasePartition,
   writePartition,
 } from './partition.ts';
-import { DATA_POLICIES, type DataPolicy, LET_GO_ANNOTATION } from './policy.ts';
-import { type KnownLeader, ROLE_LABEL, rolesDue } from './roles.ts';
-import { isObserved, leadersOf, type Seen } from './seen.ts';
+import { type Found, Look, type LookOptions } from './reader.ts';
+import { ROLE_LABEL, rolesDue } from './roles.ts';
 import { keepServices } from './services.ts';
+import { isObserved, leadersOf, type Seen } from './snapshot.ts';
 import { hasServices, phaseOf, statusAfter, withAnswers, withServices } from './status.ts';
 import { storeNews, storeStatus } from './store.ts';
 
@@ -161,7 +162,7 @@ export class DataPolicies {
     return labelRoles ? Math.min(decision.againMs ?? observeMs, observeMs) : decision.againMs;
   }
 
-  #ask(found: Found): Promise<DataOfSet | null> {
+  #ask(found: Found): Promise<SetDataFacts | null> {
     this.#asked.set(keyOf(found.set), this.#options.clock.monotonic());
     return this.#look.ask(found);
   }
@@ -172,7 +173,7 @@ export class DataPolicies {
     await this.#label(found, data, status.leader);
   }
 
-  async #label({ pods, seen }: Found, data: DataOfSet | null, leader: KnownLeader | undefined): Promise<void> {
+  async #label({ pods, seen }: Found, data: SetDataFacts | null, leader: KnownLeader | undefined): Promise<void> {
     if (data === null || !seen.spec.labelRoles) return;
     for (const { member, uid, role } of rolesDue(pods, data, leader)) {
       const metadata = { uid, labels: { [ROLE_LABEL]: role } };
@@ -190,12 +191,12 @@ export class DataPolicies {
     }
     if (strikeOff !== undefined) {
       const { member, id, by } = strikeOff;
-      const failure = await this.#look.askFor(found, 'leave', by, { leaving: member, id });
+      const failure = await this.#look.queryMember(found, 'leave', by, { leaving: member, id });
       if (failure !== undefined) await this.#warn(found, `${by} has not struck off ${member}: ${failure}`);
     }
     if (forget !== undefined) {
       const { member, by } = forget;
-      const failure = await this.#look.askFor(found, 'forget', by, { leaving: member });
+      const failure = await this.#look.queryMember(found, 'forget', by, { leaving: member });
       if (failure !== undefined) await this.#warn(found, `${by} has not forgotten ${member}: ${failure}`);
     }
     if (handOver !== undefined) await this.#handOver(found, handOver);
@@ -234,5 +235,5 @@ const needsAdoption = ({ set, seen: { spec, facts } }: Found): boolean =>
 /** Our own words in the status are none; that somebody has leave to go is. */
 const isNews = (policy: DataPolicy, before: DataPolicy): boolean =>
   policy.metadata.generation !== before.metadata.generation ||
-  policy.metadata.annotations?.[LET_GO_ANNOTATION] !== before.metadata.annotations?.[LET_GO_ANNOTATION] ||
+  policy.metadata.annotations?.[OVERRIDE_ANNOTATION] !== before.metadata.annotations?.[OVERRIDE_ANNOTATION] ||
   policy.status?.permit?.uid !== before.status?.permit?.uid;

@@ -1,15 +1,15 @@
 import { parseTime } from '../../base/time.ts';
-import { isTerminating } from '../why/facts/pod-facts.ts';
-import type { Member } from '../why/facts/set-facts.ts';
-import { counted } from '../why/words.ts';
+import { IDLE_PARTITION, type Permit } from '../base/data-policy.ts';
+import { isTerminating } from '../base/facts/pod-facts.ts';
+import type { Member } from '../base/facts/set-facts.ts';
+import { counted } from '../base/text.ts';
 import { type Decision, handsOver, held, lapsed, overdue, permitFor, type Under } from './decision.ts';
 import { firstAhead, lowestSafePartition, outdatedOf } from './fence.ts';
 import { forget } from './forget.ts';
 import { updateGate } from './gates.ts';
 import { type Judged, judgePermit } from './permit.ts';
-import { AT_REST, type Permit } from './policy.ts';
-import { away, isMadeAnew, isObserved, type Seen } from './seen.ts';
 import { shrink } from './shrink.ts';
+import { away, isMadeAnew, isObserved, type Seen } from './snapshot.ts';
 
 /** How news of a rollout as a whole begin. */
 const ROLLOUT = 'the rollout to ';
@@ -70,8 +70,8 @@ function nextStep(seen: Seen, { permit, waits, tells }: Judged): Decision {
   };
   // An undo before the end: whoever has the new revision goes back through the gates too, not by the partition of the way there.
   // Raised while there are two revisions, it would bring members back at the old one.
-  if (begins && currentRevision === updateRevision && partition !== AT_REST)
-    return { ...under, phase: 'Updating', message: 'the rollout was undone', partition: AT_REST, againMs: 1 };
+  if (begins && currentRevision === updateRevision && partition !== IDLE_PARTITION)
+    return { ...under, phase: 'Updating', message: 'the rollout was undone', partition: IDLE_PARTITION, againMs: 1 };
   const next = outdated.at(-1)!;
   if (permit !== undefined && permit.member !== next.name)
     return { ...under, phase: 'Updating', message: `${next.name} is next; ${waits}` };
@@ -129,6 +129,6 @@ function atEnd(seen: Seen, base: Under, waits: string | null): Decision {
     phase: 'Settled',
     message: `${counted(members.length, 'member')} at revision ${updateRevision}`,
     tells: begun ? [...base.tells, `${ROLLOUT}${updateRevision} is complete`] : base.tells,
-    ...(partition === AT_REST ? {} : { partition: AT_REST }),
+    ...(partition === IDLE_PARTITION ? {} : { partition: IDLE_PARTITION }),
   };
 }

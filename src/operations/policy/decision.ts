@@ -1,9 +1,9 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
-import { kubectl } from '../why/commands.ts';
-import { isReady } from '../why/facts/pod-facts.ts';
-import type { Pod } from '../why/observed.ts';
-import { ALL_THE_SAME, LET_GO_ANNOTATION, type Permit, type Phase } from './policy.ts';
-import type { Seen } from './seen.ts';
+import { kubectl } from '../base/commands.ts';
+import { ALL_THE_SAME, OVERRIDE_ANNOTATION, type Permit, type Phase } from '../base/data-policy.ts';
+import { isReady } from '../base/facts/pod-facts.ts';
+import type { Pod } from '../base/observed.ts';
+import type { Seen } from './snapshot.ts';
 
 /** What to do next. The status is stored first, then the acts follow. */
 export interface Decision {
@@ -59,7 +59,7 @@ export const lapsed = (permit: Permit, pod: Pod | null): Permit | undefined =>
 
 /** The command of the one-time override. */
 export const letGoCommand = ({ namespace, name }: Seen['facts'], member: string): string =>
-  kubectl(namespace, 'annotate', '--overwrite', 'datapolicy', name, `${LET_GO_ANNOTATION}=${member}`);
+  kubectl(namespace, 'annotate', '--overwrite', 'datapolicy', name, `${OVERRIDE_ANNOTATION}=${member}`);
 
 /** How news of a step that may not be taken begins. */
 export const HELD = 'held: ';

@@ -1,7 +1,7 @@
-import { revisionLabel } from '../why/facts/pod-facts.ts';
-import type { Member } from '../why/facts/set-facts.ts';
-import { AT_REST, type Permit } from './policy.ts';
-import type { Seen } from './seen.ts';
+import { IDLE_PARTITION, type Permit } from '../base/data-policy.ts';
+import { revisionLabel } from '../base/facts/pod-facts.ts';
+import type { Member } from '../base/facts/set-facts.ts';
+import type { Seen } from './snapshot.ts';
 
 export const outdatedOf = ({ members, updateRevision }: Seen['facts']): readonly Member[] =>
   members.filter(({ pod }) => pod !== null && revisionLabel(pod) !== updateRevision);
@@ -27,5 +27,5 @@ export function lowestSafePartition(facts: Seen['facts'], permit: Permit | undef
     ({ pod }, index) => index >= facts.partition && (pod === null || revisionLabel(pod) !== facts.currentRevision),
   );
   if (moved >= 0) return Math.min(moved, fence);
-  return fence === facts.members.length ? AT_REST : fence;
+  return fence === facts.members.length ? IDLE_PARTITION : fence;
 }

@@ -1,6 +1,6 @@
+import { ALL_THE_SAME, type Permit } from '../base/data-policy.ts';
 import { type Decision, letGoCommand, type Under } from './decision.ts';
-import { ALL_THE_SAME, type Permit } from './policy.ts';
-import { type Seen, saidBy } from './seen.ts';
+import { type Seen, saidBy } from './snapshot.ts';
 
 /** Who stays, and how many voters it counts. Members without any (Redis without Sentinel) have nobody to forget. */
 const countsOf = (seen: Seen) =>

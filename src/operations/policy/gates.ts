@@ -1,12 +1,12 @@
-import type { DataOfSet } from '../data/facts.ts';
-import { lagsOf, neededMembers, withoutMajority } from '../data/may-stop.ts';
-import { isReady, revisionLabel } from '../why/facts/pod-facts.ts';
-import type { Member } from '../why/facts/set-facts.ts';
-import type { Pod } from '../why/observed.ts';
-import { listed } from '../why/words.ts';
+import { isReady, revisionLabel } from '../base/facts/pod-facts.ts';
+import type { Member } from '../base/facts/set-facts.ts';
+import type { SetDataFacts } from '../base/member-facts.ts';
+import type { Pod } from '../base/observed.ts';
+import { listed } from '../base/text.ts';
+import { lagsOf, neededMembers, withoutMajority } from '../members/may-stop.ts';
 import type { HandOver } from './decision.ts';
 import { lossOnRestart } from './restart-loss.ts';
-import { away, formatBarrier, leadersOf, type Seen, saidBy, unwell } from './seen.ts';
+import { away, formatBarrier, leadersOf, type Seen, saidBy, unwell } from './snapshot.ts';
 
 /** Each try may stop writes for a moment. */
 const MOST_HAND_OVERS = 3;
@@ -48,7 +48,7 @@ export function withoutLeader(seen: Seen): string | null {
 }
 
 /** Why the others cannot do without a member. While it is Ready it may vote, though it cannot be asked. */
-export function whyNeeded(pod: Pod, data: DataOfSet, maxLag: number): string | null {
+export function whyNeeded(pod: Pod, data: SetDataFacts, maxLag: number): string | null {
   const isIt = ({ name }: { readonly name: string }): boolean => name === pod.metadata.name;
   const said = data.members.find(isIt);
   if (said?.learner === true) return null;

@@ -1,10 +1,10 @@
 import { compareText, deepEqual } from '../../base/json.ts';
 import { parseTime, rfc3339 } from '../../base/time.ts';
-import type { DataOfSet } from '../data/facts.ts';
-import { lagsOf, mayStop } from '../data/may-stop.ts';
-import { shortened } from '../why/words.ts';
-import type { MemberStatus } from './policy.ts';
-import type { Seen } from './seen.ts';
+import type { MemberStatus } from '../base/data-policy.ts';
+import type { SetDataFacts } from '../base/member-facts.ts';
+import { shortened } from '../base/text.ts';
+import { lagsOf, mayStop } from '../members/may-stop.ts';
+import type { Seen } from './snapshot.ts';
 
 /** Lags move with every write of the database; each of ours is one of the cluster's store. */
 const RENEW_MS = 60_000;
@@ -15,7 +15,7 @@ const lasting = ({ observedAt: _, lagReceived = 0, lagApplied = 0, silent: __, .
 });
 
 /** What the members said, for the status: at once where it is news, a lag once a minute, the same never again. What is unknown is left out. */
-export function membersAfter(seen: Omit<Seen, 'data'>, data: DataOfSet): readonly MemberStatus[] {
+export function membersAfter(seen: Omit<Seen, 'data'>, data: SetDataFacts): readonly MemberStatus[] {
   const { status, spec, now } = seen;
   const members = data.members.map((member) => {
     const { name, role, term, version, format, voters, at, silent } = member;

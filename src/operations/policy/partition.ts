@@ -3,7 +3,7 @@ import type { Client } from '../../client/client.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject, ManagedFieldsEntry } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import { PARTITION_ANNOTATION } from './policy.ts';
+import { PARTITION_ANNOTATION } from '../base/data-policy.ts';
 
 /** The field manager of the policy controller's writes to a StatefulSet. */
 export const PARTITION_MANAGER = 'perdure-data-policy';

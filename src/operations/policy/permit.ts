@@ -1,9 +1,9 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
-import { isReady, isTerminating, revisionLabel } from '../why/facts/pod-facts.ts';
+import type { Permit } from '../base/data-policy.ts';
+import { isReady, isTerminating, revisionLabel } from '../base/facts/pod-facts.ts';
 import { lapsed, permitFor } from './decision.ts';
 import { untilForgotten } from './forget.ts';
-import type { Permit } from './policy.ts';
-import { type Seen, unwell } from './seen.ts';
+import { type Seen, unwell } from './snapshot.ts';
 
 /** A pod that has leave to stop and is still there after this long will not go: somebody else refused it. */
 const LEAVE_ENDS_MS = 60_000;

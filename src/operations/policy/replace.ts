@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../schema/object.ts';
-import type { StatefulSet } from '../why/observed.ts';
-import { dataImage, formatBarrier, isMadeAnew, type Seen } from './seen.ts';
+import type { StatefulSet } from '../base/observed.ts';
+import { dataImage, formatBarrier, isMadeAnew, type Seen } from './snapshot.ts';
 
 /**
  * Why a set may not become what it is to be; null: it may. Of a new template only what its members could not come back from: an image

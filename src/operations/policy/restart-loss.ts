@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
-import { containerFor } from '../data/ask.ts';
-import type { Pod } from '../why/observed.ts';
-import { type Seen, saidBy } from './seen.ts';
+import type { Pod } from '../base/observed.ts';
+import { containerFor } from '../members/query.ts';
+import { type Seen, saidBy } from './snapshot.ts';
 
 const isBelow = (path: string, folder: string): boolean => !`${posix.relative(folder, path)}/`.startsWith('../');
 

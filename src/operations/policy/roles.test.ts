@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { pod } from '../why/testing/objects.ts';
+import { pod } from '../base/testing/objects.ts';
 import { leaderAfter, ROLE_LABEL, rolesDue } from './roles.ts';
 
 /** What the members say, in their order: `leader 3`, `follower 3`, `leader`; null: nothing. */

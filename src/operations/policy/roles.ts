@@ -1,14 +1,9 @@
-import type { DataOfSet, MemberFacts } from '../data/facts.ts';
-import type { Pod } from '../why/observed.ts';
+import type { KnownLeader } from '../base/data-policy.ts';
+import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
+import type { Pod } from '../base/observed.ts';
 
 /** What Services select members by. */
 export const ROLE_LABEL = 'perdure.dev/role';
-
-/** The member that leads, as last heard of. A later word counts only when its term is no older. */
-export interface KnownLeader {
-  readonly member: string;
-  readonly term?: number;
-}
 
 interface RoleChange {
   readonly member: string;
@@ -25,7 +20,7 @@ function newestLeader(members: readonly MemberFacts[]): MemberFacts | undefined 
   return first.length === 1 ? first[0] : undefined;
 }
 
-export function leaderAfter(last: KnownLeader | undefined, data: DataOfSet): KnownLeader | undefined {
+export function leaderAfter(last: KnownLeader | undefined, data: SetDataFacts): KnownLeader | undefined {
   const said = newestLeader(data.members);
   if (said === undefined || (said.term ?? 0) < (last?.term ?? 0)) return last;
   return { member: said.name, ...(said.term === null ? {} : { term: said.term }) };
@@ -37,7 +32,7 @@ export function leaderAfter(last: KnownLeader | undefined, data: DataOfSet): Kno
  */
 export function rolesDue(
   pods: readonly Pod[],
-  data: DataOfSet,
+  data: SetDataFacts,
   leader: KnownLeader | undefined,
 ): readonly RoleChange[] {
   const changes = pods.flatMap(({ metadata }): readonly RoleChange[] => {

@@ -3,8 +3,8 @@ import type { Client } from '../../client/client.ts';
 import { controllerOf } from '../../client/meta.ts';
 import { SERVICES } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { containerFor } from '../data/ask.ts';
-import type { Found } from './look.ts';
+import { containerFor } from '../members/query.ts';
+import type { Found } from './reader.ts';
 import { ROLE_LABEL } from './roles.ts';
 
 interface Port {

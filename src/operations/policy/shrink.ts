@@ -1,8 +1,8 @@
-import { isTerminating } from '../why/facts/pod-facts.ts';
-import type { Pod } from '../why/observed.ts';
+import { isTerminating } from '../base/facts/pod-facts.ts';
+import type { Pod } from '../base/observed.ts';
 import { type Decision, type HandOver, handsOver, held, lapsed, overdue, permitFor, type Under } from './decision.ts';
 import { canHandOver, handOverAmong, whyNeeded, withoutLeader } from './gates.ts';
-import { leadersOf, type Seen, saidBy, unwell } from './seen.ts';
+import { leadersOf, type Seen, saidBy, unwell } from './snapshot.ts';
 
 const WHAT = ' to leave';
 

@@ -1,10 +1,10 @@
 import { rfc3339 } from '../../base/time.ts';
-import type { DataOfSet } from '../data/facts.ts';
+import type { ObservedFormat, Phase, PolicyStatus } from '../base/data-policy.ts';
+import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Decision } from './decision.ts';
 import { membersAfter } from './members.ts';
-import type { Phase, PolicyStatus, SeenFormat } from './policy.ts';
 import { leaderAfter } from './roles.ts';
-import { formatBarrier, imageOf, type Seen, saidBy } from './seen.ts';
+import { formatBarrier, imageOf, type Seen, saidBy } from './snapshot.ts';
 
 const MOST_ENTRIES = 30;
 const MOST_IMAGES = 10;
@@ -16,7 +16,7 @@ const isPastBarrier = (name: string, image: string, format: string, seen: Seen):
   formatBarrier([name], seen, image) !== null;
 
 /** Which data formats each image was seen with. What an image can read is known by no other means. */
-function learnedFormats(seen: Seen): readonly SeenFormat[] {
+function learnedFormats(seen: Seen): readonly ObservedFormat[] {
   const known = new Map((seen.status.formats ?? []).map((each) => [each.image, each]));
   for (const member of seen.facts.members) {
     const format = saidBy(member.name, seen)?.format ?? null;
@@ -30,7 +30,7 @@ function learnedFormats(seen: Seen): readonly SeenFormat[] {
 }
 
 /** What is seen once the members have answered. */
-export function withAnswers(asked: Omit<Seen, 'data'>, data: DataOfSet | null, now: number): Seen {
+export function withAnswers(asked: Omit<Seen, 'data'>, data: SetDataFacts | null, now: number): Seen {
   const seen: Seen = { ...asked, data, now };
   if (data === null) return seen;
   const leader = seen.spec.labelRoles ? leaderAfter(seen.status.leader, data) : undefined;

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { setFacts } from '../why/facts/set-facts.ts';
-import { ago, container, NEW, NOW, OLD, pod, set, unready, world } from '../why/testing/objects.ts';
-import { World } from '../why/world.ts';
+import { IDLE_PARTITION } from '../base/data-policy.ts';
+import { setFacts } from '../base/facts/set-facts.ts';
+import { ago, container, NEW, NOW, OLD, pod, set, unready, world } from '../base/testing/objects.ts';
+import { World } from '../base/world.ts';
 import { decide } from './decide.ts';
 import { judgePermit } from './permit.ts';
-import { AT_REST } from './policy.ts';
 import { barredChange } from './replace.ts';
-import { formatBarrier } from './seen.ts';
+import { formatBarrier } from './snapshot.ts';
 import { withAnswers } from './status.ts';
 import { judgeStop } from './stop.ts';
 
@@ -312,7 +312,7 @@ describe('a partition that another client has lowered', () => {
   it('is raised again while the rollout is held', () => {
     const change = { ...lowered, status: { updateRevision: NEW } };
     const members = { 'web-1': { received: 1 } };
-    expect(decide(see({ change, members }))).toMatchObject({ phase: 'Held', partition: AT_REST });
+    expect(decide(see({ change, members }))).toMatchObject({ phase: 'Held', partition: IDLE_PARTITION });
     const pods = [pod(0), pod(1), pod(2, { metadata: { labels: { 'controller-revision-hash': NEW } } })];
     expect(decide(see({ change, pods, members: { 'web-2': { received: 1 } } })).partition).toBe(2);
   });

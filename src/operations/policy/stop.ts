@@ -1,11 +1,12 @@
-import { neededMembers } from '../data/may-stop.ts';
-import { isDone, isReady, isTerminating, revisionLabel } from '../why/facts/pod-facts.ts';
-import type { Pod } from '../why/observed.ts';
+import { ALL_THE_SAME, type Permit } from '../base/data-policy.ts';
+import { isDone, isReady, isTerminating, revisionLabel } from '../base/facts/pod-facts.ts';
+import type { Pod } from '../base/observed.ts';
+import { neededMembers } from '../members/may-stop.ts';
 import { type HandOver, isOld, permitFor } from './decision.ts';
 import { canHandOver, handOverAmong, updateGate } from './gates.ts';
 import { awayBeside } from './permit.ts';
-import { ALL_THE_SAME, type Permit } from './policy.ts';
 import { lossOnRestart } from './restart-loss.ts';
+import { hasVote, leaveGate, leaveGateAgain } from './shrink.ts';
 import {
   away,
   dataImage,
@@ -16,8 +17,7 @@ import {
   leadersOf,
   type Seen,
   saidBy,
-} from './seen.ts';
-import { hasVote, leaveGate, leaveGateAgain } from './shrink.ts';
+} from './snapshot.ts';
 
 /** Who wants a member to stop, and how. */
 export interface StopAsked {

@@ -1,7 +1,7 @@
 import { deepEqual } from '../../base/json.ts';
 import type { Client } from '../../client/client.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { DATA_POLICIES, type DataPolicy, LET_GO_ANNOTATION, type PolicyStatus } from './policy.ts';
+import { DATA_POLICIES, type DataPolicy, OVERRIDE_ANNOTATION, type PolicyStatus } from '../base/data-policy.ts';
 import { withNews } from './status.ts';
 
 /**
@@ -18,7 +18,7 @@ export async function storeStatus(
   const target = { ...DATA_POLICIES, namespace };
   let current = policy;
   if (letGone) {
-    const metadata = { resourceVersion, annotations: { [LET_GO_ANNOTATION]: null } };
+    const metadata = { resourceVersion, annotations: { [OVERRIDE_ANNOTATION]: null } };
     current = await client.patch<DataPolicy>(target, name, 'merge', { metadata });
   }
   if (!deepEqual(status, policy.status ?? {}))

@@ -1,7 +1,7 @@
-import { type DataEffect, keepsData, type Way, way } from './chain.ts';
-import { deletePod } from './commands.ts';
-import { revisionLabel } from './facts/pod-facts.ts';
-import type { Pod, StatefulSet } from './observed.ts';
+import { deletePod } from '../base/commands.ts';
+import { revisionLabel } from '../base/facts/pod-facts.ts';
+import { type DataEffect, type Fix, fix, keepsData } from '../base/finding.ts';
+import type { Pod, StatefulSet } from '../base/observed.ts';
 
 /**
  * A way out that changes the template for the sake of a pod that is not Ready. A rollout of a Parallel set replaces such
@@ -13,12 +13,12 @@ export function changedTemplate(
   does: string,
   command: string,
   data: DataEffect = keepsData,
-): Way {
+): Fix {
   const { podManagementPolicy, updateStrategy } = set.spec;
   const name = pod.metadata.name ?? '';
   if (podManagementPolicy === 'Parallel' && updateStrategy.type !== 'OnDelete' && revisionLabel(pod) !== '')
-    return way(`${does} (restarts the pods one by one)`, command, data);
-  return way(
+    return fix(`${does} (restarts the pods one by one)`, command, data);
+  return fix(
     `${does}, and delete ${name}: the set does not replace a pod by itself that is not Ready`,
     [command, deletePod(pod.metadata.namespace ?? '', name)],
     data,

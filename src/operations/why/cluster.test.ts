@@ -3,10 +3,10 @@ import type { Target } from '../../client/client.ts';
 import { PERSISTENT_VOLUME_CLAIMS, PODS, STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { startCluster, type TestCluster } from '../../testing/index.ts';
-import type { Chain, Finding } from './chain.ts';
+import type { Chain, Finding } from '../base/finding.ts';
+import { parseSubject } from '../base/subject.ts';
 import { explain } from './explain.ts';
 import { observe } from './observe.ts';
-import { parseSubject } from './subject.ts';
 
 const MINUTE_MS = 60_000;
 

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { dataText, type Finding } from '../base/finding.ts';
+import { healthy, NOW } from '../base/testing/objects.ts';
 import { CAUSES } from './causes/index.ts';
-import { dataText, type Finding } from './chain.ts';
 import { explain } from './explain.ts';
 import { at } from './testing/cases.ts';
 import { KUBELET_CASES } from './testing/kubelet-cases.ts';
-import { healthy, NOW } from './testing/objects.ts';
 import { OPERATOR_CASES } from './testing/operator-cases.ts';
 import { BUDGET_CASES, CLAIM_CASES, NODE_CASES, SERVICE_CASES } from './testing/other-cases.ts';
 import { POD_CASES } from './testing/pod-cases.ts';

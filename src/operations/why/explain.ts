@@ -1,12 +1,11 @@
-import type { Cause, Found } from './cause.ts';
+import type { Cause, Found } from '../base/cause.ts';
+import { policyOf } from '../base/facts/policy.ts';
+import { bySeverity, type Chain, type Finding, isUnsolved, stateOf } from '../base/finding.ts';
+import type { ObjectList, Observed, StatefulSet } from '../base/observed.ts';
+import { type Subject, type SubjectKind, sameSubject } from '../base/subject.ts';
+import { World } from '../base/world.ts';
 import { CAUSES } from './causes/index.ts';
-import { bySeverity, type Chain, type Finding, stateOf } from './chain.ts';
-import { CHECKS } from './checks/index.ts';
-import { policyOf } from './facts/policy.ts';
 import { headline } from './headline.ts';
-import type { ObjectList, Observed, StatefulSet } from './observed.ts';
-import { type Subject, type SubjectKind, sameSubject } from './subject.ts';
-import { World } from './world.ts';
 
 /** Deeper than set ← pod ← claim ← node ← budget nothing leads. */
 const MAX_DEPTH = 6;
@@ -17,39 +16,20 @@ const CAUSES_OF: ReadonlyMap<SubjectKind, readonly Cause[]> = (() => {
   return map;
 })();
 
-const unsolved = ({ severity }: { readonly severity: string }): boolean =>
-  severity === 'blocks' || severity === 'waits' || severity === 'follows';
-
-/** Everything that is found about an object: causes, and for a set the questions of production. Worst first. */
-export function findingsAbout(subject: Subject, world: World): readonly Finding[] {
-  return [...findingsOf(subject, world, []), ...checksOf(subject, world)].sort(bySeverity);
-}
-
-function checksOf(subject: Subject, world: World): readonly Finding[] {
-  const set = subject.kind === 'StatefulSet' ? world.find(subject) : undefined;
-  if (set === undefined) return [];
-  return CHECKS.flatMap((check) => {
-    const answer = check.applies(set, world);
-    return answer === null ? [] : (toFinding(check.id, answer, subject, world, [subject]) ?? []);
-  }).sort(bySeverity);
-}
-
-const MOST_RISKS = 3;
-
-/**
- * What fits on the screen of somebody who asks why: with the risks among the causes no more than three, and none while
- * something keeps the set from going on. Notes are for `perdure check` alone.
- */
-function productionOf(subject: Subject, world: World, findings: readonly Finding[]): Chain['production'] {
-  const open = checksOf(subject, world).filter(({ severity }) => severity !== 'note');
-  if (open.length === 0) return undefined;
-  const told = findings.filter(({ severity }) => severity === 'risk').length;
-  const room = findings.some(unsolved) ? 0 : Math.max(0, MOST_RISKS - told);
-  return { worst: open.slice(0, room), more: Math.max(0, open.length - room) };
+/** Applies other causes than `why`'s own to one object. Worst first. */
+export function applyCauses(causes: readonly Cause[], subject: Subject, world: World): readonly Finding[] {
+  const object = world.find(subject);
+  if (object === undefined) return [];
+  return causes
+    .flatMap((cause) => {
+      const found = cause.applies(object, world);
+      return found === null ? [] : (toFinding(cause.id, found, subject, world, [subject]) ?? []);
+    })
+    .sort(bySeverity);
 }
 
 /** What is found about one object. The way to it is not walked again: a pod waits for its claim, and that for the pod. */
-function findingsOf(subject: Subject, world: World, trail: readonly Subject[]): Finding[] {
+export function findingsOf(subject: Subject, world: World, trail: readonly Subject[] = []): Finding[] {
   const object = world.find(subject);
   if (object === undefined || trail.length >= MAX_DEPTH) return [];
   const causes = CAUSES_OF.get(subject.kind) ?? [];
@@ -59,7 +39,7 @@ function findingsOf(subject: Subject, world: World, trail: readonly Subject[]): 
     if (answer !== null) found.push([cause, answer]);
   };
   for (const cause of causes) if (!cause.fallback) ask(cause);
-  for (const cause of causes) if (cause.fallback && !found.some(([, answer]) => unsolved(answer))) ask(cause);
+  for (const cause of causes) if (cause.fallback && !found.some(([, answer]) => isUnsolved(answer))) ask(cause);
   const here = [...trail, subject];
   const findings = found.flatMap(([cause, answer]) => toFinding(cause.id, answer, subject, world, here) ?? []);
   return withoutRepeats(findings.sort(bySeverity));
@@ -95,7 +75,7 @@ function toFinding(
   if (found.severity === 'follows' && found.next !== undefined && found.next.length > 0 && ahead.length === 0)
     return null;
   // Beneath a blockage only what explains it counts; risks and notes of other objects are theirs.
-  const below = ahead.flatMap((next) => findingsOf(next, world, trail)).filter(unsolved);
+  const below = ahead.flatMap((next) => findingsOf(next, world, trail)).filter(isUnsolved);
   const deeper = found.instead === true ? below.map(looksOnly) : below;
   const severity =
     found.severity !== 'follows' ? found.severity : ([...deeper].sort(bySeverity)[0]?.severity ?? 'blocks');
@@ -103,7 +83,14 @@ function toFinding(
     cause: id,
     severity,
     subject,
-    says: found.says,
+    ...(typeof found.says === 'string'
+      ? {
+          reason: id.replace(/(?:^|-)(\w)/g, (_, letter: string) => letter.toUpperCase()),
+          params: {},
+          says: found.says,
+        }
+      : { reason: found.says.reason, params: found.says.params, says: found.says.message }),
+    ...(found.override === undefined ? {} : { override: found.override }),
     ...(found.rule === undefined ? {} : { rule: found.rule }),
     ways: found.ways ?? [],
     because: deeper,
@@ -153,7 +140,6 @@ export function explain(subject: Subject, observed: Observed, now: number): Chai
     throw new RangeError(`there is no ${subject.kind} ${subject.name}${where}`);
   }
   const findings = findingsOf(subject, world, []);
-  const production = productionOf(subject, world, findings);
   const policy = subject.kind === 'StatefulSet' ? policyOf(object as unknown as StatefulSet, world) : undefined;
   const timeline = policy?.status?.phase === 'Settled' ? undefined : policy?.status?.timeline?.slice(-MOST_NEWS);
   const unseen = Object.entries(observed.unseen).map(([list, why]) => `${LIST_NAMES[list as ObjectList]}: ${why}`);
@@ -162,7 +148,6 @@ export function explain(subject: Subject, observed: Observed, now: number): Chai
     state: stateOf(findings),
     headline: headline(subject, world, findings),
     findings,
-    ...(production && { production }),
     ...(observed.data && { data: observed.data }),
     ...(timeline && { timeline }),
     unseen,

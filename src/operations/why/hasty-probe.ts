@@ -1,13 +1,13 @@
-import type { Way } from './chain.ts';
+import { patchTemplate } from '../base/commands.ts';
+import { setOf } from '../base/facts/owner.ts';
+import { hastyProbes, patientProbes } from '../base/facts/probes.ts';
+import type { Fix } from '../base/finding.ts';
+import type { Container, Pod } from '../base/observed.ts';
+import type { World } from '../base/world.ts';
 import { changedTemplate } from './changed-template.ts';
-import { patchTemplate } from './commands.ts';
-import { setOf } from './facts/owner.ts';
-import { hastyProbes, patientProbes } from './facts/probes.ts';
-import type { Container, Pod } from './observed.ts';
-import type { World } from './world.ts';
 
 /** Probes that give up before their answer comes: more time for them; null when they had enough. */
-export function moreTimeForProbes(pod: Pod, container: Container, world: World): Way | null {
+export function moreTimeForProbes(pod: Pod, container: Container, world: World): Fix | null {
   const hasty = hastyProbes(pod, container, world);
   const set = setOf(pod, world);
   if (hasty.length === 0 || set === undefined) return null;

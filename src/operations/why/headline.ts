@@ -1,12 +1,12 @@
-import type { Finding } from './chain.ts';
-import { placeOf, unusable } from './facts/node-facts.ts';
-import { isReady, isTerminating, unreadyFor } from './facts/pod-facts.ts';
-import { endpointsOf } from './facts/service-facts.ts';
-import { setFacts } from './facts/set-facts.ts';
-import type { Node, PersistentVolumeClaim, Pod, PodDisruptionBudget, Service, StatefulSet } from './observed.ts';
-import type { Subject } from './subject.ts';
-import { ageText, counted } from './words.ts';
-import type { World } from './world.ts';
+import { placeOf, unusable } from '../base/facts/node-facts.ts';
+import { isReady, isTerminating, unreadyFor } from '../base/facts/pod-facts.ts';
+import { endpointsOf } from '../base/facts/service-facts.ts';
+import { setFacts } from '../base/facts/set-facts.ts';
+import type { Finding } from '../base/finding.ts';
+import type { Node, PersistentVolumeClaim, Pod, PodDisruptionBudget, Service, StatefulSet } from '../base/observed.ts';
+import type { Subject } from '../base/subject.ts';
+import { ageText, counted } from '../base/text.ts';
+import type { World } from '../base/world.ts';
 
 /** One line on the subject as such; what is wrong with it stands in the findings. */
 export function headline(subject: Subject, world: World, findings: readonly Finding[]): string {

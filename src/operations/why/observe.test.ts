@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { Client, ListOptions, Target } from '../../client/client.ts';
 import { StatusError } from '../../schema/status.ts';
+import { node, pod } from '../base/testing/objects.ts';
 import { observe } from './observe.ts';
-import { node, pod } from './testing/objects.ts';
 
 /** Answers lists from a table; what is not in it is empty. */
 function lists(

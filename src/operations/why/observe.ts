@@ -18,11 +18,11 @@ import {
 } from '../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import { StatusError } from '../../schema/status.ts';
-import { DATA_PROFILES } from '../data/profile.ts';
-import { DATA_POLICIES } from '../policy/policy.ts';
-import { OPERATOR_LEASE } from './facts/operator.ts';
-import { type Lease, NOTHING_OBSERVED, type ObjectList, type Objects, type Observed } from './observed.ts';
-import type { Subject } from './subject.ts';
+import { DATA_POLICIES } from '../base/data-policy.ts';
+import { OPERATOR_LEASE } from '../base/facts/operator.ts';
+import { type Lease, NOTHING_OBSERVED, type ObjectList, type Objects, type Observed } from '../base/observed.ts';
+import type { Subject } from '../base/subject.ts';
+import { DATA_PROFILES } from '../databases/profile.ts';
 
 const PAGE = 500;
 /** Enough for any namespace that one screen can explain, and a bound for the others. */

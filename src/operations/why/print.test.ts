@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { changed, claim, healthy, NOW, pod, set, unready } from '../base/testing/objects.ts';
+import { explainWithChecks } from '../check/findings.ts';
 import { explain } from './explain.ts';
 import { type Paint, PLAIN, printChain, wrapped } from './print.ts';
 import { summary } from './summary.ts';
 import { at } from './testing/cases.ts';
-import { changed, claim, healthy, NOW, pod, set, unready } from './testing/objects.ts';
 import { CLAIM_CASES } from './testing/other-cases.ts';
 
 /** Volumes whose data goes with their claims are a risk of its own. */
@@ -72,7 +73,7 @@ describe('why, printed', () => {
   it('tells the worst that production would not like, and where the rest is told', () => {
     const spec = { terminationGracePeriodSeconds: 30, containers: [{ name: 'db', image: 'postgres:17' }] };
     const sets = [set({ spec: { podManagementPolicy: 'Parallel', template: { spec } } })];
-    const text = print(explain(at('sts/web'), changed(healthy(), { statefulSets: sets }), NOW), {
+    const text = print(explainWithChecks(at('sts/web'), changed(healthy(), { statefulSets: sets }), NOW), {
       reach: ' --context prod',
     });
     expect(text.match(/^(warning|risk|note): .*/gm)).toEqual([

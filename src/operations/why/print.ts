@@ -1,8 +1,8 @@
-import type { DataOfSet } from '../data/facts.ts';
-import { memberTable } from '../data/table.ts';
-import { type Chain, dataText, type Finding, type Severity, type Way } from './chain.ts';
-import type { Subject } from './subject.ts';
-import { counted } from './words.ts';
+import { type Chain, dataText, type Finding, type Fix, type Severity } from '../base/finding.ts';
+import type { SetDataFacts } from '../base/member-facts.ts';
+import type { Subject } from '../base/subject.ts';
+import { counted } from '../base/text.ts';
+import { memberTable } from '../members/table.ts';
 
 /** Colours, or none: each takes and gives text. */
 export interface Paint {
@@ -61,7 +61,7 @@ const NEWS = ' '.repeat('  2026-01-01T00:00:00Z  '.length);
 const nameOf = ({ kind, namespace, name }: Subject): string =>
   `${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 
-const latest = ({ members }: DataOfSet): number => Math.max(...members.map(({ at }) => at));
+const latest = ({ members }: SetDataFacts): number => Math.max(...members.map(({ at }) => at));
 
 /** The answer as people read it: headline, chain, rules, ways out, and what else is worth knowing. Ends with a line break. */
 export function printChain(chain: Chain, options: PrintOptions): string {
@@ -138,7 +138,7 @@ function waysOf(findings: readonly Finding[], options: PrintOptions): string {
 }
 
 function wayText(
-  { does, commands, data }: Way,
+  { does, commands, data }: Fix,
   label: string,
   { width, paint, kubectl = 'kubectl', dataDir = '' }: PrintOptions,
 ): string {

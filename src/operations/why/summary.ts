@@ -1,5 +1,5 @@
-import type { Chain, Finding } from './chain.ts';
-import { shortName } from './subject.ts';
+import type { Chain, Finding } from '../base/finding.ts';
+import { shortName } from '../base/subject.ts';
 
 /** The chain on one line, for events, conditions and timelines: `sts/web: it waits at … ← pod/web-2: readiness …`. */
 export function summary(chain: Chain): string {

@@ -1,6 +1,6 @@
 import type { Client, Target } from '../../client/client.ts';
 import type { PodExec } from '../../client/exec.ts';
-import { DATA_PROFILES } from '../../operations/data/profile.ts';
+import { DATA_PROFILES } from '../../operations/databases/profile.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { SIMULATED_PROFILE } from './rows.ts';
 

@@ -5,8 +5,8 @@ import { NO_EVENTS } from '../../client/events.ts';
 import { InformerFactory } from '../../client/informer-factory.ts';
 import { LocalClient } from '../../client/local.ts';
 import { judgeWith } from '../../cluster/data-guard.ts';
-import { NoAnswer } from '../../operations/data/ask.ts';
-import type { Door } from '../../operations/data/index.ts';
+import type { MemberTransport } from '../../operations/members/index.ts';
+import { NoAnswer } from '../../operations/members/query.ts';
 import { DATA_POLICIES, DataPolicies, Guard } from '../../operations/policy/index.ts';
 import type { Program } from '../world/program.ts';
 import type { World } from '../world/world.ts';
@@ -44,7 +44,12 @@ export function databaseOf(dialect: Dialect, { clock, journal, history }: World)
 export type DatabaseOfPod = (namespace: string, pod: string) => Database | undefined;
 
 /** How a program reaches the members: over the API server and their nodes, each of which may be away. */
-function doorOf(program: Program, members: DatabaseOfPod, world: World, isCut: () => boolean): Door {
+function memberTransport(
+  program: Program,
+  members: DatabaseOfPod,
+  world: World,
+  isCut: () => boolean,
+): MemberTransport {
   const { clock, random } = program;
   const silence = async (): Promise<never> => {
     await sleep(clock, SILENT_AFTER_MS);
@@ -72,7 +77,7 @@ export function guardData(server: ApiServer, program: Program, members: Database
   const user = { name: 'system:perdure-data-policy', groups: ['system:masters'] };
   const client = program.guard(new LocalClient(server.resources, user));
   const informers = new InformerFactory(client, clock);
-  const guard = new Guard({ client, informers, clock, door: doorOf(program, members, world, () => false) });
+  const guard = new Guard({ client, informers, clock, door: memberTransport(program, members, world, () => false) });
   const loaded = informers
     .informer(DATA_POLICIES)
     .start()
@@ -90,7 +95,7 @@ interface PoliciesOptions {
 
 /** Carries out DataPolicies from outside of the API server, as `perdure operator` does. */
 export function carryOutPolicies({ program, informers, client, members, world }: PoliciesOptions): void {
-  const door = doorOf(program, members, world, () => !world.server.up || world.policies?.link.cut !== 'none');
+  const door = memberTransport(program, members, world, () => !world.server.up || world.policies?.link.cut !== 'none');
   const policies = new DataPolicies({
     client,
     informers,

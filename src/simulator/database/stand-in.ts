@@ -1,4 +1,4 @@
-import type { DataProfile, Request } from '../../operations/data/index.ts';
+import type { DataProfile, Request } from '../../operations/members/index.ts';
 import type { Database } from './database.ts';
 import type { Dialect } from './dialects.ts';
 

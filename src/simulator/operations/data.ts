@@ -1,6 +1,6 @@
 import type { Target } from '../../client/client.ts';
 import { PODS, STATEFUL_SETS } from '../../client/resources.ts';
-import { DATA_POLICIES, LET_GO_ANNOTATION } from '../../operations/policy/index.ts';
+import { DATA_POLICIES, OVERRIDE_ANNOTATION } from '../../operations/policy/index.ts';
 import { DATABASE } from '../database/in-world.ts';
 import type { SeededRandom } from '../time/seeded-random.ts';
 import type { World } from '../world/world.ts';
@@ -164,7 +164,7 @@ const letGo: OperationDefinition = {
     return member === null ? null : { member };
   },
   async perform({ client }, { member }) {
-    await client.patch(POLICIES, DATABASE, 'merge', { metadata: { annotations: { [LET_GO_ANNOTATION]: member } } });
+    await client.patch(POLICIES, DATABASE, 'merge', { metadata: { annotations: { [OVERRIDE_ANNOTATION]: member } } });
   },
 };
 
@@ -210,7 +210,7 @@ export async function repairDatabase(world: World): Promise<void> {
     await client.delete(POLICIES, DATABASE).catch(() => undefined);
   // Two members that vote cannot spare one.
   const allowDowntime = (setOf(world)?.spec.replicas ?? 0) < 3;
-  const annotations = { [LET_GO_ANNOTATION]: null };
+  const annotations = { [OVERRIDE_ANNOTATION]: null };
   const none = { metadata: { annotations }, spec: { paused: false, rollout: { allowDowntime } } };
   for (let look = 0; look < LOOKS; look++) {
     await client.patch(POLICIES, DATABASE, 'merge', none).catch(() => undefined);

@@ -1,7 +1,7 @@
 import type { PlantedBug } from './bug.ts';
 
 const policy = (file: string): string => `src/operations/policy/${file}.ts`;
-const MAY_STOP = 'src/operations/data/may-stop.ts';
+const MAY_STOP = 'src/operations/members/may-stop.ts';
 /** Operations that know the data. */
 export const DATA_BUGS: readonly PlantedBug[] = [
   {

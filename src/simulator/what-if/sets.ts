@@ -1,5 +1,6 @@
 import { isReady } from '../../api/shared/pod-state.ts';
-import { type Chain, explain, type Subject } from '../../operations/why/index.ts';
+import { explainWithChecks } from '../../operations/check/findings.ts';
+import type { Chain, Subject } from '../../operations/why/index.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { present } from '../operations/lookup.ts';
 import type { World } from '../world/world.ts';
@@ -83,7 +84,7 @@ export function stuckIn(world: World, more: readonly Subject[] = []): readonly S
   const observed = observedIn(world);
   return [...more, ...wrong, ...left].map((subject) => ({
     subject: `${subject.namespace}/${subject.name}`,
-    chain: explain(subject, observed, world.clock.now()),
+    chain: explainWithChecks(subject, observed, world.clock.now()),
   }));
 }
 

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { PODS, STATEFUL_SETS } from '../../../src/client/resources.ts';
-import { DATA_POLICIES } from '../../../src/operations/policy/policy.ts';
+import { DATA_POLICIES } from '../../../src/operations/base/data-policy.ts';
 import { root } from '../../e2e/support/perdure.ts';
 import { apply, client, eventually, kubeIn, newNamespace } from './bed.ts';
 

@@ -4,7 +4,7 @@ import { expect } from 'vitest';
 import { HttpClient } from '../../../src/client/http.ts';
 import { parseKubeconfig } from '../../../src/client/kubeconfig.ts';
 import { PODS } from '../../../src/client/resources.ts';
-import { DATA_POLICIES } from '../../../src/operations/policy/policy.ts';
+import { DATA_POLICIES } from '../../../src/operations/base/data-policy.ts';
 import { Kube } from '../../e2e/support/kubectl.ts';
 import { root } from '../../e2e/support/perdure.ts';
 import type { Cluster } from './cluster.ts';

@@ -1,6 +1,6 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { OperationError } from '../../context.ts';
+import { OperationError } from '../../base/context.ts';
 import { fromBech32 } from './bech32.ts';
 
 /** RFC 8410: what stands before the 32 bytes of a key. */

@@ -1,4 +1,4 @@
-import { counted, listed } from '../../why/words.ts';
+import { counted, listed } from '../../base/text.ts';
 import type { Contents, Counted, Reading } from '../format.ts';
 
 /** The result of one check of a restore. `skipped`: it did not run. `unknown`: it ran, and proved nothing. */

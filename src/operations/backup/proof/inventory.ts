@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../../schema/object.ts';
-import type { Container, Pod, StatefulSet } from '../../why/observed.ts';
-import { listed } from '../../why/words.ts';
+import type { Container, Pod, StatefulSet } from '../../base/observed.ts';
+import { listed } from '../../base/text.ts';
 import type { Inventory, Omission } from '../format.ts';
 import { namesNeeded } from '../manifests.ts';
 import { isWithin, type Survey } from './survey.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { set } from '../../why/testing/objects.ts';
+import { set } from '../../base/testing/objects.ts';
 import { compareCounts, compareReadings, contentsOf, countedIn } from './contents.ts';
 import { inventoryOf, unrestorable } from './inventory.ts';
 

@@ -1,5 +1,5 @@
-import { compact } from '../../data/shell/script.ts';
-import type { Container } from '../../why/observed.ts';
+import type { Container } from '../../base/observed.ts';
+import { compact } from '../../databases/shell/script.ts';
 import type { Omission } from '../format.ts';
 import { type Member, rowsOf } from '../transfer/member.ts';
 import script from './survey.sh?raw' with { type: 'text' };

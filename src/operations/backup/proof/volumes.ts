@@ -1,4 +1,4 @@
-import type { Pod, StatefulSet } from '../../why/observed.ts';
+import type { Pod, StatefulSet } from '../../base/observed.ts';
 
 export type Volume = NonNullable<Pod['spec']['volumes']>[number];
 

@@ -1,6 +1,6 @@
-import { OperationError } from '../../context.ts';
-import { containerFor } from '../../data/index.ts';
-import { shortened } from '../../why/words.ts';
+import { OperationError } from '../../base/context.ts';
+import { shortened } from '../../base/text.ts';
+import { containerFor } from '../../members/index.ts';
 import type { Counted } from '../format.ts';
 import { compareCounts, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
 import { surveyOf } from '../proof/survey.ts';

@@ -4,7 +4,7 @@ import type { Target } from '../../../client/client.ts';
 import { CONFIG_MAPS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus, StatusError } from '../../../schema/status.ts';
-import { type Context, OperationError, pause } from '../../context.ts';
+import { type Context, OperationError, pause } from '../../base/context.ts';
 import { nullIfMissing } from '../manifests.ts';
 import type { Check } from './checks.ts';
 

@@ -1,5 +1,5 @@
 import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
-import { failedTo, OperationError } from '../../context.ts';
+import { failedTo, OperationError } from '../../base/context.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { contentOf } from '../stored-log.ts';
 import { type Member, memberOf } from '../transfer/member.ts';

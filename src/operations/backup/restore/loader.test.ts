@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { PROFILES } from '../../data/index.ts';
-import type { StatefulSet } from '../../why/observed.ts';
-import { set } from '../../why/testing/objects.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { set } from '../../base/testing/objects.ts';
+import { PROFILES } from '../../members/index.ts';
 import { namesNeeded } from '../manifests.ts';
 import { loaderPod } from './loader.ts';
 import { storageOf } from './storage.ts';

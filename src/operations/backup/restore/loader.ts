@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../../schema/object.ts';
-import { containerFor } from '../../data/index.ts';
-import type { Container, StatefulSet } from '../../why/observed.ts';
+import type { Container, StatefulSet } from '../../base/observed.ts';
+import { containerFor } from '../../members/index.ts';
 import { isWithin } from '../proof/survey.ts';
 import { volumesOf } from '../proof/volumes.ts';
 import { firstMember } from './storage.ts';

@@ -1,5 +1,5 @@
 import { parseTime, rfc3339 } from '../../../base/time.ts';
-import { OperationError } from '../../context.ts';
+import { OperationError } from '../../base/context.ts';
 
 const MOMENT = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(?::(\d\d)(?:[.,](\d+))?)? ?(?:Z|UTC|GMT|([+-]\d\d):?(\d\d)?)$/i;
 

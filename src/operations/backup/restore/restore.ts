@@ -1,6 +1,6 @@
 import { rfc3339 } from '../../../base/time.ts';
 import { NAMESPACES, STATEFUL_SETS } from '../../../client/resources.ts';
-import { type Context, contextOf, type OperationContext } from '../../context.ts';
+import { type Context, contextOf, type OperationContext } from '../../base/context.ts';
 import type { Omission } from '../format.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { Records } from '../records.ts';

@@ -1,7 +1,7 @@
 import { NAMESPACES, PERSISTENT_VOLUMES, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
-import { type Context, pause } from '../../context.ts';
+import { type Context, pause } from '../../base/context.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { type Created, findJournal, type RestoreState, SILENCE_MS } from './journal.ts';
 import { leaderRecords, TEST_OF_LABEL } from './place.ts';

@@ -1,6 +1,6 @@
 import type { Target as ApiTarget } from '../../../client/client.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import type { Context } from '../../context.ts';
+import type { Context } from '../../base/context.ts';
 import { RESTORE_ANNOTATION } from '../claims.ts';
 import type { StoredBackup } from '../stored.ts';
 import type { Check } from './checks.ts';

@@ -1,4 +1,4 @@
-import { counted, listed } from '../../why/words.ts';
+import { counted, listed } from '../../base/text.ts';
 import { withProgress } from '../transfer/progress.ts';
 import { checkFiles, checkServer } from './checks.ts';
 import { loadData, loadLog, recover, startLoader } from './load.ts';

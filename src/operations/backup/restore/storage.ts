@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../../schema/object.ts';
-import { containerFor, type DataProfile } from '../../data/index.ts';
-import type { StatefulSet } from '../../why/observed.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { containerFor, type DataProfile } from '../../members/index.ts';
 import { largest } from '../claims.ts';
 import type { Backup } from '../format.ts';
 import { kindOf, volumesOf } from '../proof/volumes.ts';

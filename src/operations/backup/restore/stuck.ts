@@ -1,4 +1,4 @@
-import type { Pod } from '../../why/observed.ts';
+import type { Pod } from '../../base/observed.ts';
 
 /** `failed`: waiting is pointless. `blocked`: it goes on only if something else changes. `starting`: it may just be slow. */
 export interface PodState {

@@ -1,10 +1,10 @@
 import { NAMESPACES, PERSISTENT_VOLUME_CLAIMS, STORAGE_CLASSES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { type Context, failedTo, OperationError } from '../../context.ts';
-import type { BackupProfile } from '../../data/backup-profile.ts';
-import { type DataProfile, PROFILES, profilesIn } from '../../data/index.ts';
-import { profileOf } from '../../data/profile.ts';
-import type { StatefulSet } from '../../why/observed.ts';
+import { type Context, failedTo, OperationError } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import type { BackupProfile } from '../../databases/backup-profile.ts';
+import { profileOf } from '../../databases/profile.ts';
+import { type DataProfile, PROFILES, profilesIn } from '../../members/index.ts';
 import { setApart } from '../apart.ts';
 import { type FieldManagers, recordedManagers, withoutManagers } from '../field-managers.ts';
 import { nullIfMissing } from '../manifests.ts';

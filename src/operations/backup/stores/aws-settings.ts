@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Environment } from '../../../client/http-proxy-url.ts';
-import { OperationError } from '../../context.ts';
+import { OperationError } from '../../base/context.ts';
 
 const MIB = 1024 * 1024;
 

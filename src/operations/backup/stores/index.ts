@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, resolve } from 'node:path';
-import { OperationError } from '../../context.ts';
+import { OperationError } from '../../base/context.ts';
 import { DirectoryStore } from './directory-store.ts';
 import type { BackupStore } from './store.ts';
 

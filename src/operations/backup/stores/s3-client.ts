@@ -1,7 +1,7 @@
 import { S3Client, type S3ClientConfig } from '@aws-sdk/client-s3';
 import type { Clock } from '../../../base/clock.ts';
 import { createEnvironmentAgent } from '../../../client/http-agent.ts';
-import { OperationError } from '../../context.ts';
+import { OperationError } from '../../base/context.ts';
 import { awsCredentials } from './aws-credentials.ts';
 import type { AwsSettings } from './aws-settings.ts';
 import { retryStrategy } from './s3-retries.ts';

@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
-import type { Context } from '../../context.ts';
-import { commandIn, containerFor, type DataProfile } from '../../data/index.ts';
-import type { StatefulSet } from '../../why/observed.ts';
+import type { Context } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { commandIn, containerFor, type DataProfile } from '../../members/index.ts';
 import { type Streams, type Transferred, transfer } from './transfer.ts';
 
 /** For arguments such as `{from}`. */

@@ -1,5 +1,5 @@
 import { noteStreamed } from '../../../base/streamed-bytes.ts';
-import type { Context } from '../../context.ts';
+import type { Context } from '../../base/context.ts';
 
 /** Passes a stream on, reports how far it is, and stops when the operation is cancelled. */
 export async function* withProgress(

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Readable, Writable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
-import { contextOf } from '../../context.ts';
-import { shell } from '../../data/shell/script.ts';
+import { contextOf } from '../../base/context.ts';
+import { shell } from '../../databases/shell/script.ts';
 import { CommandFailed, transfer } from './transfer.ts';
 
 const sha256 = (bytes: Buffer) => createHash('sha256').update(bytes).digest('hex');

@@ -1,4 +1,4 @@
-import { sameSubject } from '../../why/subject.ts';
+import { sameSubject } from '../../base/subject.ts';
 import { countOf, type Report } from '../report.ts';
 import type { CheckSeverity } from '../survey.ts';
 import { messageOf } from './sarif.ts';

@@ -1,5 +1,5 @@
-import { dataText } from '../../why/chain.ts';
-import { shortName } from '../../why/subject.ts';
+import { dataText } from '../../base/finding.ts';
+import { shortName } from '../../base/subject.ts';
 import { keyOf } from '../baseline.ts';
 import type { Report } from '../report.ts';
 import type { CheckFinding, CheckSeverity } from '../survey.ts';

@@ -1,8 +1,8 @@
 import { stringify } from 'yaml';
-import { dataText, type Way } from '../../why/chain.ts';
+import { dataText, type Fix } from '../../base/finding.ts';
+import { sameSubject, shortName } from '../../base/subject.ts';
+import { counted } from '../../base/text.ts';
 import { type PrintOptions, wrapped } from '../../why/print.ts';
-import { sameSubject, shortName } from '../../why/subject.ts';
-import { counted } from '../../why/words.ts';
 import { countOf, type Report } from '../report.ts';
 import type { CheckFinding } from '../survey.ts';
 
@@ -56,7 +56,7 @@ function findingText(finding: CheckFinding, first: boolean, report: Report, opti
 }
 
 /** In manifests one writes the field, in a cluster one runs the command. */
-function wayText({ does, data, patch, commands }: Way, written: boolean, options: PrintOptions): string {
+function wayText({ does, data, patch, commands }: Fix, written: boolean, options: PrintOptions): string {
   const { width, paint, kubectl = 'kubectl' } = options;
   const effect = data.kind === 'keeps' ? '' : ` [${dataText(data)}]`;
   const label = wrapped(`${does}${effect}`, width, '    - ', '      ');

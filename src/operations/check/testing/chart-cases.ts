@@ -1,5 +1,5 @@
 import type { KubeObject } from '../../../schema/object.ts';
-import { over } from '../../why/testing/objects.ts';
+import { over } from '../../base/testing/objects.ts';
 import {
   asContainer,
   backup,

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../../schema/object.ts';
-import type { DataOfSet, MemberFacts } from '../../data/facts.ts';
-import type { Observed } from '../../why/observed.ts';
+import type { MemberFacts, SetDataFacts } from '../../base/member-facts.ts';
+import type { Observed } from '../../base/observed.ts';
 import {
   ago,
   changed,
@@ -13,12 +13,12 @@ import {
   unready,
   volume,
   zoned,
-} from '../../why/testing/objects.ts';
+} from '../../base/testing/objects.ts';
 import type { CheckCase } from './cases.ts';
 
 interface LiveCase extends Pick<CheckCase, 'check' | 'severity' | 'says'> {
   readonly world: Observed;
-  readonly answers?: readonly DataOfSet[];
+  readonly answers?: readonly SetDataFacts[];
 }
 
 const running = (part: object): object => ({ status: { containerStatuses: [status({ ready: true, ...part })] } });

@@ -1,9 +1,9 @@
-import { cause } from '../cause.ts';
-import { isDone, isReady, isTerminating, unreadyFor } from '../facts/pod-facts.ts';
-import { heldBack, type Member, memberSubject, setFacts } from '../facts/set-facts.ts';
-import { isBrokenUpdate, isTrapped } from '../facts/stuck.ts';
-import { ageText } from '../words.ts';
-import type { World } from '../world.ts';
+import { cause } from '../../base/cause.ts';
+import { isDone, isReady, isTerminating, unreadyFor } from '../../base/facts/pod-facts.ts';
+import { heldBack, type Member, memberSubject, setFacts } from '../../base/facts/set-facts.ts';
+import { isBrokenUpdate, isTrapped } from '../../base/facts/stuck.ts';
+import { ageText } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
 
 /** OrderedReady: one member is not available, and everything after it waits. */
 export const blockedAtOrdinal = cause({

@@ -1,8 +1,8 @@
 import { formatLabelSelector } from '../../../schema/selectors.ts';
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { podsOf } from '../facts/budget-facts.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { podsOf } from '../../base/facts/budget-facts.ts';
+import { fix } from '../../base/finding.ts';
 
 /** The budget is for no pod. */
 export const budgetEmpty = cause({
@@ -18,7 +18,7 @@ export const budgetEmpty = cause({
         text: 'A budget counts the pods its selector matches; a typing error in it goes unnoticed until the drain.',
         source: 'PodDisruptionBudget spec.selector',
       },
-      ways: [way('compare with the labels the pods have', kubectl(namespace, 'get', 'pods', '--show-labels'))],
+      ways: [fix('compare with the labels the pods have', kubectl(namespace, 'get', 'pods', '--show-labels'))],
     };
   },
 });

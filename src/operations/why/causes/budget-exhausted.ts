@@ -1,10 +1,10 @@
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { demandText, podsOf } from '../facts/budget-facts.ts';
-import { isReady, isTerminating } from '../facts/pod-facts.ts';
-import { subjectOf } from '../subject.ts';
-import { counted, listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { demandText, podsOf } from '../../base/facts/budget-facts.ts';
+import { isReady, isTerminating } from '../../base/facts/pod-facts.ts';
+import { fix, risk } from '../../base/finding.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { counted, listed } from '../../base/text.ts';
 
 const EXPLAINED = 2;
 
@@ -48,7 +48,7 @@ export const budgetExhausted = cause({
       ways:
         stuck && budget.spec.unhealthyPodEvictionPolicy !== 'AlwaysAllow'
           ? [
-              way(
+              fix(
                 'let pods that are not Ready be evicted whatever the budget says',
                 kubectl(
                   namespace,

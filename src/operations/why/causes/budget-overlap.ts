@@ -1,8 +1,8 @@
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { budgetsOf, podsOf } from '../facts/budget-facts.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { budgetsOf, podsOf } from '../../base/facts/budget-facts.ts';
+import { fix, risk } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
 
 /** A pod with more than one budget cannot be evicted at all. */
 export const budgetOverlap = cause({
@@ -24,7 +24,7 @@ export const budgetOverlap = cause({
         source: 'policy/v1 Eviction',
       },
       ways: [
-        way(
+        fix(
           'delete the one that is too many',
           kubectl(namespace, 'delete', 'pdb', 'NAME'),
           risk('volumes stay; what only that budget protected is then unprotected'),

@@ -1,7 +1,7 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { shortened } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { fix } from '../../base/finding.ts';
+import { shortened } from '../../base/text.ts';
 
 /** The disruption controller could not work the budget out, and then allows nothing. */
 export const budgetUnsynced = cause({
@@ -24,7 +24,7 @@ export const budgetUnsynced = cause({
         text: 'While the counts of a budget are not current no eviction is allowed. A percentage needs pods with a controller that has a scale.',
         source: 'PodDisruptionBudget status.conditions (DisruptionAllowed)',
       },
-      ways: [way('see what was said about it', kubectl(namespace, 'describe', 'pdb', name))],
+      ways: [fix('see what was said about it', kubectl(namespace, 'describe', 'pdb', name))],
     };
   },
 });

@@ -1,8 +1,8 @@
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { demandText } from '../facts/budget-facts.ts';
-import { counted } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { demandText } from '../../base/facts/budget-facts.ts';
+import { fix, risk } from '../../base/finding.ts';
+import { counted } from '../../base/text.ts';
 
 /** The budget can never allow an eviction, even with all pods healthy. */
 export const budgetZero = cause({
@@ -21,7 +21,7 @@ export const budgetZero = cause({
         source: 'PodDisruptionBudget spec',
       },
       ways: [
-        way(
+        fix(
           single ? 'allow the one pod to be moved (a short interruption)' : 'allow one at a time',
           kubectl(
             namespace,

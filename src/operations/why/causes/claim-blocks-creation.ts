@@ -1,9 +1,9 @@
 import { controllerOf } from '../../../client/meta.ts';
-import { cause } from '../cause.ts';
-import { losesData, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { missingMember } from '../facts/creation.ts';
-import { claimSubject, claimsOfMember, setFacts } from '../facts/set-facts.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { missingMember } from '../../base/facts/creation.ts';
+import { claimSubject, claimsOfMember, setFacts } from '../../base/facts/set-facts.ts';
+import { fix, losesData } from '../../base/finding.ts';
 
 /** A claim of the next pod is being deleted, or belongs to a pod that is gone: the pod waits for its end (KEP-1847). */
 export const claimBlocksCreation = cause({
@@ -41,7 +41,7 @@ export const claimBlocksCreation = cause({
         source: 'spec.persistentVolumeClaimRetentionPolicy.whenScaled, KEP-1847',
       },
       ways: [
-        way(
+        fix(
           'keep the data: cut the claim loose from the earlier pod (quickly)',
           kubectl(
             facts.namespace,
@@ -53,7 +53,7 @@ export const claimBlocksCreation = cause({
             '[{"op":"remove","path":"/metadata/ownerReferences"}]',
           ),
         ),
-        way('or do not wait', kubectl(facts.namespace, 'delete', 'pvc', name), losesData(`pvc ${name}`)),
+        fix('or do not wait', kubectl(facts.namespace, 'delete', 'pvc', name), losesData(`pvc ${name}`)),
       ],
     };
   },

@@ -1,9 +1,9 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { deletePod, kubectl } from '../commands.ts';
-import { classOf, isPending } from '../facts/claim-gates.ts';
-import { memberOfClaim } from '../facts/owner.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { deletePod, kubectl } from '../../base/commands.ts';
+import { classOf, isPending } from '../../base/facts/claim-gates.ts';
+import { memberOfClaim } from '../../base/facts/owner.ts';
+import { fix } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
 
 /** The class it names does not exist. */
 export const claimClassMissing = cause({
@@ -27,11 +27,11 @@ export const claimClassMissing = cause({
         source: 'PersistentVolumeClaim spec.storageClassName',
       },
       ways: [
-        way(`create class ${wanted}`, kubectl(undefined, 'apply', '-f', 'storage-class.yaml')),
+        fix(`create class ${wanted}`, kubectl(undefined, 'apply', '-f', 'storage-class.yaml')),
         ...(member === undefined
           ? []
           : [
-              way(
+              fix(
                 'or make the set anew with another class in its claim template (which cannot be changed either); this claim holds no data yet',
                 [
                   kubectl(namespace, 'delete', 'sts', member.set.metadata.name ?? '', '--cascade=orphan'),

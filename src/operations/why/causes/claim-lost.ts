@@ -1,7 +1,7 @@
-import { cause } from '../cause.ts';
-import { losesData, way } from '../chain.ts';
-import { deletePod, kubectl } from '../commands.ts';
-import { memberOfClaim } from '../facts/owner.ts';
+import { cause } from '../../base/cause.ts';
+import { deletePod, kubectl } from '../../base/commands.ts';
+import { memberOfClaim } from '../../base/facts/owner.ts';
+import { fix, losesData } from '../../base/finding.ts';
 
 /** The volume of a bound claim is gone. */
 export const claimLost = cause({
@@ -22,14 +22,14 @@ export const claimLost = cause({
         source: 'PersistentVolumeClaim status.phase',
       },
       ways: [
-        way(
+        fix(
           'if the storage itself still exists: make the volume object again under that name, with a claimRef to this claim and its uid',
           kubectl(undefined, 'apply', '-f', 'volume.yaml'),
         ),
         ...(member === undefined
           ? []
           : [
-              way(
+              fix(
                 `or start ${member.pod} on an empty volume`,
                 [kubectl(namespace, 'delete', 'pvc', name, '--wait=false'), deletePod(namespace, member.pod)],
                 losesData(`pvc ${name}`),

@@ -1,7 +1,7 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { isPending } from '../facts/claim-gates.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { isPending } from '../../base/facts/claim-gates.ts';
+import { fix } from '../../base/finding.ts';
 
 /** It names the volume it wants, and cannot have it. */
 export const claimNamedVolume = cause({
@@ -21,7 +21,7 @@ export const claimNamedVolume = cause({
         severity: 'blocks',
         says: `the volume ${wanted} it names does not exist`,
         rule,
-        ways: [way('make that volume', kubectl(undefined, 'apply', '-f', 'volume.yaml'))],
+        ways: [fix('make that volume', kubectl(undefined, 'apply', '-f', 'volume.yaml'))],
       };
     const mismatch = world
       .events('PersistentVolumeClaim', namespace, name, uid)
@@ -32,7 +32,7 @@ export const claimNamedVolume = cause({
         severity: 'blocks',
         says: `the volume ${wanted} it names belongs to claim ${ref.namespace}/${ref.name}`,
         rule,
-        ways: [way('see that claim', kubectl(ref.namespace, 'get', 'pvc', ref.name ?? ''))],
+        ways: [fix('see that claim', kubectl(ref.namespace, 'get', 'pvc', ref.name ?? ''))],
       };
     }
     if (mismatch === undefined) return null;
@@ -41,7 +41,7 @@ export const claimNamedVolume = cause({
       says: `the volume ${wanted} it names does not fit: ${mismatch.message.replace(/^.*": /, '')}`,
       rule,
       ways: [
-        way('compare the two', [
+        fix('compare the two', [
           kubectl(namespace, 'get', 'pvc', name, '-o', 'yaml'),
           kubectl(undefined, 'get', 'pv', wanted, '-o', 'yaml'),
         ]),

@@ -1,8 +1,8 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { isPending } from '../facts/claim-gates.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { isPending } from '../../base/facts/claim-gates.ts';
+import { fix } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
 
 const DEFAULT = 'storageclass.kubernetes.io/is-default-class';
 
@@ -31,15 +31,15 @@ export const claimNoClass = cause({
       },
       ways: explicit
         ? [
-            way(
+            fix(
               'make a volume that fits by hand, or delete the claim and make it with a class',
               kubectl(namespace, 'delete', 'pvc', name),
             ),
           ]
         : some === undefined
-          ? [way('create a storage class', kubectl(undefined, 'apply', '-f', 'storage-class.yaml'))]
+          ? [fix('create a storage class', kubectl(undefined, 'apply', '-f', 'storage-class.yaml'))]
           : [
-              way(
+              fix(
                 `make ${some} the default; the claim takes it by itself`,
                 kubectl(undefined, 'annotate', 'storageclass', some, `${DEFAULT}=true`),
               ),

@@ -1,10 +1,10 @@
 import { compareQuantity } from '../../../base/quantity.ts';
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { classOf, isPending, NO_PROVISIONER } from '../facts/claim-gates.ts';
-import type { PersistentVolume, PersistentVolumeClaim } from '../observed.ts';
-import { counted, listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { classOf, isPending, NO_PROVISIONER } from '../../base/facts/claim-gates.ts';
+import { fix, risk } from '../../base/finding.ts';
+import type { PersistentVolume, PersistentVolumeClaim } from '../../base/observed.ts';
+import { counted, listed } from '../../base/text.ts';
 
 /** Volumes of its class are made by hand, and none that is free fits. */
 export const claimNoVolume = cause({
@@ -37,11 +37,11 @@ export const claimNoVolume = cause({
         source: 'PersistentVolume status.phase, spec.claimRef',
       },
       ways: [
-        way('make a volume that fits', kubectl(undefined, 'apply', '-f', 'volume.yaml')),
+        fix('make a volume that fits', kubectl(undefined, 'apply', '-f', 'volume.yaml')),
         ...(free === undefined
           ? []
           : [
-              way(
+              fix(
                 `or free ${free} for use (with what is on it)`,
                 kubectl(undefined, 'patch', 'pv', free, '--type=merge', '-p', '{"spec":{"claimRef":null}}'),
                 risk(`the member starts on the old data of ${released[0]!.spec.claimRef?.name ?? 'another claim'}`),

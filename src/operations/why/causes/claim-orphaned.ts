@@ -1,13 +1,13 @@
-import { cause, type Found } from '../cause.ts';
-import { losesData, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { orphanedClaims } from '../facts/claim-facts.ts';
-import { memberOfClaim } from '../facts/owner.ts';
-import { claimNames } from '../facts/pod-facts.ts';
-import { replicasFor, setFacts } from '../facts/set-facts.ts';
-import type { PersistentVolumeClaim } from '../observed.ts';
-import { ageText } from '../words.ts';
-import type { World } from '../world.ts';
+import { cause, type Found } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { orphanedClaims } from '../../base/facts/claim-facts.ts';
+import { memberOfClaim } from '../../base/facts/owner.ts';
+import { claimNames } from '../../base/facts/pod-facts.ts';
+import { replicasFor, setFacts } from '../../base/facts/set-facts.ts';
+import { fix, losesData } from '../../base/finding.ts';
+import type { PersistentVolumeClaim } from '../../base/observed.ts';
+import { ageText } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
 
 /** The claim of a member its set no longer has. */
 export const claimOrphaned = cause({
@@ -30,8 +30,8 @@ export const claimOrphaned = cause({
       ways: [
         ...(replicas === null
           ? []
-          : [way('use it again', kubectl(namespace, 'scale', 'sts', set, `--replicas=${replicas}`))]),
-        way(
+          : [fix('use it again', kubectl(namespace, 'scale', 'sts', set, `--replicas=${replicas}`))]),
+        fix(
           replicas === null ? 'delete it' : 'or delete it',
           kubectl(namespace, 'delete', 'pvc', name),
           losesData(`pvc ${name}`),
@@ -60,6 +60,6 @@ function leftBehind(claim: PersistentVolumeClaim, world: World): Found | null {
       text: 'Claims outlive their set unless the retention policy says Delete; a set of the same name takes them up again with their old data.',
       source: 'spec.persistentVolumeClaimRetentionPolicy, KEP-1847',
     },
-    ways: [way('delete it', kubectl(namespace, 'delete', 'pvc', name), losesData(`pvc ${name}`))],
+    ways: [fix('delete it', kubectl(namespace, 'delete', 'pvc', name), losesData(`pvc ${name}`))],
   };
 }

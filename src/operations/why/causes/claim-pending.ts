@@ -1,10 +1,10 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { classOf, isPending, usersOf } from '../facts/claim-gates.ts';
-import type { PersistentVolumeClaim } from '../observed.ts';
-import { ageText, shortened } from '../words.ts';
-import type { World } from '../world.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { classOf, isPending, usersOf } from '../../base/facts/claim-gates.ts';
+import { fix } from '../../base/finding.ts';
+import type { PersistentVolumeClaim } from '../../base/observed.ts';
+import { ageText, shortened } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
 
 const idle = (claim: PersistentVolumeClaim, world: World): boolean => usersOf(claim, world).length === 0;
 
@@ -29,7 +29,7 @@ export const claimPending = cause({
         text: 'A claim is Pending until a volume that fits is bound to it.',
         source: 'PersistentVolumeClaim status.phase',
       },
-      ways: [way('see what was said about it', kubectl(namespace, 'describe', 'pvc', name))],
+      ways: [fix('see what was said about it', kubectl(namespace, 'describe', 'pvc', name))],
     };
   },
 });

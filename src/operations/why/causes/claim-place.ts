@@ -1,10 +1,17 @@
-import { cause } from '../cause.ts';
-import { losesData, type Way, way } from '../chain.ts';
-import { deletePod, kubectl } from '../commands.ts';
-import { isCordoned, isUnreachable, labelOfPlace, nodesOfVolume, placeOf, unusable } from '../facts/node-facts.ts';
-import { memberOfClaim } from '../facts/owner.ts';
-import { subjectOf } from '../subject.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { deletePod, kubectl } from '../../base/commands.ts';
+import {
+  isCordoned,
+  isUnreachable,
+  labelOfPlace,
+  nodesOfVolume,
+  placeOf,
+  unusable,
+} from '../../base/facts/node-facts.ts';
+import { memberOfClaim } from '../../base/facts/owner.ts';
+import { type Fix, fix, losesData } from '../../base/finding.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { listed } from '../../base/text.ts';
 
 const SHOWN_NODES = 3;
 
@@ -26,12 +33,12 @@ export const claimPlace = cause({
     const cordoned = nodes
       .filter((node) => isCordoned(node) && !isUnreachable(node))
       .map(({ metadata }) => metadata.name ?? '');
-    const ways: Way[] = [];
+    const ways: Fix[] = [];
     if (cordoned.length > 0)
-      ways.push(way('let the cordoned node take pods again', kubectl(undefined, 'uncordon', ...cordoned)));
+      ways.push(fix('let the cordoned node take pods again', kubectl(undefined, 'uncordon', ...cordoned)));
     if (label !== null && !place.startsWith('on node '))
       ways.push(
-        way(
+        fix(
           nodes.length === 0
             ? `add a node ${place}; one that is there already lacks this label`
             : `or add a node ${place}, with this label`,
@@ -41,7 +48,7 @@ export const claimPlace = cause({
     const member = memberOfClaim(namespace, name, world);
     if (member !== undefined)
       ways.push(
-        way(
+        fix(
           `or give this copy up: ${member.pod} starts elsewhere on an empty volume and has to fetch its data from its peers or a backup`,
           [kubectl(namespace, 'delete', 'pvc', name, '--wait=false'), deletePod(namespace, member.pod)],
           losesData(

@@ -1,9 +1,9 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { classOf, isPending, NO_PROVISIONER, usersOf } from '../facts/claim-gates.ts';
-import { isPerdure } from '../facts/node-facts.ts';
-import { ageText, shellQuote, shortened } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { classOf, isPending, NO_PROVISIONER, usersOf } from '../../base/facts/claim-gates.ts';
+import { isPerdure } from '../../base/facts/node-facts.ts';
+import { fix } from '../../base/finding.ts';
+import { ageText, shellQuote, shortened } from '../../base/text.ts';
 
 /** A provisioner that works has made a volume by then, or has said why not. */
 const PATIENCE_MS = 60_000;
@@ -35,7 +35,7 @@ export const claimProvisioning = cause({
     const events = world.events('PersistentVolumeClaim', namespace, name, uid);
     const failed = events.find(({ reason }) => reason === 'ProvisioningFailed');
     const { provisioner } = storageClass;
-    const describe = way('see what the provisioner says', kubectl(namespace, 'describe', 'pvc', name));
+    const describe = fix('see what the provisioner says', kubectl(namespace, 'describe', 'pvc', name));
     const rule = {
       text: 'Volumes of a class are made by its provisioner, a program of its own in the cluster; it tries again by itself.',
       source: 'StorageClass provisioner',
@@ -59,7 +59,7 @@ export const claimProvisioning = cause({
           source: 'perdure up --alias-provisioner',
         },
         ways: [
-          way(
+          fix(
             'have Perdure stand in for it: start it again with the options it had and this one; objects and volumes stay',
             ['perdure down', `perdure up --detach --alias-provisioner ${shellQuote(provisioner)}`],
           ),
@@ -76,7 +76,7 @@ export const claimProvisioning = cause({
       says: `provisioner ${provisioner} has made no volume in ${ageText(age)} and has said nothing: it may not run here`,
       rule,
       ways: [
-        way('see which drivers are registered, and whether its pods run', [
+        fix('see which drivers are registered, and whether its pods run', [
           kubectl(undefined, 'get', 'csidrivers'),
           kubectl(undefined, 'get', 'pods', '-A'),
         ]),

@@ -1,11 +1,11 @@
-import { cause } from '../cause.ts';
-import { losesData, risk, type Way, way } from '../chain.ts';
-import { deletePod, kubectl } from '../commands.ts';
-import { recreatedClaims } from '../facts/claim-facts.ts';
-import { memberOfClaim } from '../facts/owner.ts';
-import { setFacts } from '../facts/set-facts.ts';
-import type { PersistentVolume, PersistentVolumeClaim } from '../observed.ts';
-import { ageText } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { deletePod, kubectl } from '../../base/commands.ts';
+import { recreatedClaims } from '../../base/facts/claim-facts.ts';
+import { memberOfClaim } from '../../base/facts/owner.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { type Fix, fix, losesData, risk } from '../../base/finding.ts';
+import type { PersistentVolume, PersistentVolumeClaim } from '../../base/observed.ts';
+import { ageText } from '../../base/text.ts';
 
 export const RECREATED_RULE = {
   text: 'A set that finds a claim missing makes it from its template, which is an empty volume; that it once held data is not on record.',
@@ -13,10 +13,10 @@ export const RECREATED_RULE = {
 };
 
 /** How to get the earlier data back, or how to make sure that there is some. */
-export function waysBack(claim: PersistentVolumeClaim, member: string, earlier: PersistentVolume | undefined): Way[] {
+export function waysBack(claim: PersistentVolumeClaim, member: string, earlier: PersistentVolume | undefined): Fix[] {
   const namespace = claim.metadata.namespace ?? '';
   const name = claim.metadata.name ?? '';
-  const check = way(
+  const check = fix(
     `make sure that ${member} has fetched its data from its peers before anything else is done to the set`,
     kubectl(namespace, 'logs', member, '--tail=50'),
     risk('until then one copy is missing'),
@@ -24,14 +24,14 @@ export function waysBack(claim: PersistentVolumeClaim, member: string, earlier: 
   if (earlier === undefined)
     return [
       check,
-      way(
+      fix(
         'or restore it from a backup, or from a snapshot where the cluster takes any',
         kubectl(undefined, 'api-resources', '--api-group=snapshot.storage.k8s.io'),
       ),
     ];
   const volume = earlier.metadata.name ?? '';
   return [
-    way(
+    fix(
       `get the earlier volume back: ${volume} is still there (${earlier.status.phase}). Free it for a claim of this name, then delete the new claim and the pod`,
       [
         kubectl(

@@ -1,8 +1,8 @@
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { deletePod, kubectl } from '../commands.ts';
-import { usersOf } from '../facts/claim-gates.ts';
-import { shortened } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { deletePod, kubectl } from '../../base/commands.ts';
+import { usersOf } from '../../base/facts/claim-gates.ts';
+import { fix, risk } from '../../base/finding.ts';
+import { shortened } from '../../base/text.ts';
 
 /** A bound claim is to grow and has not. */
 export const claimResize = cause({
@@ -27,7 +27,7 @@ export const claimResize = cause({
         says: `it cannot grow from ${has} to ${asked}${state === undefined ? '' : ` (${state})`}${open?.message === undefined ? '' : `: ${shortened(open.message)}`}`,
         rule,
         ways: [
-          way(
+          fix(
             'ask for less, but more than it has',
             kubectl(namespace, 'patch', 'pvc', name, '-p', '{"spec":{"resources":{"requests":{"storage":"SIZE"}}}}'),
           ),
@@ -45,7 +45,7 @@ export const claimResize = cause({
       ways:
         pending && user !== undefined
           ? [
-              way(
+              fix(
                 'if it does not within a minute, restart the pod',
                 deletePod(namespace, user.metadata.name ?? ''),
                 risk('volumes stay, the member restarts'),

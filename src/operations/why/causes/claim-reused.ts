@@ -1,8 +1,8 @@
-import { cause } from '../cause.ts';
-import { reusedClaims } from '../facts/claim-facts.ts';
-import { memberOfClaim } from '../facts/owner.ts';
-import { setFacts } from '../facts/set-facts.ts';
-import { ageText } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { reusedClaims } from '../../base/facts/claim-facts.ts';
+import { memberOfClaim } from '../../base/facts/owner.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { ageText } from '../../base/text.ts';
 
 /** The claim was there before its pod: after a scale-down and a scale-up. */
 export const claimReused = cause({

@@ -1,10 +1,10 @@
-import { cause } from '../cause.ts';
-import { losesData, risk, way } from '../chain.ts';
-import { deletePod, kubectl } from '../commands.ts';
-import { usersOf } from '../facts/claim-gates.ts';
-import { isTerminating } from '../facts/pod-facts.ts';
-import { subjectOf } from '../subject.ts';
-import { ageText, listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { deletePod, kubectl } from '../../base/commands.ts';
+import { usersOf } from '../../base/facts/claim-gates.ts';
+import { isTerminating } from '../../base/facts/pod-facts.ts';
+import { fix, losesData, risk } from '../../base/finding.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { ageText, listed } from '../../base/text.ts';
 
 const PROTECTION = 'kubernetes.io/pvc-protection';
 
@@ -39,7 +39,7 @@ export const claimTerminating = cause({
           ...(retained || volume === undefined
             ? []
             : [
-                way(
+                fix(
                   'save the volume first: have it retained',
                   kubectl(
                     undefined,
@@ -51,7 +51,7 @@ export const claimTerminating = cause({
                   ),
                 ),
               ]),
-          way(
+          fix(
             'then let the pod go; a set makes it anew, on a new and empty claim',
             deletePod(namespace, first!.metadata.name ?? ''),
             retained ? risk('the member starts empty; the old volume is kept') : losesData(`pvc ${name}`),
@@ -71,7 +71,7 @@ export const claimTerminating = cause({
         source: 'metadata.finalizers',
       },
       ways: [
-        way(
+        fix(
           'see who set it, and whether that controller runs',
           kubectl(namespace, 'get', 'pvc', name, '-o', 'yaml', '--show-managed-fields'),
         ),

@@ -1,7 +1,7 @@
-import { cause } from '../cause.ts';
-import { classOf, isPending, usersOf } from '../facts/claim-gates.ts';
-import { subjectOf } from '../subject.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { classOf, isPending, usersOf } from '../../base/facts/claim-gates.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { listed } from '../../base/text.ts';
 
 /** WaitForFirstConsumer: no volume before a pod that uses the claim has a node. */
 export const claimWaitsForConsumer = cause({

@@ -1,9 +1,9 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { deletePod } from '../commands.ts';
-import { isAvailable, isTerminating } from '../facts/pod-facts.ts';
-import { memberSubject, setFacts } from '../facts/set-facts.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { deletePod } from '../../base/commands.ts';
+import { isAvailable, isTerminating } from '../../base/facts/pod-facts.ts';
+import { memberSubject, setFacts } from '../../base/facts/set-facts.ts';
+import { fix } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
 
 /** A scale-down that waits for a pod which is on its way out, or for an unhealthy one among several (stateful_set_control.go, updateStatefulSet). */
 export const condemnedWait = cause({
@@ -38,7 +38,7 @@ export const condemnedWait = cause({
         source: 'spec.podManagementPolicy',
       },
       ways: [
-        way(`delete ${name} by hand; as it is out of range it is not made again`, deletePod(facts.namespace, name)),
+        fix(`delete ${name} by hand; as it is out of range it is not made again`, deletePod(facts.namespace, name)),
       ],
       next: [memberSubject(facts, name)],
     };

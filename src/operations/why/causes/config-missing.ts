@@ -1,11 +1,11 @@
-import { cause } from '../cause.ts';
-import { type Way, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { containersOf, unreadyFor } from '../facts/pod-facts.ts';
-import { isLive, waitingFor } from '../facts/pod-gates.ts';
-import type { Pod } from '../observed.ts';
-import { ageText, shortened } from '../words.ts';
-import type { World } from '../world.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { containersOf, unreadyFor } from '../../base/facts/pod-facts.ts';
+import { isLive, waitingFor } from '../../base/facts/pod-gates.ts';
+import { type Fix, fix } from '../../base/finding.ts';
+import type { Pod } from '../../base/observed.ts';
+import { ageText, shortened } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
 
 const NOT_FOUND = /(configmap|secret)s? "([^"]+)" not found/i;
 const NO_KEY = /couldn't find key (\S+) in (ConfigMap|Secret) (\S+)/;
@@ -22,13 +22,13 @@ export const configMissing = cause({
     const missing = NOT_FOUND.exec(text);
     const key = NO_KEY.exec(text);
     let says = shortened(text);
-    let ways: Way[] = [way('see the pod', kubectl(namespace, 'describe', 'pod', pod.metadata.name ?? ''))];
+    let ways: Fix[] = [fix('see the pod', kubectl(namespace, 'describe', 'pod', pod.metadata.name ?? ''))];
     if (missing !== null) {
       const kind = missing[1]!.toLowerCase();
       const name = missing[2]!;
       says = `${kind === 'secret' ? 'Secret' : 'ConfigMap'} ${name} does not exist in ${namespace}`;
       ways = [
-        way(
+        fix(
           'create it; the pod then goes on by itself',
           kubectl(
             namespace,
@@ -43,7 +43,7 @@ export const configMissing = cause({
       const name = key[3]!.replace(/^.*\//, '');
       says = `${key[2]} ${name} has no key ${key[1]}`;
       ways = [
-        way('add the key; the pod then goes on by itself', kubectl(namespace, 'edit', key[2]!.toLowerCase(), name)),
+        fix('add the key; the pod then goes on by itself', kubectl(namespace, 'edit', key[2]!.toLowerCase(), name)),
       ];
     } else if (NO_REFERENCED_KEY.test(text)) {
       says = `a volume asks for key ${NO_REFERENCED_KEY.exec(text)![1]}, which its ConfigMap or Secret does not have`;

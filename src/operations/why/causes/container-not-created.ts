@@ -1,13 +1,13 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { isCrashing, lastExit } from '../facts/exits.ts';
-import { containersOf } from '../facts/pod-facts.ts';
-import { isLive } from '../facts/pod-gates.ts';
-import { runtimeMessage } from '../facts/runtime-message.ts';
-import { neverStarted } from '../facts/start-failures.ts';
-import type { ContainerStatus } from '../observed.ts';
-import { shortened } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { isCrashing, lastExit } from '../../base/facts/exits.ts';
+import { containersOf } from '../../base/facts/pod-facts.ts';
+import { isLive } from '../../base/facts/pod-gates.ts';
+import { runtimeMessage } from '../../base/facts/runtime-message.ts';
+import { neverStarted } from '../../base/facts/start-failures.ts';
+import { fix } from '../../base/finding.ts';
+import type { ContainerStatus } from '../../base/observed.ts';
+import { shortened } from '../../base/text.ts';
 
 const REASONS = ['CreateContainerError', 'RunContainerError', 'PreCreateHookError', 'PreStartHookError'];
 
@@ -36,7 +36,7 @@ export const containerNotCreated = cause({
           text: 'The kubelet retries with backoff, which does not fix a wrong command, path or user. The container has no logs, because it never ran.',
           source: 'spec.containers[].command',
         },
-        ways: [way('read the events of the pod', kubectl(namespace, 'describe', 'pod', name))],
+        ways: [fix('read the events of the pod', kubectl(namespace, 'describe', 'pod', name))],
       };
     }
     return null;

@@ -1,13 +1,13 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { logsOf } from '../commands.ts';
-import { exitText, isCrashing, lastExit } from '../facts/exits.ts';
-import { failedMount } from '../facts/mounts.ts';
-import { containersOf } from '../facts/pod-facts.ts';
-import { isLive } from '../facts/pod-gates.ts';
-import { killedByProbe } from '../facts/probes.ts';
-import { containerEvent, failedPostStart, neverStarted } from '../facts/start-failures.ts';
-import { ageText, counted } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { logsOf } from '../../base/commands.ts';
+import { exitText, isCrashing, lastExit } from '../../base/facts/exits.ts';
+import { failedMount } from '../../base/facts/mounts.ts';
+import { containersOf } from '../../base/facts/pod-facts.ts';
+import { isLive } from '../../base/facts/pod-gates.ts';
+import { killedByProbe } from '../../base/facts/probes.ts';
+import { containerEvent, failedPostStart, neverStarted } from '../../base/facts/start-failures.ts';
+import { fix } from '../../base/finding.ts';
+import { ageText, counted } from '../../base/text.ts';
 
 /** A container ends again and again, and no more special reason is known. */
 export const crashLoop = cause({
@@ -35,7 +35,7 @@ export const crashLoop = cause({
           text: 'A container that ends is started again after pauses that double from 10 s to 5 min; ten minutes without an end reset them.',
           source: 'spec.restartPolicy (CrashLoopBackOff)',
         },
-        ways: [way('see its last words', logsOf(namespace, name, spec.name, true))],
+        ways: [fix('see its last words', logsOf(namespace, name, spec.name, true))],
       };
     }
     return null;

@@ -1,10 +1,10 @@
-import { cause } from '../cause.ts';
-import { risk, type Way, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { cannotCreate, createFailure } from '../facts/creation.ts';
-import { setFacts } from '../facts/set-facts.ts';
-import { shortened } from '../words.ts';
-import type { World } from '../world.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { cannotCreate, createFailure } from '../../base/facts/creation.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { type Fix, fix, risk } from '../../base/finding.ts';
+import { shortened } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
 
 /** `<set>-<hash of up to 10 characters>` has to fit into a label of 63. */
 const LONGEST_SET_NAME = 52;
@@ -24,7 +24,7 @@ export const creationRefused = cause({
 });
 
 function reading(error: string, namespace: string, name: string, world: World) {
-  const edit: Way = way('change the template', kubectl(namespace, 'edit', 'sts', name));
+  const edit: Fix = fix('change the template', kubectl(namespace, 'edit', 'sts', name));
   if (/must be no more than 63/.test(error) && name.length > LONGEST_SET_NAME) {
     return {
       text: `the name of the set (${name.length} characters) is too long, its pods carry it with a revision hash in a label`,
@@ -33,7 +33,7 @@ function reading(error: string, namespace: string, name: string, world: World) {
         source: 'kubernetes#64023',
       },
       ways: [
-        way(
+        fix(
           'make the set anew under a shorter name (nothing was ever created for this one)',
           kubectl(namespace, 'delete', 'sts', name),
         ),
@@ -50,7 +50,7 @@ function reading(error: string, namespace: string, name: string, world: World) {
       },
       ways: [
         edit,
-        way('or see the labels of the namespace', kubectl(undefined, 'get', 'ns', namespace, '--show-labels')),
+        fix('or see the labels of the namespace', kubectl(undefined, 'get', 'ns', namespace, '--show-labels')),
       ],
     };
   }
@@ -65,7 +65,7 @@ function reading(error: string, namespace: string, name: string, world: World) {
         source: 'ValidatingWebhookConfiguration, MutatingWebhookConfiguration',
       },
       ways: [
-        way(
+        fix(
           'see which webhooks there are',
           'kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations',
         ),
@@ -79,7 +79,7 @@ function reading(error: string, namespace: string, name: string, world: World) {
       text: 'Pods of a set pass the same admission as any pod; what refuses them stands in the event FailedCreate.',
       source: 'events of the set',
     },
-    ways: [way('see the whole text', kubectl(namespace, 'describe', 'sts', name)), edit],
+    ways: [fix('see the whole text', kubectl(namespace, 'describe', 'sts', name)), edit],
   };
 }
 
@@ -106,13 +106,13 @@ function absentWebhook(webhook: string, error: string, { observed }: World) {
       ...(owner?.service === undefined
         ? []
         : [
-            way(
+            fix(
               'see whether the program behind it runs',
               kubectl(owner.service.namespace, 'get', 'svc,endpointslices,pods'),
             ),
           ]),
       owner === undefined
-        ? way(
+        ? fix(
             'find it, and delete it if its program is gone for good',
             [
               'kubectl get validatingwebhookconfigurations,mutatingwebhookconfigurations',
@@ -120,7 +120,7 @@ function absentWebhook(webhook: string, error: string, { observed }: World) {
             ],
             unprotected,
           )
-        : way(
+        : fix(
             'delete it if its program is gone for good',
             owners.map(({ configuration }) => kubectl(undefined, 'delete', ...configuration)),
             unprotected,

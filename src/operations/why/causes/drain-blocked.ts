@@ -1,8 +1,8 @@
-import { cause } from '../cause.ts';
-import { evictionRefusal, type Refusal } from '../facts/budget-facts.ts';
-import { isCordoned } from '../facts/node-facts.ts';
-import { subjectOf } from '../subject.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { evictionRefusal, type Refusal } from '../../base/facts/budget-facts.ts';
+import { isCordoned } from '../../base/facts/node-facts.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { listed } from '../../base/text.ts';
 
 const EXPLAINED = 2;
 

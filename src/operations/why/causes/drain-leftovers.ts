@@ -1,12 +1,12 @@
 import { controllerOf } from '../../../client/meta.ts';
-import { cause } from '../cause.ts';
-import { losesData, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { evictionRefusal } from '../facts/budget-facts.ts';
-import { isCordoned } from '../facts/node-facts.ts';
-import { isDone, isTerminating } from '../facts/pod-facts.ts';
-import type { Pod } from '../observed.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { evictionRefusal } from '../../base/facts/budget-facts.ts';
+import { isCordoned } from '../../base/facts/node-facts.ts';
+import { isDone, isTerminating } from '../../base/facts/pod-facts.ts';
+import { fix, losesData } from '../../base/finding.ts';
+import type { Pod } from '../../base/observed.ts';
+import { listed } from '../../base/text.ts';
 
 const MIRROR = 'kubernetes.io/config.mirror';
 
@@ -61,13 +61,13 @@ export const drainLeftovers = cause({
         ...(left.length === 0
           ? []
           : [
-              way(
+              fix(
                 'drain it',
                 kubectl(undefined, 'drain', name, ...flags),
                 texts.length === 0 ? { kind: 'keeps' as const } : losesData('emptyDir volumes and bare pods only'),
               ),
             ]),
-        way(
+        fix(
           left.length === 0 ? 'let it take pods again' : 'or let it take pods again',
           kubectl(undefined, 'uncordon', name),
         ),

@@ -1,9 +1,9 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { isCordoned, nodesOfVolume, placeOf, unusable } from '../facts/node-facts.ts';
-import { claimNames, isDone } from '../facts/pod-facts.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { isCordoned, nodesOfVolume, placeOf, unusable } from '../../base/facts/node-facts.ts';
+import { claimNames, isDone } from '../../base/facts/pod-facts.ts';
+import { fix } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
 
 /** Members whose volume can be used nowhere else: taken off this node they stay Pending until it is back. */
 export const drainStrands = cause({
@@ -33,7 +33,7 @@ export const drainStrands = cause({
         source: 'PersistentVolume spec.nodeAffinity',
       },
       ways: cordoned
-        ? [way('let the node take pods again when the work is done', kubectl(undefined, 'uncordon', name))]
+        ? [fix('let the node take pods again when the work is done', kubectl(undefined, 'uncordon', name))]
         : [],
     };
   },

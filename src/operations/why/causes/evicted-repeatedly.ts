@@ -1,10 +1,10 @@
 import { parseTime } from '../../../base/time.ts';
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { type SetFacts, setFacts } from '../facts/set-facts.ts';
-import { ageText, shortened } from '../words.ts';
-import type { SeenEvent, World } from '../world.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { type SetFacts, setFacts } from '../../base/facts/set-facts.ts';
+import { fix } from '../../base/finding.ts';
+import { ageText, shortened } from '../../base/text.ts';
+import type { TimedEvent, World } from '../../base/world.ts';
 
 /** Reasons with which a kubelet's admission rejects a pod that was scheduled to its node. */
 const REJECTED =
@@ -13,12 +13,12 @@ const REJECTED =
 const SHORTEST_CALM_MS = 180_000;
 
 /** One event for each pod of this name that a kubelet evicted or rejected under the current template, newest first. */
-function removalsOf(member: string, facts: SetFacts, world: World): readonly SeenEvent[] {
+function removalsOf(member: string, facts: SetFacts, world: World): readonly TimedEvent[] {
   const revision = world.observed.revisions.find(
     ({ metadata }) => metadata.name === facts.updateRevision && metadata.namespace === facts.namespace,
   );
   const since = parseTime((revision ?? facts.set).metadata.creationTimestamp);
-  const byPod = new Map<string | undefined, SeenEvent>();
+  const byPod = new Map<string | undefined, TimedEvent>();
   for (const seen of world.events('Pod', facts.namespace, member)) {
     const { uid } = seen.event.involvedObject;
     if ((seen.reason === 'Evicted' || REJECTED.test(seen.reason)) && !(seen.at < since) && !byPod.has(uid))
@@ -55,8 +55,8 @@ export const evictedRepeatedly = cause({
         source: 'resources.limits, emptyDir.sizeLimit, node-pressure eviction',
       },
       ways: [
-        way('list these events', kubectl(facts.namespace, 'get', 'events', '--field-selector', selector)),
-        ...(node === undefined ? [] : [way('check the node', kubectl(undefined, 'describe', 'node', node))]),
+        fix('list these events', kubectl(facts.namespace, 'get', 'events', '--field-selector', selector)),
+        ...(node === undefined ? [] : [fix('check the node', kubectl(undefined, 'describe', 'node', node))]),
       ],
     };
   },

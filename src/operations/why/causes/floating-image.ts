@@ -1,8 +1,8 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { databaseOf } from '../facts/databases.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { fix } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
+import { databaseOf } from '../../databases/identify.ts';
 
 /** `postgres`, `postgres:latest`: no tag, or the one that always moves; a digest holds. */
 const FLOATS = /^[^@]*?(:latest|\/[^:@]*|^[^:@/]*)$/;
@@ -30,7 +30,7 @@ export const floatingImage = cause({
         source: 'spec.template.spec.containers[].image',
       },
       ways: [
-        way(
+        fix(
           'name the version that runs',
           kubectl(
             namespace,

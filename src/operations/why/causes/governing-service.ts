@@ -1,9 +1,9 @@
 import { labelSetMatcher } from '../../../schema/selectors.ts';
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { runsPatroni } from '../facts/part.ts';
-import { setFacts } from '../facts/set-facts.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { fix } from '../../base/finding.ts';
+import { runsPatroni } from '../../databases/part.ts';
 
 const RULE = {
   text: 'The names POD.SERVICE.NAMESPACE.svc come from the headless service that spec.serviceName names and that selects the pods; the set does not create it.',
@@ -23,7 +23,7 @@ export const governingService = cause({
     const service = world.observed.services.find(
       ({ metadata }) => metadata.namespace === namespace && metadata.name === wanted,
     );
-    const describe = way('see the service', kubectl(namespace, 'describe', 'svc', wanted));
+    const describe = fix('see the service', kubectl(namespace, 'describe', 'svc', wanted));
     if (service === undefined) {
       // Manifests may leave it to others.
       const written = world.observed.written === true;
@@ -39,7 +39,7 @@ export const governingService = cause({
         says: `service ${wanted} ${written ? 'is not among these manifests: without it' : 'does not exist, so'} the members have no names of their own (${member} is unknown to DNS)`,
         rule: RULE,
         ways: [
-          way('create it', `echo '${manifest.replaceAll("'", "'\\''")}' | ${kubectl(namespace, 'apply', '-f', '-')}`),
+          fix('create it', `echo '${manifest.replaceAll("'", "'\\''")}' | ${kubectl(namespace, 'apply', '-f', '-')}`),
         ],
       };
     }
@@ -53,7 +53,7 @@ export const governingService = cause({
         ways: isHarmless
           ? []
           : [
-              way('a cluster IP cannot be taken off: delete the service, and apply it anew with clusterIP: None', [
+              fix('a cluster IP cannot be taken off: delete the service, and apply it anew with clusterIP: None', [
                 kubectl(namespace, 'delete', 'svc', wanted),
                 kubectl(namespace, 'apply', '-f', 'service.yaml'),
               ]),
@@ -72,7 +72,7 @@ export const governingService = cause({
       rule: RULE,
       ways: [
         describe,
-        ...(own === '' ? [] : [way('have it select them', kubectl(namespace, 'set', 'selector', 'svc', wanted, own))]),
+        ...(own === '' ? [] : [fix('have it select them', kubectl(namespace, 'set', 'selector', 'svc', wanted, own))]),
       ],
     };
   },

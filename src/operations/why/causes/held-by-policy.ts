@@ -1,8 +1,8 @@
-import { ALL_THE_SAME } from '../../policy/policy.ts';
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { stoppedOperator } from '../facts/operator.ts';
-import { policyOf } from '../facts/policy.ts';
+import { cause } from '../../base/cause.ts';
+import { ALL_THE_SAME } from '../../base/data-policy.ts';
+import { stoppedOperator } from '../../base/facts/operator.ts';
+import { policyOf } from '../../base/facts/policy.ts';
+import { fix, risk } from '../../base/finding.ts';
 
 const RULE = {
   text: 'A DataPolicy lets the next member be updated or removed when all others are well and have what their leader has, one member at a time.',
@@ -24,7 +24,7 @@ export const heldByPolicy = cause({
     const ways =
       command === undefined
         ? []
-        : [way('let it go once all the same', command, risk('what the reason says may come true'))];
+        : [fix('let it go once all the same', command, risk('what the reason says may come true'))];
     return { severity: 'blocks', says: `its DataPolicy holds it: ${text}`, rule: RULE, ways };
   },
 });

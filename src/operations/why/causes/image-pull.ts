@@ -1,11 +1,11 @@
-import { cause } from '../cause.ts';
-import { type Way, way } from '../chain.ts';
+import { cause } from '../../base/cause.ts';
+import { deletePod, kubectl } from '../../base/commands.ts';
+import { setOf } from '../../base/facts/owner.ts';
+import { waitingFor } from '../../base/facts/pod-gates.ts';
+import { type Fix, fix } from '../../base/finding.ts';
+import type { Pod } from '../../base/observed.ts';
+import { shortened } from '../../base/text.ts';
 import { changedTemplate } from '../changed-template.ts';
-import { deletePod, kubectl } from '../commands.ts';
-import { setOf } from '../facts/owner.ts';
-import { waitingFor } from '../facts/pod-gates.ts';
-import type { Pod } from '../observed.ts';
-import { shortened } from '../words.ts';
 
 const REASONS = [
   'ErrImagePull',
@@ -40,7 +40,7 @@ export const imagePull = cause({
       pulled?.message.replace(/^Failed to pull image "[^"]*": /, '') ??
       waiting.message.replace(/^Back-off pulling image "[^"]*"(: )?/, '');
     const set = setOf(pod, world);
-    const ways: Way[] = [];
+    const ways: Fix[] = [];
     if (set !== undefined)
       ways.push(
         changedTemplate(
@@ -67,10 +67,10 @@ export const imagePull = cause({
 });
 
 /** Pods take the secrets of their service account when they are made; one of a set is made anew. */
-function access(pod: Pod, or: string): Way {
+function access(pod: Pod, or: string): Fix {
   const { namespace = '', name = '' } = pod.metadata;
   const account = pod.spec.serviceAccountName ?? 'default';
-  return way(
+  return fix(
     `${or}give its service account access to the registry, and delete ${name}: a pod has that from its creation`,
     [
       kubectl(

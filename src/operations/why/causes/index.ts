@@ -1,4 +1,4 @@
-import type { Cause } from '../cause.ts';
+import type { Cause } from '../../base/cause.ts';
 import { blockedAtOrdinal } from './blocked-at-ordinal.ts';
 import { budgetEmpty } from './budget-empty.ts';
 import { budgetExhausted } from './budget-exhausted.ts';

@@ -1,11 +1,11 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { logsOf } from '../commands.ts';
-import { exitText, lastExit } from '../facts/exits.ts';
-import { containersOf } from '../facts/pod-facts.ts';
-import { isLive } from '../facts/pod-gates.ts';
-import { neverStarted } from '../facts/start-failures.ts';
-import { ageText, counted } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { logsOf } from '../../base/commands.ts';
+import { exitText, lastExit } from '../../base/facts/exits.ts';
+import { containersOf } from '../../base/facts/pod-facts.ts';
+import { isLive } from '../../base/facts/pod-gates.ts';
+import { neverStarted } from '../../base/facts/start-failures.ts';
+import { fix } from '../../base/finding.ts';
+import { ageText, counted } from '../../base/text.ts';
 
 /** A step that takes longer than this is worth a look. */
 const PATIENCE_MS = 60_000;
@@ -28,7 +28,7 @@ export const initContainer = cause({
       text: 'Init containers run one after the other, each to its successful end, before any other container starts.',
       source: 'spec.initContainers',
     };
-    const logs = way(
+    const logs = fix(
       'see what it says',
       logsOf(namespace, name, view.spec.name, exit !== null && view.status.state?.running === undefined),
     );

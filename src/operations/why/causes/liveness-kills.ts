@@ -1,15 +1,15 @@
 import { parseTime } from '../../../base/time.ts';
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { deletePod, logsOf, patchTemplate } from '../commands.ts';
-import { lastExit } from '../facts/exits.ts';
-import { setOf } from '../facts/owner.ts';
-import { containersOf } from '../facts/pod-facts.ts';
-import { isLive } from '../facts/pod-gates.ts';
-import { probeText } from '../facts/probes.ts';
+import { cause } from '../../base/cause.ts';
+import { deletePod, logsOf, patchTemplate } from '../../base/commands.ts';
+import { lastExit } from '../../base/facts/exits.ts';
+import { setOf } from '../../base/facts/owner.ts';
+import { containersOf } from '../../base/facts/pod-facts.ts';
+import { isLive } from '../../base/facts/pod-gates.ts';
+import { probeText } from '../../base/facts/probes.ts';
+import { fix, risk } from '../../base/finding.ts';
+import type { Probe } from '../../base/observed.ts';
+import { ageText, counted } from '../../base/text.ts';
 import { moreTimeForProbes } from '../hasty-probe.ts';
-import type { Probe } from '../observed.ts';
-import { ageText, counted } from '../words.ts';
 
 const START_ALLOWANCE_SECONDS = 600;
 
@@ -59,13 +59,13 @@ export const livenessKills = cause({
         },
         ways: curable
           ? [
-              way(
+              fix(
                 `give the start up to ${START_ALLOWANCE_SECONDS / 60} minutes with a startupProbe (with OrderedReady the pod that crashes has to be deleted afterwards)`,
                 [patchTemplate(namespace, set.metadata.name ?? '', cure), deletePod(namespace, name)],
                 risk('volumes stay; deleting it in the middle of a recovery makes the recovery begin again'),
               ),
             ]
-          : [way('see what it did when it was killed', logsOf(namespace, name, spec.name, true))],
+          : [fix('see what it did when it was killed', logsOf(namespace, name, spec.name, true))],
       };
     }
     return null;

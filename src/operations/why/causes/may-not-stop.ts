@@ -1,6 +1,6 @@
-import { neededMembers } from '../../data/may-stop.ts';
-import { cause } from '../cause.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { listed } from '../../base/text.ts';
+import { neededMembers } from '../../members/may-stop.ts';
 
 /** By the word of the database itself: a member without which data or the majority is gone. */
 export const mayNotStop = cause({

@@ -1,8 +1,8 @@
 import { parseTime } from '../../../base/time.ts';
-import { cause } from '../cause.ts';
-import { setOf } from '../facts/owner.ts';
-import { conditionOf, isAvailable, isReady, isTerminating } from '../facts/pod-facts.ts';
-import { ageText } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { setOf } from '../../base/facts/owner.ts';
+import { conditionOf, isAvailable, isReady, isTerminating } from '../../base/facts/pod-facts.ts';
+import { ageText } from '../../base/text.ts';
 
 /** Ready, but not for minReadySeconds yet. */
 export const minReady = cause({

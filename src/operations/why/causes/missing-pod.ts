@@ -1,9 +1,9 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { missingMember } from '../facts/creation.ts';
-import { setFacts } from '../facts/set-facts.ts';
-import { ageText } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { missingMember } from '../../base/facts/creation.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { fix } from '../../base/finding.ts';
+import { ageText } from '../../base/text.ts';
 
 /** A creation takes well under a second; after this long somebody should have acted. */
 const PATIENCE_MS = 15_000;
@@ -30,7 +30,7 @@ export const missingPod = cause({
         source: 'status.observedGeneration',
       },
       ways: [
-        way(
+        fix(
           'see whether the controller manager runs and holds its lease',
           kubectl('kube-system', 'get', 'lease', 'kube-controller-manager'),
         ),

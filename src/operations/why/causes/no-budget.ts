@@ -1,8 +1,8 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { budgetsOf } from '../facts/budget-facts.ts';
-import { setFacts } from '../facts/set-facts.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { budgetsOf } from '../../base/facts/budget-facts.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { fix } from '../../base/finding.ts';
 
 /** Nothing keeps drains from taking several members at once. */
 export const noBudget = cause({
@@ -26,7 +26,7 @@ export const noBudget = cause({
         selector === ''
           ? []
           : [
-              way(
+              fix(
                 'let one go at a time',
                 kubectl(namespace, 'create', 'pdb', name, `--selector=${selector}`, '--max-unavailable=1'),
               ),

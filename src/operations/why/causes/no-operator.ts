@@ -1,14 +1,14 @@
-import { AT_REST, type DataPolicy, policySpec } from '../../policy/policy.ts';
-import { cause, type Found } from '../cause.ts';
-import { risk, type Way, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { stoppedOperator } from '../facts/operator.ts';
-import { revisionLabel } from '../facts/pod-facts.ts';
-import { policyOf } from '../facts/policy.ts';
-import { revisionText } from '../facts/rollout.ts';
-import { type SetFacts, setFacts } from '../facts/set-facts.ts';
-import { ageText, listed } from '../words.ts';
-import type { World } from '../world.ts';
+import { cause, type Found } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { type DataPolicy, IDLE_PARTITION, policySpec } from '../../base/data-policy.ts';
+import { stoppedOperator } from '../../base/facts/operator.ts';
+import { revisionLabel } from '../../base/facts/pod-facts.ts';
+import { policyOf } from '../../base/facts/policy.ts';
+import { revisionText } from '../../base/facts/rollout.ts';
+import { type SetFacts, setFacts } from '../../base/facts/set-facts.ts';
+import { type Fix, fix, risk } from '../../base/finding.ts';
+import { ageText, listed } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
 
 /** A running operator reacts within seconds, and a standby replica takes over within 20. */
 const PATIENCE_MS = 30_000;
@@ -18,8 +18,8 @@ const RULE = {
   source: 'docs/operator.md',
 };
 
-const findOperator = (namespace?: string): Way =>
-  way(
+const findOperator = (namespace?: string): Fix =>
+  fix(
     'check that the operator is installed and running',
     kubectl(namespace, 'get', 'pods', ...(namespace ? [] : ['-A']), '-l', 'app.kubernetes.io/name=perdure-operator'),
   );
@@ -41,8 +41,8 @@ function withoutPolicy({ namespace, name }: SetFacts, update: string): Found {
     says: `${update}, which the operator sets for a DataPolicy; that policy was deleted, or you may not read it`,
     rule: RULE,
     ways: [
-      way('look for the policy', kubectl(namespace, 'get', 'datapolicy', name)),
-      way(
+      fix('look for the policy', kubectl(namespace, 'get', 'datapolicy', name)),
+      fix(
         'if it was deleted, let Kubernetes do the update',
         kubectl(namespace, 'patch', 'sts', name, '-p', patch),
         risk('members restart without a check of replication'),
@@ -87,6 +87,6 @@ export const noOperator = cause({
     const update = heldUpdate(facts, world);
     const policy = policyOf(set, world);
     if (policy !== undefined) return withPolicy(policy, facts, update, world);
-    return update !== null && facts.partition === AT_REST ? withoutPolicy(facts, update) : null;
+    return update !== null && facts.partition === IDLE_PARTITION ? withoutPolicy(facts, update) : null;
   },
 });

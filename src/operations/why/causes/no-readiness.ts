@@ -1,6 +1,6 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { fix } from '../../base/finding.ts';
 
 /** Nobody asks the members whether they can serve: a rollout takes the next one down while the last still recovers. */
 export const noReadiness = cause({
@@ -18,7 +18,7 @@ export const noReadiness = cause({
         source: 'spec.template.spec.containers[].readinessProbe',
       },
       ways: [
-        way(
+        fix(
           'add a probe that asks whether the member serves',
           kubectl(set.metadata.namespace, 'edit', 'sts', set.metadata.name ?? ''),
         ),

@@ -1,16 +1,16 @@
 import { parseTime } from '../../../base/time.ts';
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { forceDeletePod } from '../commands.ts';
-import { isUnreachable } from '../facts/node-facts.ts';
-import { setOf } from '../facts/owner.ts';
-import { deletionAskedAt, isDone, isTerminating } from '../facts/pod-facts.ts';
-import { nodeLost } from '../facts/pod-gates.ts';
-import { toleratedSeconds } from '../facts/toleration-facts.ts';
-import type { Node, Pod } from '../observed.ts';
-import { subjectOf } from '../subject.ts';
-import { ageText } from '../words.ts';
-import type { World } from '../world.ts';
+import { cause } from '../../base/cause.ts';
+import { forceDeletePod } from '../../base/commands.ts';
+import { isUnreachable } from '../../base/facts/node-facts.ts';
+import { setOf } from '../../base/facts/owner.ts';
+import { deletionAskedAt, isDone, isTerminating } from '../../base/facts/pod-facts.ts';
+import { nodeLost } from '../../base/facts/pod-gates.ts';
+import { toleratedSeconds } from '../../base/facts/toleration-facts.ts';
+import { fix, risk } from '../../base/finding.ts';
+import type { Node, Pod } from '../../base/observed.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { ageText } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
 
 /** The node of the pod does not answer, or does not exist any more. */
 export const nodeLostOfPod = cause({
@@ -44,7 +44,7 @@ export const nodeLostOfPod = cause({
       },
       ways: terminating
         ? [
-            way(
+            fix(
               "last resort, when the machine is surely off: remove the pod object without its node's word",
               forceDeletePod(namespace, name),
               risk(

@@ -1,8 +1,7 @@
 import { failureOf, NODE_FAILURE } from '../../../api/shared/node-failure.ts';
 import { SELF_FENCED, SELF_FENCING } from '../../../api/shared/self-fencing.ts';
-import { cause } from '../cause.ts';
-import { risk, type Way, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
 import {
   isNodeReady,
   isOutOfService,
@@ -10,10 +9,11 @@ import {
   nodeStateFor,
   OUT_OF_SERVICE,
   readyCondition,
-} from '../facts/node-facts.ts';
-import { isTerminating } from '../facts/pod-facts.ts';
-import type { Node } from '../observed.ts';
-import { ageText, counted, shortened } from '../words.ts';
+} from '../../base/facts/node-facts.ts';
+import { isTerminating } from '../../base/facts/pod-facts.ts';
+import { type Fix, fix, risk } from '../../base/finding.ts';
+import type { Node } from '../../base/observed.ts';
+import { ageText, counted, shortened } from '../../base/text.ts';
 
 /** The node does not answer, or says that it is not ready. */
 export const nodeNotReady = cause({
@@ -38,7 +38,7 @@ export const nodeNotReady = cause({
           text: 'A node that is not ready takes no new pods; its pods are deleted and made elsewhere when they do not tolerate that any more (tolerationSeconds, 5 minutes unless they say otherwise).',
           source: 'taint node.kubernetes.io/not-ready',
         },
-        ways: [way('see what its agent says', kubectl(undefined, 'describe', 'node', name))],
+        ways: [fix('see what its agent says', kubectl(undefined, 'describe', 'node', name))],
       };
     }
     return {
@@ -58,24 +58,24 @@ const isFenced = (node: Node): boolean => (node.spec.taints ?? []).some(({ key }
 const fencesItself = (node: Node): boolean => node.metadata.annotations?.[SELF_FENCING] === 'true' && !isFenced(node);
 
 /** That give nothing up. */
-function waysBack(node: Node): Way[] {
+function waysBack(node: Node): Fix[] {
   const { name = '' } = node.metadata;
   const failure = failureOf(node);
-  const ways: Way[] = [];
+  const ways: Fix[] = [];
   if (fencesItself(node))
     ways.push(
-      way(
+      fix(
         'wait: once it is sure that it has ended its members they are made elsewhere without your word (75 s after the last renewal of its lease, if that lasts 40 s)',
         kubectl(undefined, 'get', 'node', name, '-w'),
       ),
     );
   ways.push(
     failure === null
-      ? way(
+      ? fix(
           'bring it back: it ends the pods that were deleted meanwhile, and the set makes them anew',
           kubectl(undefined, 'get', 'node', name, '-w'),
         )
-      : way(
+      : fix(
           `end the failure that is played on it (${failure}): it ends the pods that were deleted meanwhile, and the set makes them anew`,
           kubectl(undefined, 'annotate', 'node', name, `${NODE_FAILURE}-`),
         ),
@@ -84,13 +84,13 @@ function waysBack(node: Node): Way[] {
 }
 
 /** That rest on somebody's word that the machine is off. */
-const wordsOfYours = (name: string): Way[] => [
-  way(
+const wordsOfYours = (name: string): Fix[] => [
+  fix(
     'or, when the machine is surely off (power, hypervisor, cloud console): declare it out of service. Its pods are removed and its volumes detached at once',
     kubectl(undefined, 'taint', 'node', name, `${OUT_OF_SERVICE}=nodeshutdown:NoExecute`),
     risk('if it still runs, two members write as one; take the taint off when it is back'),
   ),
-  way(
+  fix(
     'or, when it never comes back: delete it. Its pods are removed after 40 s, attached volumes follow after 6 minutes; data on its own disks is gone with it',
     kubectl(undefined, 'delete', 'node', name),
     risk('as above, and volumes bound to this node are lost'),

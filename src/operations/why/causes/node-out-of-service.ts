@@ -1,8 +1,8 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { isNodeReady, isOutOfService, nodeStateFor, OUT_OF_SERVICE } from '../facts/node-facts.ts';
-import { ageText } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { isNodeReady, isOutOfService, nodeStateFor, OUT_OF_SERVICE } from '../../base/facts/node-facts.ts';
+import { fix } from '../../base/finding.ts';
+import { ageText } from '../../base/text.ts';
 
 /** It carries the out-of-service taint: as declared, or forgotten after the node came back. */
 export const nodeOutOfService = cause({
@@ -22,7 +22,7 @@ export const nodeOutOfService = cause({
         source: `KEP-2268 (${OUT_OF_SERVICE})`,
       },
       ways: [
-        way(
+        fix(
           back ? 'take the taint off' : 'when the machine has been repaired and is ready: take the taint off',
           kubectl(undefined, 'taint', 'node', name, `${OUT_OF_SERVICE}-`),
         ),

@@ -1,7 +1,7 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { ageText, listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { fix } from '../../base/finding.ts';
+import { ageText, listed } from '../../base/text.ts';
 
 const WHAT: Readonly<Record<string, string>> = {
   MemoryPressure: 'memory',
@@ -24,7 +24,7 @@ export const nodePressure = cause({
         text: 'Under pressure a node evicts the pods that use most beyond their requests, without asking any budget.',
         source: 'Node status.conditions',
       },
-      ways: [way('see what uses it', kubectl(undefined, 'describe', 'node', name))],
+      ways: [fix('see what uses it', kubectl(undefined, 'describe', 'node', name))],
     };
   },
 });

@@ -1,8 +1,8 @@
 import { parseTime } from '../../../base/time.ts';
-import { cause } from '../cause.ts';
-import { isNodeReady, nodeStateFor, readyCondition } from '../facts/node-facts.ts';
-import { conditionOf, deletionAskedAt, isTerminating } from '../facts/pod-facts.ts';
-import { ageText, listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { isNodeReady, nodeStateFor, readyCondition } from '../../base/facts/node-facts.ts';
+import { conditionOf, deletionAskedAt, isTerminating } from '../../base/facts/pod-facts.ts';
+import { ageText, listed } from '../../base/text.ts';
 
 /** The node was away, came back as a zombie, and is cleaning up what was deleted meanwhile. */
 export const nodeReturned = cause({

@@ -1,8 +1,8 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl, logsOf } from '../commands.ts';
-import { conditionOf, containersOf, isDone, isReady, isTerminating, unreadyFor } from '../facts/pod-facts.ts';
-import { ageText, listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl, logsOf } from '../../base/commands.ts';
+import { conditionOf, containersOf, isDone, isReady, isTerminating, unreadyFor } from '../../base/facts/pod-facts.ts';
+import { fix } from '../../base/finding.ts';
+import { ageText, listed } from '../../base/text.ts';
 
 const PATIENCE_MS = 60_000;
 
@@ -36,8 +36,8 @@ export const notReady = cause({
         ? []
         : [
             creating || views[0] === undefined
-              ? way('see what the node says', kubectl(namespace, 'describe', 'pod', name))
-              : way('see what the application says', logsOf(namespace, name, views[0].spec.name)),
+              ? fix('see what the node says', kubectl(namespace, 'describe', 'pod', name))
+              : fix('see what the application says', logsOf(namespace, name, views[0].spec.name)),
           ],
     };
   },

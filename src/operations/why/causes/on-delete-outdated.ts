@@ -1,9 +1,9 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { deletePod } from '../commands.ts';
-import { revisionText } from '../facts/rollout.ts';
-import { setFacts } from '../facts/set-facts.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { deletePod } from '../../base/commands.ts';
+import { revisionText } from '../../base/facts/rollout.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { fix } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
 
 /** OnDelete: pods of an earlier revision stay until somebody deletes them. */
 export const onDeleteOutdated = cause({
@@ -22,7 +22,7 @@ export const onDeleteOutdated = cause({
         source: 'spec.updateStrategy.type',
       },
       ways: [
-        way(
+        fix(
           'delete them one by one, the highest ordinal first, and wait until each is Ready again',
           deletePod(namespace, first.name),
         ),

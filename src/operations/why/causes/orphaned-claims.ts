@@ -1,9 +1,9 @@
-import { cause } from '../cause.ts';
-import { losesData, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { orphanedClaims } from '../facts/claim-facts.ts';
-import { setFacts } from '../facts/set-facts.ts';
-import { ageText, listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { orphanedClaims } from '../../base/facts/claim-facts.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { fix, losesData } from '../../base/finding.ts';
+import { ageText, listed } from '../../base/text.ts';
 
 /** Claims of members the set no longer has. */
 export const orphanedClaimsOfSet = cause({
@@ -25,8 +25,8 @@ export const orphanedClaimsOfSet = cause({
         source: 'spec.persistentVolumeClaimRetentionPolicy, KEP-1847',
       },
       ways: [
-        way('see them', kubectl(facts.namespace, 'get', 'pvc')),
-        way(
+        fix('see them', kubectl(facts.namespace, 'get', 'pvc')),
+        fix(
           'delete what nobody needs any more',
           kubectl(facts.namespace, 'delete', 'pvc', ...orphans.map(({ metadata }) => metadata.name ?? '')),
           losesData(orphans.length === 1 ? `pvc ${orphans[0]!.metadata.name}` : `these ${orphans.length} claims`),

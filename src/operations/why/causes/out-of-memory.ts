@@ -1,11 +1,11 @@
-import { cause } from '../cause.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { lastExit } from '../../base/facts/exits.ts';
+import { setOf } from '../../base/facts/owner.ts';
+import { containersOf } from '../../base/facts/pod-facts.ts';
+import { isLive } from '../../base/facts/pod-gates.ts';
+import { counted } from '../../base/text.ts';
 import { changedTemplate } from '../changed-template.ts';
-import { kubectl } from '../commands.ts';
-import { lastExit } from '../facts/exits.ts';
-import { setOf } from '../facts/owner.ts';
-import { containersOf } from '../facts/pod-facts.ts';
-import { isLive } from '../facts/pod-gates.ts';
-import { counted } from '../words.ts';
 
 /** A container was killed because it used more memory than it may. */
 export const outOfMemory = cause({

@@ -1,9 +1,9 @@
 import { labelSelectorMatcher } from '../../../schema/selectors.ts';
-import { cause } from '../cause.ts';
-import { losesData, risk, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { setFacts } from '../facts/set-facts.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { fix, losesData, risk } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
 
 /** Another set's selector matches our pods, or ours matches theirs. */
 export const overlappingSelectors = cause({
@@ -29,7 +29,7 @@ export const overlappingSelectors = cause({
         source: 'spec.selector',
       },
       ways: [
-        way(
+        fix(
           'a selector cannot be changed: delete one set, give its selector and its template a label of their own, and apply it again',
           [kubectl(namespace, 'delete', 'sts', name), kubectl(namespace, 'apply', '-f', 'set.yaml')],
           set.spec.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete'

@@ -1,10 +1,10 @@
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { patchTemplate, remakeSet } from '../commands.ts';
-import { crashed, crashingFollowers } from '../facts/followers.ts';
-import { memberSubject, setFacts } from '../facts/set-facts.ts';
-import type { StatefulSet } from '../observed.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { patchTemplate, recreateSet } from '../../base/commands.ts';
+import { crashed, crashingFollowers } from '../../base/facts/followers.ts';
+import { memberSubject, setFacts } from '../../base/facts/set-facts.ts';
+import { fix, risk } from '../../base/finding.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { listed } from '../../base/text.ts';
 
 /** Parallel start of a leader-follower application: the followers start before there is a leader, and crash. */
 export const parallelCrashLoop = cause({
@@ -31,13 +31,13 @@ export const parallelCrashLoop = cause({
         source: 'spec.podManagementPolicy',
       },
       ways: [
-        way(
+        fix(
           `let the others wait until the name of ${leader.name} is known, which is when it is Ready (or retry in the entrypoint)`,
           [patchTemplate(namespace, name, { initContainers: [wait] })],
         ),
-        way(
+        fix(
           'or start them in order: the policy cannot be changed, so make the set anew around its running pods',
-          remakeSet(namespace, name, 'OrderedReady'),
+          recreateSet(namespace, name, 'OrderedReady'),
           risk('volumes stay; between the last two commands nobody replaces a member that fails'),
         ),
       ],

@@ -1,11 +1,11 @@
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { deletePod, kubectl } from '../commands.ts';
-import { revisionLabel } from '../facts/pod-facts.ts';
-import { policyOf } from '../facts/policy.ts';
-import { revisionText } from '../facts/rollout.ts';
-import { setFacts } from '../facts/set-facts.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { deletePod, kubectl } from '../../base/commands.ts';
+import { revisionLabel } from '../../base/facts/pod-facts.ts';
+import { policyOf } from '../../base/facts/policy.ts';
+import { revisionText } from '../../base/facts/rollout.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { fix, risk } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
 
 /** A partition that was raised: members below it run the new revision all the same. */
 export const partitionAhead = cause({
@@ -29,12 +29,12 @@ export const partitionAhead = cause({
         source: 'spec.updateStrategy.rollingUpdate.partition, kubernetes#91676',
       },
       ways: [
-        way(
+        fix(
           `take ${names.length === 1 ? 'it' : 'them'} back to ${revisionText(facts, currentRevision, world)}, the highest first, each when the one before is Ready`,
           names.map((name) => deletePod(namespace, name)),
           risk('the volumes stay, but if the new version changed the data on them the old one may not read it'),
         ),
-        way('see what changed between the two', kubectl(namespace, 'rollout', 'history', `sts/${facts.name}`)),
+        fix('see what changed between the two', kubectl(namespace, 'rollout', 'history', `sts/${facts.name}`)),
       ],
     };
   },

@@ -1,12 +1,12 @@
-import { AT_REST } from '../../policy/policy.ts';
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { revisionLabel } from '../facts/pod-facts.ts';
-import { policyOf } from '../facts/policy.ts';
-import { revisionText } from '../facts/rollout.ts';
-import { setFacts } from '../facts/set-facts.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { IDLE_PARTITION } from '../../base/data-policy.ts';
+import { revisionLabel } from '../../base/facts/pod-facts.ts';
+import { policyOf } from '../../base/facts/policy.ts';
+import { revisionText } from '../../base/facts/rollout.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { fix, risk } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
 
 /** A rollout that stops where the partition says: as asked for, often forgotten. */
 export const partitionHolds = cause({
@@ -16,7 +16,7 @@ export const partitionHolds = cause({
     if (policyOf(set, world) !== undefined) return null;
     const facts = setFacts(set, world);
     const { partition, boundary, updateRevision, namespace, name } = facts;
-    if (partition === 0 || partition === AT_REST || facts.onDelete || updateRevision === '') return null;
+    if (partition === 0 || partition === IDLE_PARTITION || facts.onDelete || updateRevision === '') return null;
     const held = facts.members.filter(
       ({ ordinal, pod }) => ordinal < boundary && pod !== null && revisionLabel(pod) !== updateRevision,
     );
@@ -30,7 +30,7 @@ export const partitionHolds = cause({
         source: 'spec.updateStrategy.rollingUpdate.partition',
       },
       ways: [
-        way(
+        fix(
           'let the rollout go on to the end',
           kubectl(namespace, 'patch', 'sts', name, '-p', patch),
           risk('volumes stay, each of these pods is restarted once'),

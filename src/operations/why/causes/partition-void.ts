@@ -1,12 +1,12 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { isOwnedBy } from '../facts/owner.ts';
-import { revisionLabel } from '../facts/pod-facts.ts';
-import { policyOf } from '../facts/policy.ts';
-import { revisionText } from '../facts/rollout.ts';
-import { setFacts } from '../facts/set-facts.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { isOwnedBy } from '../../base/facts/owner.ts';
+import { revisionLabel } from '../../base/facts/pod-facts.ts';
+import { policyOf } from '../../base/facts/policy.ts';
+import { revisionText } from '../../base/facts/rollout.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { fix } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
 
 /** A partition that keeps nobody back, because the set has forgotten the revision before. */
 export const partitionVoid = cause({
@@ -33,7 +33,7 @@ export const partitionVoid = cause({
         source: 'status.currentRevision, kubernetes#121534',
       },
       ways: [
-        way(
+        fix(
           'if they were to stay at the revision before: go back to it',
           kubectl(namespace, 'rollout', 'undo', `sts/${name}`),
         ),

@@ -1,12 +1,12 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl, remakeSet } from '../commands.ts';
-import { setOf } from '../facts/owner.ts';
-import { containersOf, isReady, unreadyFor } from '../facts/pod-facts.ts';
-import { isLive } from '../facts/pod-gates.ts';
-import { setFacts } from '../facts/set-facts.ts';
-import type { Pod, StatefulSet } from '../observed.ts';
-import { ageText } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl, recreateSet } from '../../base/commands.ts';
+import { setOf } from '../../base/facts/owner.ts';
+import { containersOf, isReady, unreadyFor } from '../../base/facts/pod-facts.ts';
+import { isLive } from '../../base/facts/pod-gates.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { fix } from '../../base/finding.ts';
+import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { ageText } from '../../base/text.ts';
 
 /** A start that needs nobody is over by then. */
 const PATIENCE_MS = 5000;
@@ -35,12 +35,12 @@ export const peersUnnamed = cause({
         source: 'Service spec.publishNotReadyAddresses',
       },
       ways: [
-        way('let members have their names from the start', publish),
+        fix('let members have their names from the start', publish),
         ...(ordered
           ? [
-              way(
+              fix(
                 `if it waits for all ${replicas}: with OrderedReady the next is only made when this one is Ready. Do that, and make the set anew around its pods with podManagementPolicy: Parallel`,
-                [publish, ...remakeSet(namespace, set.metadata.name ?? '', 'Parallel')],
+                [publish, ...recreateSet(namespace, set.metadata.name ?? '', 'Parallel')],
               ),
             ]
           : []),

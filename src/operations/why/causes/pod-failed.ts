@@ -1,11 +1,11 @@
-import { cause } from '../cause.ts';
-import { type Way, way } from '../chain.ts';
-import { deletePod, kubectl } from '../commands.ts';
-import { exitText, lastExit } from '../facts/exits.ts';
-import { setOf } from '../facts/owner.ts';
-import { isTerminating } from '../facts/pod-facts.ts';
-import type { Pod } from '../observed.ts';
-import { counted, shortened } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { deletePod, kubectl } from '../../base/commands.ts';
+import { exitText, lastExit } from '../../base/facts/exits.ts';
+import { setOf } from '../../base/facts/owner.ts';
+import { isTerminating } from '../../base/facts/pod-facts.ts';
+import { type Fix, fix } from '../../base/finding.ts';
+import type { Pod } from '../../base/observed.ts';
+import { counted, shortened } from '../../base/text.ts';
 
 /** Which container made a pod fail, and how. */
 function failure({ status }: Pod): string | undefined {
@@ -33,15 +33,15 @@ export const podFailed = cause({
       .reduce((sum, { count }) => sum + count, 0);
     const again = removals > 1 ? `; it was made anew ${counted(removals, 'time')} lately` : '';
     const how = message === undefined ? failure(pod) : shortened(message).replace(/\.$/, '');
-    const ways: Way[] = [way('see what happened', kubectl(namespace, 'describe', 'pod', name))];
+    const ways: Fix[] = [fix('see what happened', kubectl(namespace, 'describe', 'pod', name))];
     if (reason === 'Evicted')
       ways.push(
-        way(
+        fix(
           `find what fills node ${pod.spec.nodeName}, and ask for what the pod really uses so that it is not the first to go`,
           kubectl(undefined, 'describe', 'node', pod.spec.nodeName ?? ''),
         ),
       );
-    if (set === undefined) ways.push(way('delete it, nobody else will', deletePod(namespace, name)));
+    if (set === undefined) ways.push(fix('delete it, nobody else will', deletePod(namespace, name)));
     return {
       severity: set === undefined ? 'blocks' : 'waits',
       says: `it is ${phase}${reason === undefined ? '' : ` (${reason})`}${how === undefined ? '' : `: ${how}`}${again}`,

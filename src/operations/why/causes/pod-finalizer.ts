@@ -1,9 +1,9 @@
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { isTerminating } from '../facts/pod-facts.ts';
-import { nodeLost } from '../facts/pod-gates.ts';
-import { ageText, listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { isTerminating } from '../../base/facts/pod-facts.ts';
+import { nodeLost } from '../../base/facts/pod-gates.ts';
+import { fix, risk } from '../../base/finding.ts';
+import { ageText, listed } from '../../base/text.ts';
 
 /** Deleted, and held by finalizers. */
 export const podFinalizer = cause({
@@ -21,11 +21,11 @@ export const podFinalizer = cause({
         source: 'metadata.finalizers',
       },
       ways: [
-        way(
+        fix(
           'see who set it, and whether that controller runs',
           kubectl(namespace, 'get', 'pod', name, '-o', 'yaml', '--show-managed-fields'),
         ),
-        way(
+        fix(
           'or take it off by hand',
           kubectl(namespace, 'patch', 'pod', name, '--type=merge', '-p', '{"metadata":{"finalizers":null}}'),
           risk('what the finalizer was to do before the end (a hand-over, a backup) does not happen'),

@@ -1,10 +1,10 @@
 import { parseTime } from '../../../base/time.ts';
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { forceDeletePod, logsOf } from '../commands.ts';
-import { containersOf, deletionAskedAt, isDone, isTerminating } from '../facts/pod-facts.ts';
-import { nodeLost } from '../facts/pod-gates.ts';
-import { ageText } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { forceDeletePod, logsOf } from '../../base/commands.ts';
+import { containersOf, deletionAskedAt, isDone, isTerminating } from '../../base/facts/pod-facts.ts';
+import { nodeLost } from '../../base/facts/pod-gates.ts';
+import { fix, risk } from '../../base/finding.ts';
+import { ageText } from '../../base/text.ts';
 
 /** The node needs a moment after the grace has ended. */
 const SLACK_MS = 15_000;
@@ -43,8 +43,8 @@ export const podTerminating = cause({
         source: 'metadata.deletionTimestamp',
       },
       ways: [
-        way('see what still runs', logsOf(namespace, name, pod.spec.containers[0]!.name)),
-        way(
+        fix('see what still runs', logsOf(namespace, name, pod.spec.containers[0]!.name)),
+        fix(
           'last resort: remove the object without waiting for the node',
           forceDeletePod(namespace, name),
           risk('if a process still runs, two members write as one'),

@@ -1,13 +1,13 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl, logsOf } from '../commands.ts';
-import { type ContainerView, containersOf } from '../facts/pod-facts.ts';
-import { isLive } from '../facts/pod-gates.ts';
-import { probeText } from '../facts/probes.ts';
-import { containerEvent, failedPostStart } from '../facts/start-failures.ts';
-import type { Pod } from '../observed.ts';
-import { ageText, shortened } from '../words.ts';
-import type { World } from '../world.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl, logsOf } from '../../base/commands.ts';
+import { type ContainerView, containersOf } from '../../base/facts/pod-facts.ts';
+import { isLive } from '../../base/facts/pod-gates.ts';
+import { probeText } from '../../base/facts/probes.ts';
+import { containerEvent, failedPostStart } from '../../base/facts/start-failures.ts';
+import { fix } from '../../base/finding.ts';
+import type { Pod } from '../../base/observed.ts';
+import { ageText, shortened } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
 
 const PATIENCE_MS = 60_000;
 
@@ -53,8 +53,8 @@ export const postStartHook = cause({
           source: 'lifecycle.postStart',
         },
         ways: [
-          way('read the events of the pod', kubectl(namespace, 'describe', 'pod', name)),
-          ...(hasRestarted ? [way('read the log of the last run', logsOf(namespace, name, view.spec.name, true))] : []),
+          fix('read the events of the pod', kubectl(namespace, 'describe', 'pod', name)),
+          ...(hasRestarted ? [fix('read the log of the last run', logsOf(namespace, name, view.spec.name, true))] : []),
         ],
       };
     }

@@ -1,12 +1,12 @@
 import { parseTime } from '../../../base/time.ts';
-import { cause } from '../cause.ts';
-import { type Way, way } from '../chain.ts';
-import { patchTemplate } from '../commands.ts';
-import { setOf } from '../facts/owner.ts';
-import { containersOf, deletionAskedAt, graceSeconds, isTerminating } from '../facts/pod-facts.ts';
-import type { Container, Pod } from '../observed.ts';
-import { counted } from '../words.ts';
-import type { World } from '../world.ts';
+import { cause } from '../../base/cause.ts';
+import { patchTemplate } from '../../base/commands.ts';
+import { setOf } from '../../base/facts/owner.ts';
+import { containersOf, deletionAskedAt, graceSeconds, isTerminating } from '../../base/facts/pod-facts.ts';
+import { type Fix, fix } from '../../base/finding.ts';
+import type { Container, Pod } from '../../base/observed.ts';
+import { counted } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
 
 /** The preStop hook takes (or will take) all the grace, so that the process itself is killed without a chance to close its files. */
 export const prestopOverruns = cause({
@@ -22,11 +22,11 @@ export const prestopOverruns = cause({
     if (observed === null && (seconds === null || seconds < grace)) return null;
     const set = setOf(pod, world);
     const longer = Math.max(2 * grace, (seconds ?? 0) + 30);
-    const ways: Way[] =
+    const ways: Fix[] =
       set === undefined
         ? []
         : [
-            way(
+            fix(
               'give it the time: hook plus shutdown (restarts the pods one by one, the last time with the short grace)',
               patchTemplate(pod.metadata.namespace ?? '', set.metadata.name ?? '', {
                 terminationGracePeriodSeconds: longer,

@@ -1,9 +1,9 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { cannotCreate, missingMember } from '../facts/creation.ts';
-import { setFacts } from '../facts/set-facts.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { cannotCreate, missingMember } from '../../base/facts/creation.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { fix } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
 
 const BUILT_IN: readonly string[] = ['system-cluster-critical', 'system-node-critical'];
 
@@ -28,8 +28,8 @@ export const priorityClassMissing = cause({
         source: 'spec.template.spec.priorityClassName',
       },
       ways: [
-        way('create it', kubectl(undefined, 'create', 'priorityclass', wanted, '--value=1000')),
-        way('or take it out of the template', kubectl(facts.namespace, 'edit', 'sts', facts.name)),
+        fix('create it', kubectl(undefined, 'create', 'priorityclass', wanted, '--value=1000')),
+        fix('or take it out of the template', kubectl(facts.namespace, 'edit', 'sts', facts.name)),
       ],
     };
   },

@@ -1,8 +1,8 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { cannotCreate, createFailure } from '../facts/creation.ts';
-import { setFacts } from '../facts/set-facts.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { cannotCreate, createFailure } from '../../base/facts/creation.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { fix } from '../../base/finding.ts';
 
 const QUOTA = /exceeded quota: ([^,\s]+), requested: (.+?), used: (.+?), limited: (.+)$/s;
 
@@ -24,9 +24,9 @@ export const quotaExceeded = cause({
         source: 'ResourceQuota spec.hard',
       },
       ways: [
-        way('see what counts', kubectl(facts.namespace, 'describe', 'quota', quota)),
-        way('raise the quota', kubectl(facts.namespace, 'edit', 'quota', quota)),
-        way(
+        fix('see what counts', kubectl(facts.namespace, 'describe', 'quota', quota)),
+        fix('raise the quota', kubectl(facts.namespace, 'edit', 'quota', quota)),
+        fix(
           'or ask for fewer members',
           kubectl(facts.namespace, 'scale', 'sts', facts.name, `--replicas=${facts.members.indexOf(failure.member)}`),
         ),

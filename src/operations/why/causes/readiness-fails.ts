@@ -1,12 +1,12 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl, logsOf } from '../commands.ts';
-import { isCrashing } from '../facts/exits.ts';
-import { containersOf, isReady, unreadyFor } from '../facts/pod-facts.ts';
-import { isLive } from '../facts/pod-gates.ts';
-import { probeFailure, probeText } from '../facts/probes.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl, logsOf } from '../../base/commands.ts';
+import { isCrashing } from '../../base/facts/exits.ts';
+import { containersOf, isReady, unreadyFor } from '../../base/facts/pod-facts.ts';
+import { isLive } from '../../base/facts/pod-gates.ts';
+import { probeFailure, probeText } from '../../base/facts/probes.ts';
+import { fix } from '../../base/finding.ts';
+import { ageText } from '../../base/text.ts';
 import { moreTimeForProbes } from '../hasty-probe.ts';
-import { ageText } from '../words.ts';
 
 /** A start, or a stumble, may take that long before somebody has to look. */
 const PATIENCE_MS = 60_000;
@@ -45,8 +45,8 @@ export const readinessFails = cause({
       },
       ways: [
         ...(patience === null ? [] : [patience]),
-        way('see what the application says about it', logsOf(namespace, name, spec.name)),
-        way('look inside', kubectl(namespace, 'exec', '-it', name, '-c', spec.name, '--', 'sh')),
+        fix('see what the application says about it', logsOf(namespace, name, spec.name)),
+        fix('look inside', kubectl(namespace, 'exec', '-it', name, '-c', spec.name, '--', 'sh')),
       ],
     };
   },

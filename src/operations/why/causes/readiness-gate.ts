@@ -1,9 +1,9 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { conditionOf, isReady } from '../facts/pod-facts.ts';
-import { isLive } from '../facts/pod-gates.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { conditionOf, isReady } from '../../base/facts/pod-facts.ts';
+import { isLive } from '../../base/facts/pod-gates.ts';
+import { fix } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
 
 /** All containers are ready, but a readiness gate is not. */
 export const readinessGate = cause({
@@ -23,7 +23,7 @@ export const readinessGate = cause({
         source: 'spec.readinessGates, KEP-580',
       },
       ways: [
-        way(
+        fix(
           'see the conditions, and whether the controller that sets them runs',
           kubectl(pod.metadata.namespace, 'describe', 'pod', pod.metadata.name ?? ''),
         ),

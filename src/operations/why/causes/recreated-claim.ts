@@ -1,7 +1,7 @@
-import { cause } from '../cause.ts';
-import { recreatedClaims } from '../facts/claim-facts.ts';
-import { setFacts } from '../facts/set-facts.ts';
-import { ageText } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { recreatedClaims } from '../../base/facts/claim-facts.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { ageText } from '../../base/text.ts';
 import { RECREATED_RULE, waysBack } from './claim-recreated.ts';
 
 /** A claim of the set was deleted and made anew: the member runs on an empty volume. */

@@ -1,11 +1,11 @@
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { patchTemplate } from '../commands.ts';
-import { unusable, ZONE_LABEL } from '../facts/node-facts.ts';
-import { largestGroup, majorityOf } from '../facts/quorum.ts';
-import { setFacts } from '../facts/set-facts.ts';
-import type { StatefulSet } from '../observed.ts';
-import { counted } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { patchTemplate } from '../../base/commands.ts';
+import { unusable, ZONE_LABEL } from '../../base/facts/node-facts.ts';
+import { largestGroup, majorityOf } from '../../base/facts/quorum.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { fix, risk } from '../../base/finding.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { counted } from '../../base/text.ts';
 
 /** All members, or more than half of them, share one node or one zone. */
 export const replicasTogether = cause({
@@ -53,7 +53,7 @@ const RULE = {
 
 function spread(set: StatefulSet, topologyKey: string) {
   const constraint = { maxSkew: 1, topologyKey, whenUnsatisfiable: 'DoNotSchedule', labelSelector: set.spec.selector };
-  return way(
+  return fix(
     'demand that they are spread (restarts the pods one by one)',
     patchTemplate(set.metadata.namespace ?? '', set.metadata.name ?? '', { topologySpreadConstraints: [constraint] }),
     risk('volumes stay, but a member whose volume is bound to its node or zone cannot move and would stay Pending'),

@@ -1,9 +1,9 @@
-import { cause } from '../cause.ts';
-import { losesData, way } from '../chain.ts';
-import { deletePod, kubectl } from '../commands.ts';
-import { reusedClaims } from '../facts/claim-facts.ts';
-import { setFacts } from '../facts/set-facts.ts';
-import { ageText, listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { deletePod, kubectl } from '../../base/commands.ts';
+import { reusedClaims } from '../../base/facts/claim-facts.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { fix, losesData } from '../../base/finding.ts';
+import { ageText, listed } from '../../base/text.ts';
 
 /** After a scale-down and a scale-up a member starts on the data it had before. */
 export const reusedClaim = cause({
@@ -27,7 +27,7 @@ export const reusedClaim = cause({
         source: 'spec.persistentVolumeClaimRetentionPolicy.whenScaled, KEP-1847',
       },
       ways: [
-        way(
+        fix(
           `if ${last.member.name} is to start empty and fetch its data from its peers`,
           [
             kubectl(namespace, 'delete', 'pvc', last.claim.metadata.name ?? '', '--wait=false'),

@@ -1,9 +1,9 @@
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { revisionText, rolloutWaitsAt } from '../facts/rollout.ts';
-import { memberSubject, setFacts } from '../facts/set-facts.ts';
-import { counted } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { revisionText, rolloutWaitsAt } from '../../base/facts/rollout.ts';
+import { memberSubject, setFacts } from '../../base/facts/set-facts.ts';
+import { fix, risk } from '../../base/finding.ts';
+import { counted } from '../../base/text.ts';
 
 /** Parallel: the rollout waits at the highest pod that is updated and not yet available. */
 export const rolloutWaits = cause({
@@ -21,7 +21,7 @@ export const rolloutWaits = cause({
         source: 'spec.updateStrategy.rollingUpdate',
       },
       ways: [
-        way(
+        fix(
           `go back to ${revisionText(facts, facts.currentRevision, world)} (with Parallel the broken pod is replaced by itself)`,
           kubectl(facts.namespace, 'rollout', 'undo', `sts/${facts.name}`),
           risk('the volumes stay, but if the new version changed the data on them the old one may not read it'),

@@ -1,10 +1,10 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { conditionOf, containersOf, unreadyFor } from '../facts/pod-facts.ts';
-import { isLive } from '../facts/pod-gates.ts';
-import { runtimeMessage } from '../facts/runtime-message.ts';
-import { ageText, shortened } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { conditionOf, containersOf, unreadyFor } from '../../base/facts/pod-facts.ts';
+import { isLive } from '../../base/facts/pod-gates.ts';
+import { runtimeMessage } from '../../base/facts/runtime-message.ts';
+import { fix } from '../../base/finding.ts';
+import { ageText, shortened } from '../../base/text.ts';
 
 const FAILURES = ['FailedCreatePodSandBox', 'FailedCreatePodContainer', 'NetworkNotReady'];
 /** The kubelet gets to these steps only with a sandbox. */
@@ -34,10 +34,10 @@ export const sandboxFails = cause({
         source: 'status.conditions (PodReadyToStartContainers)',
       },
       ways: [
-        way('read the events of the pod', kubectl(namespace, 'describe', 'pod', name)),
+        fix('read the events of the pod', kubectl(namespace, 'describe', 'pod', name)),
         runtimeClassName === undefined
-          ? way('check the node and its network pods', kubectl(undefined, 'describe', 'node', nodeName))
-          : way(
+          ? fix('check the node and its network pods', kubectl(undefined, 'describe', 'node', nodeName))
+          : fix(
               'check that the node has the handler of the RuntimeClass',
               kubectl(undefined, 'get', 'runtimeclass', runtimeClassName),
             ),

@@ -1,8 +1,8 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { cannotCreate, createFailure } from '../facts/creation.ts';
-import { setFacts } from '../facts/set-facts.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { cannotCreate, createFailure } from '../../base/facts/creation.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { fix } from '../../base/finding.ts';
 
 const MISSING = /error looking up service account [^/]+\/([^:]+): serviceaccount "[^"]+" not found/;
 
@@ -23,11 +23,11 @@ export const serviceAccountMissing = cause({
         source: 'spec.template.spec.serviceAccountName',
       },
       ways: [
-        way(
+        fix(
           'create it (its roles have to be bound as well)',
           kubectl(facts.namespace, 'create', 'serviceaccount', account),
         ),
-        way('or name another one in the template', kubectl(facts.namespace, 'edit', 'sts', facts.name)),
+        fix('or name another one in the template', kubectl(facts.namespace, 'edit', 'sts', facts.name)),
       ],
     };
   },

@@ -1,8 +1,8 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { selectedBy } from '../facts/service-facts.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { selectedBy } from '../../base/facts/service-facts.ts';
+import { fix } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
 
 /** A port of the service is named after a port that no container has. */
 export const servicePort = cause({
@@ -27,7 +27,7 @@ export const servicePort = cause({
         text: 'A targetPort by name is looked up among the ports that the containers declare.',
         source: 'spec.ports[].targetPort',
       },
-      ways: [way('name the port by its number, or as the containers do', kubectl(namespace, 'edit', 'svc', name))],
+      ways: [fix('name the port by its number, or as the containers do', kubectl(namespace, 'edit', 'svc', name))],
     };
   },
 });

@@ -1,8 +1,8 @@
-import { cause } from '../cause.ts';
-import { isReady } from '../facts/pod-facts.ts';
-import { selectedBy } from '../facts/service-facts.ts';
-import { subjectOf } from '../subject.ts';
-import { counted } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { isReady } from '../../base/facts/pod-facts.ts';
+import { selectedBy } from '../../base/facts/service-facts.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { counted } from '../../base/text.ts';
 
 const MOST_SHOWN = 3;
 

@@ -1,7 +1,7 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { endpointsOf, selectedBy } from '../facts/service-facts.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { endpointsOf, selectedBy } from '../../base/facts/service-facts.ts';
+import { fix } from '../../base/finding.ts';
 
 /** A service behind which nobody stands: its selector finds no pod, or it has none and nobody wrote endpoints. */
 export const serviceWithoutPods = cause({
@@ -18,7 +18,7 @@ export const serviceWithoutPods = cause({
         severity: 'blocks',
         says: 'it has no selector, and nobody has written endpoints for it: connections are refused',
         rule: { text: 'Endpoints of a service without selector are made by hand.', source: 'spec.selector' },
-        ways: [way('see the service', kubectl(namespace, 'describe', 'svc', name))],
+        ways: [fix('see the service', kubectl(namespace, 'describe', 'svc', name))],
       };
     }
     return {
@@ -29,8 +29,8 @@ export const serviceWithoutPods = cause({
         source: 'spec.selector',
       },
       ways: [
-        way('see which labels the pods have', kubectl(namespace, 'get', 'pods', '--show-labels')),
-        way('then select those', kubectl(namespace, 'edit', 'svc', name)),
+        fix('see which labels the pods have', kubectl(namespace, 'get', 'pods', '--show-labels')),
+        fix('then select those', kubectl(namespace, 'edit', 'svc', name)),
       ],
     };
   },

@@ -1,9 +1,9 @@
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { isTerminating } from '../facts/pod-facts.ts';
-import { memberSubject, setFacts } from '../facts/set-facts.ts';
-import { ageText, counted, listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { isTerminating } from '../../base/facts/pod-facts.ts';
+import { memberSubject, setFacts } from '../../base/facts/set-facts.ts';
+import { fix, risk } from '../../base/finding.ts';
+import { ageText, counted, listed } from '../../base/text.ts';
 
 /** The set was deleted and is held by finalizers. */
 export const setTerminating = cause({
@@ -38,11 +38,11 @@ export const setTerminating = cause({
         source: 'metadata.finalizers',
       },
       ways: [
-        way(
+        fix(
           'see who set it, and whether that controller runs',
           kubectl(facts.namespace, 'get', 'sts', facts.name, '-o', 'yaml', '--show-managed-fields'),
         ),
-        way(
+        fix(
           'or take the finalizers off by hand',
           kubectl(
             facts.namespace,

@@ -1,5 +1,5 @@
-import { cause } from '../cause.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { listed } from '../../base/text.ts';
 
 /** By their own word more than one member takes writes: after a failure, or because they never knew of each other. */
 export const severalLeaders = cause({

@@ -1,11 +1,11 @@
 import { controllerOf } from '../../../client/meta.ts';
 import { labelSelectorMatcher } from '../../../schema/selectors.ts';
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { missingMember } from '../facts/creation.ts';
-import { claimNames } from '../facts/pod-facts.ts';
-import { setFacts } from '../facts/set-facts.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { missingMember } from '../../base/facts/creation.ts';
+import { claimNames } from '../../base/facts/pod-facts.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { fix, risk } from '../../base/finding.ts';
 
 /** A pod that is not the set's holds the name of one of its members. */
 export const squattedName = cause({
@@ -35,8 +35,8 @@ export const squattedName = cause({
         source: 'metadata.ownerReferences (controller)',
       },
       ways: [
-        way('see whose pod it is', kubectl(facts.namespace, 'get', 'pod', missing.name, '-o', 'yaml')),
-        way(
+        fix('see whose pod it is', kubectl(facts.namespace, 'get', 'pod', missing.name, '-o', 'yaml')),
+        fix(
           'delete it if nobody needs it',
           kubectl(facts.namespace, 'delete', 'pod', missing.name),
           claims.length === 0 ? risk('whatever that pod keeps outside volumes is lost') : { kind: 'keeps' },

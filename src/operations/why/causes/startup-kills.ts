@@ -1,13 +1,13 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl, logsOf } from '../../base/commands.ts';
+import { setOf } from '../../base/facts/owner.ts';
+import { containersOf } from '../../base/facts/pod-facts.ts';
+import { isLive } from '../../base/facts/pod-gates.ts';
+import { probeFailure, probeText } from '../../base/facts/probes.ts';
+import { fix } from '../../base/finding.ts';
+import { counted } from '../../base/text.ts';
 import { changedTemplate } from '../changed-template.ts';
-import { kubectl, logsOf } from '../commands.ts';
-import { setOf } from '../facts/owner.ts';
-import { containersOf } from '../facts/pod-facts.ts';
-import { isLive } from '../facts/pod-gates.ts';
-import { probeFailure, probeText } from '../facts/probes.ts';
 import { moreTimeForProbes } from '../hasty-probe.ts';
-import { counted } from '../words.ts';
 
 /** The startup probe gives up and kills the container. */
 export const startupKills = cause({
@@ -42,7 +42,7 @@ export const startupKills = cause({
         },
         ways: [
           ...(patience === null ? [] : [patience]),
-          way('see how far it got', logsOf(namespace, name, spec.name, true)),
+          fix('see how far it got', logsOf(namespace, name, spec.name, true)),
           ...(set === undefined
             ? []
             : [

@@ -1,12 +1,12 @@
 import { OPT_IN, optInsOf } from '../../../api/apps/stateful-set-opt-ins.ts';
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { deletePod } from '../commands.ts';
-import { revisionLabel, unreadyFor } from '../facts/pod-facts.ts';
-import { revisionText } from '../facts/rollout.ts';
-import { memberSubject, setFacts } from '../facts/set-facts.ts';
-import { isTrapped, neverReady } from '../facts/stuck.ts';
-import { ageText } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { deletePod } from '../../base/commands.ts';
+import { revisionLabel, unreadyFor } from '../../base/facts/pod-facts.ts';
+import { revisionText } from '../../base/facts/rollout.ts';
+import { memberSubject, setFacts } from '../../base/facts/set-facts.ts';
+import { isTrapped, neverReady } from '../../base/facts/stuck.ts';
+import { fix } from '../../base/finding.ts';
+import { ageText } from '../../base/text.ts';
 import { automatic } from './stuck-rollout.ts';
 
 /** The template was mended or reverted, but the broken pod of the earlier revision stays (kubernetes#67250). */
@@ -37,7 +37,7 @@ export const stuckRolloutTrap = cause({
         source: 'kubernetes#67250',
       },
       ways: [
-        way(
+        fix(
           `delete ${blocker.name}: it is made anew from ${revisionText(facts, updateRevision, world)} on the same volumes`,
           [deletePod(namespace, blocker.name)],
         ),

@@ -1,13 +1,13 @@
 import { OPT_IN, optInsOf } from '../../../api/apps/stateful-set-opt-ins.ts';
-import { cause } from '../cause.ts';
-import { risk, type Way, way } from '../chain.ts';
-import { deletePod, kubectl } from '../commands.ts';
-import { unreadyFor } from '../facts/pod-facts.ts';
-import { revisionText } from '../facts/rollout.ts';
-import { heldBack, memberSubject, setFacts } from '../facts/set-facts.ts';
-import { isBrokenUpdate, neverReady } from '../facts/stuck.ts';
-import type { Pod, StatefulSet } from '../observed.ts';
-import { ageText } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { deletePod, kubectl } from '../../base/commands.ts';
+import { unreadyFor } from '../../base/facts/pod-facts.ts';
+import { revisionText } from '../../base/facts/rollout.ts';
+import { heldBack, memberSubject, setFacts } from '../../base/facts/set-facts.ts';
+import { isBrokenUpdate, neverReady } from '../../base/facts/stuck.ts';
+import { type Fix, fix, risk } from '../../base/finding.ts';
+import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { ageText } from '../../base/text.ts';
 
 /** A pod of the new revision never gets ready. */
 export const stuckRollout = cause({
@@ -34,7 +34,7 @@ export const stuckRollout = cause({
   },
 });
 
-function waysBack(set: StatefulSet, pod: Pod, earlier: string): Way[] {
+function waysBack(set: StatefulSet, pod: Pod, earlier: string): Fix[] {
   const { name = '', namespace = '' } = set.metadata;
   const member = pod.metadata.name ?? '';
   const undo = kubectl(namespace, 'rollout', 'undo', `sts/${name}`);
@@ -42,16 +42,16 @@ function waysBack(set: StatefulSet, pod: Pod, earlier: string): Way[] {
   const byItself = optInsOf(set).replaceNeverReady && neverReady(pod);
   if (byItself)
     return [
-      way(`go back to ${earlier}; ${member} is then replaced by itself (${OPT_IN.stuckRollout})`, undo, data),
-      way('or mend the template', kubectl(namespace, 'edit', 'sts', name)),
+      fix(`go back to ${earlier}; ${member} is then replaced by itself (${OPT_IN.stuckRollout})`, undo, data),
+      fix('or mend the template', kubectl(namespace, 'edit', 'sts', name)),
     ];
   return [
-    way(
+    fix(
       `go back to ${earlier}, and delete ${member} so that it is made anew from it`,
       [undo, deletePod(namespace, member)],
       data,
     ),
-    way(`or mend the template, and then delete ${member} likewise`, [
+    fix(`or mend the template, and then delete ${member} likewise`, [
       kubectl(namespace, 'edit', 'sts', name),
       deletePod(namespace, member),
     ]),
@@ -60,11 +60,11 @@ function waysBack(set: StatefulSet, pod: Pod, earlier: string): Way[] {
 }
 
 /** The opt-in that spares the deletion by hand, where it would help: it replaces pods only that have never been Ready. */
-export function automatic(set: StatefulSet, pod: Pod): Way[] {
+export function automatic(set: StatefulSet, pod: Pod): Fix[] {
   const { name = '', namespace = '' } = set.metadata;
   if (optInsOf(set).replaceNeverReady || !neverReady(pod)) return [];
   return [
-    way(
+    fix(
       'where Perdure runs the set, let it replace such pods by itself from now on (a fix or an undo then is enough)',
       [kubectl(namespace, 'annotate', 'sts', name, `${OPT_IN.stuckRollout}=replace-never-ready`)],
     ),

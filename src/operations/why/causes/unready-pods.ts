@@ -1,9 +1,9 @@
-import { cause } from '../cause.ts';
-import { crashingFollowers } from '../facts/followers.ts';
-import { isReady } from '../facts/pod-facts.ts';
-import { rolloutWaitsAt } from '../facts/rollout.ts';
-import { memberSubject, setFacts } from '../facts/set-facts.ts';
-import { counted, listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { crashingFollowers } from '../../base/facts/followers.ts';
+import { isReady } from '../../base/facts/pod-facts.ts';
+import { rolloutWaitsAt } from '../../base/facts/rollout.ts';
+import { memberSubject, setFacts } from '../../base/facts/set-facts.ts';
+import { counted, listed } from '../../base/text.ts';
 
 const EXPLAINED = 3;
 

@@ -1,8 +1,8 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { nodesText, refusedBy } from '../facts/pod-gates.ts';
-import type { Pod } from '../observed.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { nodesText, refusedBy } from '../../base/facts/pod-gates.ts';
+import { fix } from '../../base/finding.ts';
+import type { Pod } from '../../base/observed.ts';
 
 /** Node selector or required node affinity. */
 export const unschedulableAffinity = cause({
@@ -21,11 +21,11 @@ export const unschedulableAffinity = cause({
         source: 'spec.nodeSelector, spec.affinity.nodeAffinity',
       },
       ways: [
-        way('see the labels the nodes have', kubectl(undefined, 'get', 'nodes', '--show-labels')),
+        fix('see the labels the nodes have', kubectl(undefined, 'get', 'nodes', '--show-labels')),
         ...(label === undefined
           ? []
           : [
-              way('label a node that is meant', kubectl(undefined, 'label', 'node', 'NODE', `${label[0]}=${label[1]}`)),
+              fix('label a node that is meant', kubectl(undefined, 'label', 'node', 'NODE', `${label[0]}=${label[1]}`)),
             ]),
       ],
     };

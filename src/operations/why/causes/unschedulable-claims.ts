@@ -1,11 +1,11 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { deletePod, kubectl } from '../commands.ts';
-import { setOf } from '../facts/owner.ts';
-import { claimNames } from '../facts/pod-facts.ts';
-import { nodesText, refusedBy, unscheduled } from '../facts/pod-gates.ts';
-import { subjectOf } from '../subject.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { deletePod, kubectl } from '../../base/commands.ts';
+import { setOf } from '../../base/facts/owner.ts';
+import { claimNames } from '../../base/facts/pod-facts.ts';
+import { nodesText, refusedBy, unscheduled } from '../../base/facts/pod-gates.ts';
+import { fix } from '../../base/finding.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { listed } from '../../base/text.ts';
 
 const REFUSAL = /unbound immediate PersistentVolumeClaims|persistentvolumeclaim "|ephemeral volume controller/;
 const REASON =
@@ -34,8 +34,8 @@ export const unschedulableClaims = cause({
         says: `its ${missing.length === 1 ? 'claim' : 'claims'} ${listed(missing.map(({ claimName }) => claimName))} ${missing.length === 1 ? 'does' : 'do'} not exist`,
         rule,
         ways: ofSet
-          ? [way('delete the pod: with the next one the set makes the claim, empty', deletePod(namespace, name))]
-          : [way('create the claim, or name another one in the pod', kubectl(namespace, 'get', 'pvc'))],
+          ? [fix('delete the pod: with the next one the set makes the claim, empty', deletePod(namespace, name))]
+          : [fix('create the claim, or name another one in the pod', kubectl(namespace, 'get', 'pvc'))],
       };
     }
     const exclusive = refused?.reasons.some((reason) => reason.includes('ReadWriteOncePod')) === true;

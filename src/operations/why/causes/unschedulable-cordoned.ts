@@ -1,9 +1,9 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { isCordoned } from '../facts/node-facts.ts';
-import { nodesText, refusedBy } from '../facts/pod-gates.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { isCordoned } from '../../base/facts/node-facts.ts';
+import { nodesText, refusedBy } from '../../base/facts/pod-gates.ts';
+import { fix } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
 
 /** Nodes are cordoned. */
 export const unschedulableCordoned = cause({
@@ -20,7 +20,7 @@ export const unschedulableCordoned = cause({
       ways:
         names.length === 0
           ? []
-          : [way('let it take pods again, once the work on it is done', kubectl(undefined, 'uncordon', ...names))],
+          : [fix('let it take pods again, once the work on it is done', kubectl(undefined, 'uncordon', ...names))],
     };
   },
 });

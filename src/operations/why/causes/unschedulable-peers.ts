@@ -1,13 +1,13 @@
-import { cause } from '../cause.ts';
-import { keepsData, losesData, risk, type Way, way } from '../chain.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { setOf } from '../../base/facts/owner.ts';
+import { nodesText, refusedBy } from '../../base/facts/pod-gates.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { type Fix, fix, keepsData, losesData, risk } from '../../base/finding.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { listed } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
 import { changedTemplate } from '../changed-template.ts';
-import { kubectl } from '../commands.ts';
-import { setOf } from '../facts/owner.ts';
-import { nodesText, refusedBy } from '../facts/pod-gates.ts';
-import { setFacts } from '../facts/set-facts.ts';
-import type { StatefulSet } from '../observed.ts';
-import { listed } from '../words.ts';
-import type { World } from '../world.ts';
 
 /** Affinity or anti-affinity towards other pods. */
 export const unschedulablePeers = cause({
@@ -36,7 +36,7 @@ export const unschedulablePeers = cause({
       ways: [
         ...(apart
           ? [
-              way(
+              fix(
                 `add a node${keys.includes('topology.kubernetes.io/zone') ? ' in another zone' : ''}, or uncordon one`,
                 kubectl(undefined, 'get', 'nodes', '-L', 'topology.kubernetes.io/zone'),
               ),
@@ -63,7 +63,7 @@ export const unschedulablePeers = cause({
  * Members that run keep others out by the rule they were made with, whatever the template says since
  * (kubernetes#110718): they have to be replaced before there is room for more.
  */
-function fewerThenAll(set: StatefulSet, world: World): Way[] {
+function fewerThenAll(set: StatefulSet, world: World): Fix[] {
   const { namespace, name, members, replicas } = setFacts(set, world);
   const placed = members.findIndex(({ pod }) => pod?.spec.nodeName === undefined);
   if (placed <= 0) return [];
@@ -71,12 +71,12 @@ function fewerThenAll(set: StatefulSet, world: World): Way[] {
   const deletes = set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete';
   const removed = members.slice(placed).map((member) => member.name);
   return [
-    way(
+    fix(
       `or do with ${placed}, as many as there are places`,
       scale(placed),
       deletes ? losesData(`the claims of ${listed(removed)}`) : keepsData,
     ),
-    way(
+    fix(
       'or make it a preference (required… → preferred…): scale down to those that run, let all of them be replaced, then scale up again',
       [
         scale(placed),

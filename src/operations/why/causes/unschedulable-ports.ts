@@ -1,10 +1,10 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { setOf } from '../../base/facts/owner.ts';
+import { nodesText, refusedBy } from '../../base/facts/pod-gates.ts';
+import { fix } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
 import { changedTemplate } from '../changed-template.ts';
-import { kubectl } from '../commands.ts';
-import { setOf } from '../facts/owner.ts';
-import { nodesText, refusedBy } from '../facts/pod-gates.ts';
-import { listed } from '../words.ts';
 
 /** Host ports are taken. */
 export const unschedulablePorts = cause({
@@ -25,7 +25,7 @@ export const unschedulablePorts = cause({
         source: 'spec.containers[].ports[].hostPort',
       },
       ways: [
-        way('add a node', kubectl(undefined, 'get', 'nodes')),
+        fix('add a node', kubectl(undefined, 'get', 'nodes')),
         ...(set === undefined
           ? []
           : [

@@ -1,14 +1,14 @@
 import { addQuantity, compareQuantity, formatQuantity, parseQuantity, type Quantity } from '../../../base/quantity.ts';
-import { cause } from '../cause.ts';
-import { type Way, way } from '../chain.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { unusable } from '../../base/facts/node-facts.ts';
+import { setOf } from '../../base/facts/owner.ts';
+import { nodesText, refusedBy } from '../../base/facts/pod-gates.ts';
+import { type Fix, fix } from '../../base/finding.ts';
+import type { Pod } from '../../base/observed.ts';
+import { listed } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
 import { changedTemplate } from '../changed-template.ts';
-import { kubectl } from '../commands.ts';
-import { unusable } from '../facts/node-facts.ts';
-import { setOf } from '../facts/owner.ts';
-import { nodesText, refusedBy } from '../facts/pod-gates.ts';
-import type { Pod } from '../observed.ts';
-import { listed } from '../words.ts';
-import type { World } from '../world.ts';
 
 const REASON = /^(Insufficient .+|Too many pods)$/;
 
@@ -26,9 +26,9 @@ export const unschedulableResources = cause({
     const never = texts.find(({ never: hopeless }) => hopeless);
     const { namespace = '', name = '' } = pod.metadata;
     const set = setOf(pod, world);
-    const ways: Way[] = [
-      way('see what is taken on the nodes', kubectl(undefined, 'describe', 'nodes')),
-      way(
+    const ways: Fix[] = [
+      fix('see what is taken on the nodes', kubectl(undefined, 'describe', 'nodes')),
+      fix(
         'add a node, or make room on one by moving or scaling down what can spare it',
         kubectl(undefined, 'get', 'pods', '-A', '-o', 'wide'),
       ),

@@ -1,10 +1,10 @@
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { setOf } from '../../base/facts/owner.ts';
+import { nodesText, refusedBy } from '../../base/facts/pod-gates.ts';
+import { fix, risk } from '../../base/finding.ts';
+import { listed } from '../../base/text.ts';
 import { changedTemplate } from '../changed-template.ts';
-import { kubectl } from '../commands.ts';
-import { setOf } from '../facts/owner.ts';
-import { nodesText, refusedBy } from '../facts/pod-gates.ts';
-import { listed } from '../words.ts';
 
 /** Topology spread constraints. */
 export const unschedulableSpread = cause({
@@ -32,7 +32,7 @@ export const unschedulableSpread = cause({
         source: 'spec.topologySpreadConstraints',
       },
       ways: [
-        way(
+        fix(
           'see which places there are; the emptiest needs a node with room',
           kubectl(undefined, 'get', 'nodes', ...hard.flatMap(({ topologyKey }) => ['-L', topologyKey])),
         ),

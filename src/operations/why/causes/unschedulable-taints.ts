@@ -1,10 +1,10 @@
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { nodesText, refusedBy } from '../facts/pod-gates.ts';
-import { type Taint, tolerates } from '../facts/toleration-facts.ts';
-import { subjectOf } from '../subject.ts';
-import { listed } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { nodesText, refusedBy } from '../../base/facts/pod-gates.ts';
+import { type Taint, tolerates } from '../../base/facts/toleration-facts.ts';
+import { fix, risk } from '../../base/finding.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { listed } from '../../base/text.ts';
 
 const taintText = ({ key, value = '', effect }: Taint): string => `${key}${value === '' ? '' : `=${value}`}:${effect}`;
 
@@ -37,7 +37,7 @@ export const unschedulableTaints = cause({
         first === undefined
           ? []
           : [
-              way(
+              fix(
                 `take the taint off ${first.node.metadata.name}, if pods of this kind may run there`,
                 kubectl(undefined, 'taint', 'node', first.node.metadata.name ?? '', `${taintText(first.taints[0]!)}-`),
                 risk('any other pod may then come to that node too'),

@@ -1,10 +1,10 @@
-import type { Found } from '../cause.ts';
-import { cause } from '../cause.ts';
-import { placeOf } from '../facts/node-facts.ts';
-import { claimNames } from '../facts/pod-facts.ts';
-import { nodesText, refusedBy } from '../facts/pod-gates.ts';
-import { subjectOf } from '../subject.ts';
-import { listed } from '../words.ts';
+import type { Found } from '../../base/cause.ts';
+import { cause } from '../../base/cause.ts';
+import { placeOf } from '../../base/facts/node-facts.ts';
+import { claimNames } from '../../base/facts/pod-facts.ts';
+import { nodesText, refusedBy } from '../../base/facts/pod-gates.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { listed } from '../../base/text.ts';
 
 /** Both wordings: since 1.34, and before. */
 const REASON =

@@ -1,8 +1,8 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { unscheduled } from '../facts/pod-gates.ts';
-import { shortened } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { unscheduled } from '../../base/facts/pod-gates.ts';
+import { fix } from '../../base/finding.ts';
+import { shortened } from '../../base/text.ts';
 
 /** The scheduler found no node, for a reason that has no cause of its own. */
 export const unschedulable = cause({
@@ -22,8 +22,8 @@ export const unschedulable = cause({
       },
       ways: [
         none
-          ? way('see the nodes', kubectl(undefined, 'get', 'nodes'))
-          : way('see all it says', kubectl(pod.metadata.namespace, 'describe', 'pod', pod.metadata.name ?? '')),
+          ? fix('see the nodes', kubectl(undefined, 'get', 'nodes'))
+          : fix('see all it says', kubectl(pod.metadata.namespace, 'describe', 'pod', pod.metadata.name ?? '')),
       ],
     };
   },

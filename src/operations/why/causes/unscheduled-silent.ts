@@ -1,12 +1,12 @@
-import { cause } from '../cause.ts';
-import { way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { isPending } from '../facts/claim-gates.ts';
-import { claimNames, conditionOf, isDone, isTerminating } from '../facts/pod-facts.ts';
-import type { PersistentVolumeClaim, Pod } from '../observed.ts';
-import { subjectOf } from '../subject.ts';
-import { ageText, listed } from '../words.ts';
-import type { World } from '../world.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { isPending } from '../../base/facts/claim-gates.ts';
+import { claimNames, conditionOf, isDone, isTerminating } from '../../base/facts/pod-facts.ts';
+import { fix } from '../../base/finding.ts';
+import type { PersistentVolumeClaim, Pod } from '../../base/observed.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { ageText, listed } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
 
 /** A scheduler that runs has looked at a pod long before that. */
 const PATIENCE_MS = 15_000;
@@ -30,7 +30,7 @@ export const unscheduledSilent = cause({
           source: 'spec.schedulingGates, KEP-3521',
         },
         ways: [
-          way(
+          fix(
             'take the gates off, if their owner has gone',
             kubectl(
               namespace,
@@ -64,7 +64,7 @@ export const unscheduledSilent = cause({
       severity: 'blocks',
       says: `scheduler ${scheduler} has not looked at it in ${ageText(age)}`,
       rule: { text: 'Only the scheduler a pod names gives it a node.', source: 'spec.schedulerName' },
-      ways: [way(`see whether ${scheduler} runs`, kubectl('kube-system', 'get', 'leases,pods'))],
+      ways: [fix(`see whether ${scheduler} runs`, kubectl('kube-system', 'get', 'leases,pods'))],
     };
   },
 });

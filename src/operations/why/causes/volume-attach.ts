@@ -1,12 +1,12 @@
 import { parseTime } from '../../../base/time.ts';
-import { cause } from '../cause.ts';
-import { risk, way } from '../chain.ts';
-import { kubectl } from '../commands.ts';
-import { isUnreachable, OUT_OF_SERVICE } from '../facts/node-facts.ts';
-import { claimNames } from '../facts/pod-facts.ts';
-import { isLive } from '../facts/pod-gates.ts';
-import { subjectOf } from '../subject.ts';
-import { ageText, shortened } from '../words.ts';
+import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import { isUnreachable, OUT_OF_SERVICE } from '../../base/facts/node-facts.ts';
+import { claimNames } from '../../base/facts/pod-facts.ts';
+import { isLive } from '../../base/facts/pod-gates.ts';
+import { fix, risk } from '../../base/finding.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { ageText, shortened } from '../../base/text.ts';
 
 /** After that a volume is detached without the word of its node. */
 const FORCED_AFTER_MS = 360_000;
@@ -31,7 +31,7 @@ export const volumeAttach = cause({
         severity: 'blocks',
         says: `${what} cannot be attached to ${pod.spec.nodeName}: ${shortened(event.message.replace(/^.*? : /, ''))}`,
         rule: { text: 'Attaching is tried again with growing pauses.', source: 'VolumeAttachment status.attachError' },
-        ways: [way('see the attachments', kubectl(undefined, 'get', 'volumeattachments'))],
+        ways: [fix('see the attachments', kubectl(undefined, 'get', 'volumeattachments'))],
       };
     }
     const held = world.observed.attachments.find(
@@ -49,7 +49,7 @@ export const volumeAttach = cause({
           source: 'attach-detach controller, maxWaitForUnmountDuration',
         },
         ways: [
-          way(
+          fix(
             'when that machine is surely off: take the volume from it at once',
             kubectl(undefined, 'delete', 'volumeattachment', held.metadata.name ?? ''),
             risk('if it still runs, it writes to a volume that another node has mounted'),
@@ -66,7 +66,7 @@ export const volumeAttach = cause({
       },
       ways: dead
         ? [
-            way(
+            fix(
               'when that machine is surely off, say so',
               kubectl(undefined, 'taint', 'node', held!.spec.nodeName, `${OUT_OF_SERVICE}=nodeshutdown:NoExecute`),
               risk('if it still runs, it writes to a volume that another node has mounted'),

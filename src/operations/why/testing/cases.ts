@@ -1,5 +1,5 @@
-import type { Observed } from '../observed.ts';
-import type { Subject, SubjectKind } from '../subject.ts';
+import type { Observed } from '../../base/observed.ts';
+import type { Subject, SubjectKind } from '../../base/subject.ts';
 
 /** A small world, and what has to be said about it. */
 export interface Case {

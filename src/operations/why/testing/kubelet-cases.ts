@@ -1,6 +1,18 @@
-import type { Event, Observed, Pod } from '../observed.ts';
+import type { Event, Observed, Pod } from '../../base/observed.ts';
+import {
+  ago,
+  changed,
+  creating,
+  event,
+  healthy,
+  NEW,
+  pod,
+  revision,
+  set,
+  status,
+  unready,
+} from '../../base/testing/objects.ts';
 import { at, type Case } from './cases.ts';
-import { ago, changed, creating, event, healthy, NEW, pod, revision, set, status, unready } from './objects.ts';
 
 // Messages and statuses are those of kubelet 1.34 with containerd 1.6; tests/cluster/why.test.ts runs the same on a real one.
 const subject = at('pod/web-2');

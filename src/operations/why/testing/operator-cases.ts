@@ -1,6 +1,6 @@
-import type { Lease, Observed } from '../observed.ts';
+import type { Lease, Observed } from '../../base/observed.ts';
+import { ago, changed, healthy, NEW, revision, set } from '../../base/testing/objects.ts';
 import { at, type Case } from './cases.ts';
-import { ago, changed, healthy, NEW, revision, set } from './objects.ts';
 
 const subject = at('sts/web');
 const spec = { updateStrategy: { rollingUpdate: { partition: 1_000_000 } } };

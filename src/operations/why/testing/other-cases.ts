@@ -1,4 +1,3 @@
-import { at, type Case } from './cases.ts';
 import {
   ago,
   budget,
@@ -16,7 +15,8 @@ import {
   unready,
   volume,
   zoned,
-} from './objects.ts';
+} from '../../base/testing/objects.ts';
+import { at, type Case } from './cases.ts';
 
 const DAY = 86_400;
 const it = at('pvc/data-web-2');

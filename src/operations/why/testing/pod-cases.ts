@@ -1,6 +1,6 @@
-import type { Pod } from '../observed.ts';
+import type { Pod } from '../../base/observed.ts';
+import { ago, changed, creating, event, healthy, pod, set, silent, unready } from '../../base/testing/objects.ts';
 import { at, type Case } from './cases.ts';
-import { ago, changed, creating, event, healthy, pod, set, silent, unready } from './objects.ts';
 
 const it = at('pod/web-2');
 const withPod = (made: Pod, ...events: readonly ReturnType<typeof event>[]) =>

@@ -1,5 +1,4 @@
-import type { Pod } from '../observed.ts';
-import { at, type Case } from './cases.ts';
+import type { Pod } from '../../base/observed.ts';
 import {
   changed,
   claim,
@@ -11,7 +10,8 @@ import {
   refused,
   silent,
   storageClass,
-} from './objects.ts';
+} from '../../base/testing/objects.ts';
+import { at, type Case } from './cases.ts';
 
 const it = at('pod/web-2');
 const withPod = (made: Pod, ...events: readonly ReturnType<typeof event>[]) =>

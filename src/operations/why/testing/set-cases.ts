@@ -1,4 +1,3 @@
-import { at, type Case } from './cases.ts';
 import {
   ago,
   changed,
@@ -16,7 +15,8 @@ import {
   silent,
   unready,
   world,
-} from './objects.ts';
+} from '../../base/testing/objects.ts';
+import { at, type Case } from './cases.ts';
 
 const DAY = 86_400;
 const web = at('sts/web');

@@ -1,5 +1,4 @@
-import type { DataOfSet } from '../../data/facts.ts';
-import { at, type Case } from './cases.ts';
+import type { SetDataFacts } from '../../base/member-facts.ts';
 import {
   ago,
   changed,
@@ -15,12 +14,13 @@ import {
   set,
   volume,
   zoned,
-} from './objects.ts';
+} from '../../base/testing/objects.ts';
+import { at, type Case } from './cases.ts';
 
 const web = at('sts/web');
 
 /** What the members say of their data: role, term and the end of the log. */
-const said = (...members: readonly (readonly ['leader' | 'follower', number, number])[]): DataOfSet => ({
+const said = (...members: readonly (readonly ['leader' | 'follower', number, number])[]): SetDataFacts => ({
   set: 'web',
   namespace: 'shop',
   profile: 'postgresql',

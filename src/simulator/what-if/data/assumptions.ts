@@ -1,7 +1,7 @@
-import type { DataProfile } from '../../../operations/data/index.ts';
-import type { MemberStatus } from '../../../operations/policy/policy.ts';
-import { databaseOf } from '../../../operations/why/facts/databases.ts';
-import type { StatefulSet } from '../../../operations/why/observed.ts';
+import type { MemberStatus } from '../../../operations/base/data-policy.ts';
+import type { StatefulSet } from '../../../operations/base/observed.ts';
+import { databaseOf } from '../../../operations/databases/identify.ts';
+import type { DataProfile } from '../../../operations/members/index.ts';
 import type { Dialect } from '../../database/dialects.ts';
 import type { Nature } from '../../database/nature.ts';
 import { durationText } from '../print/panels.ts';

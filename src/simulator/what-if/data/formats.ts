@@ -1,4 +1,4 @@
-import type { SeenFormat } from '../../../operations/policy/policy.ts';
+import type { ObservedFormat } from '../../../operations/base/data-policy.ts';
 
 /** Data formats by their age, from 1, and the newest that each image reads. */
 export class Formats {
@@ -7,7 +7,7 @@ export class Formats {
   /** What an image reads of which nothing is known: the data that were found. */
   readonly found: number;
 
-  constructor(onDisk: readonly string[], seen: readonly SeenFormat[]) {
+  constructor(onDisk: readonly string[], seen: readonly ObservedFormat[]) {
     const names = new Set([...onDisk, ...seen.flatMap(({ formats }) => formats)]);
     this.#names = names.size === 0 ? ['1'] : [...names].sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
     this.found = this.#newest(onDisk.length > 0 ? onDisk : this.#names);

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { readObjects } from '../../../client/manifests/index.ts';
 import { STATEFUL_SETS } from '../../../client/resources.ts';
-import type { Door } from '../../../operations/data/index.ts';
+import type { MemberTransport } from '../../../operations/members/index.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { World } from '../../world/world.ts';
 import { Conduct } from '../conduct.ts';
@@ -168,7 +168,7 @@ it('begins a live cluster with the leader that its members name, else its policy
   const shrinking = await take();
   world.stop();
   const silent = () => Promise.reject(new Error('forbidden'));
-  const found = async (exec: Door['exec'], snapshot = atRest) =>
+  const found = async (exec: MemberTransport['exec'], snapshot = atRest) =>
     stageOfSnapshot(await withMembers(snapshot, scenario, { http: silent, exec }));
 
   const [kept, plain] = await both(await found(silent), 'roll own:2');

@@ -1,9 +1,9 @@
 import type { Manifest } from '../../../client/manifests/index.ts';
 import { STATEFUL_SETS } from '../../../client/resources.ts';
-import { type DataProfile, profileFor } from '../../../operations/data/index.ts';
+import { ALL_THE_SAME, DATA_POLICIES, type DataPolicy, policySpec } from '../../../operations/base/data-policy.ts';
+import type { StatefulSet } from '../../../operations/base/observed.ts';
+import { type DataProfile, profileFor } from '../../../operations/members/index.ts';
 import { HELD } from '../../../operations/policy/decision.ts';
-import { ALL_THE_SAME, DATA_POLICIES, type DataPolicy, policySpec } from '../../../operations/policy/policy.ts';
-import type { StatefulSet } from '../../../operations/why/observed.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { DatabaseOfPod } from '../../database/in-world.ts';
 import type { JournalEntry } from '../../observe/journal.ts';

@@ -1,8 +1,8 @@
 import { isReady } from '../../../api/shared/pod-state.ts';
-import { containerFor, type DataProfile } from '../../../operations/data/index.ts';
+import { outlivesPod } from '../../../operations/base/facts/lasting.ts';
+import type { StatefulSet } from '../../../operations/base/observed.ts';
+import { containerFor, type DataProfile } from '../../../operations/members/index.ts';
 import type { PolicyStatus } from '../../../operations/policy/index.ts';
-import { outlivesPod } from '../../../operations/why/facts/lasting.ts';
-import type { StatefulSet } from '../../../operations/why/observed.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { Database } from '../../database/database.ts';
 import { standInDialect, unitsPerWrite } from '../../database/stand-in.ts';

@@ -1,6 +1,6 @@
-import { DATA_POLICIES, LET_GO_ANNOTATION } from '../../../operations/policy/index.ts';
-import { databaseOf } from '../../../operations/why/facts/databases.ts';
-import type { StatefulSet } from '../../../operations/why/observed.ts';
+import type { StatefulSet } from '../../../operations/base/observed.ts';
+import { databaseOf } from '../../../operations/databases/identify.ts';
+import { DATA_POLICIES, OVERRIDE_ANNOTATION } from '../../../operations/policy/index.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { World } from '../../world/world.ts';
 import type { DataStep, Scenario, ScenarioStep } from '../scenario.ts';
@@ -67,7 +67,7 @@ async function letGo(world: World, named: string): Promise<readonly string[]> {
   if (!hasPolicy(world, set)) return [`${setKey(set)} has no DataPolicy: nothing holds it`];
   const { namespace = '', name = '' } = set.metadata;
   if (!isSet) resolvePod(world, named, 'let-go');
-  const annotations = { [LET_GO_ANNOTATION]: named.split('/').at(-1) };
+  const annotations = { [OVERRIDE_ANNOTATION]: named.split('/').at(-1) };
   await world.client.patch({ ...DATA_POLICIES, namespace }, name, 'merge', { metadata: { annotations } });
   return [];
 }

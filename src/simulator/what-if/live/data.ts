@@ -1,9 +1,15 @@
-import { askMembers, type Door, PROFILES, profileFor, runningOf } from '../../../operations/data/index.ts';
-import { lagsOf } from '../../../operations/data/may-stop.ts';
-import { profileOf } from '../../../operations/data/profile.ts';
-import type { DataPolicy, MemberStatus, PolicyStatus } from '../../../operations/policy/policy.ts';
-import type { Pod, StatefulSet } from '../../../operations/why/observed.ts';
-import { listed } from '../../../operations/why/words.ts';
+import type { DataPolicy, MemberStatus, PolicyStatus } from '../../../operations/base/data-policy.ts';
+import type { Pod, StatefulSet } from '../../../operations/base/observed.ts';
+import { listed } from '../../../operations/base/text.ts';
+import { profileOf } from '../../../operations/databases/profile.ts';
+import {
+  type MemberTransport,
+  PROFILES,
+  profileFor,
+  queryMembers,
+  runningOf,
+} from '../../../operations/members/index.ts';
+import { lagsOf } from '../../../operations/members/may-stop.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { speaksOfData } from '../data/steps.ts';
 import type { Scenario } from '../scenario.ts';
@@ -13,12 +19,12 @@ import type { Snapshot } from './snapshot.ts';
 async function answersOf(
   object: KubeObject,
   { pods, profiles, takenMs }: Snapshot,
-  door: Door,
+  door: MemberTransport,
 ): Promise<readonly MemberStatus[]> {
   const set = object as unknown as StatefulSet;
   const profile = profileFor(set, [...profiles.flatMap((each) => profileOf(each) ?? []), ...PROFILES]);
   if (profile === undefined) return [];
-  const data = await askMembers(set, runningOf(set, pods as unknown as readonly Pod[]), profile, door, () => takenMs);
+  const data = await queryMembers(set, runningOf(set, pods as unknown as readonly Pod[]), profile, door, () => takenMs);
   return data.members.map((member) => {
     const { name, role, term, format, voters } = member;
     const facts = Object.entries({ role, term, format, voters, lagReceived: lagsOf(member, data).received });
@@ -32,7 +38,7 @@ function leaderAmong(members: readonly MemberStatus[]): PolicyStatus['leader'] {
 }
 
 /** The snapshot with who leads and who lags in the sets whose data are played: by their members, else by their policy. Others are not asked. */
-export async function withMembers(snapshot: Snapshot, scenario: Scenario, door: Door): Promise<Snapshot> {
+export async function withMembers(snapshot: Snapshot, scenario: Scenario, door: MemberTransport): Promise<Snapshot> {
   const found = new Map<string, PolicyStatus>();
   const notes = [...snapshot.notes];
   for (const set of snapshot.sets) {

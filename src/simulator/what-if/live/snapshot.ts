@@ -12,7 +12,7 @@ import {
   STATEFUL_SETS,
   STORAGE_CLASSES,
 } from '../../../client/resources.ts';
-import { DATA_PROFILES } from '../../../operations/data/profile.ts';
+import { DATA_PROFILES } from '../../../operations/databases/profile.ts';
 import { DATA_POLICIES, type PolicyStatus } from '../../../operations/policy/index.ts';
 import { isPartitionManaged } from '../../../operations/policy/partition.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';

@@ -1,4 +1,4 @@
-import type { Chain, Finding, Way } from '../../../operations/why/index.ts';
+import type { Chain, Finding, Fix } from '../../../operations/why/index.ts';
 
 /** One line of an explanation; `depth` 0 is what is stuck, each further what it rests on. */
 interface ChainLine {
@@ -12,7 +12,7 @@ interface Condensed {
   readonly causes: string;
   readonly lines: readonly ChainLine[];
   readonly rule: string | null;
-  readonly way: Way | null;
+  readonly way: Fix | null;
 }
 
 function linesOf(finding: Finding, depth: number): ChainLine[] {
@@ -42,5 +42,5 @@ export function condensed({ findings, headline }: Chain): Condensed {
 }
 
 const LOOKS = /^kubectl (-n \S+ )?(logs|describe|get|exec) /;
-const changes = ({ commands }: Way): boolean =>
+const changes = ({ commands }: Fix): boolean =>
   commands.length === 0 || !commands.every((command) => LOOKS.test(command));

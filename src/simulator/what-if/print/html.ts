@@ -84,6 +84,6 @@ function stuckHtml({ subject, chain }: Stuck): string {
   const out =
     way === null
       ? ''
-      : `<p>Way out: ${escaped(way.does)} <em>[${escaped(dataText(way.data))}]</em></p><pre>${escaped(way.commands.join('\n'))}</pre>`;
+      : `<p>Fix out: ${escaped(way.does)} <em>[${escaped(dataText(way.data))}]</em></p><pre>${escaped(way.commands.join('\n'))}</pre>`;
   return `<div class="stuck"><p><strong>${escaped(subject)}</strong>: ${escaped(chain.headline)}</p>${links.join('')}${because}${out}</div>`;
 }

@@ -1,4 +1,4 @@
-import { counted } from '../../../operations/why/words.ts';
+import { counted } from '../../../operations/base/text.ts';
 import type { DataEvent, DataReport } from '../data/report.ts';
 import { durationText } from './panels.ts';
 

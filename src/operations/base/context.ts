@@ -1,0 +1,93 @@
+import { type Clock, foregroundClock } from '../../base/clock.ts';
+import { type Random, systemRandom } from '../../base/random.ts';
+import type { Client } from '../../client/client.ts';
+import type { PodExec, PodLogs } from '../../client/exec.ts';
+
+/** What an operation reports while it runs. */
+export type Progress =
+  /** `step` is a stable name, `description` is for people. */
+  | { readonly kind: 'step'; readonly step: string; readonly description: string }
+  /** How much data the current step has moved. */
+  | { readonly kind: 'bytes'; readonly bytes: number; readonly totalBytes?: number }
+  /** What the current step is waiting for. */
+  | { readonly kind: 'waiting'; readonly reason: string }
+  | { readonly kind: 'warning'; readonly message: string };
+
+/** What every function of `perdure/operations` takes. */
+export interface OperationContext {
+  readonly client: Client & PodExec & Partial<PodLogs>;
+  /** Default: real time. */
+  readonly clock?: Clock | undefined;
+  /** Default: the operating system's. */
+  readonly random?: Random | undefined;
+  /** Cancels the operation: it cleans up, then rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+  readonly onProgress?: ((progress: Progress) => void) | undefined;
+}
+
+/** A refusal or failure whose message is for the user: what failed, then what to do. */
+export class OperationError extends Error {}
+
+/** A context with its defaults filled in, for one call. */
+export interface Context {
+  readonly client: Client & PodExec & Partial<PodLogs>;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly signal: AbortSignal;
+  /** All that `warn` was given. */
+  readonly warnings: readonly string[];
+  report(progress: Progress): void;
+  warn(message: string): void;
+}
+
+export function contextOf({ client, clock, random, signal, onProgress }: OperationContext): Context {
+  const warnings: string[] = [];
+  const report = onProgress ?? ((): void => {});
+  return {
+    client,
+    clock: clock ?? foregroundClock,
+    random: random ?? systemRandom,
+    signal: signal ?? new AbortController().signal,
+    warnings,
+    report,
+    warn(message) {
+      if (warnings.includes(message)) return;
+      warnings.push(message);
+      report({ kind: 'warning', message });
+    },
+  };
+}
+
+/** Waits, and rejects as soon as the operation is cancelled. */
+export function pause({ clock, signal }: Pick<Context, 'clock' | 'signal'>, delayMs: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    signal.throwIfAborted();
+    const abort = (): void => {
+      timer.cancel();
+      reject(signal.reason);
+    };
+    const timer = clock.setTimer(delayMs, () => {
+      signal.removeEventListener('abort', abort);
+      resolve();
+    });
+    signal.addEventListener('abort', abort, { once: true });
+  });
+}
+
+/** For `catch`: says what failed before why. A cancellation passes unchanged. */
+export const failedTo =
+  ({ signal }: Pick<Context, 'signal'>, what: string) =>
+  (error: unknown): never => {
+    signal.throwIfAborted();
+    throw new OperationError(`${what}: ${(error as Error).message}`, { cause: error });
+  };
+
+/** Rejects as soon as the operation is cancelled; the work itself changes nothing and is left to time out. */
+export function unlessCancelled<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const abort = (): void => reject(signal.reason);
+    signal.addEventListener('abort', abort);
+    if (signal.aborted) abort();
+    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
+  });
+}

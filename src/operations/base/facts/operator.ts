@@ -1,0 +1,31 @@
+import { parseTime } from '../../../base/time.ts';
+import type { Lease } from '../observed.ts';
+import { ageText } from '../text.ts';
+import type { World } from '../world.ts';
+
+/** The name of the Lease that `perdure operator` holds, in whichever namespace it runs. */
+export const OPERATOR_LEASE = 'perdure-operator';
+
+/** Time for a standby replica to take over, and for clocks that differ. */
+const TAKEOVER_MS = 20_000;
+
+interface StoppedOperator {
+  readonly namespace: string;
+  /** A clause that gives the evidence. */
+  readonly evidence: string;
+}
+
+const renewedAt = ({ spec }: Lease): number => parseTime(spec?.renewTime) || 0;
+
+/**
+ * Set if the operator's Lease has expired. Without a Lease nothing is known: the user may not list Leases, or the cluster is
+ * Perdure, whose built-in controller has none.
+ */
+export function stoppedOperator({ observed, now }: World): StoppedOperator | undefined {
+  const [lease] = (observed.operatorLeases ?? []).toSorted((a, b) => renewedAt(b) - renewedAt(a));
+  if (lease === undefined || renewedAt(lease) === 0) return undefined;
+  const age = now - renewedAt(lease);
+  if (age < (lease.spec?.leaseDurationSeconds ?? 0) * 1000 + TAKEOVER_MS) return undefined;
+  const { namespace = '', name } = lease.metadata;
+  return { namespace, evidence: `no operator has renewed the Lease ${namespace}/${name} for ${ageText(age)}` };
+}

@@ -1,0 +1,27 @@
+import { parseTime } from '../../../base/time.ts';
+import type { ContainerStatus, Pod } from '../observed.ts';
+import type { TimedEvent, World } from '../world.ts';
+import { type Exit, lastExit } from './exits.ts';
+
+/** `ContainerCannotRun` is Docker's reason, `StartError` that of the CRI runtimes. */
+export const neverStarted = ({ reason }: Exit): boolean => reason === 'StartError' || reason === 'ContainerCannotRun';
+
+/** The newest event with this reason about one container of a pod. */
+export function containerEvent(pod: Pod, container: string, reason: string, world: World): TimedEvent | undefined {
+  const { namespace, name, uid } = pod.metadata;
+  return world
+    .events('Pod', namespace, name, uid)
+    .find((seen) => seen.reason === reason && seen.event.involvedObject.fieldPath?.endsWith(`{${container}}`) === true);
+}
+
+/**
+ * The event that says a postStart hook ended the container's last run. The status shows `PostStartHookError` only for a
+ * moment, and after that an ordinary kill.
+ */
+export function failedPostStart(pod: Pod, status: ContainerStatus, world: World): TimedEvent | undefined {
+  const event = containerEvent(pod, status.name, 'FailedPostStartHook', world);
+  if (event === undefined || status.ready) return undefined;
+  const isOlder = event.at < parseTime(lastExit(status)?.startedAt);
+  const hasRunSince = parseTime(status.state?.running?.startedAt) > event.at;
+  return isOlder || hasRunSince ? undefined : event;
+}

@@ -1,0 +1,27 @@
+import { render } from './render.ts';
+
+/** JSON, so that it can be stored in a status and printed with `-o json`. Durations are milliseconds, in names that end in `Ms`. */
+type Param = string | number | boolean | null | undefined | readonly Param[] | Params;
+export interface Params {
+  readonly [name: string]: Param;
+}
+
+/** Why something is the way it is. Code branches on `reason` and `params`; `message` is for people and may be reworded. */
+export interface Reason<Code extends string = string, P extends Params = Params> {
+  /** CamelCase, and stable across releases. */
+  readonly reason: Code;
+  readonly params: P;
+  readonly message: string;
+}
+
+/**
+ * Builds a reason. The template may use nothing but its argument, so that `params` holds every fact in the message.
+ * @example reason('ImagePullFailed', { container, image }, (p) => `container ${p.container} cannot pull image ${p.image}`)
+ */
+export function reason<Code extends string, P extends Params>(
+  code: Code,
+  params: P,
+  template: (params: P) => string,
+): Reason<Code, P> {
+  return { reason: code, params, message: render(code, params, template) };
+}

@@ -1,0 +1,54 @@
+import { postgresqlBackup } from '../postgresql/backup.ts';
+import type { DataProfile } from '../profile.ts';
+
+const switchover = (post: object) => ({ http: { port: 8008, path: 'switchover', post } });
+
+export const patroni: DataProfile = {
+  name: 'patroni',
+  images: ['patroni', ...[13, 14, 15, 16, 17, 18].map((version) => `spilo-${version}`)],
+  unit: 'bytes',
+  votes: false,
+  observe: [
+    {
+      http: { port: 8008, path: 'patroni' },
+      facts: {
+        role: {
+          json: '.role',
+          map: {
+            primary: 'leader',
+            master: 'leader',
+            standby_leader: 'leader',
+            replica: 'follower',
+            sync_standby: 'follower',
+            quorum_standby: 'follower',
+          },
+        },
+        term: { json: '.timeline' },
+        received: { json: ['.xlog.location', '.xlog.received_location', '.xlog.replayed_location'] },
+        applied: { json: ['.xlog.location', '.xlog.replayed_location'] },
+        version: { json: '.server_version' },
+        format: { json: '.server_version', match: '^(\\d+)\\d{4}$' },
+      },
+    },
+  ],
+  // Members are called as their pods are, as Patroni's own manifests for Kubernetes do.
+  handOver: {
+    ...switchover({ leader: '{leader}', candidate: '{candidate}' }),
+    // In synchronous mode it takes none but its synchronous standby.
+    otherwise: switchover({ leader: '{leader}' }),
+  },
+  backup: {
+    ...postgresqlBackup,
+    // Left out, it is "default", wherever the pod runs.
+    namespaceVariable: 'PATRONI_KUBERNETES_NAMESPACE',
+    stateAnnotations: ['initialize', 'config', 'leader', 'optime', 'acquireTime', 'sync_standby', 'member'],
+    shares: [
+      {
+        match:
+          '\\b(PATRONI_)?(ETCD3?|CONSUL|ZOOKEEPER|EXHIBITOR|RAFT)_(HOSTS?|URL|PROXY|SRV|DISCOVERY_DOMAIN|PARTNER_ADDRS)\\b|(^|[{,])\\s*"?(etcd3?|consul|zookeeper|exhibitor|raft)"?:(\\s|\\{)',
+        says: 'Patroni keeps its leader lock outside of the namespace',
+      },
+      { match: '^\\s*standby_cluster:', says: 'it follows a primary elsewhere' },
+    ],
+  },
+};

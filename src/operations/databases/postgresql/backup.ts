@@ -1,0 +1,57 @@
+import type { BackupProfile } from '../backup-profile.ts';
+import { assign, ROWS, shell } from '../shell/script.ts';
+import amcheck from './amcheck.sh?raw' with { type: 'text' };
+import amcheckSql from './amcheck.sql?raw' with { type: 'text' };
+import copy from './copy.sh?raw' with { type: 'text' };
+import count from './count.sh?raw' with { type: 'text' };
+import countSql from './count.sql?raw' with { type: 'text' };
+import load from './load.sh?raw' with { type: 'text' };
+import loadWal from './load-wal.sh?raw' with { type: 'text' };
+import { LOGIN } from './login.ts';
+import markSql from './mark.sql?raw' with { type: 'text' };
+import programs from './programs.sh?raw' with { type: 'text' };
+import recover from './recover.sh?raw' with { type: 'text' };
+import recoverSql from './recover.sql?raw' with { type: 'text' };
+import save from './save.sh?raw' with { type: 'text' };
+import saveSql from './save.sql?raw' with { type: 'text' };
+import saveWal from './save-wal.sh?raw' with { type: 'text' };
+import source from './source.sh?raw' with { type: 'text' };
+import survey from './survey.sh?raw' with { type: 'text' };
+import surveyDatabaseSql from './survey-database.sql?raw' with { type: 'text' };
+import surveyServerSql from './survey-server.sql?raw' with { type: 'text' };
+import target from './target.sh?raw' with { type: 'text' };
+import verifyFiles from './verify-files.sh?raw' with { type: 'text' };
+
+/** Runs beside the server. */
+const inServer = (scripts: readonly string[], ...args: readonly string[]): readonly string[] =>
+  shell(['set -e', ROWS, ...LOGIN, source, programs, ...scripts], ...args);
+
+/** Runs on the restored files. */
+const onFiles = (scripts: readonly string[], ...args: readonly string[]): readonly string[] =>
+  shell(['set -e; LOCATIONS=$1; shift', ROWS, target, ...scripts], '{locations}', ...args);
+
+const QUERY = `PGOPTIONS="$PGOPTIONS -c default_transaction_read_only=on -c search_path=\\"\\$user\\",public"
+printf '%s\\n' "$1" | sql -d "\${2:-postgres}"`;
+
+/** Physical backups of PostgreSQL, with or without Patroni. */
+export const postgresqlBackup: BackupProfile = {
+  survey: inServer([assign('SERVER_SQL', surveyServerSql), assign('DATABASE_SQL', surveyDatabaseSql), survey]),
+  save: inServer([assign('SAVE_SQL', saveSql), assign('PERDURE_COPY', copy), save]),
+  count: inServer(['STATE=$1', assign('COUNT_SQL', countSql), count], '{state}'),
+  load: onFiles([load]),
+  recover: onFiles([programs, assign('RECOVER_SQL', recoverSql), recover], '{term}', '{at}'),
+  read: inServer(['pg_dumpall -w']),
+  checks: [
+    { name: 'pg_verifybackup', stage: 'files', command: onFiles([programs, verifyFiles]) },
+    { name: 'amcheck', stage: 'server', command: inServer([assign('AMCHECK_SQL', amcheckSql), amcheck]) },
+  ],
+  query: inServer([QUERY], '{query}', '{database}'),
+  log: {
+    mark: inServer([assign('MARK_SQL', markSql), `printf '%s\\n' "$MARK_SQL" | sql -d postgres`]),
+    save: inServer([saveWal], '{fromTerm}', '{from}', '{term}', '{to}'),
+    load: onFiles([loadWal]),
+    keptBy: 'wal_keep_size',
+  },
+  // The command line takes precedence over postgresql.auto.conf.
+  rewrite: [{ match: `(archive[_-]mode=["']?)(?:on|always|true|yes|1)\\b`, to: '$1off' }],
+};

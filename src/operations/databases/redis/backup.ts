@@ -1,0 +1,38 @@
+import type { BackupProfile } from '../backup-profile.ts';
+import { ROWS, shell } from '../shell/script.ts';
+import checkRdb from './check-rdb.sh?raw' with { type: 'text' };
+import count from './count.sh?raw' with { type: 'text' };
+import finish from './finish.sh?raw' with { type: 'text' };
+import load from './load.sh?raw' with { type: 'text' };
+import { LOGIN } from './login.ts';
+import read from './read.sh?raw' with { type: 'text' };
+import save from './save.sh?raw' with { type: 'text' };
+import survey from './survey.sh?raw' with { type: 'text' };
+import target from './target.sh?raw' with { type: 'text' };
+
+/** Runs beside the server. */
+const inServer = (script: string, ...args: readonly string[]): readonly string[] =>
+  shell([ROWS, ...LOGIN, 'set -ef', script], ...args);
+
+/** Runs on the restored files. */
+const onFiles = (...scripts: readonly string[]): readonly string[] =>
+  shell(['set -e; LOCATIONS=$1', ROWS, target, ...scripts], '{locations}');
+
+/** The client exits with 0 after an error reply to a command from its input, so replies are printed with their types. */
+const QUERY = `reply=$(printf '%s\\n' "$1" | cli --no-raw -n "\${2:-0}")
+case $reply in '(error)'*) echo "$reply" >&2; exit 1 ;; '(nil)' | '(empty '*) exit ;; esac
+printf '%s\\n' "\${reply#'(integer) '}"`;
+
+/** Snapshots of Redis and Valkey as RDB files, whatever persistence the server is set to. */
+export const redisBackup: BackupProfile = {
+  // Before version 7 a server that starts from an RDB file counts from 0, and so does any that starts from an AOF.
+  keepsPosition: false,
+  survey: inServer(survey),
+  save: inServer(save),
+  count: inServer(count, '{state}'),
+  load: onFiles(load),
+  finish: onFiles(...LOGIN, finish),
+  read: inServer(read),
+  checks: [{ name: 'redis-check-rdb', stage: 'files', command: onFiles(checkRdb) }],
+  query: inServer(QUERY, '{query}', '{database}'),
+};

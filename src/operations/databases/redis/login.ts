@@ -1,0 +1,18 @@
+import { CREDENTIALS } from '../shell/script.ts';
+import login from './login.sh?raw' with { type: 'text' };
+
+/** Defines `cli` and `$server`. */
+export const LOGIN: readonly string[] = [CREDENTIALS, login];
+
+const fileName = (option: string): string => `--${option}[ "']+([\\w. -]+?)(?=["';\\n]| --| \\\\|$)`;
+
+/** Port, file names and the place of the password in the container's command line. A password that is written out there is never passed on. */
+export const DISCOVER: Readonly<Record<string, string>> = {
+  PERDURE_PORT: `--port[ "']+(\\d+)`,
+  PERDURE_PASSWORD_VARIABLE: `--requirepass[ "']+\\$[({]?(?!cat )([A-Za-z_]\\w*)`,
+  PERDURE_PASSWORD_FILE: `--requirepass[ "']+\\$\\((?:cat |< ?)["']?(/[\\w/.-]+)`,
+  PERDURE_RDB: fileName('dbfilename'),
+  PERDURE_AOF: fileName('appendfilename'),
+  PERDURE_AOF_DIRECTORY: fileName('appenddirname'),
+  PERDURE_CONFIG: `(?:^|[ "'])(/[\\w/.-]+\\.conf)\\b`,
+};

@@ -1,0 +1,24 @@
+import type { Client } from '../../client/client.ts';
+import { StatusError } from '../../schema/status.ts';
+import { isOwnedBy } from '../base/facts/owner.ts';
+import type { Pod, StatefulSet } from '../base/observed.ts';
+import { PROFILES } from '../databases/index.ts';
+import { DATA_PROFILES, type DataProfile, profileOf } from '../databases/profile.ts';
+
+/**
+ * The profiles of a cluster, and after them those that come with Perdure. Few clusters have the kind, and few users may list it; no
+ * other failure passes for "none", since nobody would be asked then. `strictly`: nor does a lack of rights, which an API server that has
+ * just started tells everybody.
+ */
+export async function profilesIn(client: Client, { strictly = false } = {}): Promise<readonly DataProfile[]> {
+  const meansNone = strictly ? [404] : [403, 404];
+  const own = await client.list(DATA_PROFILES).catch((error: unknown) => {
+    if (error instanceof StatusError && meansNone.includes(error.status.code ?? 0)) return { items: [] };
+    throw error;
+  });
+  return [...own.items.flatMap((item) => profileOf(item) ?? []), ...PROFILES];
+}
+
+/** The pods of a set that can be asked. */
+export const runningOf = (set: StatefulSet, pods: readonly Pod[]): readonly Pod[] =>
+  pods.filter((pod) => pod.status.phase === 'Running' && isOwnedBy(pod, set));
