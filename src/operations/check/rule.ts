@@ -5,7 +5,7 @@ import type { Container, StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import type { World } from '../base/world.ts';
 import { databaseOf } from '../databases/identify.ts';
-import { type Part, partOf } from '../databases/part.ts';
+import { type DatabaseRole, roleOf } from '../databases/roles.ts';
 
 export type PodSpec = StatefulSet['spec']['template']['spec'];
 
@@ -17,7 +17,7 @@ export interface Asked {
   readonly replicas: number;
   readonly spec: PodSpec;
   /** What keeps its data; null when that is not known by its image. */
-  readonly database: Part | null;
+  readonly database: DatabaseRole | null;
   /** The container of the database, else the first. */
   readonly main: Container;
   readonly world: World;
@@ -27,6 +27,12 @@ export interface Answer {
   readonly says: Reason | string;
   readonly severity?: Severity;
   readonly ways?: readonly Fix[];
+}
+
+export interface Check extends Cause {
+  readonly severity: 'warning' | 'risk' | 'note';
+  readonly summary: string;
+  readonly rule: Rule;
 }
 
 const known = new WeakMap<StatefulSet, Asked>();
@@ -45,7 +51,7 @@ function askedOf(set: StatefulSet, world: World): Asked | null {
     namespace,
     replicas: set.spec.replicas ?? 1,
     spec,
-    database: partOf(set, world),
+    database: roleOf(set, world),
     main,
     world,
   };
@@ -60,10 +66,12 @@ function askedOf(set: StatefulSet, world: World): Asked | null {
 export function check(declared: {
   readonly id: string;
   readonly severity: Extract<Severity, 'warning' | 'risk' | 'note'>;
+  readonly summary: string;
   readonly rule: Rule;
   finds(asked: Asked): Answer | string | null;
-}): Cause {
-  return cause({
+}): Check {
+  const { severity, summary, rule } = declared;
+  const applied = cause({
     id: declared.id,
     kind: 'StatefulSet',
     applies(set, world) {
@@ -74,6 +82,7 @@ export function check(declared: {
       return { severity: declared.severity, rule: declared.rule, ...answer };
     },
   });
+  return { ...applied, severity, summary, rule };
 }
 
 interface Named {

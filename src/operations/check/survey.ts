@@ -36,10 +36,15 @@ export interface Survey {
 export const IGNORE = 'perdure.dev/ignore-checks';
 
 /** Causes of pods that follow from the template alone: one pod speaks for all. */
-const OF_TEMPLATE: ReadonlySet<string> = new Set(['prestop-overruns']);
+export const TEMPLATE_CAUSES: ReadonlySet<string> = new Set(['prestop-overruns']);
 
 /** Causes of claims and nodes that a member runs on with, until its next restart. */
-const BENEATH: ReadonlySet<string> = new Set(['claim-terminating', 'claim-lost', 'claim-resize', 'node-pressure']);
+export const INFRASTRUCTURE_CAUSES: ReadonlySet<string> = new Set([
+  'claim-terminating',
+  'claim-lost',
+  'claim-resize',
+  'node-pressure',
+]);
 
 const KEPT: Readonly<Record<Severity, CheckSeverity | null>> = {
   blocks: 'warning',
@@ -80,11 +85,11 @@ export function survey(
       ...findingsAbout(subject, world),
       ...budgets.flatMap((budget) => findingsAbout(subjectOf('PodDisruptionBudget', budget), world)),
       ...(first === undefined ? [] : findingsAbout(subjectOf('Pod', first), world)).filter(({ cause }) =>
-        OF_TEMPLATE.has(cause),
+        TEMPLATE_CAUSES.has(cause),
       ),
       ...(observed.written ? [] : beneath)
         .flatMap((each) => findingsAbout(each, world))
-        .filter(({ cause }) => BENEATH.has(cause)),
+        .filter(({ cause }) => INFRASTRUCTURE_CAUSES.has(cause)),
     ].sort(bySeverity);
     const ignore = new Set((set.metadata.annotations?.[IGNORE] ?? '').split(/[\s,]+/));
     const mine = found.flatMap(({ cause, severity, subject: of, says, rule, ways }): CheckFinding[] => {

@@ -1,7 +1,7 @@
 /** Runs in the database's container. An argument that is a name in braces is replaced by its value, which may be empty. */
 type Command = readonly string[];
 
-/** How a database is backed up, restored, verified, and kept apart from its source. See docs/backup-profiles.md. */
+/** How a database is backed up, restored, verified, and isolated from its source. See docs/backup-profiles.md. */
 export interface BackupProfile {
   /** Prints where the running database keeps its data, and what `save` leaves out. */
   readonly survey?: Command;
@@ -15,7 +15,7 @@ export interface BackupProfile {
   readonly recover?: Command;
   /** Removes what only the first start needed. */
   readonly finish?: Command;
-  /** Prints all that a running database can read. */
+  /** Reads and prints all data of a running database. */
   readonly read: Command;
   /** The database's own verifiers: on the files right after `load`, or on the restored server. */
   readonly checks?: readonly { readonly name: string; readonly stage: 'files' | 'server'; readonly command: Command }[];
@@ -24,21 +24,21 @@ export interface BackupProfile {
   /** False if a restored database does not report the position that its source had. */
   readonly keepsPosition?: boolean;
   readonly log?: {
-    /** Writes the time into the log, and prints where that stands as JSON. */
+    /** Writes a timestamp to the log, and prints its position as JSON. */
     readonly mark: Command;
     /** Prints the log from `{from}` of `{fromTerm}` to `{to}` of `{term}`. */
     readonly save: Command;
-    /** Takes what `save` printed, one piece after the other; they may overlap. */
+    /** Reads the pieces that `save` printed, in order. They may overlap. */
     readonly load: Command;
-    /** The setting that says how much log a member keeps. */
+    /** The setting that controls how much log a member retains. */
     readonly keptBy?: string;
   };
   /** Replaced in the commands, variables and configuration of a restored set. */
   readonly rewrite?: readonly { readonly match: string; readonly to: string }[];
-  /** Signs in those that a restored set would meet its source. */
+  /** Patterns in those that show that a restored set would connect to its source. */
   readonly shares?: readonly { readonly match: string; readonly says: string }[];
-  /** Tells a member in which namespace it finds the others. */
+  /** The variable that names the namespace in which a member looks for its peers. */
   readonly namespaceVariable?: string;
-  /** ConfigMaps and Endpoints with the labels of the members and one of these say who leads. */
+  /** ConfigMaps and Endpoints with the members' labels and one of these annotations hold the leader state. */
   readonly stateAnnotations?: readonly string[];
 }

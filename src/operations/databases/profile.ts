@@ -4,7 +4,7 @@ import type { BackupProfile } from './backup-profile.ts';
 
 export const DATA_PROFILES: ResourceId = { group: 'perdure.dev', version: 'v1alpha1', resource: 'dataprofiles' };
 
-/** Names the profile of a set whose images do not tell. */
+/** Selects the profile of a StatefulSet whose image names match none. */
 export const PROFILE_ANNOTATION = 'perdure.dev/data-profile';
 
 export type FactName =
@@ -20,11 +20,11 @@ export type FactName =
   | 'persistent'
   | 'directory';
 
-/** Where a fact stands in an answer. */
+/** How to extract a fact from a response. */
 export interface Extraction {
-  /** A path in a JSON answer, `.xlog.location`, or several: the first that is there counts. */
+  /** A path in a JSON response, such as `.xlog.location`. Of several, the first that exists is used. */
   readonly json?: string | readonly string[];
-  /** A regular expression on a text answer, or on the text found by `json`: its first group. */
+  /** A regular expression for a text response, or for the value that `json` selects. Group 1 is the fact. */
   readonly match?: string;
   /** Whether the values at two paths are the same: `true` or `false`. */
   readonly same?: readonly [string, string];
@@ -34,51 +34,51 @@ export interface Extraction {
   readonly except?: string;
   /** A path: where its value is true, the fact is unknown. */
   readonly unless?: string;
-  /** The words of the database for ours; what is not in it is unknown. */
+  /** Maps the database's values to Perdure's. Any other value is unknown. */
   readonly map?: Readonly<Record<string, string>>;
 }
 
-/** One of the ways to speak to a member. */
+/** A request to a member. Set one of `http`, `exec` and `sql`. */
 export interface Request {
   readonly http?: { readonly port: number; readonly path: string; readonly post?: object };
-  /** Run in the container of the database, without a shell. */
+  /** Runs in the database's container, without a shell. */
   readonly exec?: { readonly command: readonly string[] };
-  /** Run by psql in the container of the database, as its user. */
+  /** Runs in psql in the database's container, as the superuser. */
   readonly sql?: string;
-  /** Of an act: what is asked when `http` is refused with a status of 4xx. */
+  /** For actions: the request to send if `http` fails with a 4xx status. */
   readonly otherwise?: Request;
 }
 
-/** One question to a member, and the facts in its answer. */
-export interface Ask extends Request {
+/** A query to a member, and the facts to extract from its response. */
+interface Observation extends Request {
   readonly facts: Readonly<Partial<Record<FactName, Extraction>>>;
 }
 
-/** How the members of one database speak: data only. */
+/** How to query and operate the members of one database. Plain data, as in the DataProfile CRD. */
 export interface DataProfile {
   readonly name: string;
-  /** Names of images, without registry and tag. */
+  /** Image names, without registry and tag. */
   readonly images: readonly string[];
-  /** What positions count: `bytes`. */
+  /** The unit of log positions, such as `bytes`. */
   readonly unit: string;
-  /** True: a majority of voters decides. False: one leader writes, and the others copy it. */
+  /** True if writes need a majority. False if one leader writes and the others replicate it. */
   readonly votes: boolean;
   /** Environment variables for the profile's commands: the first group of each expression, in the container's command line. */
   readonly discover?: Readonly<Record<string, string>>;
-  readonly observe: readonly Ask[];
+  readonly observe: readonly Observation[];
   /**
-   * Asks the leader to hand over to another member; in its texts `{leader}` and `{candidate}` stand for their pods, `{id}` for
-   * how the database calls the candidate. That it was done is seen by who leads, never by the answer.
+   * Requests a switchover from the leader. `{leader}` and `{candidate}` are replaced by pod names, and `{id}` by the
+   * candidate's ID in the database. Success is judged by the observed roles, never by the response.
    */
   readonly handOver?: Request;
-  /** Asks a member that stays to strike one off that leaves for good: `{leaving}` is its pod, `{id}` how the database calls it. */
+  /** Sent to a remaining member to remove another from the membership. `{leaving}` is that pod, and `{id}` its ID. */
   readonly leave?: Request;
-  /** Where each member counts the others for itself: asks one to forget `{leaving}`, which is gone, until it tells of fewer `voters`. */
+  /** If each member keeps its own membership list: sent to each after `{leaving}` is gone, until it reports fewer `voters`. */
   readonly forget?: Request;
   readonly backup?: BackupProfile;
 }
 
-/** The profile in a DataProfile object; its structure is checked by the definition (examples/data-profile). */
+/** The profile in a DataProfile object; the CRD's schema validates its structure. */
 export function profileOf({ metadata, spec }: KubeObject): DataProfile | null {
   if (!isRecord(spec) || !Array.isArray(spec.observe)) return null;
   return { images: [], unit: 'positions', votes: false, ...spec, name: metadata.name ?? '' } as unknown as DataProfile;

@@ -1,7 +1,8 @@
 import { StatusError } from '../../schema/status.ts';
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { Container, Pod, StatefulSet } from '../base/observed.ts';
-import { databaseOf, imageName } from '../databases/identify.ts';
+import { databaseOf } from '../databases/identify.ts';
+import { imageName } from '../databases/image-name.ts';
 import { psql } from '../databases/postgresql/login.ts';
 import { type DataProfile, type FactName, PROFILE_ANNOTATION, type Request } from '../databases/profile.ts';
 import { extract } from './extract.ts';

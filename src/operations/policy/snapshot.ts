@@ -4,7 +4,7 @@ import type { Member, SetFacts } from '../base/facts/set-facts.ts';
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { listed, shortened } from '../base/text.ts';
-import { imageName } from '../databases/identify.ts';
+import { imageName } from '../databases/image-name.ts';
 import type { DataProfile } from '../databases/profile.ts';
 import { lagsOf } from '../members/may-stop.ts';
 import { containerFor } from '../members/query.ts';

@@ -5,7 +5,7 @@ import { commandLine } from '../../base/facts/settings.ts';
 import { fix } from '../../base/finding.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { ageText } from '../../base/text.ts';
-import { partnersOf } from '../../databases/part.ts';
+import { partnersOf } from '../../databases/roles.ts';
 import { type Asked, check } from '../rule.ts';
 
 const DUMPS =
@@ -51,13 +51,14 @@ const isWhole = (job: KubeObject): boolean =>
 export const noBackup = check({
   id: 'no-backup',
   severity: 'note',
+  summary: 'No backup of the database was found',
   rule: {
     text: 'Replicas copy a mistake as quickly as anything else, and snapshots beside the volume go with it. Only a copy elsewhere, from which data was read again, is a backup.',
     source: 'docs/backups.md',
   },
   finds(asked) {
     const { database, set, world } = asked;
-    if (database?.keepsData !== true || world.observed.beside === undefined) return null;
+    if (database?.storesData !== true || world.observed.beside === undefined) return null;
     const sets = [set, ...partnersOf(set, world)];
     if (sets.some((each) => showsBackup(each) || jobsOf({ set: each, world }, DUMPS).some(isWhole))) return null;
     return `nothing here makes a backup of ${database.name}, as far as can be seen`;
@@ -67,6 +68,7 @@ export const noBackup = check({
 export const backupHidesFailure = check({
   id: 'backup-hides-failure',
   severity: 'warning',
+  summary: 'A backup job pipes its dump without pipefail',
   rule: {
     text: 'The status of a pipe is that of its last program: a dump that fails leaves an empty file and a job that succeeded.',
     source: 'POSIX sh, pipelines; bash, set -o pipefail',
@@ -94,6 +96,7 @@ const SENDS = /\baws\b|s3|gsutil|gcloud|azcopy|rclone|restic|kopia|curl|scp|rsyn
 export const backupNotKept = check({
   id: 'backup-not-kept',
   severity: 'warning',
+  summary: 'A backup job writes to storage that is deleted with its pod',
   rule: {
     text: 'What a job writes into its own container, or an emptyDir, ends with its pod.',
     source: 'CronJob spec.jobTemplate.spec.template.spec.volumes',
@@ -122,6 +125,7 @@ export const backupNotKept = check({
 export const backupBesideData = check({
   id: 'backup-beside-data',
   severity: 'risk',
+  summary: "A backup job writes to the database's own volume",
   rule: {
     text: 'A copy on the volume of the data goes with that volume, and fills it.',
     source: 'CronJob spec.jobTemplate.spec.template.spec.volumes',
@@ -152,6 +156,7 @@ export const backupBesideData = check({
 export const restoreUntested = check({
   id: 'restore-untested',
   severity: 'note',
+  summary: 'Backups are taken, but no job tests a restore',
   rule: {
     text: 'That a copy was written does not say that it can be read. Only a restore does, and how long it takes.',
     source: 'postgresql.org/docs/current/backup.html',
@@ -179,6 +184,7 @@ function lateMs(schedule = ''): number {
 export const backupLate = check({
   id: 'backup-late',
   severity: 'warning',
+  summary: 'A backup CronJob is suspended or has not succeeded recently',
   rule: {
     text: 'A backup that no longer succeeds is noticed when it is needed.',
     source: 'CronJob status.lastSuccessfulTime, spec.suspend',

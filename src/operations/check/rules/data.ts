@@ -5,8 +5,8 @@ import { fix } from '../../base/finding.ts';
 import type { SetDataFacts } from '../../base/member-facts.ts';
 import { listed, shortened } from '../../base/text.ts';
 import { PROFILES } from '../../databases/index.ts';
-import { membersIn, partnersOf } from '../../databases/part.ts';
 import { PROFILE_ANNOTATION, profileOf } from '../../databases/profile.ts';
+import { partnersOf, totalReplicas } from '../../databases/roles.ts';
 import { lagsOf } from '../../members/may-stop.ts';
 import { profileFor } from '../../members/query.ts';
 import { type Asked, check, edited } from '../rule.ts';
@@ -21,6 +21,7 @@ function answersOf({ world: { observed }, name, namespace }: Asked): SetDataFact
 export const noLeader = check({
   id: 'no-leader',
   severity: 'warning',
+  summary: 'Every member reports that it is a follower',
   rule: { text: 'Followers serve reads, and may be Ready, while nobody takes writes.', source },
   finds(asked) {
     const { members = [] } = answersOf(asked) ?? {};
@@ -33,6 +34,7 @@ export const noLeader = check({
 export const memberLags = check({
   id: 'member-lags',
   severity: 'risk',
+  summary: 'A follower is behind the leader',
   rule: { text: 'A follower that is behind is no full copy, and cannot take over without loss or delay.', source },
   finds(asked) {
     const data = answersOf(asked);
@@ -54,6 +56,7 @@ export const memberLags = check({
 export const memberSilent = check({
   id: 'member-silent',
   severity: 'note',
+  summary: 'A member did not report its role',
   rule: { text: 'A member that does not answer counts neither as a copy nor as a vote.', source },
   finds(asked) {
     const silent = answersOf(asked)?.members.filter(({ role }) => role === null) ?? [];
@@ -66,6 +69,7 @@ export const memberSilent = check({
 export const votersLeft = check({
   id: 'voters-left',
   severity: 'risk',
+  summary: 'The database counts more voters than there are members',
   rule: {
     text: 'Scaling down removes pods, not votes: a member counts for the majority until it is struck off.',
     source,
@@ -75,7 +79,7 @@ export const votersLeft = check({
     const data = answersOf(asked);
     if (data?.votes !== true) return null;
     const voters = Math.max(0, ...data.members.map((member) => member.voters ?? 0));
-    const members = Math.max(data.members.length, membersIn([set, ...partnersOf(set, world)]));
+    const members = Math.max(data.members.length, totalReplicas([set, ...partnersOf(set, world)]));
     if (voters <= members) return null;
     return `the database counts ${voters} voters, and there are ${members} members: unless the others run elsewhere, strike them off`;
   },
@@ -84,6 +88,7 @@ export const votersLeft = check({
 export const policyIdle = check({
   id: 'policy-cannot-work',
   severity: 'risk',
+  summary: 'The DataPolicy has no profile, or the update strategy is OnDelete',
   rule: {
     text: 'A DataPolicy asks the members as their profile says, and updates them by the partition of a RollingUpdate.',
     source: 'docs/data-policies.md',

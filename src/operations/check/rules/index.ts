@@ -1,4 +1,4 @@
-import type { Cause } from '../../base/cause.ts';
+import type { Check } from '../rule.ts';
 import {
   backupBesideData,
   backupHidesFailure,
@@ -69,7 +69,7 @@ import {
 } from './storage.ts';
 
 /** Questions of production about a set, beside the causes; of equal weight the first is told first. */
-export const CHECKS: readonly Cause[] = [
+export const CHECKS: readonly Check[] = [
   noLeader,
   dataNotKept,
   dataBesideMount,

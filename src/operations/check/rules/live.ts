@@ -11,6 +11,7 @@ import { check } from '../rule.ts';
 export const imagesDiffer = check({
   id: 'images-differ',
   severity: 'warning',
+  summary: 'Members run different images under the same tag',
   rule: {
     text: 'A tag that was moved gives members that started at different times different programs.',
     source: 'Pod status.containerStatuses[].imageID',
@@ -53,6 +54,7 @@ const OFTEN = 3;
 export const restartsOften = check({
   id: 'restarts-often',
   severity: 'risk',
+  summary: 'A container has restarted repeatedly, most recently within the last day',
   rule: {
     text: 'A member that ends again and again is away for its recovery each time, and one loss nearer to the end of the majority.',
     source: 'Pod status.containerStatuses[].restartCount',
@@ -76,6 +78,7 @@ export const restartsOften = check({
 export const clusterOneZone = check({
   id: 'cluster-one-zone',
   severity: 'note',
+  summary: 'All schedulable nodes are in one zone',
   rule: {
     text: 'Members cannot be spread over zones that are not there.',
     source: 'Node label topology.kubernetes.io/zone',
@@ -93,6 +96,7 @@ export const clusterOneZone = check({
 export const volumeOnNode = check({
   id: 'volume-on-node',
   severity: 'note',
+  summary: 'A volume is local to one node',
   rule: {
     text: 'A volume that only one node can use is lost with it; the member starts elsewhere on an empty one.',
     source: 'PersistentVolume spec.nodeAffinity',
@@ -116,12 +120,13 @@ export const volumeOnNode = check({
 export const claimsDiffer = check({
   id: 'claims-differ',
   severity: 'risk',
+  summary: "The members' claims differ in size",
   rule: {
     text: 'Claims are grown one by one, and a new one gets the size of the template. Every copy needs room for the same data.',
     source: 'PersistentVolumeClaim spec.resources.requests.storage',
   },
   finds({ set, world, database, namespace }) {
-    if (database?.leads !== true) return null;
+    if (database?.hasLeader !== true) return null;
     const facts = setFacts(set, world);
     for (const template of set.spec.volumeClaimTemplates ?? []) {
       const sizes = facts.members
@@ -155,6 +160,7 @@ export const claimsDiffer = check({
 export const classGone = check({
   id: 'class-gone',
   severity: 'risk',
+  summary: 'The StorageClass that provisioned the volumes no longer exists',
   rule: {
     text: 'Bound claims work without their class; a new one gets no volume.',
     source: 'spec.volumeClaimTemplates[].spec.storageClassName',
@@ -183,6 +189,7 @@ export const classGone = check({
 export const noWayBack = check({
   id: 'no-node-to-return-to',
   severity: 'risk',
+  summary: 'A pod runs on a cordoned node, and no other node can use its volume',
   rule: {
     text: 'A cordon leaves running pods alone and takes no new ones, not even the successor of one whose volume is there.',
     source: 'Node spec.unschedulable, PersistentVolume spec.nodeAffinity',

@@ -3,7 +3,9 @@ import { kubectl } from '../../base/commands.ts';
 import { policyOf } from '../../base/facts/policy.ts';
 import { commandLine, settingsOf } from '../../base/facts/settings.ts';
 import { fix, risk } from '../../base/finding.ts';
-import { membersIn, partnersOf, partOf, runsPatroni, votingWith } from '../../databases/part.ts';
+import { runsPatroni } from '../../databases/patroni/index.ts';
+import { CLONES_PRIMARY } from '../../databases/postgresql/index.ts';
+import { partnersOf, roleOf, totalReplicas, votingSets } from '../../databases/roles.ts';
 import { type Asked, check, edited, patched, remade } from '../rule.ts';
 import { isStockPostgres, runsUnseen } from './postgres.ts';
 import { scriptOf } from './stopping.ts';
@@ -12,6 +14,7 @@ import { scriptOf } from './stopping.ts';
 export const twoVoters = check({
   id: 'two-voters',
   severity: 'warning',
+  summary: 'A quorum-based database has an even number of voters',
   rule: {
     text: 'Members that vote need more than half of all: two of two, two of three, three of four. An even member adds a way to fail and none to survive.',
     source: 'etcd.io/docs, FAQ: why an odd number of cluster members',
@@ -19,7 +22,7 @@ export const twoVoters = check({
   finds(asked) {
     const { database, replicas } = asked;
     if (database?.votes !== true || replicas === 0) return null;
-    const voters = membersIn(votingWith(asked.set, asked.world));
+    const voters = totalReplicas(votingSets(asked.set, asked.world));
     if (voters % 2 === 1) return null;
     const better = replicas + 1;
     return {
@@ -43,18 +46,17 @@ export const twoVoters = check({
 export const oneMember = check({
   id: 'one-member',
   severity: 'note',
+  summary: 'The database has a single replica',
   rule: {
     text: 'A member that is alone is away during each update, drain and failure of its node, and its volume is the only copy.',
     source: 'spec.replicas',
   },
   finds({ database, replicas, set, world }) {
-    if (database?.keepsData !== true || replicas !== 1) return null;
-    if (partnersOf(set, world).some((other) => partOf(other, world)?.keepsData)) return null;
+    if (database?.storesData !== true || replicas !== 1) return null;
+    if (partnersOf(set, world).some((other) => roleOf(other, world)?.storesData)) return null;
     return `it is the only member: each update and drain interrupts ${database.name}, and it holds the only copy`;
   },
 });
-
-const CLONES = /basebackup|standby\.signal|recovery\.conf|primary_(conninfo|slot)|repmgr|pgbackrest|wal-g|rsync/;
 
 /** Whether anything may tell the members of each other. */
 function mayBeTold(asked: Asked, peers: RegExp): boolean {
@@ -62,7 +64,10 @@ function mayBeTold(asked: Asked, peers: RegExp): boolean {
   const containers = [...(spec.initContainers ?? []), ...spec.containers];
   // No setting makes a standby of PostgreSQL: something has to copy the data of the primary first.
   if (isStockPostgres(asked))
-    return runsUnseen(asked) || CLONES.test([...containers.map(commandLine), settingsOf(main, set, world)].join('\n'));
+    return (
+      runsUnseen(asked) ||
+      CLONES_PRIMARY.test([...containers.map(commandLine), settingsOf(main, set, world)].join('\n'))
+    );
   // Files may say everything.
   const mounted = new Set(containers.flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name)));
   const files = (spec.volumes ?? []).some(
@@ -81,13 +86,15 @@ function mayBeTold(asked: Asked, peers: RegExp): boolean {
 export const membersApart = check({
   id: 'members-apart',
   severity: 'warning',
+  summary: 'Several replicas run without replication between them',
   rule: {
     text: 'Replicas of a set are so many separate starts of the image: each with its own volume. Copying between them is the work of the database, which has to be told.',
     source: 'kubernetes.io/docs/tasks/run-application/run-replicated-stateful-application',
   },
   finds(asked) {
     const { database, replicas } = asked;
-    if (database?.peers === undefined || replicas < 2 || mayBeTold(asked, database.peers)) return null;
+    if (database?.replicationSettings === undefined || replicas < 2 || mayBeTold(asked, database.replicationSettings))
+      return null;
     return {
       says: `nothing tells the ${replicas} members of ${database.name} of each other: they are ${replicas} separate databases, and a client of the service gets now one, now another`,
       ways: [
@@ -106,6 +113,7 @@ export const membersApart = check({
 export const parallelLeader = check({
   id: 'parallel-leader',
   severity: 'risk',
+  summary: 'Parallel pod management starts replicas before their leader',
   rule: {
     text: 'With Parallel all members start, and are removed, at once: replicas before the leader they copy from.',
     source: 'spec.podManagementPolicy',
@@ -113,7 +121,7 @@ export const parallelLeader = check({
   finds(asked) {
     const { database, set, replicas } = asked;
     if (set.spec.podManagementPolicy !== 'Parallel' || replicas < 2) return null;
-    if (database?.leads !== true || database.votes) return null;
+    if (database?.hasLeader !== true || database.votes) return null;
     // Where any member may be the leader, a start in order waits for ever when it is not the first.
     if (
       runsPatroni(set) ||
@@ -138,6 +146,7 @@ export const parallelLeader = check({
 export const unnamedMembers = check({
   id: 'members-unnamed',
   severity: 'risk',
+  summary: 'The StatefulSet has no serviceName',
   rule: {
     text: 'Members get names of their own in DNS from the headless service that the set names.',
     source: 'spec.serviceName',
@@ -158,6 +167,7 @@ const KNOWS_ITSELF = /hostname|ordinal|POD_NAME|HOSTNAME|##\*-/;
 export const waitsForItself = check({
   id: 'waits-for-itself',
   severity: 'warning',
+  summary: 'An init container waits for the first pod, in that pod too',
   rule: {
     text: 'Init containers end before the others start, in every member: also in the one that is waited for.',
     source: 'spec.template.spec.initContainers',
@@ -183,6 +193,7 @@ const REFERENCE = /(?<!\$)\$\(([A-Za-z_][\w.-]*)\)/g;
 export const envOrder = check({
   id: 'env-order',
   severity: 'warning',
+  summary: 'A variable refers to one that is defined after it',
   rule: {
     text: 'A value may refer to variables that stand before it; any other $(NAME) stays as it is written.',
     source: 'spec.template.spec.containers[].env[].value',
@@ -213,6 +224,7 @@ export const envOrder = check({
 export const roleUnlabelled = check({
   id: 'role-unlabelled',
   severity: 'risk',
+  summary: 'A Service selects a role label that nothing sets',
   rule: {
     text: 'All members get the labels of the template. One that tells them apart has to be set by something that may write pods, after every restart.',
     source: 'Service spec.selector',
@@ -221,7 +233,7 @@ export const roleUnlabelled = check({
     const { services, pods, written } = world.observed;
     const labels = set.spec.template.metadata?.labels;
     const mayLabel = runsPatroni(set) || spec.serviceAccountName !== undefined;
-    if (database?.leads !== true || set.spec.replicas === 0 || !world.sees('pods') || (written && mayLabel))
+    if (database?.hasLeader !== true || set.spec.replicas === 0 || !world.sees('pods') || (written && mayLabel))
       return null;
     for (const { metadata, spec: { selector = {} } = {} } of services) {
       const role = Object.keys(selector).find((key) => /role$/.test(key) && labels?.[key] === undefined);

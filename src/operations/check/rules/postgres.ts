@@ -1,6 +1,6 @@
 import { commandLine, variablesOf } from '../../base/facts/settings.ts';
 import { listed } from '../../base/text.ts';
-import { imageName } from '../../databases/identify.ts';
+import { imageName } from '../../databases/image-name.ts';
 import { type Asked, check, edited } from '../rule.ts';
 
 /** The official image, started by its own script: what that does is known. */
@@ -25,6 +25,7 @@ export function runsUnseen(asked: Asked): boolean {
 export const setupSkipped = check({
   id: 'setup-skipped',
   severity: 'warning',
+  summary: 'An init container runs initdb, so the PostgreSQL image skips its setup',
   rule: {
     text: 'The image makes its user and database, lets other hosts in and runs its init scripts only when it finds the data directory empty.',
     source: 'hub.docker.com/_/postgres, environment variables',
@@ -47,6 +48,7 @@ export const setupSkipped = check({
 export const configUnread = check({
   id: 'config-unread',
   severity: 'warning',
+  summary: 'A PostgreSQL configuration file is mounted but never read',
   rule: {
     text: 'PostgreSQL reads postgresql.conf in its data directory, and other files only where config_file or an include names them.',
     source: 'hub.docker.com/_/postgres, database configuration',
@@ -69,6 +71,7 @@ export const configUnread = check({
 export const dataBesideMount = check({
   id: 'data-beside-mount',
   severity: 'warning',
+  summary: 'A persistent volume is mounted near the data directory but does not hold it',
   rule: {
     text: 'Up to 17 the image declares /var/lib/postgresql/data a volume, which the runtime may lay over a mount above it. From 18 on the data lies in /var/lib/postgresql/VERSION/docker.',
     source: 'hub.docker.com/_/postgres, PGDATA',

@@ -2,7 +2,7 @@ import { kubectl } from '../../base/commands.ts';
 import { filesOf } from '../../base/facts/settings.ts';
 import type { Container, Probe } from '../../base/observed.ts';
 import { shortened } from '../../base/text.ts';
-import { runsPatroni } from '../../databases/part.ts';
+import { runsPatroni } from '../../databases/patroni/index.ts';
 import { type Asked, check, edited, inTemplate, remade } from '../rule.ts';
 
 const PROBES = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;
@@ -21,6 +21,7 @@ const asksCluster = ({ database }: Asked, probe: Probe): boolean =>
 export const livenessOfCluster = check({
   id: 'liveness-of-cluster',
   severity: 'warning',
+  summary: 'The liveness probe fails when the cluster loses quorum',
   rule: {
     text: 'A failing liveness probe restarts the container. What asks for the state of the cluster fails in all members at once, and the restarts keep them from coming together again.',
     source: 'spec.template.spec.containers[].livenessProbe',
@@ -46,6 +47,7 @@ function scriptsOf(probe: Probe, { set, world }: Asked): string {
 export const livenessOfLeader = check({
   id: 'liveness-of-leader',
   severity: 'risk',
+  summary: 'The liveness probe depends on the leader',
   rule: {
     text: 'A failing liveness probe restarts the container, which does not bring another member back.',
     source: 'spec.template.spec.containers[].livenessProbe',
@@ -66,6 +68,7 @@ export const livenessOfLeader = check({
 export const readinessNeedsPeers = check({
   id: 'readiness-needs-peers',
   severity: 'warning',
+  summary: 'The readiness probe needs a quorum that OrderedReady never starts',
   rule: {
     text: 'With OrderedReady the second member is created when the first is Ready; a first member that is Ready only in a quorum waits for ever.',
     source: 'spec.podManagementPolicy',
@@ -86,6 +89,7 @@ export const readinessNeedsPeers = check({
 export const peersNeedNames = check({
   id: 'peers-need-names',
   severity: 'warning',
+  summary: 'Members must find each other before they are Ready, but DNS lists only Ready pods',
   rule: {
     text: 'DNS has the names of members that are Ready; of the others only when the service says so.',
     source: 'Service spec.publishNotReadyAddresses',
@@ -124,6 +128,7 @@ const patienceOf = ({ initialDelaySeconds = 0, periodSeconds = 10, failureThresh
 export const livenessHasty = check({
   id: 'liveness-hasty',
   severity: 'risk',
+  summary: 'The liveness probe does not allow time for crash recovery',
   rule: {
     text: 'After a crash a database replays its log before it answers. A liveness probe that does not wait for that restarts it, and it begins anew; a startup probe holds liveness back.',
     source: 'spec.template.spec.containers[].startupProbe',
@@ -135,7 +140,7 @@ export const livenessHasty = check({
     // That a process exists, and that Patroni lives, is true during recovery too.
     const isOfProcess =
       /\b(pgrep|pidof)\b/.test(asks(probe)) || (runsPatroni(asked.set) && probe.httpGet !== undefined);
-    if (!database.keepsData || database.answersAtOnce || isOfProcess) return null;
+    if (!database.storesData || database.respondsDuringRecovery || isOfProcess) return null;
     const seconds = patienceOf(probe);
     if (seconds >= PATIENCE_SECONDS) return null;
     const { exec, httpGet, tcpSocket, grpc, timeoutSeconds } = probe;
@@ -157,6 +162,7 @@ const HEAVY =
 export const probeTimeout = check({
   id: 'probe-timeout',
   severity: 'risk',
+  summary: "A probe's timeout is too short for the client that it runs",
   rule: {
     text: 'A probe that takes longer than timeoutSeconds (1 when unsaid) has failed. A client that has to start, connect and log in needs longer on a busy node.',
     source: 'spec.template.spec.containers[].livenessProbe.timeoutSeconds',
@@ -188,6 +194,7 @@ const lacks = ({ ports = [] }: Container, port: string | number | undefined): bo
 export const probePort = check({
   id: 'probe-port',
   severity: 'warning',
+  summary: 'A probe uses a port name that the container does not declare',
   rule: {
     text: 'A port by name is looked up among those that the container declares; a probe of an unknown one always fails.',
     source: 'spec.template.spec.containers[].ports[].name',

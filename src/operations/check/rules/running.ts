@@ -4,13 +4,14 @@ import { majorityOf } from '../../base/facts/quorum.ts';
 import { commandLine, settingsOf, variablesOf } from '../../base/facts/settings.ts';
 import { risk } from '../../base/finding.ts';
 import { listed } from '../../base/text.ts';
-import { imageName } from '../../databases/identify.ts';
+import { imageName } from '../../databases/image-name.ts';
 import { type Asked, check, edited, inTemplate, patched } from '../rule.ts';
 import { configUnread } from './postgres.ts';
 
 export const noMemory = check({
   id: 'no-memory-request',
   severity: 'risk',
+  summary: 'The database container has no memory request',
   rule: {
     text: 'A node that runs short of memory ends first what uses more than it has asked for; who asks for nothing always does. The scheduler counts nothing for it either.',
     source: 'spec.template.spec.containers[].resources.requests',
@@ -38,6 +39,7 @@ const UNIT: Readonly<Record<string, number>> = { k: 2 ** 10, m: 2 ** 20, g: 2 **
 export const heapTooLarge = check({
   id: 'heap-too-large',
   severity: 'warning',
+  summary: 'The Java heap is as large as the memory limit',
   rule: {
     text: 'A Java program uses memory beside its heap, for threads, buffers and code. Over the limit the kernel kills it.',
     source: 'spec.template.spec.containers[].resources.limits',
@@ -66,6 +68,7 @@ export const heapTooLarge = check({
 export const imageMoves = check({
   id: 'image-moves',
   severity: 'note',
+  summary: 'The image tag names a release series, not a release',
   rule: {
     text: 'Tags such as 17 are moved to each release of that version. Members that start at different times run different ones.',
     source: 'spec.template.spec.containers[].image',
@@ -101,6 +104,7 @@ const REMOVED = [
 export const argumentRemoved = check({
   id: 'argument-removed',
   severity: 'warning',
+  summary: 'The server is started with an option that its version no longer has',
   rule: {
     text: 'A program that does not know one of its options does not start.',
     source: 'MongoDB 4.2 release notes: removed MMAPv1 options',
@@ -123,6 +127,7 @@ export const argumentRemoved = check({
 export const probeProgramRemoved = check({
   id: 'shell-removed',
   severity: 'warning',
+  summary: 'A probe runs a client that the image no longer has',
   rule: {
     text: 'Images of MongoDB 6.0 and later have mongosh in place of mongo.',
     source: 'MongoDB 6.0 release notes: legacy mongo shell removed',
@@ -144,6 +149,7 @@ export const probeProgramRemoved = check({
 export const rolloutTooWide = check({
   id: 'rollout-too-wide',
   severity: 'risk',
+  summary: 'maxUnavailable lets a rollout stop too many members at once',
   rule: {
     text: 'A rollout takes as many members at once as maxUnavailable says, and asks no budget.',
     source: 'spec.updateStrategy.rollingUpdate.maxUnavailable',
@@ -166,6 +172,7 @@ export const rolloutTooWide = check({
 export const noUndo = check({
   id: 'no-undo',
   severity: 'risk',
+  summary: 'revisionHistoryLimit is 0',
   rule: {
     text: 'kubectl rollout undo goes back to a revision that is kept; with a limit of 0 none is.',
     source: 'spec.revisionHistoryLimit',
@@ -182,6 +189,7 @@ export const noUndo = check({
 export const updatesByHand = check({
   id: 'updates-by-hand',
   severity: 'note',
+  summary: 'The update strategy is OnDelete',
   rule: {
     text: 'With OnDelete a pod keeps its revision until somebody deletes it.',
     source: 'spec.updateStrategy.type',
@@ -209,6 +217,7 @@ const NO_SECRET = /^(\$\(|\/|(yes|no|true|false|simple)?$|\w+,[\w-]+=)/i;
 export const passwordWritten = check({
   id: 'password-written',
   severity: 'risk',
+  summary: 'A password is in the manifest in plain text',
   rule: {
     text: 'Who may read the set, or its manifest, reads the values of its variables; a Secret has rights of its own.',
     source: 'spec.template.spec.containers[].env[].valueFrom.secretKeyRef',
@@ -265,6 +274,7 @@ function isFenced({ world, namespace, set }: Asked): boolean {
 export const openToAll = check({
   id: 'open-to-all',
   severity: 'risk',
+  summary: 'Authentication is off and no NetworkPolicy restricts access',
   rule: {
     text: 'Any pod of the cluster can connect to any other that no NetworkPolicy is for.',
     source: 'spec.template.spec.containers[].env, NetworkPolicy',
@@ -293,6 +303,7 @@ const START_SCRIPTS: Readonly<Record<string, readonly [program: RegExp, variable
 export const startScriptSkipped = check({
   id: 'start-script-skipped',
   severity: 'warning',
+  summary: '`command` replaces the entrypoint that creates the user and password',
   rule: {
     text: 'command replaces the entrypoint of an image. That of a database makes its first user and database, and has passwords asked for; args are handed to it.',
     source: 'hub.docker.com/_/mongo, environment variables',
@@ -317,6 +328,7 @@ export const startScriptSkipped = check({
 export const configFixed = check({
   id: 'config-fixed',
   severity: 'note',
+  summary: 'A configuration file is mounted with subPath and does not follow its ConfigMap',
   rule: {
     text: 'A file that is mounted by subPath stays as it was when the container started; other mounts follow their ConfigMap.',
     source: 'kubernetes.io/docs/concepts/configuration/configmap, mounted ConfigMaps',
@@ -343,6 +355,7 @@ const UNSAFE =
 export const durabilityOff = check({
   id: 'durability-off',
   severity: 'risk',
+  summary: 'A setting allows acknowledged writes to be lost',
   rule: {
     text: 'These settings buy speed or availability with writes that were acknowledged.',
     source: 'spec.template.spec.containers[].args, env, mounted ConfigMaps',

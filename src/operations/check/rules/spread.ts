@@ -7,7 +7,7 @@ import { setFacts } from '../../base/facts/set-facts.ts';
 import { type Fix, fix, risk } from '../../base/finding.ts';
 import type { PodDisruptionBudget } from '../../base/observed.ts';
 import { counted, listed } from '../../base/text.ts';
-import { membersIn, partnersOf, votingWith } from '../../databases/part.ts';
+import { partnersOf, totalReplicas, votingSets } from '../../databases/roles.ts';
 import { type Asked, check, edited, inTemplate } from '../rule.ts';
 
 const HOST_LABEL = 'kubernetes.io/hostname';
@@ -16,6 +16,7 @@ const HOST_LABEL = 'kubernetes.io/hostname';
 export const noSpread = check({
   id: 'no-spread',
   severity: 'risk',
+  summary: 'Nothing spreads the replicas across nodes or zones',
   rule: {
     text: 'Without a word on it the scheduler prefers nodes with room, and weighs spreading only beside that.',
     source: 'spec.template.spec.topologySpreadConstraints',
@@ -43,6 +44,7 @@ export const noSpread = check({
 export const spreadOfOthers = check({
   id: 'spread-of-others',
   severity: 'warning',
+  summary: "The spread constraints and anti-affinity do not select the set's own pods",
   rule: {
     text: 'A spread constraint or anti-affinity counts the pods that its selector matches; those of the set have to be among them.',
     source: 'spec.template.spec.topologySpreadConstraints[].labelSelector',
@@ -78,6 +80,7 @@ function demanded({ spec }: Asked, label: string): readonly string[] {
 export const onePlace = check({
   id: 'one-place',
   severity: 'risk',
+  summary: 'All replicas are pinned to one node or zone',
   rule: { text: 'A node selector holds for every member.', source: 'spec.template.spec.nodeSelector, nodeAffinity' },
   finds(asked) {
     if (asked.replicas < 2) return null;
@@ -119,6 +122,7 @@ function budgetOf({ set, world }: Pick<Asked, 'set' | 'world'>): PodDisruptionBu
 export const budgetTooWide = check({
   id: 'budget-too-wide',
   severity: 'risk',
+  summary: 'The PodDisruptionBudget allows a drain to take the database down',
   rule: {
     text: 'Drains take as many members at once as the budget allows, whatever the database needs.',
     source: 'PodDisruptionBudget spec.maxUnavailable',
@@ -142,6 +146,7 @@ export const budgetTooWide = check({
 export const budgetShared = check({
   id: 'budget-shared',
   severity: 'risk',
+  summary: 'One PodDisruptionBudget covers unrelated StatefulSets',
   rule: {
     text: 'A budget counts all pods that it selects as one group.',
     source: 'PodDisruptionBudget spec.selector',
@@ -175,12 +180,13 @@ export const budgetShared = check({
 export const budgetsApart = check({
   id: 'budgets-apart',
   severity: 'risk',
+  summary: 'Separate PodDisruptionBudgets together allow a loss of quorum',
   rule: {
     text: 'Each budget counts its own pods; a majority counts all that vote.',
     source: 'PodDisruptionBudget spec.selector',
   },
   finds({ set, world, database, namespace }) {
-    const sets = votingWith(set, world);
+    const sets = votingSets(set, world);
     // Told once, of the first by name.
     if (sets.map(({ metadata }) => metadata.name).sort()[0] !== set.metadata.name) return null;
     const budgets = [...new Set(sets.flatMap((each) => budgetOf({ set: each, world }) ?? []))];
@@ -188,7 +194,7 @@ export const budgetsApart = check({
       (sum, { status }) => sum + (status.expectedPods ?? 0) - (status.desiredHealthy ?? 0),
       0,
     );
-    const voters = membersIn(sets);
+    const voters = totalReplicas(sets);
     if (budgets.length < 2 || voters - gone >= majorityOf(voters)) return null;
     const names = budgets.map(({ metadata }) => metadata.name ?? '');
     return {

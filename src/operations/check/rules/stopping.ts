@@ -11,13 +11,14 @@ const DEFAULT_SECONDS = 30;
 export const graceShort = check({
   id: 'grace-short',
   severity: 'risk',
+  summary: 'The termination grace period is too short for a clean shutdown',
   rule: {
     text: 'After the grace the process is killed. A database that was killed has to recover before it serves again; a leader had no time to hand over. 30 s is what pods get that say nothing.',
     source: GRACE_SOURCE,
   },
   finds(asked) {
     const grace = asked.spec.terminationGracePeriodSeconds ?? DEFAULT_SECONDS;
-    if (asked.database?.keepsData !== true || asked.database.stopsAtOnce || grace > DEFAULT_SECONDS || grace === 0)
+    if (asked.database?.storesData !== true || asked.database.stopsQuickly || grace > DEFAULT_SECONDS || grace === 0)
       return null;
     return {
       says: `${asked.database.name} gets ${grace} s to stop: with much to write it may be killed before it is done`,
@@ -29,6 +30,7 @@ export const graceShort = check({
 export const graceZero = check({
   id: 'grace-zero',
   severity: 'warning',
+  summary: 'terminationGracePeriodSeconds is 0',
   rule: {
     text: 'With a grace of 0 the name of a pod is free before its process has surely ended: two members of one identity may run at once.',
     source: 'kubernetes.io/docs/tasks/run-application/force-delete-stateful-set-pod',
@@ -55,6 +57,7 @@ export function scriptOf({ command = [], args = [] }: Container): string | null 
 export const signalLost = check({
   id: 'signal-lost',
   severity: 'risk',
+  summary: 'A shell runs as process 1 and does not forward SIGTERM',
   rule: {
     text: 'The first process of a container gets SIGTERM. A shell does not pass it on to what it has started: that is killed when the grace is over. `exec` puts the program in the place of the shell.',
     source: 'POSIX sh, exec; spec.template.spec.containers[].command',

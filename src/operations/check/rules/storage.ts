@@ -4,7 +4,7 @@ import { variablesOf } from '../../base/facts/settings.ts';
 import { fix, risk } from '../../base/finding.ts';
 import type { StorageClass } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
-import { imageName } from '../../databases/identify.ts';
+import { imageName } from '../../databases/image-name.ts';
 import { type Asked, check, edited, inTemplate, patched, remade } from '../rule.ts';
 
 const inside = (path: string, folder: string): boolean => path === folder || path.startsWith(`${folder}/`);
@@ -17,14 +17,15 @@ const DATA_VARIABLE = /^(PGDATA|\w+_DATA_?DIR|KAFKA_(CFG_)?LOG_DIRS|path\.data)$
 
 /** Mounts that hold the data of the database; null when it may lie elsewhere. */
 function dataMounts({ database, main, set, world }: Asked) {
-  if (database?.keepsData !== true) return null;
+  if (database?.storesData !== true) return null;
   const values = variablesOf(main, set, world);
   const names = [...values.keys(), ...(main.env ?? []).map(({ name }) => name)];
   const named = names.filter((name) => DATA_VARIABLE.test(name)).flatMap((name) => (values.get(name) ?? '').split(','));
-  if (named.some((path) => !path.startsWith('/')) || named.length + database.data.length === 0) return null;
+  if (named.some((path) => !path.startsWith('/')) || named.length + database.storage.usualPaths.length === 0)
+    return null;
   if ([...(main.command ?? []), ...(main.args ?? [])].some((arg) => ELSEWHERE.test(arg))) return null;
   // All images of Bitnami keep their data below one folder.
-  const folders = named.length > 0 ? named : [...database.data, '/bitnami'];
+  const folders = named.length > 0 ? named : [...database.storage.usualPaths, '/bitnami'];
   return (main.volumeMounts ?? []).filter(({ mountPath }) =>
     folders.some((folder) => inside(folder, trimmed(mountPath)) || inside(trimmed(mountPath), folder)),
   );
@@ -39,10 +40,11 @@ const CLAIMS = {
 export const dataNotKept = check({
   id: 'data-not-kept',
   severity: 'warning',
+  summary: "The database's data is not on a persistent volume",
   rule: CLAIMS,
   finds(asked) {
     const { spec, database, main, set } = asked;
-    if (database?.keepsData !== true) return null;
+    if (database?.storesData !== true) return null;
     const mounts = dataMounts(asked);
     if ((mounts ?? main.volumeMounts ?? []).some(({ name }) => outlivesPod(name, set))) return null;
     const scratch = mounts?.find(({ name }) => spec.volumes?.some((each) => each.name === name && each.emptyDir));
@@ -64,6 +66,7 @@ export const dataNotKept = check({
 export const dataOnMountPoint = check({
   id: 'data-on-mount-point',
   severity: 'risk',
+  summary: 'The data directory is the root of a volume, where lost+found prevents the first start',
   rule: {
     text: 'A new ext4 volume is not empty: it has lost+found at its root, and initdb refuses a directory that is not empty. PGDATA has to be a folder below the mount.',
     source: 'hub.docker.com/_/postgres, PGDATA',
@@ -100,6 +103,7 @@ export const dataOnMountPoint = check({
 export const sharedClaim = check({
   id: 'shared-claim',
   severity: 'warning',
+  summary: 'All replicas write to the same PersistentVolumeClaim',
   rule: {
     text: 'A claim named in the template is the same for every member; only a claim template makes one for each.',
     source: 'spec.template.spec.volumes[].persistentVolumeClaim',
@@ -128,6 +132,7 @@ export const sharedClaim = check({
 export const hostPathData = check({
   id: 'host-path-data',
   severity: 'risk',
+  summary: 'The data is on a hostPath volume',
   rule: {
     text: 'A hostPath is whatever the node has there: a pod that comes to another node finds other data, or none.',
     source: 'spec.template.spec.volumes[].hostPath',
@@ -147,6 +152,7 @@ export const hostPathData = check({
 export const claimUnmounted = check({
   id: 'claim-unmounted',
   severity: 'risk',
+  summary: 'No container mounts a volumeClaimTemplate',
   rule: CLAIMS,
   finds(asked) {
     const { spec, set } = asked;
@@ -176,6 +182,7 @@ const ofVolume = { text: 'What happens to a volume when its claim is deleted.' }
 export const reclaimDelete = check({
   id: 'reclaim-delete',
   severity: 'risk',
+  summary: 'Deleting a claim deletes its data',
   rule: {
     text: `${ofVolume.text} Delete removes the data at once and for good, Retain leaves it to be bound again.`,
     source: 'StorageClass reclaimPolicy, PersistentVolume spec.persistentVolumeReclaimPolicy',
@@ -230,6 +237,7 @@ export const reclaimDelete = check({
 export const bindsTooEarly = check({
   id: 'class-binds-early',
   severity: 'risk',
+  summary: 'A zonal StorageClass provisions volumes before pods are scheduled',
   rule: {
     text: 'With Immediate a volume is made somewhere before its pod is placed; where volumes belong to a zone the pod may then fit nowhere.',
     source: 'StorageClass volumeBindingMode',
@@ -263,6 +271,7 @@ const ZONAL =
 export const classFixedSize = check({
   id: 'class-fixed-size',
   severity: 'note',
+  summary: 'The StorageClass does not allow volume expansion',
   rule: {
     text: 'Claims can be made larger only when their class allows it.',
     source: 'StorageClass allowVolumeExpansion',
@@ -300,6 +309,7 @@ const SUCCESSORS: Readonly<Record<string, string>> = {
 export const classDriverRemoved = check({
   id: 'class-driver-removed',
   severity: 'risk',
+  summary: 'A StorageClass names a removed in-tree driver',
   rule: {
     text: 'Volume drivers within Kubernetes were removed; their names are passed on to the CSI driver, which has to be installed.',
     source: 'KEP-625',
@@ -328,6 +338,7 @@ export const classDriverRemoved = check({
 export const claimsGoWithSet = check({
   id: 'claims-go-with-set',
   severity: 'risk',
+  summary: 'Deleting or scaling down the StatefulSet deletes its claims',
   rule: {
     text: 'With Delete the claims of a set are deleted with it (whenDeleted), or with each member that is scaled away (whenScaled).',
     source: 'spec.persistentVolumeClaimRetentionPolicy, KEP-1847',
@@ -348,6 +359,7 @@ export const claimsGoWithSet = check({
 export const classUnnamed = check({
   id: 'class-unnamed',
   severity: 'note',
+  summary: 'A volumeClaimTemplate has no storageClassName',
   rule: {
     text: 'A claim without a class gets the default one of the cluster, whatever that is when it is made.',
     source: 'spec.volumeClaimTemplates[].spec.storageClassName',

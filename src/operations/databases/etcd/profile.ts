@@ -27,7 +27,7 @@ export const etcd: DataProfile = {
       http: { port: 2379, path: 'v3/cluster/member/list', post: {} },
       facts: { voters: { count: '.members', except: '.isLearner' } },
     },
-    // It rises when the last member is updated; from then on older ones refuse to start.
+    // The cluster version rises when the last member is upgraded. After that, older versions refuse to start.
     { http: { port: 2379, path: 'version' }, facts: { format: { json: '.etcdcluster', match: '^(\\d+\\.\\d+)' } } },
   ],
   handOver: { http: { port: 2379, path: 'v3/maintenance/transfer-leadership', post: { targetID: '{id}' } } },

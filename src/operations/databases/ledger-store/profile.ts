@@ -2,8 +2,8 @@ import type { DataProfile } from '../profile.ts';
 import { shell } from '../shell/script.ts';
 
 /**
- * The log only grows, so a copy that is taken meanwhile is one of an earlier moment; tar says 1 when a file has grown. Who led is left
- * out: a restored set begins with its first member.
+ * The log is append-only, so a copy taken during writes is consistent as of an earlier time; tar exits with 1 if a file grew.
+ * The LEADER file is excluded, so that ordinal 0 leads a restored set.
  */
 const SAVE_LEDGER = `tar -cf - --exclude=./LEADER -C "\${LEDGER_DATA:-/var/lib/ledger-store}" . || [ $? = 1 ]`;
 const SURVEY_LEDGER = `printf 'data\\tdata\\t%s\\n' "\${LEDGER_DATA:-/var/lib/ledger-store}"`;

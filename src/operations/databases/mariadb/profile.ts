@@ -2,8 +2,9 @@ import type { DataProfile } from '../profile.ts';
 import { shell } from '../shell/script.ts';
 
 /**
- * Positions are global transaction ids, summed over their domains: `Seconds_Behind_Master` is 0 while the receiver lags. A replica
- * that goes by file and offset tells none. One that neither follows nor takes writes has no role. https://mariadb.com/kb/en/gtid/
+ * Positions are GTID sequence numbers, summed over their domains, because `Seconds_Behind_Master` is 0 while the I/O thread lags.
+ * A replica that uses file and offset reports no position. A read-only server that does not replicate has no role.
+ * https://mariadb.com/kb/en/gtid/
  */
 const MARIADB = `set -e
 export MYSQL_PWD="\${MARIADB_ROOT_PASSWORD:-$MYSQL_ROOT_PASSWORD}"
@@ -15,7 +16,7 @@ printf '%s\\n' "$said" | awk '
   function sum(ids, parts, n, all) { for (n = split(ids, parts, "[-,]"); n > 0; n -= 3) all += parts[n]; return all + 0 }
   { is[$1] = $2 }
   END {
-    if (is["galera:"] == "ON") { print "in Galera all members write, which this profile does not know" > "/dev/stderr"; exit 1 }
+    if (is["galera:"] == "ON") { print "this profile does not support Galera, where every member accepts writes" > "/dev/stderr"; exit 1 }
     print "version:" is["version:"]
     if ("Master_Host:" in is) {
       print "role:follower"

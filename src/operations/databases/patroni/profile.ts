@@ -31,24 +31,24 @@ export const patroni: DataProfile = {
       },
     },
   ],
-  // Members are called as their pods are, as Patroni's own manifests for Kubernetes do.
+  // Assumes that members are named after their pods, as in Patroni's Kubernetes manifests.
   handOver: {
     ...switchover({ leader: '{leader}', candidate: '{candidate}' }),
-    // In synchronous mode it takes none but its synchronous standby.
+    // In synchronous mode, Patroni accepts only its synchronous standby as the candidate.
     otherwise: switchover({ leader: '{leader}' }),
   },
   backup: {
     ...postgresqlBackup,
-    // Left out, it is "default", wherever the pod runs.
+    // It defaults to "default", not to the pod's namespace.
     namespaceVariable: 'PATRONI_KUBERNETES_NAMESPACE',
     stateAnnotations: ['initialize', 'config', 'leader', 'optime', 'acquireTime', 'sync_standby', 'member'],
     shares: [
       {
         match:
           '\\b(PATRONI_)?(ETCD3?|CONSUL|ZOOKEEPER|EXHIBITOR|RAFT)_(HOSTS?|URL|PROXY|SRV|DISCOVERY_DOMAIN|PARTNER_ADDRS)\\b|(^|[{,])\\s*"?(etcd3?|consul|zookeeper|exhibitor|raft)"?:(\\s|\\{)',
-        says: 'Patroni keeps its leader lock outside of the namespace',
+        says: 'Patroni keeps its leader lock outside the namespace',
       },
-      { match: '^\\s*standby_cluster:', says: 'it follows a primary elsewhere' },
+      { match: '^\\s*standby_cluster:', says: 'it is a standby cluster of an external primary' },
     ],
   },
 };

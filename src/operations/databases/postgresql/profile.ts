@@ -2,8 +2,8 @@ import type { DataProfile } from '../profile.ts';
 import { postgresqlBackup } from './backup.ts';
 
 /**
- * One row, whether the member leads or follows. The end of the log is `received`, what queries see is `applied`. A leader's term is
- * that of the file it writes: its control file tells of it only after the next checkpoint.
+ * Returns one row on a primary or a standby. `received` is the end of the WAL, and `applied` is what queries see. A primary's
+ * timeline comes from its current WAL file, because the control file is updated only at the next checkpoint.
  */
 const POSTGRES = `select json_build_object(
   'role', case when pg_is_in_recovery() then 'follower' else 'leader' end,

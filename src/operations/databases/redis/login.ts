@@ -6,7 +6,7 @@ export const LOGIN: readonly string[] = [CREDENTIALS, login];
 
 const fileName = (option: string): string => `--${option}[ "']+([\\w. -]+?)(?=["';\\n]| --| \\\\|$)`;
 
-/** Port, file names and the place of the password in the container's command line. A password that is written out there is never passed on. */
+/** Finds the port, file names and password source in the container's command line. A literal password is never passed on. */
 export const DISCOVER: Readonly<Record<string, string>> = {
   PERDURE_PORT: `--port[ "']+(\\d+)`,
   PERDURE_PASSWORD_VARIABLE: `--requirepass[ "']+\\$[({]?(?!cat )([A-Za-z_]\\w*)`,

@@ -4,18 +4,18 @@ import { redisBackup } from './backup.ts';
 import { DISCOVER, LOGIN } from './login.ts';
 import REDIS_STORAGE from './storage.sh?raw' with { type: 'text' };
 
-/** Redis by itself and, where one runs in the pod, its Sentinel: that knows the term. */
+/** Queries Redis and, if the pod has one, its Sentinel, which knows the term. */
 const REDIS = `if echo "$server" | grep -q '^redis_mode:cluster'; then
-  echo 'a Redis Cluster has a leader for each shard, which this profile does not know' >&2; exit 1
+  echo 'this profile does not support Redis Cluster, which has one leader per shard' >&2; exit 1
 fi
 echo "$server" && cli INFO replication || exit
 ${REDIS_STORAGE}
 { cli -p 26379 SENTINEL masters && cli -p 26379 INFO sentinel; } 2>/dev/null || true`;
 
 /**
- * By itself SENTINEL FAILOVER loses what the old leader acknowledges until it hears of the new one. So writes are paused first, every
- * replica that Sentinel might choose has to have them all, and the old leader follows the new one before it serves again. The pause ends
- * by itself, whatever becomes of this script. https://redis.io/docs/latest/commands/client-pause/
+ * SENTINEL FAILOVER alone loses the writes that the old leader acknowledges before it learns of the new one. So this script pauses
+ * writes, waits until every replica that Sentinel could choose has caught up, and makes the old leader a replica before it resumes.
+ * The pause expires even if the script is killed. https://redis.io/docs/latest/commands/client-pause/
  */
 const HAND_OVER_REDIS = `sentinel() { cli -p 26379 SENTINEL "$@" 2>/dev/null; }
 fail() { echo "$1" >&2; exit 1; }
@@ -29,17 +29,17 @@ moved() { new=$(sentinel get-master-addr-by-name "$name") && [ -n "$new" ] && [ 
 name=$(sentinel masters | sed -n 2p)
 old=$(sentinel get-master-addr-by-name "$name")
 replicas=$(sentinel replicas "$name" | sed -n '/^flags$/{n;p;}' | grep -cx slave)
-[ "$replicas" -gt 0 ] || fail 'its Sentinel knows no replica that is well'
-[ "$(cli ROLE | sed -n 1p)" = master ] || fail 'it does not lead'
-said=$(cli CLIENT PAUSE 30000 WRITE); [ "$said" = OK ] || fail "writes cannot be paused: $said"
+[ "$replicas" -gt 0 ] || fail 'Sentinel reports no healthy replica'
+[ "$(cli ROLE | sed -n 1p)" = master ] || fail 'this member is not the leader'
+said=$(cli CLIENT PAUSE 30000 WRITE); [ "$said" = OK ] || fail "cannot pause writes: $said"
 written=$(cli ROLE | sed -n 2p)
-said='not every replica has all that was written'
+said='not every replica has caught up'
 within 4 copied && said=$(sentinel failover "$name")
 case $said in OK | INPROG*) ;; *) cli CLIENT UNPAUSE; fail "$said" ;; esac
-within 22 moved || fail 'its Sentinel has promoted nobody'
+within 22 moved || fail 'Sentinel did not promote a replica'
 cli REPLICAOF $new | grep -q ^OK && cli CLIENT UNPAUSE`;
 
-/** A Sentinel counts every other that it has ever seen for the majority of a failover. */
+/** A Sentinel counts every Sentinel it has ever seen toward the majority for a failover. */
 const FORGET_REDIS = `cli -p 26379 SENTINEL RESET '*'`;
 
 export const redis: DataProfile = {
@@ -63,7 +63,7 @@ export const redis: DataProfile = {
       },
     },
   ],
-  // Sentinel chooses who follows.
+  // Sentinel chooses the new leader.
   handOver: { exec: { command: shell([...LOGIN, HAND_OVER_REDIS]) } },
   forget: { exec: { command: shell([...LOGIN, FORGET_REDIS]) } },
   backup: redisBackup,

@@ -8,7 +8,7 @@ function run(...scripts: readonly string[]) {
   return { status, stdout };
 }
 
-describe('a script of a profile', () => {
+describe('a profile script', () => {
   it('stops at a failed command after `set -e`', () => {
     expect(run('set -e', 'echo before', 'false', 'echo after')).toEqual({ status: 1, stdout: 'before\n' });
   });

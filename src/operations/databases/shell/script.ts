@@ -6,7 +6,7 @@ export const CREDENTIALS: string = credentials;
 /** Defines `row`, `location` and `skip`. */
 export const ROWS: string = locations;
 
-/** Without comments and indentation: a command travels in the URL of an exec request. */
+/** Strips comments and indentation, because the command is sent in the URL of an exec request. */
 export const compact = (script: string): string => script.replace(/^[ \t]*((#|--) .*\n|\n)?/gm, '');
 
 /** A line of shell that sets a variable to a text, such as a query. */
@@ -20,7 +20,7 @@ export const assign = (name: string, text: string): string => `${name}='${text.r
  */
 const supervised = (script: string): string => `(trap : HUP INT PIPE TERM; (\n${script}\n); [ $? = 0 ]); [ $? = 0 ]`;
 
-/** A command of shell scripts, one after the other, with `args` as `$1` and so on. */
+/** A command that runs shell scripts in order, with `args` as `$1` and so on. */
 export const shell = (scripts: readonly string[], ...args: readonly string[]): readonly string[] => [
   ...['sh', '-c', supervised(compact(scripts.join('\n')))],
   ...(args.length === 0 ? [] : ['sh', ...args]),

@@ -7,7 +7,7 @@ export const zookeeper: DataProfile = {
   votes: true,
   observe: [
     {
-      // The AdminServer; transaction ids jump with each election, so they tell no lag.
+      // The AdminServer; zxids jump at each election, so they cannot measure lag.
       http: { port: 8080, path: 'commands/monitor' },
       facts: {
         role: { json: '.server_state', map: { leader: 'leader', follower: 'follower' } },

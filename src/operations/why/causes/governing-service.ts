@@ -3,7 +3,7 @@ import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
 import { fix } from '../../base/finding.ts';
-import { runsPatroni } from '../../databases/part.ts';
+import { runsPatroni } from '../../databases/patroni/index.ts';
 
 const RULE = {
   text: 'The names POD.SERVICE.NAMESPACE.svc come from the headless service that spec.serviceName names and that selects the pods; the set does not create it.',

@@ -26,7 +26,7 @@ type Played = ReadonlyMap<string, PlayedSet>;
 function databaseFor(sets: Played, set: KubeObject, step: string) {
   const { database } = sets.get(setKey(set))!;
   const known = databaseOf(set as unknown as StatefulSet)?.database;
-  if (known?.leads === false && database.dialect.image === '')
+  if (known?.hasLeader === false && database.dialect.image === '')
     throw new WhatIfError(`${step}: ${known.name} has no single leader and log; its data cannot be played.`);
   return database;
 }

@@ -1,0 +1,115 @@
+import type { Container } from '../base/observed.ts';
+import type { ImageName } from './image-name.ts';
+import type { DataProfile } from './profile.ts';
+
+/** Everything Perdure knows about one database. Each folder here defines one, and index.ts lists them. */
+export interface Database {
+  readonly name: string;
+  /** Matches image names without registry, path and tag. Queries and backups use only the images that `profile` lists. */
+  readonly images: RegExp;
+  /** Matches the file name of the server executable. */
+  readonly server: RegExp;
+  /** One member accepts writes and the others replicate it. */
+  readonly hasLeader: boolean;
+  /** The database needs a majority of its members. */
+  readonly votes: boolean;
+  /** How a container's role differs from the default. `settings` has one variable, command line or file line per line. */
+  readonly role?: (container: Container, settings: string) => Partial<Role>;
+  /** The other database that a container runs, for images that ship two. */
+  readonly runsInstead?: (container: Container) => Database | undefined;
+  /** It also runs stateless, so it counts as a database only in a StatefulSet with volumeClaimTemplates. */
+  readonly needsClaims?: true;
+  readonly storage: Storage;
+  /** What a particular image does, where that is known. */
+  readonly knownImage?: (image: ImageName, settings: string) => KnownImage | undefined;
+  /** The default ports on which members connect to each other. */
+  readonly peerPorts?: readonly number[];
+  /** Replication needs an argument or variable that matches. */
+  readonly replicationSettings?: RegExp;
+  /** It has nothing to flush at shutdown. */
+  readonly stopsQuickly?: true;
+  /** It answers probes during crash recovery, or has none. */
+  readonly respondsDuringRecovery?: true;
+  /** Probe commands and paths that succeed only with a quorum. */
+  readonly quorumProbes?: RegExp;
+  /** Clients that take most of a second to start on an idle node. */
+  readonly slowClients?: RegExp;
+  /** Settings that can lose acknowledged writes. */
+  readonly unsafeSettings?: RegExp;
+  /** `NAME=value` variables that turn authentication off. */
+  readonly noAuthentication?: RegExp;
+  /** How many numbers a release has, as in 17.2. Default: 3. */
+  readonly versionParts?: 2;
+  readonly removedOptions?: { readonly since: number; readonly options: readonly string[] };
+  readonly removedClient?: { readonly since: number; readonly name: string; readonly replacement: string };
+  /** How to query and back it up. Only for databases that were tested with the real server. */
+  readonly profile?: DataProfile;
+  /** What `perdure simulate` assumes about a StatefulSet with that profile. */
+  readonly failover?: FailoverAssumptions;
+}
+
+/** What the members of one StatefulSet do in their database: the same image may run as a voter, a broker or an arbiter. */
+export interface Role {
+  readonly votes: boolean;
+  /** False for arbiters, Sentinels and routers. */
+  readonly storesData: boolean;
+}
+
+interface Storage {
+  readonly data: DirectorySettings;
+  /** The write-ahead log, if it can have a separate directory. */
+  readonly log?: DirectorySettings;
+  /** Where images of this database commonly keep data. Used when the image is not a known one. */
+  readonly usualPaths: readonly string[];
+  /** Configuration files and directories that the server reads without being told to. */
+  readonly configPaths?: readonly string[];
+  /** The server rejects a data directory that contains lost+found. */
+  readonly rejectsLostAndFound?: true;
+  /** It is often deployed as a cache, with no volume on purpose. */
+  readonly oftenEphemeral?: true;
+}
+
+/** How a directory is configured. In each expression, group 1 is the path or a comma-separated list of paths. */
+interface DirectorySettings {
+  /** Matches the command line, which takes precedence. */
+  readonly option?: RegExp;
+  /** Environment variables, in order of precedence. */
+  readonly variables?: readonly string[];
+  /** Matches a configuration file. */
+  readonly file?: RegExp;
+  /** By default, variables take precedence over files. */
+  readonly fileOverridesVariables?: true;
+}
+
+/** Facts from an image's Dockerfile and entrypoint. */
+export interface KnownImage {
+  /** Without the registry: `postgres`, `pgvector/pgvector`. */
+  readonly repository: string;
+  /** The default directories. A relative path is resolved against the working directory. */
+  readonly data: string;
+  readonly log?: string;
+  readonly workingDir?: string;
+  /** Its VOLUME instructions. */
+  readonly volumes?: readonly string[];
+  readonly user?: 'root' | 'non-root';
+  /** Other directories that the server must write to, each with the settings that move it elsewhere. */
+  readonly scratch?: readonly { readonly path: string; readonly movedBy: RegExp }[];
+  /** An entrypoint that initializes an empty data directory, and that switches from root to the server's user. */
+  readonly entrypoint?: {
+    /** The variables that only the entrypoint reads. */
+    readonly variables: RegExp;
+    /** It exits unless a variable that matches `anyOf` is set. `variable` is the one to suggest. */
+    readonly password?: { readonly variable: string; readonly anyOf: RegExp };
+  };
+}
+
+interface FailoverAssumptions {
+  /** The leader can change only if the pod template, as JSON, matches. */
+  readonly enabledBy?: RegExp;
+  /** Infinity if only a switchover changes the leader. */
+  readonly afterMs?: number;
+  /** How many writes a promoted member may be behind by. */
+  readonly maxLostWrites?: number;
+  /** A leader that receives SIGTERM switches over before it exits. */
+  readonly stepsDown?: true;
+}

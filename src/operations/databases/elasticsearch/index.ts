@@ -1,0 +1,31 @@
+import type { Database } from '../database.ts';
+import { fileKey, option } from '../patterns.ts';
+
+export const ELASTICSEARCH: Database = {
+  name: 'Elasticsearch',
+  images: /^(elasticsearch|elasticsearch-oss)$/,
+  server: /^(elasticsearch|eswrapper)$/,
+  hasLeader: false,
+  votes: true,
+  role(_container, settings) {
+    const roles = /^node[._]roles(?:=|: *\[)(.*)/im.exec(settings)?.[1];
+    if (roles === undefined) return { votes: !/^node[._]master\W+false/im.test(settings) };
+    return { votes: /master|cluster_manager/.test(roles), storesData: /master|cluster_manager|data/.test(roles) };
+  },
+  storage: {
+    data: {
+      option: option(String.raw`-E ?path\.data`),
+      variables: ['path.data', 'ES_SETTING_PATH_DATA'],
+      file: fileKey(String.raw`path\.data|path:\s+data`),
+    },
+    usualPaths: ['/usr/share/elasticsearch/data'],
+    configPaths: ['/usr/share/elasticsearch/config/elasticsearch.yml'],
+  },
+  knownImage: ({ registry }) => ({
+    repository: registry === '' ? 'elasticsearch' : 'elasticsearch/elasticsearch',
+    data: '/usr/share/elasticsearch/data',
+  }),
+  peerPorts: [9300],
+  quorumProbes: /_cluster\/health(?!\S*local=true)/,
+  noAuthentication: /^xpack\.security\.enabled=false$/,
+};

@@ -1,0 +1,26 @@
+import type { Database } from '../database.ts';
+import { fileKey, option } from '../patterns.ts';
+import { etcd } from './profile.ts';
+
+export const ETCD: Database = {
+  name: 'etcd',
+  images: /^etcd$/,
+  server: /^etcd$/,
+  hasLeader: true,
+  votes: true,
+  storage: {
+    data: { option: option('--?data-dir'), variables: ['ETCD_DATA_DIR'], file: fileKey('data-dir') },
+    log: { option: option('--?wal-dir'), variables: ['ETCD_WAL_DIR'], file: fileKey('wal-dir') },
+    usualPaths: [],
+  },
+  // The default directory is NAME.etcd.
+  knownImage: ({ repository }) =>
+    /^(coreos|etcd-development)\//.test(repository) ? { repository, data: 'default.etcd', workingDir: '/' } : undefined,
+  peerPorts: [2380],
+  stopsQuickly: true,
+  quorumProbes: /endpoint health|cluster-health|^\/health$/,
+  unsafeSettings: /unsafe[-_]no[-_]fsync(?!=false)\b/i,
+  noAuthentication: /^ALLOW_NONE_AUTHENTICATION=(yes|true)$/,
+  profile: etcd,
+  failover: { stepsDown: true },
+};

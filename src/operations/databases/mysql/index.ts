@@ -1,0 +1,36 @@
+import type { Database } from '../database.ts';
+import { fileKey, option } from '../patterns.ts';
+
+export const MYSQL: Database = {
+  name: 'MySQL',
+  images: /^(mysql|mysql-server|percona|percona-server|percona-xtradb-cluster)$/,
+  server: /^mysqld$/,
+  hasLeader: true,
+  votes: false,
+  // Galera
+  role: ({ image = '' }, settings) => ({ votes: /galera|xtradb-cluster/.test(image) || /gcomm:\/\//.test(settings) }),
+  storage: {
+    data: { option: option('--datadir'), file: fileKey('datadir') },
+    usualPaths: ['/var/lib/mysql'],
+    configPaths: ['/etc/mysql', '/etc/my.cnf', '/etc/my.cnf.d'],
+  },
+  knownImage: () => ({
+    repository: 'mysql',
+    data: '/var/lib/mysql',
+    volumes: ['/var/lib/mysql'],
+    user: 'root',
+    scratch: [
+      { path: '/var/run/mysqld', movedBy: /socket\s*=/ },
+      { path: '/tmp', movedBy: /tmpdir/i },
+    ],
+    entrypoint: {
+      variables: /^MYSQL_(ROOT_|USER|PASSWORD|DATABASE|ALLOW_|RANDOM_)/,
+      password: { variable: 'MYSQL_ROOT_PASSWORD', anyOf: /^MYSQL_(ROOT_PASSWORD|ALLOW_EMPTY_|RANDOM_ROOT_)/ },
+    },
+  }),
+  peerPorts: [3306],
+  replicationSettings: /replic|primary|master|slave|wsrep|galera|gtid|server.id|cluster/i,
+  quorumProbes: /wsrep_cluster_status/,
+  slowClients: /^(mysql|mysqladmin)$/,
+  noAuthentication: /^MYSQL_ALLOW_EMPTY_(ROOT_)?PASSWORD=(yes|true|1)$/i,
+};

@@ -1,0 +1,20 @@
+import type { Database } from '../database.ts';
+import { ELASTICSEARCH } from '../elasticsearch/index.ts';
+
+export const OPENSEARCH: Database = {
+  ...ELASTICSEARCH,
+  name: 'OpenSearch',
+  images: /^opensearch$/,
+  server: /^opensearch$/,
+  storage: {
+    data: ELASTICSEARCH.storage.data,
+    usualPaths: ['/usr/share/opensearch/data'],
+    configPaths: ['/usr/share/opensearch/config/opensearch.yml'],
+  },
+  knownImage: () => ({
+    repository: 'opensearchproject/opensearch',
+    data: '/usr/share/opensearch/data',
+    user: 'non-root',
+  }),
+  noAuthentication: /^DISABLE_SECURITY_PLUGIN=true$/,
+};

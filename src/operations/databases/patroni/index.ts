@@ -1,0 +1,28 @@
+import type { StatefulSet } from '../../base/observed.ts';
+import type { Database } from '../database.ts';
+import { imageName } from '../image-name.ts';
+import { fileKey } from '../patterns.ts';
+import { POSTGRESQL } from '../postgresql/index.ts';
+import { patroni } from './profile.ts';
+
+const IMAGES = /^(patroni|spilo-\d+)$/;
+
+/** Other PostgreSQL images include Patroni too, and configure it with variables. */
+export const runsPatroni = ({ spec }: StatefulSet): boolean =>
+  spec.template.spec.containers.some(
+    ({ image, env = [] }) => IMAGES.test(imageName(image).name) || env.some(({ name }) => /^PATRONI_/.test(name)),
+  );
+
+export const PATRONI: Database = {
+  ...POSTGRESQL,
+  images: IMAGES,
+  server: /^patroni$/,
+  storage: {
+    data: { variables: ['PATRONI_POSTGRESQL_DATA_DIR', 'PGDATA', 'PGROOT'], file: fileKey('data_dir') },
+    usualPaths: POSTGRESQL.storage.usualPaths,
+  },
+  peerPorts: [5432, 8008],
+  profile: patroni,
+  // The default maximum_lag_on_failover is 1 MiB.
+  failover: { maxLostWrites: 1024, stepsDown: true },
+};

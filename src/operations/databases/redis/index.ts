@@ -1,0 +1,28 @@
+import { commandLine } from '../../base/facts/settings.ts';
+import type { Database } from '../database.ts';
+import { fileKey, option } from '../patterns.ts';
+import { redis } from './profile.ts';
+
+const SENTINEL = /^(redis|valkey)-(sentinel |server .*--sentinel)/;
+
+export const REDIS: Database = {
+  name: 'Redis',
+  images: /^((redis|valkey)(-cluster)?|keydb|redis-stack(-server)?)$/,
+  server: /^(redis|valkey|keydb)-server$/,
+  hasLeader: true,
+  votes: false,
+  role: (container) => (SENTINEL.test(commandLine(container)) ? { votes: true, storesData: false } : {}),
+  storage: { data: { option: option('--dir'), file: fileKey('dir') }, usualPaths: ['/data'], oftenEphemeral: true },
+  knownImage: ({ name }) => ({
+    repository: name === 'valkey' ? 'valkey/valkey' : 'redis',
+    data: '.',
+    workingDir: '/data',
+    volumes: ['/data'],
+    user: 'root',
+  }),
+  peerPorts: [6379],
+  replicationSettings: /replica|slave|master|sentinel|cluster|\.conf/i,
+  respondsDuringRecovery: true,
+  profile: redis,
+  failover: { enabledBy: /sentinel/i },
+};

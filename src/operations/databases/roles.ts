@@ -1,0 +1,49 @@
+import { settingsOf } from '../base/facts/settings.ts';
+import type { StatefulSet } from '../base/observed.ts';
+import type { World } from '../base/world.ts';
+import type { Database, Role } from './database.ts';
+import { databaseOf } from './identify.ts';
+
+/** A database, with the role that one StatefulSet has in it. */
+export type DatabaseRole = Database & Role;
+
+/** Null if no image of the StatefulSet is a known database. */
+export function roleOf(set: StatefulSet, world: World): DatabaseRole | null {
+  const known = databaseOf(set);
+  if (known === null) return null;
+  const { database, container } = known;
+  return { ...database, storesData: true, ...database.role?.(container, settingsOf(container, set, world)) };
+}
+
+const configMapsOf = ({ spec }: StatefulSet): readonly string[] =>
+  (spec.template.spec.volumes ?? []).flatMap(({ configMap }) => configMap?.name ?? []);
+
+/** Whether the first StatefulSet's template names a pod of the second, or has the second in a `…HOST` variable. */
+function refersTo({ spec }: StatefulSet, { metadata }: StatefulSet): boolean {
+  const name = (metadata.name ?? '').replace(/[^\w-]/g, '\\$&');
+  const pattern = `(?<![\\w-])${name}-\\d+\\.|HOST","value":"${name}[".]`;
+  return new RegExp(pattern).test(JSON.stringify(spec.template.spec));
+}
+
+/** The other StatefulSets of the same database cluster: they share a ConfigMap, or one refers to the other. */
+export function partnersOf(set: StatefulSet, world: World): readonly StatefulSet[] {
+  const name = databaseOf(set)?.database.name;
+  if (name === undefined) return [];
+  return world.observed.statefulSets.filter(
+    (other) =>
+      other.metadata.name !== set.metadata.name &&
+      other.metadata.namespace === set.metadata.namespace &&
+      other.spec.replicas !== 0 &&
+      databaseOf(other)?.database.name === name &&
+      (refersTo(set, other) ||
+        refersTo(other, set) ||
+        configMapsOf(other).some((map) => configMapsOf(set).includes(map))),
+  );
+}
+
+/** Of a StatefulSet and its partners, those whose members vote. */
+export const votingSets = (set: StatefulSet, world: World): readonly StatefulSet[] =>
+  [set, ...partnersOf(set, world)].filter((each) => roleOf(each, world)?.votes === true);
+
+export const totalReplicas = (sets: readonly StatefulSet[]): number =>
+  sets.reduce((count, { spec }) => count + (spec.replicas ?? 1), 0);
