@@ -1,4 +1,5 @@
 // npm's `prepare` script: builds the package for `npm pack` and for an install from git.
+// An installed package is already built and has no tools/, so package.json skips this file there.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
-# `perdure operator` in a cluster that is not Perdure, with the rights it needs and no others (docs/operator.md). Build the image
-# from the Dockerfile beside this file. Apply ../data-policy/definition.yaml and ../data-profile/definition.yaml first.
+# Runs `perdure operator` on another cluster with minimal permissions (docs/operator.md). Build the image
+# from the Dockerfile beside this file. Install the CRDs first: perdure crds | kubectl apply -f -
 apiVersion: v1
 kind: Namespace
 metadata: { name: perdure }
@@ -28,7 +28,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, patch, delete]
-  # Those that a policy asks for, and owns.
+  # Services by role, which a policy owns.
   - apiGroups: [""]
     resources: [services]
     verbs: [get, list, create, update, delete]
@@ -47,7 +47,7 @@ metadata: { name: perdure-operator }
 subjects: [{ kind: ServiceAccount, name: perdure-operator, namespace: perdure }]
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: perdure-operator }
 ---
-# To ask members. Bind it in the namespaces of your databases instead, by RoleBindings, where the whole cluster is too much.
+# To query members. To limit access, bind it with RoleBindings in the namespaces of your databases instead.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: { name: perdure-ask-members }
@@ -76,7 +76,7 @@ rules:
     resources: [datapolicies]
     verbs: [get, list, watch]
 ---
-# Not aggregated: a user who can write a DataPolicy can override its gates. Bind it in the namespaces where a team should.
+# Not aggregated: a user who can write a DataPolicy can override its gates. Bind it per namespace to the teams that need it.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: { name: perdure-edit-policies }
@@ -96,7 +96,7 @@ rules:
     resources: [leases]
     resourceNames: [perdure-operator]
     verbs: [get, update]
-  # The keys of the webhook.
+  # The webhook's TLS keys.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
@@ -129,11 +129,11 @@ spec:
           labelSelector: { matchLabels: { app.kubernetes.io/name: perdure-operator } }
       containers:
         - name: operator
-          image: example/perdure:0.1.0
+          image: example/perdure:0.2.0
           command: [perdure, operator, --webhook, "9443"]
           ports: [{ name: webhook, containerPort: 9443 }]
           readinessProbe: { httpGet: { scheme: HTTPS, port: webhook, path: /readyz }, periodSeconds: 5, timeoutSeconds: 5 }
-          # It answers until the Service leads here no more.
+          # Keeps serving until the pod is removed from the Service.
           lifecycle: { preStop: { sleep: { seconds: 5 } } }
           resources: { requests: { cpu: 10m, memory: 96Mi } }
           securityContext:
@@ -141,7 +141,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
 ---
-# A drain must not take away all who could refuse it.
+# A drain must not evict every replica of the webhook that reviews it.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: perdure-operator, namespace: perdure }

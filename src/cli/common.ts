@@ -1,6 +1,6 @@
 import type { EventEmitter } from 'node:events';
 import { homedir } from 'node:os';
-import { join, relative, resolve } from 'node:path';
+import { delimiter, join, relative, resolve } from 'node:path';
 import { type Command, Option } from 'commander';
 import { DataDirectory, isAlive, type RunningState } from '../cluster/data-directory.ts';
 import { shellQuote } from '../operations/base/text.ts';
@@ -17,13 +17,10 @@ function defaultDataDir(): string {
 export function selfName(): string {
   const script = process.argv[1] ?? 'perdure';
   const near = relative(process.cwd(), script);
-  return near === join('bin', 'perdure')
-    ? near
-    : script.includes('node_modules')
-      ? 'npx perdure'
-      : near.startsWith('..')
-        ? script
-        : near;
+  if (near === join('bin', 'perdure')) return near;
+  if (script.includes('node_modules')) return 'npx perdure';
+  if (process.env.PATH?.split(delimiter).some((folder) => join(folder, 'perdure') === script)) return 'perdure';
+  return near.startsWith('..') ? script : near;
 }
 
 /** A variable that is not set must not stand for the directory one happens to be in. */

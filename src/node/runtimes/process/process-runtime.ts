@@ -80,7 +80,7 @@ const ID_SCHEME = 'perdure-process://';
 /** Runs pods as real processes of this machine in namespaces of their own. */
 export class ProcessRuntime implements Runtime {
   readonly name = 'process';
-  readonly version = 'perdure-process://0.1.0';
+  readonly version = 'perdure-process://0.2.0';
   readonly #options: ProcessRuntimeOptions;
   readonly #support: Support;
   readonly #images: ImageSource;
