@@ -12,17 +12,12 @@ const sources = [
   ),
 ].map((path) => readFileSync(join(root, path), 'utf8'));
 
-it('docs/isolation.md promises nothing that no test holds', () => {
+it('docs/isolation.md names an existing test for each guarantee', () => {
   const rows = readFileSync(join(root, 'docs', 'isolation.md'), 'utf8')
     .split('\n')
-    .filter((line) => line.startsWith('| ') && !line.startsWith('| |'));
+    .filter((line) => line.startsWith('| ') && !line.startsWith('| Subject |'));
   const tests = rows.map((row) =>
-    [
-      ...row
-        .split('|')
-        .at(-2)!
-        .matchAll(/`([^`]+)`/g),
-    ].map((match) => match[1]!),
+    [...(/<!--(.*)-->/.exec(row)?.[1] ?? '').matchAll(/`([^`]+)`/g)].map((match) => match[1]!),
   );
   expect(tests.length).toBeGreaterThan(10);
   expect(tests.filter((names) => names.length === 0)).toEqual([]);

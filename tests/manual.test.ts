@@ -1,10 +1,9 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Command } from 'commander';
 import { describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
-import { registerSimulate } from '../src/cli/simulate.ts';
+import { createProgram } from '../src/cli/program.ts';
 import { parseImagesFile } from '../src/node/images/user-images.ts';
 import { CHECKERS } from '../src/simulator/checkers/index.ts';
 import { readScenario } from '../src/simulator/what-if/scenario.ts';
@@ -23,7 +22,7 @@ const all = [
   ...['examples', 'tests', 'bench'].flatMap(markdown),
 ];
 
-/** The name that a heading has in links. */
+/** The link anchor of a heading. */
 const anchor = (heading) =>
   heading
     .toLowerCase()
@@ -31,7 +30,7 @@ const anchor = (heading) =>
     .trim()
     .replace(/\s/g, '-');
 
-/** Links to files of ours: the page, the path, the heading. */
+/** Relative links: the page, the target and its heading. */
 const links = all.flatMap((page) =>
   [...read(page).matchAll(/\]\((?!\w+:)([^)#\s]*)(?:#([^)\s]*))?\)/g)].map(([, path, heading]) => ({
     page,
@@ -40,30 +39,16 @@ const links = all.flatMap((page) =>
   })),
 );
 
-async function commands() {
-  const program = new Command('perdure');
-  const folder = join(root, 'src/cli');
-  for (const name of readdirSync(folder).filter(
-    (each) => each.endsWith('.ts') && !/(^main|\.test|\.d)\.ts$/.test(each),
-  )) {
-    if (!/export function register[A-Z]/.test(readFileSync(join(folder, name), 'utf8'))) continue;
-    const module = await import(join(folder, name));
-    for (const [key, register] of Object.entries(module)) if (/^register[A-Z]/.test(key)) register(program);
-  }
-  return program.commands;
-}
-
 const blocks = all.flatMap((page) =>
   [...read(page).matchAll(/^```(\w*)\n([\s\S]*?)^```/gm)].map(([, language, text]) => ({ page, language, text })),
 );
 
-/** Words of a command line as a shell has them, as far as the manual goes. */
+/** Splits a command line as a shell would, for the quoting that the manual uses. */
 const words = (line) =>
   [...line.matchAll(/"([^"]*)"|'([^']*)'|(\S+)/g)].map(([, double, single, bare]) => double ?? single ?? bare);
 
 async function printed(args) {
-  const program = new Command('perdure');
-  registerSimulate(program);
+  const program = createProgram('');
   let text = '';
   const write = vi.spyOn(process.stdout, 'write').mockImplementation((chunk) => {
     text += String(chunk);
@@ -92,7 +77,7 @@ spec:
 `;
 
 describe('the manual', () => {
-  it('links to what is there', () => {
+  it('has no broken links', () => {
     const broken = links.filter(({ target, heading }) => {
       if (!existsSync(join(root, target))) return true;
       if (heading === undefined || !target.endsWith('.md')) return false;
@@ -102,39 +87,34 @@ describe('the manual', () => {
     expect(links.length).toBeGreaterThan(pages.length);
   });
 
-  it('is found from the README, page by page', () => {
+  it('links every page from the README', () => {
     const linked = new Set(links.filter(({ page }) => page === 'README.md').map(({ target }) => target));
     expect(pages.filter((page) => !linked.has(page))).toEqual([]);
   });
 
-  it('names every command with all its options, and no others', async () => {
-    const page = read('docs/command.md');
-    const known = await commands();
-    expect(known.length).toBeGreaterThan(7);
-    const [table, ofUp] = page.split('\n## `up`\n');
-    const flags = (text) => new Set([...text.matchAll(/(?<![\w-])--[a-z][a-z-]*/g)].map(([flag]) => flag));
-    const common = ['--data-dir', '--output'];
-    for (const command of known) {
-      const row =
-        command.name() === 'up' ? ofUp : table.split('\n').find((line) => line.startsWith(`| \`${command.name()}`));
-      expect(row, `a row of ${command.name()}`).toBeDefined();
-      const real = [command, ...command.commands]
-        .flatMap(({ options }) => options.map(({ long }) => long))
-        .filter((long) => !common.includes(long));
-      expect([command.name(), [...flags(row)].sort()]).toEqual([command.name(), real.sort()]);
+  it('has a reference section for every command, with all its options', () => {
+    const sections = read('docs/reference/cli.md').split('\n## ');
+    const { commands } = createProgram('');
+    expect(commands.length).toBeGreaterThan(7);
+    for (const command of commands) {
+      const text = sections.filter((section) => new RegExp(`^perdure ${command.name()}\\s`).test(section)).join('\n');
+      const missing = [command, ...command.commands]
+        .flatMap(({ options }) => options)
+        .filter(({ hidden, flags }) => !hidden && !text.includes(flags));
+      expect([command.name(), text !== '', missing]).toEqual([command.name(), true, []]);
     }
   });
 
-  it('says of every checker what it watches', () => {
-    const rows = [...read('docs/simulator.md').matchAll(/^\| ([A-Z]\d+) \| (.*) \|$/gm)].map(
+  it('lists the invariant of every checker', () => {
+    const rows = [...read('docs/fault-testing.md').matchAll(/^\| ([A-Z]\d+) \| (.*) \|$/gm)].map(
       ([, id, title]) => `${id} ${title}`,
     );
     const plain = (text) => text.replaceAll('’', "'");
     expect(rows.map(plain).sort()).toEqual(CHECKERS.map(({ id, title }) => plain(`${id} ${title}`)).sort());
   });
 
-  it('uses commands and options that there are', async () => {
-    const known = new Map((await commands()).map((command) => [command.name(), command]));
+  it('uses only commands and options that exist', () => {
+    const known = new Map(createProgram('').commands.map((command) => [command.name(), command]));
     const lines = blocks
       .filter(({ language }) => language === 'sh')
       .flatMap(({ text }) => text.split('\n'))
@@ -145,7 +125,7 @@ describe('the manual', () => {
       const command = known.get(name);
       const all = [command, ...(command?.commands ?? [])].flatMap((each) => each?.options ?? []);
       return (
-        command === undefined ||
+        (command === undefined && name !== '--version') ||
         rest.some((word) => /^--?[a-z]/.test(word) && !all.some(({ long, short }) => [long, short].includes(word)))
       );
     });
@@ -157,7 +137,7 @@ describe('the manual', () => {
     expect(shown.length).toBeGreaterThan(2);
     for (const { text } of shown) {
       const [command, ...lines] = text.trimEnd().split('\n');
-      // Uids are drawn anew whenever a run has one draw more.
+      // UIDs change whenever a run draws one more random number.
       const plain = (line) => line.trimEnd().replace(/[0-9a-f-]{36}/g, 'UID');
       const output = new Set((await printed(words(command).slice(2))).split('\n').map(plain));
       const missing = lines.map(plain).filter((line) => !['', '…'].includes(line.trim()) && !output.has(line));

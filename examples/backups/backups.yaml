@@ -1,8 +1,8 @@
-# Every night a backup of sts/ledger-store, of which two weeks are kept, and every Sunday a restore of the newest one that reads its data
-# and measures. A job that fails is there to see, and "perdure check" tells of backups that are late or never tested.
+# Backs up sts/ledger-store every night and keeps two weeks of backups. Tests a restore of the newest one every Sunday.
+# Failed Jobs are kept for inspection, and "perdure check" reports backups that are late or untested.
 # Apply it in the namespace of the StatefulSet. The restore test and custom DataProfiles also need cluster-access.yaml.
-# examples/patroni/backups.yaml also saves the log of its database, every five minutes.
-# Perdure has the image; for another cluster it is yours: Node.js with the package perdure in it.
+# examples/patroni/backups.yaml also saves the WAL of its database every five minutes.
+# The image is built into Perdure. On another cluster, use the operator's image (docs/operator.md).
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: { name: backups }
@@ -31,8 +31,8 @@ spec:
           containers:
             - name: perdure
               image: example/perdure
-              # A store that outlives the cluster: s3://BUCKET/PREFIX here and below, with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and
-              # AWS_REGION or AWS_ENDPOINT_URL by envFrom. Then no volume is needed.
+              # To survive the loss of the cluster, use s3://BUCKET/PREFIX here and below. Set AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and
+              # AWS_REGION or AWS_ENDPOINT_URL with envFrom. No volume is needed then.
               command: [perdure, backup, sts/ledger-store, /backups, --with-secrets, --keep, "14"]
               volumeMounts: [{ name: store, mountPath: /backups }]
               securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }

@@ -3,7 +3,7 @@
 #   kubectl create rolebinding backups-shop -n restore-tests --role backups --serviceaccount shop:backups
 #   kubectl create clusterrolebinding backups-shop --clusterrole backups --serviceaccount shop:backups
 # Jobs that share restore-tests can read each other's restored data, and must not run at the same time.
-# Set aside for tests: these overwrite and delete what is in it.
+# Reserved for restore tests, which overwrite and delete its contents.
 apiVersion: v1
 kind: Namespace
 metadata: { name: restore-tests, labels: { perdure.dev/restore-test: "true" } }
@@ -15,7 +15,7 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get]
-  # A test can give the set only rights that stand here.
+  # A restore test can grant the StatefulSet only the permissions listed here.
   - apiGroups: [""]
     resources: [configmaps, endpoints, persistentvolumeclaims, pods, secrets, serviceaccounts, services]
     verbs: [get, list, watch, create, update, patch, delete]

@@ -1,4 +1,4 @@
-# For the set of examples/ledger-store.
+# For the StatefulSet in examples/ledger-store.
 apiVersion: perdure.dev/v1alpha1
 kind: DataPolicy
 metadata:

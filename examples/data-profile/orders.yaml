@@ -1,4 +1,4 @@
-# A database of your own that answers GET :8080/status with {"state": "PRIMARY", "epoch": 4, "position": 1200}.
+# A profile for a custom database that answers GET :8080/status with {"state": "PRIMARY", "epoch": 4, "position": 1200}.
 apiVersion: perdure.dev/v1alpha1
 kind: DataProfile
 metadata:

@@ -1,7 +1,7 @@
-# Five etcd, operated by a DataPolicy (docs/data-policies.md). Apply ../data-policy/definition.yaml first. There is neither TLS nor a
-# password: whoever reaches a member may do everything.
+# Five etcd members with a DataPolicy (docs/data-policies.md). On another cluster, install the operator first.
+# There is no TLS or authentication: any client that reaches a member has full access.
 #
-# ETCD_INITIAL_* count only for a member without data. To grow again after a scale-down: delete the old claim of that ordinal, run
+# ETCD_INITIAL_* apply only to a member without data. To scale up after a scale-down: delete the old claim of that ordinal, run
 # `etcdctl member add`, set both variables as it prints them, and scale up by one.
 apiVersion: v1
 kind: Service
@@ -33,7 +33,7 @@ metadata:
 spec:
   serviceName: etcd
   replicas: 5
-  # Nobody is ready without a majority.
+  # No member is Ready without a quorum.
   podManagementPolicy: Parallel
   selector:
     matchLabels:

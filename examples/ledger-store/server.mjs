@@ -1,7 +1,7 @@
-// ledger-store: a small replicated append-only ledger. Leader by ordinal 0; followers replicate over the headless names.
+// ledger-store: a small replicated append-only ledger. Ordinal 0 is the leader; followers replicate over the headless names.
 //   POST /entries        append the body (followers redirect to the leader)     GET /entries?from=N   read
 //   GET  /ready /live /status /metrics       POST or GET /drain   stop taking writes, become unready
-//   POST /pause /resume  a follower appends nothing in between, to try out lag
+//   POST /pause /resume  pause replication on a follower, to create lag
 // With LEDGER_HAND_OVER=true, for sets with podManagementPolicy Parallel (ordinal 0 may need a higher one to become ready):
 //   POST /hand-over      {"to": "ledger-store-1"} makes that member the leader of the next term
 import { createServer } from 'node:http';
@@ -29,7 +29,7 @@ try {
 const member = new Member(self, log, { version, maxFormat, port });
 let draining = false;
 
-/** Caught up, and heard from the leader lately: what a client of this member may rely on. */
+/** A follower is ready when it has caught up and has recently heard from the leader. */
 function readiness() {
   const { follower, leaderName } = member;
   if (draining) return 'draining';
@@ -81,12 +81,12 @@ async function append(request, response) {
     return;
   }
   if (draining) return answer(response, 503, { error: 'draining: try again when the leader is back' });
-  if (member.handingOver) return answer(response, 503, { error: 'handing over: try again' });
+  if (member.handingOver) return answer(response, 503, { error: 'switchover in progress: try again' });
   if (data === null) return answer(response, 413, { error: `an entry has at most ${MAX_ENTRY_BYTES} bytes` });
   answer(response, 201, { index: await leader.append(data) });
 }
 
-/** For Prometheus: how far this member is, and how far behind the leader. */
+/** Prometheus metrics: this member's position and lag. */
 function metrics() {
   const { role, lag, lastIndex } = status();
   return [
@@ -146,7 +146,7 @@ const routes = {
     response.end(metrics());
   },
   'POST /drain': drain,
-  // For hooks that can only get.
+  // For httpGet lifecycle hooks.
   'GET /drain': drain,
 };
 
@@ -171,7 +171,7 @@ async function stop(signal) {
 process.on('SIGTERM', () => stop('SIGTERM'));
 process.on('SIGINT', () => stop('SIGINT'));
 
-// With an address of the machine's own loopback range, other members have the same port on other addresses of it.
+// In loopback mode, the other members use the same port on other loopback addresses.
 server.listen(port, self.address.startsWith('127.') ? self.address : undefined, () => {
   member.takeRole();
   if (handsOver) member.keepComparingViews();

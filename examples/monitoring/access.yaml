@@ -1,4 +1,4 @@
-# Who Prometheus is, and what it may read: the pages of the API server, of nodes and of pods.
+# The ServiceAccount for Prometheus, with permission to read the metrics of the API server, nodes and pods.
 apiVersion: v1
 kind: Namespace
 metadata:

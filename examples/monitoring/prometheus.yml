@@ -1,4 +1,4 @@
-# All targets are reached through the API server: nothing else has to be open.
+# All targets are reached through the API server: no other port has to be open.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -14,7 +14,7 @@ scrape_configs:
     static_configs:
       - targets: ["127.0.0.1:6443"]
 
-  # What kube-state-metrics would say, under its names.
+  # Object state, with the metric names of kube-state-metrics.
   - job_name: objects
     metrics_path: /metrics/objects
     honor_labels: true

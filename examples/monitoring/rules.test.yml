@@ -1,4 +1,4 @@
-# promtool test rules rules.test.yml: each rule fires on the fault it names, and falls silent after it.
+# promtool test rules rules.test.yml: each rule fires on the fault it names, and resolves afterwards.
 rule_files: [rules.yml]
 evaluation_interval: 1m
 tests:
@@ -39,7 +39,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, namespace: n, pod: db-0, container: db }
             exp_annotations:
-              summary: db of member n/db-0 was started again
+              summary: db of member n/db-0 restarted
               description: kubectl -n n logs db-0 -c db --previous
       - { eval_time: 14m, alertname: MemberRestarted, exp_alerts: [] }
       - eval_time: 6m

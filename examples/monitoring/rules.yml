@@ -17,7 +17,7 @@ groups:
           summary: "Claim {{ $labels.namespace }}/{{ $labels.persistentvolumeclaim }} has no volume"
           description: "perdure why pvc/{{ $labels.persistentvolumeclaim }} -n {{ $labels.namespace }}"
 
-      # By what is available: a volume without a size of its own shares the room of its file system.
+      # Based on available bytes, because a volume without an enforced size shares its file system.
       - alert: VolumeFilling
         expr: 1 - kubelet_volume_stats_available_bytes / kubelet_volume_stats_capacity_bytes > 0.8
         for: 1m
@@ -31,7 +31,7 @@ groups:
           and on (namespace, pod) kube_pod_owner{owner_kind="StatefulSet"}
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.container }} of member {{ $labels.namespace }}/{{ $labels.pod }} was started again"
+          summary: "{{ $labels.container }} of member {{ $labels.namespace }}/{{ $labels.pod }} restarted"
           description: "kubectl -n {{ $labels.namespace }} logs {{ $labels.pod }} -c {{ $labels.container }} --previous"
 
       - record: member:ledger_store_last_index
@@ -40,7 +40,7 @@ groups:
           max by (namespace, pod, owner_name) (kube_pod_owner{owner_kind="StatefulSet"})
 
       # A member that is cut off from its leader does not know that it is behind. So the last part counts the entries
-      # it lacks of those that its set had a while ago (not now: members are scraped at different moments).
+      # that it is missing from its StatefulSet's earlier position (earlier, because members are scraped at different times).
       - alert: ReplicationLag
         expr: >-
           pg_replication_lag_seconds > 30

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Prometheus beside Perdure, on http://127.0.0.1:9090: gives it an account and its token, then stays until Ctrl-C.
-# Needs kubectl pointed at the cluster, and prometheus. What follows goes to prometheus.
+# Creates a ServiceAccount and token, then runs Prometheus in the foreground on http://127.0.0.1:9090.
+# Needs kubectl pointed at the cluster, and prometheus. Arguments are passed to prometheus.
 set -eu
 cd "$(dirname "$0")"
 kubectl apply -f access.yaml

@@ -1,34 +1,34 @@
-// An operator with a timer of its own: it gives up nodes that stay silent, so that their members start elsewhere, and takes them
-// back when they answer. Run by itself it works on the cluster of $KUBECONFIG.
+// A timer-driven operator. It taints unreachable nodes as out of service, so that their pods start elsewhere, and removes the
+// taint when they recover. When run as a script, it uses $KUBECONFIG.
 import { readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 
 const NODES = { group: '', version: 'v1', resource: 'nodes' };
 const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 
-/** Looks every second; a node that is silent the second time is given up. Returns the function that ends it. */
+/** Polls every second, and taints a node that is not Ready twice in a row. Returns a function that stops it. */
 export function failover(client) {
-  const silent = new Set();
-  const look = async () => {
+  const unready = new Set();
+  const poll = async () => {
     const { items } = await client.list(NODES);
     for (const { metadata, spec, status } of items) {
       const { name } = metadata;
       const taints = spec.taints ?? [];
-      const answers = status.conditions.some(({ type, status: is }) => type === 'Ready' && is === 'True');
-      const givenUp = taints.some(({ key }) => key === OUT_OF_SERVICE);
-      if (!answers && silent.has(name) && !givenUp) {
+      const isReady = status.conditions.some(({ type, status: is }) => type === 'Ready' && is === 'True');
+      const tainted = taints.some(({ key }) => key === OUT_OF_SERVICE);
+      if (!isReady && unready.has(name) && !tainted) {
         const taint = { key: OUT_OF_SERVICE, value: 'nodeshutdown', effect: 'NoExecute' };
         await client.patch(NODES, name, 'merge', { spec: { taints: [...taints, taint] } });
-      } else if (answers && givenUp) {
+      } else if (isReady && tainted) {
         await client.patch(NODES, name, 'merge', {
           spec: { taints: taints.filter(({ key }) => key !== OUT_OF_SERVICE) },
         });
       }
-      if (answers) silent.delete(name);
-      else silent.add(name);
+      if (isReady) unready.delete(name);
+      else unready.add(name);
     }
   };
-  const timer = setInterval(() => look().catch((error) => console.error(error.message)), 1000);
+  const timer = setInterval(() => poll().catch((error) => console.error(error.message)), 1000);
   return () => clearInterval(timer);
 }
 

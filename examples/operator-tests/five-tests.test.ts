@@ -1,4 +1,4 @@
-// The five tests an operator's author writes first. In your project import from 'perdure/testing'.
+// Five tests to start with. In your project, import from 'perdure/testing'.
 import { afterEach, expect, it } from 'vitest';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 
@@ -37,7 +37,7 @@ const ready = (replicas: number) => cluster.waitFor(SETS, 'ledger', (set) => set
 const podNames = async () => (await cluster.client.list(PODS)).items.map(({ metadata }) => metadata.name);
 const uidOf = async (name: string) => (await cluster.client.get(PODS, name)).metadata.uid;
 
-it('1. comes up in order, each member with a claim of its own', async () => {
+it('1. members start in order, each with its own claim', async () => {
   cluster = await startCluster({ nodes: 3 });
   await cluster.apply(ledger('ledger:1'));
   await ready(3);
@@ -50,7 +50,7 @@ it('1. comes up in order, each member with a claim of its own', async () => {
   ]);
 });
 
-it('2. a rollout stops at a member that does not get ready, and the others keep serving', async () => {
+it('2. a rollout stops at a member that does not become Ready, and the others keep serving', async () => {
   cluster = await startCluster({ nodes: 3 });
   await cluster.apply(ledger('ledger:1'));
   await ready(3);
@@ -64,13 +64,13 @@ it('2. a rollout stops at a member that does not get ready, and the others keep 
   await cluster.waitFor(SETS, 'ledger', ({ status }) => status?.updatedReplicas === 3 && status.readyReplicas === 3);
 });
 
-it('3. a lost machine’s member is not started a second time before the machine answers', async () => {
+it('3. a member on a lost node is not started twice', async () => {
   cluster = await startCluster({ nodes: 3 });
   await cluster.apply(ledger('ledger:1'));
   await ready(3);
   const { spec, metadata } = await cluster.client.get(PODS, 'ledger-1');
   cluster.node(spec.nodeName).crash();
-  // Given up after five minutes, but the member may still be running for all anybody knows: it stays Terminating.
+  // The pod is evicted after five minutes, but it could still be running, so it stays Terminating.
   await cluster.advance(10 * 60_000);
   const lost = await cluster.client.get(PODS, 'ledger-1');
   expect(lost.metadata.uid).toBe(metadata.uid);
@@ -83,7 +83,7 @@ it('3. a lost machine’s member is not started a second time before the machine
   );
 });
 
-it('4. scaling down and up again finds the same claim', async () => {
+it('4. scaling down and up again reuses the same claim', async () => {
   cluster = await startCluster();
   await cluster.apply(ledger('ledger:1'));
   await ready(3);
@@ -96,15 +96,15 @@ it('4. scaling down and up again finds the same claim', async () => {
   expect([after.metadata.uid, after.spec.volumeName]).toEqual([before.metadata.uid, before.spec.volumeName]);
 });
 
-it('5. restarts of the control plane and a cut network change nothing for running members', async () => {
+it('5. control plane restarts and partitions do not affect running members', async () => {
   cluster = await startCluster({ nodes: 3 });
   await cluster.apply(ledger('ledger:1'));
   await ready(3);
   const before = await Promise.all(['ledger-0', 'ledger-1', 'ledger-2'].map(uidOf));
-  const mend = cluster.controlPlane.partition();
+  const heal = cluster.controlPlane.partition();
   cluster.controlPlane.restartServer();
   await cluster.advance(30_000);
-  mend();
+  heal();
   cluster.controlPlane.restartControllers();
   await cluster.advance(5 * 60_000);
   expect(await Promise.all(['ledger-0', 'ledger-1', 'ledger-2'].map(uidOf))).toEqual(before);

@@ -1,5 +1,5 @@
-// An operator beside the test, in this process or in one of its own, whatever language that is written in, against a lost node.
-// In your project import from 'perdure/testing'.
+// Tests an operator against a lost node, in the test's process and as a child process, which could be in any language.
+// In your project, import from 'perdure/testing'.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -27,7 +27,7 @@ let cluster: TestCluster;
 let folder: string;
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'operator-test-'));
-  // Time passes by itself: a minute in a second while nobody is busy with the API.
+  // While all clients are idle, a minute passes in a second.
   cluster = await startCluster({ nodes: 3, clock: 'fast', listen: true });
   await cluster.apply(QUEUE);
   await cluster.waitFor(SETS, 'queue', ({ status }) => status.readyReplicas === 2);
@@ -52,7 +52,7 @@ async function losesANode(): Promise<void> {
   await cluster.waitFor(resources.NODES, node.name, ({ spec }) => (spec.taints ?? []).length === 0);
 }
 
-it('in this process, with timers of its own', async () => {
+it('in-process', async () => {
   const end = failover(cluster.client);
   try {
     await losesANode();
@@ -62,7 +62,7 @@ it('in this process, with timers of its own', async () => {
 });
 
 const built = existsSync(join(import.meta.dirname, '..', '..', 'dist', 'client.js'));
-it.skipIf(!built)('as a program of its own', async () => {
+it.skipIf(!built)('as a child process', async () => {
   const kubeconfig = join(folder, 'kubeconfig');
   writeFileSync(kubeconfig, cluster.kubeconfig!);
   const operator: ChildProcess = spawn(process.execPath, [join(import.meta.dirname, 'failover.mjs')], {

@@ -1,4 +1,4 @@
-# In a checkout: npm ci && npm pack --pack-destination examples/operator && docker build examples/operator
+# In a copy of this directory: npm pack "$(npm root -g)/perdure" && docker build .
 FROM node:22-slim
 COPY perdure-*.tgz /tmp/
 RUN npm install --global /tmp/perdure-*.tgz && npm cache clean --force

@@ -1,5 +1,5 @@
-# A backup of sts/pg every night, its log every five minutes, and every Sunday a restore of both that reads the data.
-# Any moment of the last 13 days can be restored. The log follows a backup, so take the first one at once:
+# Backs up sts/pg every night and its WAL every five minutes. Tests a restore of both every Sunday.
+# You can restore to any point in the last 13 days. WAL backups need a full backup, so take the first one now:
 #   kubectl create job --from=cronjob/backup first
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -29,8 +29,8 @@ spec:
           containers:
             - name: perdure
               image: example/perdure
-              # A store that outlives the cluster: s3://BUCKET/PREFIX here and below, with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and
-              # AWS_REGION or AWS_ENDPOINT_URL by envFrom. Then no volume is needed.
+              # To survive the loss of the cluster, use s3://BUCKET/PREFIX here and below. Set AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and
+              # AWS_REGION or AWS_ENDPOINT_URL with envFrom. No volume is needed then.
               command: [perdure, backup, sts/pg, /backups, --with-secrets, --keep, "14"]
               volumeMounts: [{ name: store, mountPath: /backups }]
               securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
@@ -86,14 +86,14 @@ spec:
               volumeMounts: [{ name: store, mountPath: /backups }]
               securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
 ---
-# The class of the members retains its volumes; those of tests are to go.
+# The members' StorageClass retains its volumes. Volumes of restore tests must be deleted.
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata: { name: patroni-scratch }
 provisioner: perdure.dev/local
 volumeBindingMode: WaitForFirstConsumer
 ---
-# Set aside for tests: these overwrite and delete what is in it.
+# Reserved for restore tests, which overwrite and delete its contents.
 apiVersion: v1
 kind: Namespace
 metadata: { name: restore-tests, labels: { perdure.dev/restore-test: "true" } }
@@ -141,7 +141,7 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get]
-  # A test can give the set only rights that stand here.
+  # A restore test can grant the StatefulSet only the permissions listed here.
   - apiGroups: [""]
     resources: [configmaps, endpoints, persistentvolumeclaims, pods, secrets, serviceaccounts, services]
     verbs: [get, list, watch, create, update, patch, delete]

@@ -1,7 +1,7 @@
 # PostgreSQL under Patroni, which elects the primary and keeps its state in ConfigMaps of this namespace. A commit is
-# answered once a second member has it. README.md says how to run, update, back up and restore it.
+# acknowledged once a second member has it. README.md explains how to run, update, back up and restore it.
 #
-# On another Kubernetes: a class of this name with your provisioner.
+# On another cluster, create a StorageClass with this name and your provisioner.
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata: { name: patroni }
@@ -27,23 +27,23 @@ data:
     kubernetes:
       labels: { app.kubernetes.io/name: patroni }
       scope_label: app.kubernetes.io/instance
-      # What Patroni 3 calls the leader anyway; Patroni 4 would say "primary".
+      # The default in Patroni 3. Patroni 4 defaults to "primary".
       leader_label_value: master
     bootstrap:
       initdb: [data-checksums, { encoding: UTF8 }]
-      # Read once. Later: patronictl edit-config.
+      # Read only at bootstrap. Use patronictl edit-config afterwards.
       dcs:
         ttl: 30
         loop_wait: 5
         retry_timeout: 10
         synchronous_mode: true
         synchronous_mode_strict: true
-        # The primary stays while it reaches all members, also when the API server is away.
+        # The primary keeps its role while it can reach all members, even if the API server is down.
         failsafe_mode: true
         postgresql:
           use_pg_rewind: true
           parameters:
-            # Every member keeps this much log for "perdure backup --log"; a member that is away holds back no more than 2GB.
+            # Every member keeps this much WAL for "perdure backup --log". The slot of a stopped member retains at most 2GB.
             wal_keep_size: 1GB
             max_slot_wal_keep_size: 2GB
     postgresql:
@@ -117,7 +117,7 @@ metadata: { name: pg }
 spec:
   serviceName: pg
   replicas: 3
-  # After all were down, the only member that may lead can be any of them.
+  # After a full outage, the only eligible leader can have any ordinal.
   podManagementPolicy: Parallel
   selector:
     matchLabels: &labels { app.kubernetes.io/name: patroni, app.kubernetes.io/instance: pg }
@@ -127,7 +127,7 @@ spec:
     spec:
       serviceAccountName: pg
       terminationGracePeriodSeconds: 120
-      # One member a zone; a zone that is drained or lost does not count.
+      # One member per zone; a zone that is drained or lost does not count.
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
@@ -170,7 +170,7 @@ spec:
             httpGet: { port: patroni, path: /readiness }
             periodSeconds: 2
             timeoutSeconds: 5
-          # Both ask whether Patroni's own loop runs, so a long recovery of PostgreSQL is not cut short.
+          # Both probes check only Patroni's main loop, so a long recovery of PostgreSQL is not cut short.
           startupProbe:
             httpGet: { port: patroni, path: /liveness }
             periodSeconds: 2
@@ -195,7 +195,7 @@ spec:
         storageClassName: patroni
         resources: { requests: { storage: 10Gi } }
 ---
-# Patroni's API asks for no password, so of all pods only the members reach it. Where your network plugin filters what
+# Patroni's API has no password, so only the members may reach it. If your network plugin filters what
 # the API server sends to pods, add its addresses to the second rule.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -1,8 +1,8 @@
-# Three PostgreSQL: ordinal 0 is the primary, the others copy it once and then follow its write-ahead log. A commit is
-# answered when one of them has it too. README.md says how to run it, drain its nodes, and what happens when one dies.
+# Three PostgreSQL members. Ordinal 0 is the primary; the replicas clone it once and then stream its WAL. A commit is
+# acknowledged when one replica has it too. README.md explains how to run it, drain its nodes and test node failures.
 #
-# Volumes that any node can use, so that a member runs on elsewhere with its data when its node is drained or lost. On
-# another Kubernetes: a class of that name whose volumes are not tied to a node (network storage).
+# Any node can use these volumes, so a member keeps its data when its node is drained or lost. On another cluster,
+# create a StorageClass with this name for network storage.
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:
@@ -26,7 +26,7 @@ kind: ConfigMap
 metadata:
   name: postgres-scripts
 data:
-  # Runs once, on the primary, when its data directory is made.
+  # Runs once, on the primary, when its data directory is initialised.
   replication.sh: |
     #!/bin/bash
     set -euo pipefail
@@ -43,8 +43,8 @@ data:
     export PGPASSWORD="$REPLICATION_PASSWORD"
     until pg_isready --quiet --host="$PRIMARY"; do echo "waiting for $PRIMARY"; sleep 1; done
     rm -rf "$PGDATA.copy"
-    # How it connects is written down with the copy. A primary whose node died does not even refuse a connection: within
-    # seconds it is given up, and the name asked for again.
+    # These settings are saved with the clone. A dead node does not refuse connections, so time out within seconds
+    # and resolve the name again.
     how="host=$PRIMARY user=replicator tcp_user_timeout=3000"
     pg_basebackup --dbname="$how" --pgdata="$PGDATA.copy" --wal-method=stream --write-recovery-conf
     chmod 0700 "$PGDATA.copy"
@@ -90,7 +90,7 @@ spec:
         app.kubernetes.io/name: postgres
     spec:
       terminationGracePeriodSeconds: 60
-      # One member a zone and a node where that can be had; two together for as long as one of them is drained.
+      # Prefer one member per zone and node, but allow two together while a node is drained.
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
@@ -100,8 +100,8 @@ spec:
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: *members
-      # Deleted 10 s after their node is known to be silent (300 s when left out). They run elsewhere once it is sure that
-      # they no longer run there, and not before.
+      # Evict pods 10 s after their node becomes unreachable (default: 300 s). They are replaced only once they are
+      # confirmed to have stopped.
       tolerations:
         - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: &lost 10 }
         - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: *lost }

@@ -1,5 +1,5 @@
-# Five Redis, each with a Sentinel beside it, operated by a DataPolicy (docs/data-policies.md). Sentinel does the failover; clients ask
-# it who leads, or use the Service redis-leader. Apply ../data-policy/definition.yaml first.
+# Five Redis members with Sentinel sidecars and a DataPolicy (docs/data-policies.md). Sentinel handles failover. Clients query
+# it for the leader, or use the Service redis-leader. On another cluster, install the operator first.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -12,7 +12,7 @@ kind: ConfigMap
 metadata:
   name: redis-scripts
 data:
-  # Who leads: as the Sentinels that run say, else as our own knew last, else the first member. The newest epoch counts.
+  # Finds the leader: from the running Sentinels, else from our saved Sentinel state, else the first member. The newest epoch wins.
   leader.sh: |
     self=$POD_NAME.redis
     claims() {
@@ -40,13 +40,13 @@ data:
     min-replicas-to-write 1
     EOF
     [ "$leader" = "$self" ] || echo "replicaof $leader 6379" >> /data/redis.conf
-    # Restored from a backup. With its log turned on Redis would pass over the dump, and start empty.
+    # Restored from a backup. With the append-only file enabled, Redis would ignore the dump and start empty.
     if [ -e /data/dump.rdb ] && [ ! -e /data/appendonlydir/appendonly.aof.manifest ]; then
       echo 'appendonly no' >> /data/redis.conf
       (until [ "$(redis-cli PING 2>&1)" = PONG ]; do sleep 1; done; redis-cli CONFIG SET appendonly yes) &
     fi
     exec redis-server /data/redis.conf
-  # A Sentinel keeps its id, its votes and its peers in this file: it is written once.
+  # A Sentinel keeps its id, its votes and its peers in this file, so we write it only once.
   sentinel.sh: |
     . /scripts/leader.sh
     [ -s /data/sentinel.conf ] || cat > /data/sentinel.conf <<EOF
@@ -92,7 +92,7 @@ metadata:
 spec:
   serviceName: redis
   replicas: 5
-  # After a stop of all, the leader may have any ordinal.
+  # After a full outage, the leader may have any ordinal.
   podManagementPolicy: Parallel
   selector:
     matchLabels:

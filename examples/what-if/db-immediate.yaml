@@ -1,4 +1,4 @@
-# Volumes are made before anyone knows where the pods will run, each in one zone: their members cannot leave it.
+# Volumes are provisioned before the pods are scheduled. Each member is then tied to its volume's zone.
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:

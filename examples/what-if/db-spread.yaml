@@ -1,4 +1,4 @@
-# Volumes are made where the pods are put, and the pods are spread over the zones: a zone takes one member with it.
+# Volumes follow the pods, and the pods are spread over the zones, so losing a zone costs one member.
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 metadata:

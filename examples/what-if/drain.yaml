@@ -1,4 +1,4 @@
-# As "kubectl drain": evictions, again and again, until the node is empty or ten minutes are over.
+# Like "kubectl drain": retries evictions until the node is empty, for up to ten minutes.
 name: a drain that a budget stops
 steps:
   - drain: node-1

@@ -1,4 +1,4 @@
-# A zone goes dark for good: its machines are gone, and the cloud takes their Nodes away.
+# A zone is lost permanently, and the cloud provider deletes its Nodes.
 name: zone a is lost
 steps:
   - lose-zone: { zone: a, nodes: deleted }

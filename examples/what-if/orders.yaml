@@ -1,4 +1,4 @@
-# PostgreSQL under Patroni with a DataPolicy, cut down to what `perdure simulate` reads. One that runs is in ../patroni.
+# PostgreSQL under Patroni with a DataPolicy, reduced to what `perdure simulate` reads. A runnable version is in ../patroni.
 apiVersion: perdure.dev/v1alpha1
 kind: DataPolicy
 metadata:

@@ -1,4 +1,4 @@
-# The new image never gets ready at ordinal 2. An undo alone does not help (kubernetes #67250): the broken pod has to go.
+# The new image never becomes Ready at ordinal 2. A rollback alone does not help (kubernetes #67250): the broken pod must be deleted.
 name: a rollout stuck at ordinal 2, undone
 steps:
   - roll: { image: "web:2", never-ready: 2 }

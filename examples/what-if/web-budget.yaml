@@ -1,4 +1,4 @@
-# A budget that leaves no room: every member has to be there at all times.
+# A PodDisruptionBudget that never allows an eviction.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

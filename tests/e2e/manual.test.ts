@@ -23,8 +23,10 @@ import { S3, s3Lacks } from './support/s3.ts';
 const run = promisify(execFile);
 const [kubectl] = kubectls(WANTED).slice(-1);
 
-/** Blocks of shell in the manual, page by page, as a reader would paste them; objects are applied. */
-const snippets = [...readdirSync(join(root, 'docs')).map((name) => `docs/${name}`), 'README.md'].flatMap((page) =>
+const guides = readdirSync(join(root, 'docs')).filter((name) => name.endsWith('.md'));
+
+/** The shell blocks of the guides, as a reader would paste them; objects are applied. tutorials.test.ts runs the tutorials. */
+const snippets = [...guides.map((name) => `docs/${name}`), 'README.md'].flatMap((page) =>
   [...readFileSync(join(root, page), 'utf8').matchAll(/^```(sh|yaml)\n([\s\S]*?)^```/gm)].flatMap(
     ([, language, text = '']) => {
       if (language === 'sh') return { page, text };
@@ -76,6 +78,7 @@ describe.skipIf(kubectl === undefined)('commands of the manual', () => {
   const env = {
     ...{ PATH: `${join(home, 'bin')}:${process.env.PATH}`, HOME: home, NO_COLOR: '1', KUBECONFIG: '' },
     CHECKOUT: root,
+    npm_config_prefix: join(home, 'global'),
   };
   let s3: S3 | undefined;
   const shell = (text: string): Promise<{ stdout: string; stderr: string }> =>
@@ -100,6 +103,8 @@ describe.skipIf(kubectl === undefined)('commands of the manual', () => {
     const layer = tar([{ name: 'app', data: 'a program' }]);
     writeFileSync(join(home, 'image.tar'), saved(['my/app:1'], { layers: [layer] }));
     symlinkSync(join(root, 'examples'), join(home, 'examples'));
+    mkdirSync(join(home, 'global/lib/node_modules'), { recursive: true });
+    symlinkSync(root, join(home, 'global/lib/node_modules/perdure'));
     mkdirSync(join(home, 'manifests'));
     for (const [from, to] of [
       ['web.yaml', 'manifests/web.yaml'],
@@ -135,8 +140,8 @@ describe.skipIf(kubectl === undefined)('commands of the manual', () => {
       // 2: the world that was played ended in trouble, as the manual wants to show.
       .map((line) => (line.startsWith('perdure simulate ') ? `${line} || [ $? = 2 ]` : line));
     await shell(`export KUBECONFIG=~/.local/share/perdure/kubeconfig\n${lines.join('\n')}`);
-    // What is held back by a policy is a matter of its own page.
-    if (text.includes('data-policy'))
+    // A policy must not hold back the commands of later pages.
+    if (text.includes('datapolicy/'))
       await shell('KUBECONFIG=$HOME/.local/share/perdure/kubeconfig kubectl delete datapolicies --all');
     expect(lines.length).toBeGreaterThan(0);
   });

@@ -1,9 +1,9 @@
-// A follower keeps one stream open to the leader and appends what it is sent, in order, durably.
+// A follower keeps one stream open to the leader and durably appends the entries in order.
 import { request } from 'node:http';
 import { createInterface } from 'node:readline';
 
 const RETRY_MS = 500;
-/** A few heartbeats. The address of a pod that is gone does not even refuse a connection. */
+/** A few heartbeats. Connections to a deleted pod time out instead of being refused. */
 const SILENCE_MS = 5000;
 
 export class Follower {
@@ -67,7 +67,7 @@ export class Follower {
     }
   }
 
-  /** While paused it appends nothing, and falls behind. A new stream brings what it missed. */
+  /** While paused it appends nothing, and falls behind. It catches up on a new stream. */
   pause(paused) {
     if (this.paused && !paused) this.stream.destroy();
     this.paused = paused;

@@ -1,4 +1,4 @@
-// Who am I: everything comes from what a StatefulSet promises (host name, its line in /etc/hosts), nothing from flags.
+// A member's identity comes from the host name and /etc/hosts entry that a StatefulSet provides, not from flags.
 import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 

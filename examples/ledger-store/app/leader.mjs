@@ -19,7 +19,7 @@ export class Leader {
     return index;
   }
 
-  /** Attaches a follower's response stream: history first, then what comes. */
+  /** Attaches a follower's response stream: history first, then new entries. */
   replicate(query, response) {
     const ordinal = Number(query.get('ordinal'));
     this.followers.get(ordinal)?.response.end();
@@ -48,12 +48,12 @@ export class Leader {
     this.#send({ leaderIndex: this.log.lastIndex, version: this.version });
     const members = [...this.followers.values()];
     const ready = members.length > 0 && members.every(({ version }) => newer(version, this.version) >= 0);
-    // Lower ordinals are updated later: one of them that is away may be of the old version.
+    // Lower ordinals are updated later: a disconnected one may still run the old version.
     const below = [...this.followers.keys()].filter((ordinal) => ordinal < this.self.ordinal);
     if (ready && below.length === this.self.ordinal && this.log.format < this.maxFormat) this.finalize();
   }
 
-  /** Until here a roll-back to the older version is safe; afterwards it needs a backup. */
+  /** A rollback to the older version is safe before this point, and needs a backup after it. */
   finalize() {
     this.finalizing ??= this.log
       .upgrade(this.maxFormat)

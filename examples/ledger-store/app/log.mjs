@@ -55,7 +55,7 @@ export class Log {
     return join(this.directory, `ledger.v${format}.log`);
   }
 
-  // A torn tail (the process was killed while writing) was never acknowledged: it is cut off.
+  // A torn tail (the process was killed while writing) was never acknowledged, so it is truncated.
   #load() {
     const file = this.#file();
     if (!existsSync(file)) return;

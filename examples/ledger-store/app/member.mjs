@@ -1,4 +1,4 @@
-// Leads or follows, as its view says, and hands over when it is asked to.
+// Acts as leader or follower according to its view, and performs a switchover on request.
 import { setTimeout as pause } from 'node:timers/promises';
 import { Follower } from './follower.mjs';
 import { peer } from './identity.mjs';
@@ -31,7 +31,7 @@ export class Member {
     (this.leader ?? this.follower).start();
   }
 
-  /** With whoever is thought to lead, and with ordinal 0, which every set has: so news reach those that were away. */
+  /** Compares views with the presumed leader and with ordinal 0, which always exists, so that returning members catch up. */
   keepComparingViews() {
     setInterval(() => {
       for (const ordinal of new Set([0, this.view.now.leader])) this.#compareViews(ordinal);
@@ -49,9 +49,10 @@ export class Member {
     return (await fetch(`http://${peer(this.self, ordinal)}:${this.port}/${path}`, { ...options, signal })).json();
   }
 
-  /** Takes no writes until the other has all on its disk, then names it the leader. Throws, and goes on leading, where it has not. */
+  /** Pauses writes until the target has caught up, then makes it the leader. Otherwise throws and stays the leader. */
   async handOver(name) {
-    if (this.leader === null || this.handingOver) throw new Error(`${this.self.name} has nothing to hand over`);
+    if (this.leader === null || this.handingOver)
+      throw new Error(`${this.self.name} is not the leader, or is already switching over`);
     const followers = [...this.leader.followers.keys()];
     const to = followers.find((ordinal) => name === `${this.self.set}-${ordinal}`);
     if (to === undefined) throw new Error(`${name} does not follow ${this.self.name}`);

@@ -1,4 +1,4 @@
-// Who leads, as this member last heard. Nobody is elected: the leader of a term names that of the next, so a newer word is always right.
+// The leader as this member last saw it. There is no election: each leader names its successor, so the newer term always wins.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceFile } from './files.mjs';
@@ -10,7 +10,7 @@ export class View {
     this.now = existsSync(this.file) ? JSON.parse(readFileSync(this.file, 'utf8')) : { term: 1, leader: 0 };
   }
 
-  /** Takes the word of another member where it is newer: on disk first. */
+  /** Adopts another member's view if it is newer, and persists it first. */
   hear({ term, leader }) {
     if (!Number.isInteger(term) || !Number.isInteger(leader) || term <= this.now.term) return;
     replaceFile(this.file, JSON.stringify({ term, leader }));

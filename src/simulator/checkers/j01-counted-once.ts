@@ -72,6 +72,6 @@ class CountedOnce implements Checker {
 
 export const J1: CheckerDefinition = {
   id: 'J1',
-  title: 'a Job counts no pod and no index twice',
+  title: 'a Job counts no pod or index twice',
   create: (context) => new CountedOnce(context),
 };

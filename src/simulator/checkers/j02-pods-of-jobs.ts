@@ -54,6 +54,6 @@ class PodsOfJobs implements Checker {
 
 export const J2: CheckerDefinition = {
   id: 'J2',
-  title: 'a Job gets pods while it is neither decided nor suspended, no more than parallelism and one for an index',
+  title: 'only an unfinished, unsuspended Job creates pods, within its parallelism and one per index',
   create: (context) => new PodsOfJobs(context),
 };

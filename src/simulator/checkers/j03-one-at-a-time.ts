@@ -38,6 +38,6 @@ class OneAtATime implements Checker {
 
 export const J3: CheckerDefinition = {
   id: 'J3',
-  title: 'a CronJob that forbids Jobs to overlap starts none beside another',
+  title: 'a CronJob with concurrencyPolicy Forbid starts no overlapping Job',
   create: (context) => new OneAtATime(context),
 };

@@ -40,6 +40,6 @@ class JobsAtRest implements Checker {
 
 export const J4: CheckerDefinition = {
   id: 'J4',
-  title: 'at rest a Job is over or works on, its status is true and no pod waits to be counted',
+  title: 'in the steady state, a Job is finished or running, its status is accurate, and no pod is uncounted',
   create: (context) => new JobsAtRest(context),
 };

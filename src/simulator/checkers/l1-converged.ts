@@ -4,7 +4,7 @@ import { described } from './facts.ts';
 
 export const L1: CheckerDefinition = {
   id: 'L1',
-  title: 'once faults have stopped, every set has the members, claims and status it asks for',
+  title: 'after faults stop, every StatefulSet reaches its desired pods, claims and status',
   create(context) {
     return {
       settled() {

@@ -8,7 +8,7 @@ const isBad = (set: KubeObject): boolean => isBadTempered(set.spec.template);
 
 export const L2: CheckerDefinition = {
   id: 'L2',
-  title: 'a good template after a bad one is rolled out: by itself where that is asked for',
+  title: 'a good template rolls out after a bad one, automatically if the StatefulSet opts in',
   create(context) {
     /** Sets that went from a bad template to a good one, by uid. */
     const mended = new Set<string>();

@@ -110,6 +110,6 @@ class Drained implements Checker {
 
 export const L3: CheckerDefinition = {
   id: 'L3',
-  title: 'drains finish when budgets permit; what is to go from nodes that came back is gone',
+  title: 'drains finish when budgets allow; recovered nodes remove their deleted pods',
   create: (context) => new Drained(context),
 };

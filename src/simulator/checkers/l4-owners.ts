@@ -109,6 +109,6 @@ class Owners implements Checker {
 
 export const L4: CheckerDefinition = {
   id: 'L4',
-  title: 'what is owned goes with its last owner; what an owner is told to leave stays',
+  title: 'dependents are deleted with their last owner, unless they are orphaned',
   create: (context) => new Owners(context),
 };

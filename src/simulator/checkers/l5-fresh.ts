@@ -100,6 +100,6 @@ class Fresh implements Checker {
 
 export const L5: CheckerDefinition = {
   id: 'L5',
-  title: 'members after any rollouts and rollbacks are those of a new deployment of their template',
+  title: 'after any rollouts and rollbacks, pods match a fresh deployment of their template',
   create: (context) => new Fresh(context),
 };

@@ -4,7 +4,7 @@ import type { CheckerDefinition } from './checker.ts';
 
 export const L6: CheckerDefinition = {
   id: 'L6',
-  title: 'controllers that start again on a world at rest write nothing',
+  title: 'controllers that restart in a settled cluster write nothing',
   create({ evaluated, violated }) {
     let rests = false;
     return {

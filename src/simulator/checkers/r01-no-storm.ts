@@ -8,7 +8,7 @@ const MOST_IN_A_WINDOW = 60;
 /** Not of the reference, but what its backoffs are for: nobody asks the same again and again without a pause. */
 export const R1: CheckerDefinition = {
   id: 'R1',
-  title: 'no program asks for or fails at the same thing without a pause',
+  title: 'no component repeats a request or a failure without backoff',
   create({ evaluated, violated }) {
     const windows = new Map<string, { sinceMs: number; count: number }>();
     const arrived = new WeakSet<Call>();

@@ -101,6 +101,6 @@ const said = (fact: ContainerFact): string =>
 
 export const S1: CheckerDefinition = {
   id: 'S1',
-  title: 'at most one set of processes for each set and ordinal',
+  title: 'at most one set of processes runs for each StatefulSet ordinal',
   create: (context) => new OneProcess(context),
 };

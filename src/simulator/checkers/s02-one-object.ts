@@ -3,7 +3,7 @@ import { described } from './facts.ts';
 
 export const S2: CheckerDefinition = {
   id: 'S2',
-  title: 'one pod object for each name; its uid changes only after the old one is gone',
+  title: 'each name has one pod object; its UID changes only after the old pod is gone',
   create({ history, evaluated, violated }) {
     const gone = new Set<string>();
     return {

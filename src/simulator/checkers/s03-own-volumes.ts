@@ -182,6 +182,6 @@ class OwnVolumes implements Checker {
 
 export const S3: CheckerDefinition = {
   id: 'S3',
-  title: 'a member mounts its own claims; a single writer’s volume is in one place',
+  title: 'a member mounts its own claims; a single-writer volume is mounted in one place',
   create: (context) => new OwnVolumes(context),
 };

@@ -199,6 +199,6 @@ class DataKept implements Checker {
 
 export const S4: CheckerDefinition = {
   id: 'S4',
-  title: 'no data deleted unless the retention policy or a user says so',
+  title: 'data is deleted only by the retention policy or by a user',
   create: (context) => new DataKept(context),
 };

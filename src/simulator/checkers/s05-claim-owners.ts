@@ -15,7 +15,7 @@ function rest(claim: KubeObject, grows: boolean): unknown {
 
 export const S5: CheckerDefinition = {
   id: 'S5',
-  title: 'a claim with a stale owner is left alone; owners of others are kept',
+  title: 'a claim with a stale owner is left alone; other owner references are preserved',
   create({ history, decisions, evaluated, violated }) {
     return {
       on(entry) {

@@ -15,7 +15,7 @@ function downThoughReady(pod: KubeObject): string | null {
 
 export const S6: CheckerDefinition = {
   id: 'S6',
-  title: 'OrderedReady: a member is made when all lower ones are available',
+  title: 'OrderedReady: a pod is created only when all lower ordinals are available',
   create({ decisions, evaluated, violated }) {
     return {
       on(entry) {

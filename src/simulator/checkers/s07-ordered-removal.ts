@@ -34,7 +34,7 @@ function objection({ set, nowMs }: Decision, pods: ReadonlyMap<string, KubeObjec
 
 export const S7: CheckerDefinition = {
   id: 'S7',
-  title: 'OrderedReady: surplus members go one at a time, highest first, when the others are available',
+  title: 'OrderedReady: surplus pods are deleted one at a time, highest first, while the others are available',
   create({ decisions, evaluated, violated }) {
     return {
       on(entry) {

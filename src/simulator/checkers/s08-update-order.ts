@@ -137,6 +137,6 @@ function isForeign(set: KubeObject, revision: KubeObject): boolean {
 
 export const S8: CheckerDefinition = {
   id: 'S8',
-  title: 'updates go from the highest index down to the partition; below it members come back as they were',
+  title: 'updates go from the highest ordinal down to the partition; pods below it keep their revision',
   create: (context) => new UpdateOrder(context),
 };

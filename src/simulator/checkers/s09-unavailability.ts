@@ -101,7 +101,7 @@ class UpdateBudget implements Checker {
 
 export const S9: CheckerDefinition = {
   id: 'S9',
-  title: 'an update makes no more unavailable than it may; evictions keep to their budgets',
+  title: 'updates respect maxUnavailable; evictions respect PodDisruptionBudgets',
   create(context) {
     const parts = [new UpdateBudget(context), new Evictions(context)];
     return {

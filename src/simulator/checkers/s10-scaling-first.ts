@@ -92,6 +92,6 @@ function unscaled(
 
 export const S10: CheckerDefinition = {
   id: 'S10',
-  title: 'scaling comes before updating; OnDelete never deletes for an update',
+  title: 'scaling precedes updating; OnDelete never deletes a pod for an update',
   create: (context) => new ScalingFirst(context),
 };

@@ -142,6 +142,6 @@ class RevisionHistory implements Checker {
 
 export const S11: CheckerDefinition = {
   id: 'S11',
-  title: 'revisions in use stay, never change, and are numbered in order; the past is as long as wanted',
+  title: 'revisions in use are kept, immutable and numbered in order; history respects its limit',
   create: (context) => new RevisionHistory(context),
 };

@@ -161,6 +161,6 @@ function agrees(counts: Counts, least: Counts, most: Counts, { pass }: Decision)
 
 export const S12: CheckerDefinition = {
   id: 'S12',
-  title: 'status counts the pods that were seen; the observed generation is never ahead and never falls',
+  title: 'status counts the observed pods; observedGeneration is never ahead and never decreases',
   create: (context) => new Status(context),
 };

@@ -53,7 +53,7 @@ class MeantPods {
 
 export const S13: CheckerDefinition = {
   id: 'S13',
-  title: 'the controller deletes only pods it owns, by uid, and never by force',
+  title: 'the controller deletes only pods that it owns, by UID, and never by force',
   create({ history, decisions, evaluated, violated }): Checker {
     const meant = new MeantPods(violated);
     return {

@@ -77,6 +77,6 @@ function adoptingRef(patch: unknown): OwnerReference | undefined {
 
 export const S14: CheckerDefinition = {
   id: 'S14',
-  title: 'adopts only what is nobody’s and stays, for a set that lives; never two controllers',
+  title: 'only orphans that are not being deleted are adopted, by a live StatefulSet; no object has two controllers',
   create: (context) => new Adoption(context),
 };

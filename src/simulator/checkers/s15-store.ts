@@ -174,6 +174,7 @@ const covered = (cache: Cache, then: KubeObject, now: KubeObject): boolean => ca
 
 export const S15: CheckerDefinition = {
   id: 'S15',
-  title: 'revisions rise, acknowledged writes survive, no update is lost; caches hold what the store held',
+  title:
+    'resource versions increase, acknowledged writes survive, no update is lost, and caches match past store states',
   create: (context) => new StoreHolds(context),
 };

@@ -133,6 +133,6 @@ function releases({ call }: CallEntry): boolean {
 
 export const S16: CheckerDefinition = {
   id: 'S16',
-  title: 'objects go without finalizers only, pods when their end is confirmed or forced',
+  title: 'objects are removed only without finalizers, and pods only after confirmed or forced termination',
   create: (context) => new Deletion(context),
 };

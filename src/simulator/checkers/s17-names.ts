@@ -161,6 +161,6 @@ class MemberNames implements Checker {
 
 export const S17: CheckerDefinition = {
   id: 'S17',
-  title: 'names of a headless service are its ready endpoints, or all where those are published',
+  title: 'a headless Service resolves to its Ready endpoints, or to all with publishNotReadyAddresses',
   create: (context) => new MemberNames(context),
 };

@@ -158,6 +158,6 @@ function holds(pod: KubeObject): boolean {
 
 export const V1: CheckerDefinition = {
   id: 'V1',
-  title: 'one node at a time has a volume; mounted is what is attached, and nothing is taken from under a pod',
+  title: 'a volume is attached to one node at a time, is mounted only if attached, and is not detached while in use',
   create: (context) => new Attachments(context),
 };

@@ -148,6 +148,6 @@ function livesOf(history: ObjectHistory, key: string, { metadata }: KubeObject):
 
 export const V2: CheckerDefinition = {
   id: 'V2',
-  title: 'a snapshot is a state of its source after it was asked for; what is restored from it holds just that',
+  title: 'a snapshot captures a state of its source after the request, and restores exactly that state',
   create: (context) => new Snapshots(context),
 };

@@ -67,6 +67,6 @@ class SelfFencing implements Checker {
 
 export const V3: CheckerDefinition = {
   id: 'V3',
-  title: 'a node that fences itself is given up when nothing that writes runs there any more',
+  title: 'pods of a self-fencing node are replaced only after its writers have stopped',
   create: (context) => new SelfFencing(context),
 };

@@ -205,6 +205,6 @@ function requestOf(pod: KubeObject): number {
 
 export const V4: CheckerDefinition = {
   id: 'V4',
-  title: 'pods make room for more important ones only, as few as will do, and those of a spent budget last',
+  title: 'preemption evicts the fewest lower-priority pods, and violates budgets last',
   create: (context) => new Preemption(context),
 };

@@ -64,6 +64,6 @@ class Growth implements Checker {
 
 export const V5: CheckerDefinition = {
   id: 'V5',
-  title: 'a claim has what it says, and in the end what it asks for',
+  title: 'a claim has the capacity that it reports, and eventually the capacity that it requests',
   create: (context) => new Growth(context),
 };

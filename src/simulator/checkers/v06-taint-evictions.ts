@@ -76,6 +76,6 @@ function toleratedMs(pod: KubeObject, key: string): number {
 
 export const V6: CheckerDefinition = {
   id: 'V6',
-  title: 'a pod leaves a node that fell silent after the time it tolerates that',
+  title: 'a pod is evicted from an unreachable node after its toleration expires',
   create: (context) => new TaintEvictions(context),
 };

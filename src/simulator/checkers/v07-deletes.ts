@@ -48,7 +48,7 @@ function carriedOut({ history, evaluated, violated }: CheckerContext, call: Call
 
 export const V7: CheckerDefinition = {
   id: 'V7',
-  title: 'controllers, scheduler and agents delete exactly the objects that they judged',
+  title: 'controllers, the scheduler and agents delete only the objects that they evaluated',
   create(context) {
     const { history, evaluated, violated } = context;
     return {

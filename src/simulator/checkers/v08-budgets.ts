@@ -104,6 +104,6 @@ class Budgets implements Checker {
 
 export const V8: CheckerDefinition = {
   id: 'V8',
-  title: 'the status of a budget is what pods and sets give',
+  title: 'the status of a PodDisruptionBudget matches its pods and workloads',
   create: (context) => new Budgets(context),
 };

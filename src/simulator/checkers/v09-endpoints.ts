@@ -101,6 +101,6 @@ class Endpoints implements Checker {
 
 export const V9: CheckerDefinition = {
   id: 'V9',
-  title: 'behind a Service stand the pods that its selector finds',
+  title: 'the endpoints of a Service are the pods that its selector matches',
   create: (context) => new Endpoints(context),
 };

@@ -5,7 +5,7 @@ const CHOSEN = 'volume.kubernetes.io/selected-node';
 
 export const V10: CheckerDefinition = {
   id: 'V10',
-  title: 'a claim keeps the node it was given until whoever makes its volume gives it back',
+  title: 'a claim keeps its selected node until the provisioner releases it',
   create({ evaluated, violated }) {
     return {
       on(entry) {

@@ -90,6 +90,6 @@ class SurplusClaims implements Checker {
 
 export const V11: CheckerDefinition = {
   id: 'V11',
-  title: 'claims of surplus members go with them where the set wants that; those of members never do',
+  title: 'claims of surplus members follow whenScaled; claims of current members are never deleted',
   create: (context) => new SurplusClaims(context),
 };

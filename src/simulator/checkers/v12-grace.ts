@@ -10,7 +10,7 @@ const AGENT = /^kubelet\/(.+)#\d+$/;
 
 export const V12: CheckerDefinition = {
   id: 'V12',
-  title: 'containers are down when the grace of their pod is over, however often it was shortened',
+  title: 'containers have stopped when their grace period ends, even if it was shortened',
   create({ history, clock, evaluated, violated }) {
     let wellFromMs = Number.POSITIVE_INFINITY;
     /** The agent of each node, and when it was first heard of. */

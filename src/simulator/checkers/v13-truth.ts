@@ -99,6 +99,6 @@ class Truth implements Checker {
 
 export const V13: CheckerDefinition = {
   id: 'V13',
-  title: 'at rest the API says of machines, containers and storage what they are',
+  title: 'in the steady state, the API matches the real state of nodes, containers and storage',
   create: (context) => new Truth(context),
 };

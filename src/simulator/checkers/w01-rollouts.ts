@@ -76,6 +76,6 @@ class Rollouts implements Checker {
 
 export const W1: CheckerDefinition = {
   id: 'W1',
-  title: 'a rolling Deployment gives up no available pod that it needs',
+  title: 'a rolling Deployment deletes no available pod that it needs',
   create: (context) => new Rollouts(context),
 };

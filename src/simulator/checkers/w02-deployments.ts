@@ -38,7 +38,7 @@ function shortcomings({ history }: CheckerContext, deployment: KubeObject): stri
 
 export const W2: CheckerDefinition = {
   id: 'W2',
-  title: 'at rest one ReplicaSet holds all replicas of a Deployment',
+  title: 'in the steady state, one ReplicaSet holds all replicas of a Deployment',
   create: (context) => ({
     settled() {
       for (const deployment of context.history.all('apps/deployments').values()) {

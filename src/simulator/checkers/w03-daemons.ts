@@ -52,7 +52,7 @@ function shortcomings({ history }: CheckerContext, set: KubeObject): string[] {
 
 export const W3: CheckerDefinition = {
   id: 'W3',
-  title: 'at rest a DaemonSet has one pod on each node that fits, and none elsewhere',
+  title: 'in the steady state, a DaemonSet has one pod on each eligible node and none elsewhere',
   create: (context) => ({
     settled() {
       for (const set of context.history.all('apps/daemonsets').values()) {

@@ -23,7 +23,7 @@ function shortcomings({ history }: CheckerContext, set: KubeObject): string[] {
 
 export const W4: CheckerDefinition = {
   id: 'W4',
-  title: 'at rest a ReplicaSet or ReplicationController has the pods it wants, and says so',
+  title: 'in the steady state, a ReplicaSet or ReplicationController has and reports its desired pods',
   create: (context) => ({
     settled() {
       for (const set of REPLICATED.flatMap((resource) => [...context.history.all(resource).values()])) {

@@ -81,6 +81,6 @@ class Removals implements Checker {
 
 export const W5: CheckerDefinition = {
   id: 'W5',
-  title: 'a ReplicaSet or ReplicationController deletes what it has too many of and no more, ready pods last',
+  title: 'a ReplicaSet or ReplicationController deletes only surplus pods, Ready pods last',
   create: (context) => new Removals(context),
 };

@@ -29,7 +29,7 @@ function wantedOf({ history }: CheckerContext, autoscaler: KubeObject, workload:
 
 export const W6: CheckerDefinition = {
   id: 'W6',
-  title: 'at rest an autoscaled workload has the replicas that its load asks for, within its bounds',
+  title: 'in the steady state, an autoscaled workload has the replicas that its load requires, within its bounds',
   create: (context) => ({
     settled() {
       const { history, evaluated, violated } = context;

@@ -47,7 +47,7 @@ export interface ModelReport {
 
 /**
  * The decision of the StatefulSet controller, explored exhaustively over small worlds against the predicates in invariants/
- * (docs/simulator.md). Deterministic; takes about half a minute in full.
+ * (docs/fault-testing.md). Deterministic; takes about half a minute in full.
  */
 export function exploreModel(options: ModelOptions = {}): ModelReport {
   const { decisions = DECISIONS, starts = STARTS, walkStride = 1 } = options;

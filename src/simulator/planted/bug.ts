@@ -11,7 +11,7 @@ export interface PlantedBug {
   /** Code that stands exactly once in the file, however it is broken into lines; what is around the part that changes makes it so. */
   readonly search: string;
   readonly replace: string;
-  /** Invariant (docs/simulator.md) that should break; others may break first. */
+  /** Invariant (docs/fault-testing.md) that should break; others may break first. */
   readonly breaks: string;
   /** What it takes to see it. */
   readonly note: string;

@@ -6,8 +6,7 @@ const ROLE = 'perdure.dev/role';
 
 export const D4: CheckerDefinition = {
   id: 'D4',
-  title:
-    'a leader that lives is asked to hand over, to a member that has what it has; nobody is made one after a failure',
+  title: 'a live leader is switched over only to a caught-up member; the policy never promotes after a failure',
   create({ world, clock, evaluated, violated }) {
     const { database } = world;
     if (!database) return {};
@@ -27,7 +26,7 @@ export const D4: CheckerDefinition = {
 
 export const D5: CheckerDefinition = {
   id: 'D5',
-  title: 'at most one pod has the label of the leader, and none of an older term gets it back',
+  title: 'at most one pod has the leader label, and a member in an older term never regains it',
   create({ world, history, evaluated, violated }) {
     const { database } = world;
     if (!database) return {};

@@ -7,7 +7,7 @@ const MINUTE_MS = 60_000;
 
 export const D6: CheckerDefinition = {
   id: 'D6',
-  title: 'no program is started on data of a format that it may not read',
+  title: 'no image is started on a data format that it may be unable to read',
   create(context) {
     const { database } = context.world;
     if (!database?.dialect.tellsFormat) return {};
@@ -24,7 +24,7 @@ export const D6: CheckerDefinition = {
 
 export const D7: CheckerDefinition = {
   id: 'D7',
-  title: 'a member that is broken can always be replaced by one that reads the data',
+  title: 'a broken member can always be replaced with an image that reads its data',
   create(context) {
     const { database } = context.world;
     if (!database) return {};
@@ -59,7 +59,7 @@ export const D7: CheckerDefinition = {
 
 export const D8: CheckerDefinition = {
   id: 'D8',
-  title: 'what a policy holds back has a reason and a way out',
+  title: 'every hold has a reason and a fix',
   create({ world, evaluated, violated }) {
     if (!world.database) return {};
     return {
@@ -77,7 +77,7 @@ export const D8: CheckerDefinition = {
 
 export const D9: CheckerDefinition = {
   id: 'D9',
-  title: 'once the facts are good all members are up to date, with their policy or without it',
+  title: 'once the members are healthy, all of them are updated, with or without their policy',
   create({ world, history, evaluated, violated }) {
     if (!world.database) return {};
     return {

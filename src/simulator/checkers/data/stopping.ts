@@ -25,7 +25,7 @@ const whenStopped = (
 
 export const D1 = whenStopped(
   'D1',
-  'no member is stopped that holds the only copy of data, or without which the others have no majority',
+  'no member is stopped that holds the only copy of data or is needed for a majority',
   ({ clock }) =>
     ({ name, leaves, forgotten }, { database, policy }) => {
       const since = forgotten ? undefined : database.neededSinceMs(name);
@@ -39,7 +39,7 @@ export const D1 = whenStopped(
 
 export const D2 = whenStopped(
   'D2',
-  'one member at a time is away by somebody’s will, with a permit that was stored before',
+  'only one member is voluntarily disrupted at a time, and its permit is stored first',
   ({ clock }) => {
     /** When each of them was stopped. */
     const away = new Map<string, number>();
@@ -56,7 +56,7 @@ export const D2 = whenStopped(
 
 export const D3 = whenStopped(
   'D3',
-  'who leaves for good neither leads nor votes any more',
+  'a member that is scaled away is neither the leader nor a voter',
   ({ clock }) =>
     ({ name, leaves }, { database }) => {
       if (!leaves) return null;

@@ -28,7 +28,7 @@ function endOf(pod: KubeObject): number {
 /** Opt-in ordinal-backoff: a member that failed after failures stays until its time has come. */
 export const BACKOFF: CheckerDefinition = {
   id: 'O3',
-  title: 'a member that fails again is not made anew before its backoff is over',
+  title: 'a member that fails repeatedly is not recreated before its backoff ends',
   create({ history, decisions, evaluated, violated }): Checker {
     return {
       on(entry) {

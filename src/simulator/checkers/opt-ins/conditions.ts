@@ -76,6 +76,6 @@ class ConditionsHold implements Checker {
 
 export const CONDITIONS: CheckerDefinition = {
   id: 'O2',
-  title: 'conditions agree with the counters, and their times change with their statuses only',
+  title: 'conditions agree with the counters, and their transition times change only with their status',
   create: (context) => new ConditionsHold(context),
 };

@@ -18,7 +18,7 @@ function sizesOf(set: KubeObject): ReadonlyMap<string, string> {
 /** Opt-in claim-template-growth: claims grow from the highest ordinal down, one ordinal after the other, and never shrink. */
 export const GROWTH: CheckerDefinition = {
   id: 'O5',
-  title: 'claims grow one ordinal after the other, highest first, and never shrink',
+  title: 'claims expand one ordinal at a time, highest first, and never shrink',
   create({ history, decisions, evaluated, violated }): Checker {
     return {
       on(entry) {

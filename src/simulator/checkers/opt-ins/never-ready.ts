@@ -15,7 +15,7 @@ import { updateDelete } from '../update-deletes.ts';
 /** Opt-in stuck-rollout: a member that goes while its ordered set waits has never been Ready, and goes alone. */
 export const NEVER_READY: CheckerDefinition = {
   id: 'O1',
-  title: 'an ordered set that waits replaces only members that were never Ready, one at a time',
+  title: 'a blocked OrderedReady StatefulSet replaces only pods that were never Ready, one at a time',
   create({ history, decisions, evaluated, violated }): Checker {
     return {
       on(entry) {

@@ -15,7 +15,7 @@ const OPT_IN_RESERVED = 'perdure.dev/reserved-ordinals';
 /** Opt-in reserved-ordinals: nothing is made there, and in the end nothing is left there. */
 export const RESERVED: CheckerDefinition = {
   id: 'O4',
-  title: 'members are made at ordinals that count only, and none stays at a reserved one',
+  title: 'pods are created only at valid ordinals, and none remains at a reserved ordinal',
   create({ history, decisions, evaluated, violated }): Checker {
     return {
       on(entry) {

@@ -1,0 +1,99 @@
+/** An annotation, label or taint under perdure.dev. */
+export interface PerdureKey {
+  readonly key: `perdure.dev/${string}` | `simulate.perdure.dev/${string}`;
+  readonly type: 'annotation' | 'label' | 'taint' | 'kubeconfig extension';
+  readonly setBy: 'user' | 'Perdure';
+  /** The kind of object that carries it. */
+  readonly on: string;
+  /** Markdown. */
+  readonly value: string;
+  /** Markdown; one sentence. */
+  readonly effect: string;
+  /** The section of the manual, relative to docs/. */
+  readonly see?: string;
+}
+
+type Row = readonly [name: string, on: string, value: string, effect: string, see?: string];
+
+const keys = (
+  domain: 'perdure.dev' | 'simulate.perdure.dev',
+  type: PerdureKey['type'],
+  setBy: PerdureKey['setBy'],
+  rows: readonly Row[],
+): PerdureKey[] =>
+  rows.map(([name, on, value, effect, see]) => ({
+    key: `${domain}/${name}`,
+    type,
+    setBy,
+    on,
+    value,
+    effect,
+    ...(see === undefined ? {} : { see }),
+  }));
+
+/** Every key that Perdure reads or writes. `npm run docs` generates the reference from it, and a test compares it with the source. */
+// biome-ignore format: one row per key
+export const PERDURE_KEYS: readonly PerdureKey[] = [
+  ...keys('perdure.dev', 'annotation', 'user', [
+    ['stuck-rollout', 'StatefulSet', '`replace-never-ready`', 'A rollout replaces pods that never became Ready.', 'opt-ins.md#stuck-rollouts'],
+    ['conditions', 'StatefulSet', '`true`, `false`', 'Adds the conditions Available, Progressing and Blocked.', 'opt-ins.md#conditions'],
+    ['progress-deadline-seconds', 'StatefulSet', 'integer; default 600', 'How long Progressing stays True without progress.', 'opt-ins.md#conditions'],
+    ['max-unavailable-counting', 'StatefulSet', '`corrected`', 'Enables `maxUnavailable`, and does not count broken pods against it.', 'opt-ins.md#maxunavailable'],
+    ['ordinal-backoff', 'StatefulSet', '`10s..5m`', 'Delays recreating a pod that fails repeatedly.', 'opt-ins.md#backoff'],
+    ['reserved-ordinals', 'StatefulSet', '`1,4-6`', 'Skips these ordinals.', 'opt-ins.md#reserved-ordinals'],
+    ['claim-template-growth', 'StatefulSet', '`data=20Gi`', 'Expands the claims of a template, one ordinal at a time.', 'opt-ins.md#claim-template-expansion'],
+    ['data-profile', 'StatefulSet', 'a profile name', 'Selects the profile, regardless of the image name.', 'profiles.md'],
+    ['ignore-checks', 'StatefulSet', 'check IDs, comma-separated', '`perdure check` skips these checks.', 'reference/checks.md'],
+    ['let-go', 'DataPolicy', 'a member name', 'Overrides the policy once for that member.', 'data-policies.md#override-a-hold'],
+    ['volume-expansion', 'StorageClass', '`offline`', 'Claim template expansion restarts pods to resize their file systems.', 'opt-ins.md#claim-template-expansion'],
+    ['failure', 'Node', '`power-off`, `cut-off`', 'Injects a node failure.', 'node-failures.md'],
+    ['shutdown', 'Node', '`30s,10s`', 'Shuts the node down gracefully.', 'pods.md#stopping-the-cluster-or-a-node'],
+    ['self-fencing', 'Node', '`true`', 'The node stops its stateful pods when it cannot renew its Lease.', 'self-fencing.md'],
+    ['fail-closed', 'ValidatingWebhookConfiguration', '`true`', "The operator's webhook fails closed for StatefulSets with a DataPolicy.", 'operator.md#if-no-operator-is-available'],
+  ]),
+  ...keys('perdure.dev', 'label', 'user', [
+    ['restore-test', 'Namespace', '`true`', 'Allows `restore --test-in` to overwrite and delete objects there.', 'restore.md#tests'],
+  ]),
+  ...keys('perdure.dev', 'label', 'Perdure', [
+    ['role', 'Pod', '`leader`, `follower`', "The member's role, for Services to select.", 'data-policies.md#services-by-role'],
+    ['restore-test-of', 'Namespace', 'a StatefulSet name', 'Marks the temporary namespace of a restore test.', 'restore.md#tests'],
+  ]),
+  ...keys('perdure.dev', 'annotation', 'Perdure', [
+    ['partition', 'StatefulSet', 'integer', 'The partition that the DataPolicy set.', 'data-policies.md#how-it-works'],
+    ['ordinal-failures', 'Pod', 'integer', 'Consecutive failures of earlier pods at this ordinal.', 'opt-ins.md#backoff'],
+    ['size-limit', 'PersistentVolume', '`none`, `project-quota`, `file-system`', "How the volume's size is enforced.", 'volumes.md#size-limits'],
+    ['self-fencing', 'Lease', 'seconds', 'How soon after this renewal the fenced pods are guaranteed to have stopped.', 'self-fencing.md#why-it-is-safe'],
+    ['given-up', 'Lease', 'a timestamp', "When the control plane began to replace the node's fenced pods.", 'self-fencing.md#why-it-is-safe'],
+    ['restore', 'restored objects', 'an ID', 'The restore that created the object.', 'restore.md#failure-and-interruption'],
+    ['managed-fields', 'manifests in a backup', 'JSON', "The object's `managedFields` at the source.", 'restore.md#steps'],
+  ]),
+  ...keys('perdure.dev', 'taint', 'Perdure', [
+    ['self-fenced', 'Node', '', 'The node has fenced itself, so its volumes are detached at once.', 'self-fencing.md#timeline'],
+  ]),
+  ...keys('perdure.dev', 'kubeconfig extension', 'Perdure', [
+    ['before', 'the context `perdure`', 'a context name', 'The current context before `up --merge-kubeconfig`.'],
+  ]),
+  ...keys('simulate.perdure.dev', 'annotation', 'user', [
+    ['start-delay', 'Pod', 'duration', 'The time that a container takes to start.'],
+    ['ready-after', 'Pod', 'duration', 'The time from running to Ready.'],
+    ['never-ready', 'Pod', '`true`', 'The container runs, but never becomes Ready.'],
+    ['exit-after', 'Pod', 'duration, `never`', 'The container exits after running this long.'],
+    ['exit-code', 'Pod', 'integer', 'The code with which it exits.'],
+    ['crash-loop', 'Pod', '`true`', 'The container exits with 1 as soon as it starts.'],
+    ['stop-delay', 'Pod', 'duration', 'The time from SIGTERM to exit.'],
+    ['ignore-sigterm', 'Pod', '`true`', 'The container runs until SIGKILL at the end of the grace period.'],
+    ['recovery', 'Pod', 'duration', 'Probes run on their schedule, and none succeeds for this long.'],
+    ['honor-probes', 'Pod', '`true`', 'Probes run on their schedule instead of succeeding at once.'],
+    ['honor-hooks', 'Pod', '`true`', 'A preStop `sleep` takes its time.'],
+    ['liveness-fail-after', 'Pod', 'duration', 'The liveness probe fails from then on.'],
+    ['needs', 'Pod', 'a host name', 'The container exits with 1 if that host is unavailable, unless it is the pod itself.'],
+    ['memory', 'Pod', '`64Mi`', 'Memory usage; above its limit, the container is `OOMKilled`.'],
+    ['cpu', 'Pod', '`300m`', 'CPU usage.'],
+    ['image-error', 'Pod', 'text', 'The image pull fails with this message.'],
+    ['init-duration', 'Pod', 'duration', 'How long each init container runs.'],
+    ['init-exit-code', 'Pod', 'integer', 'The exit code of init containers.'],
+    ['init-crash-loop', 'Pod', '`true`', 'Init containers exit with 1.'],
+    ['memory-available', 'Node', '`50Mi`', 'Free memory, for node-pressure eviction.'],
+    ['disk-available', 'Node', '`100Mi`', 'Free disk space, for node-pressure eviction.'],
+  ]),
+];

@@ -1,0 +1,43 @@
+import { Command } from 'commander';
+import { registerBackup } from './backup.ts';
+import { registerCheck } from './check.ts';
+import { registerCompletion } from './completion.ts';
+import { registerDown } from './down.ts';
+import { registerEnv } from './env.ts';
+import { registerEnvtest } from './envtest.ts';
+import { registerImage } from './image.ts';
+import { registerLogs } from './logs.ts';
+import { registerOperator } from './operator.ts';
+import { registerReset } from './reset.ts';
+import { registerRestore } from './restore.ts';
+import { registerSimulate } from './simulate.ts';
+import { registerStatus } from './status.ts';
+import { registerUp } from './up.ts';
+import { registerWhy } from './why.ts';
+
+const COMMANDS = [
+  registerUp,
+  registerDown,
+  registerReset,
+  registerStatus,
+  registerEnv,
+  registerEnvtest,
+  registerLogs,
+  registerImage,
+  registerWhy,
+  registerCheck,
+  registerSimulate,
+  registerOperator,
+  registerBackup,
+  registerRestore,
+  registerCompletion,
+];
+
+export function createProgram(version: string): Command {
+  const program = new Command('perdure')
+    .description('Run, test and operate stateful workloads: a Kubernetes-compatible control plane in one process')
+    .version(version)
+    .showHelpAfterError('(run the command with --help to see what it takes)');
+  for (const register of COMMANDS) register(program);
+  return program;
+}
