@@ -5,6 +5,7 @@ import { api, list, watch } from './scenarios/api.ts';
 import { backup } from './scenarios/backup.ts';
 import { bringUps, hundred } from './scenarios/bring-up.ts';
 import { coldStart } from './scenarios/cold-start.ts';
+import { envtest } from './scenarios/envtest.ts';
 import { idle } from './scenarios/idle.ts';
 import { idlePolicy } from './scenarios/idle-policy.ts';
 import { imageStarts } from './scenarios/images.ts';
@@ -16,6 +17,7 @@ import { type Server, startPerdure } from './server.ts';
 
 const SCENARIOS: readonly Scenario[] = [
   coldStart,
+  envtest,
   api,
   list,
   watch,

@@ -132,6 +132,23 @@ describe('the manual', () => {
     expect(unknown).toEqual([]);
   });
 
+  it.for([
+    ['point-in-time', 'backups'],
+    ['WAL', 'backups'],
+    ['RPO', 'restore'],
+    ['CRD', 'operator'],
+    ['cgroup', 'pods'],
+    ['rootless', 'rootless'],
+    ['permission', 'authentication'],
+    ['RBAC', 'authentication'],
+    ['switchover', 'data-policies'],
+    ['split brain', 'node-failures'],
+    ['egress', 'network'],
+    ['exit code', 'reference/cli'],
+  ])('answers a search for "%s" with docs/%s.md', ([term, page]) => {
+    expect(read(`docs/${page}.md`).toLowerCase()).toContain(term.toLowerCase());
+  });
+
   it('shows what simulations print', async () => {
     const shown = blocks.filter(({ text }) => text.startsWith('$ perdure simulate '));
     expect(shown.length).toBeGreaterThan(2);

@@ -33,12 +33,14 @@ export class EnvtestPlane {
   readonly clients = authority();
   readonly servers = authority();
   readonly #environment: Readonly<Record<string, string>>;
+  readonly #assets: string;
   port = 0;
   #etcdPort = 0;
   etcd: ChildProcess | null = null;
   apiServer: ChildProcess | null = null;
 
-  constructor(environment: Readonly<Record<string, string>> = {}) {
+  constructor(environment: Readonly<Record<string, string>> = {}, assets = join(root, 'bin', 'envtest')) {
+    this.#assets = assets;
     this.#environment = environment;
     const file = (name: string, text: string): void => writeFileSync(join(this.certificates, name), text);
     const names = ['localhost', HOST];
@@ -54,7 +56,7 @@ export class EnvtestPlane {
 
   async #run(program: string, args: readonly string[], health: string): Promise<ChildProcess> {
     // A group of its own, as envtest does.
-    const child = spawn(join(root, 'bin', 'envtest', program), args, {
+    const child = spawn(join(this.#assets, program), args, {
       detached: true,
       stdio: ['ignore', 'ignore', 'inherit'],
       env: { ...process.env, ...this.#environment },

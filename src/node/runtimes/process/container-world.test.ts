@@ -117,7 +117,7 @@ describe.skipIf(missing.length > 0)('the world of a container', () => {
     expect(await output(script, {}, { spec })).toEqual(['0', '0']);
   });
 
-  it.runIf(root)('has what lies on other file systems of the machine', async () => {
+  it.runIf(root)('sees files on other file systems of the host', async () => {
     // /opt or another directory that a container shows: a mount of ours there, seen by nobody else's.
     const place = mkdtempSync('/opt/perdure-test-');
     try {
@@ -134,7 +134,7 @@ describe.skipIf(missing.length > 0)('the world of a container', () => {
     }
   });
 
-  it('has no password hashes nor host keys of the machine', async () => {
+  it('cannot read password hashes or SSH keys of the host', async () => {
     expect(await output('cat /etc/shadow /etc/gshadow /etc/ssh/ssh_host_*_key 2>/dev/null | wc -c')).toEqual(['0']);
   });
 

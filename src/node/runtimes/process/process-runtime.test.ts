@@ -345,7 +345,7 @@ describe.skipIf(missing.length > 0)('process runtime', () => {
       }));
   });
 
-  it('grants few rights, and no way to more', () =>
+  it('grants few capabilities, and no privilege escalation', () =>
     inWorld(async (world, exit) => {
       const script =
         'grep -E "^(CapBnd|NoNewPrivs):" /proc/self/status; echo 1 2>/dev/null > /proc/sys/vm/laptop_mode || echo locked; ' +
