@@ -17,7 +17,7 @@ it('docs/isolation.md names an existing test for each guarantee', () => {
     .split('\n')
     .filter((line) => line.startsWith('| ') && !line.startsWith('| Subject |'));
   const tests = rows.map((row) =>
-    [...(/<!--(.*)-->/.exec(row)?.[1] ?? '').matchAll(/`([^`]+)`/g)].map((match) => match[1]!),
+    [...(/<!-{2}(.*)-{2}>/.exec(row)?.[1] ?? '').matchAll(/`([^`]+)`/g)].map((match) => match[1]!),
   );
   expect(tests.length).toBeGreaterThan(10);
   expect(tests.filter((names) => names.length === 0)).toEqual([]);
