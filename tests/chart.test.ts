@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
+import { CRDS } from '../src/operations/crds/index.ts';
 import type { KubeObject } from '../src/schema/object.ts';
 import { has } from './e2e/support/kubectl.ts';
 import { root } from './e2e/support/perdure.ts';
@@ -16,13 +17,21 @@ const byName = (all: readonly KubeObject[]) =>
   Object.fromEntries(all.map((each) => [`${each.kind}/${each.metadata.name}`, each]));
 const manifests = objects(read('examples/operator/operator.yaml')).filter(({ kind }) => kind !== 'Namespace');
 
-it('has the definitions of the examples, and the version of the package', () => {
-  for (const kind of KINDS)
-    expect(read(`${CHART}/definitions/${kind}.yaml`)).toBe(read(`examples/${kind}/definition.yaml`));
+it.each([
+  ['examples/data-policy/definition.yaml', ['DataPolicy']],
+  ['examples/data-profile/definition.yaml', ['DataProfile']],
+  ['examples/backups/definitions.yaml', ['Backup', 'Restore']],
+  [`${CHART}/definitions/data-policy.yaml`, ['DataPolicy']],
+  [`${CHART}/definitions/data-profile.yaml`, ['DataProfile']],
+])('%s is current (if not, run "npm run generate:crds")', (path, kinds) => {
+  expect(objects(read(path))).toEqual(CRDS.filter(({ spec }) => kinds.includes(spec.names.kind)));
+});
+
+it('has the version of the package', () => {
   expect(parse(read(`${CHART}/Chart.yaml`)).appVersion).toBe(JSON.parse(read('package.json')).version);
 });
 
-it('grants the rights of the manifests, and is asked about the same', () => {
+it('grants the same permissions and reviews the same requests as the manifests', () => {
   const templates = ['rights', 'webhook'].map((name) => read(`${CHART}/templates/${name}.yaml`)).join('---\n');
   const rules = (all: readonly KubeObject[]) =>
     all.flatMap(({ rules: own, webhooks = [] }) => own ?? webhooks.map((hook) => [hook.rules, hook.matchConditions]));
@@ -36,13 +45,13 @@ describe.skipIf(helm === undefined)('rendered by Helm', () => {
     return objects(execFileSync(helm!, [...words, ...set], { cwd: root, encoding: 'utf8', stdio: 'pipe' }));
   };
 
-  it('is the manifests and the definitions', () => {
+  it('equals the manifests and the CRDs', () => {
     const definitions = KINDS.map((kind) => parse(read(`examples/${kind}/definition.yaml`)));
     for (const { metadata } of definitions) metadata.annotations = { 'helm.sh/resource-policy': 'keep' };
     expect(byName(rendered())).toEqual(byName([...manifests, ...definitions]));
   });
 
-  it('asks members only in the namespaces that are named', () => {
+  it('may query members only in the namespaces that are named', () => {
     const bindings = rendered('namespaces={orders,no}').filter(
       ({ roleRef }) => roleRef?.name === 'perdure-ask-members',
     );

@@ -1,89 +1,183 @@
-# With these, "perdure backup" and "perdure restore" record what they did: kubectl get backups,restores. Creating or deleting
-# a record does nothing to a database or a store.
+# The output of "perdure crds backups restores". Do not edit.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
-metadata: { name: backups.perdure.dev }
+metadata:
+  name: backups.perdure.dev
 spec:
   group: perdure.dev
   scope: Namespaced
-  names: { kind: Backup, plural: backups, singular: backup }
+  names:
+    kind: Backup
+    listKind: BackupList
+    plural: backups
+    singular: backup
   versions:
     - name: v1alpha1
       served: true
       storage: true
       additionalPrinterColumns:
-        - { name: Set, type: string, jsonPath: .spec.statefulSet }
-        - { name: Bytes, type: integer, jsonPath: .status.bytes }
-        - { name: Log until, type: string, jsonPath: .status.logUntil }
-        - { name: Verified, type: date, jsonPath: .status.verifiedAt }
-        - { name: Age, type: date, jsonPath: .status.holdsUntil }
-        - { name: Path, type: string, jsonPath: .spec.path, priority: 1 }
+        - name: Set
+          type: string
+          jsonPath: .spec.statefulSet
+        - name: Bytes
+          type: integer
+          jsonPath: .status.bytes
+        - name: Log until
+          type: string
+          jsonPath: .status.logUntil
+        - name: Verified
+          type: date
+          jsonPath: .status.verifiedAt
+        - name: Age
+          type: date
+          jsonPath: .status.holdsUntil
+        - name: Path
+          type: string
+          jsonPath: .spec.path
+          priority: 1
       schema:
         openAPIV3Schema:
-          description: The record of a backup in a store, written by "perdure backup".
+          description: The record of a backup, written by perdure backup. Creating or deleting it affects neither the database nor the store.
           type: object
-          required: [spec, status]
           properties:
             spec:
+              description: What was requested.
               type: object
               properties:
-                path: { type: string, description: What "perdure restore" takes. }
-                formatVersion: { type: integer, description: Of the files in the store. }
-                statefulSet: { type: string }
-                uid: { type: string, description: Of the StatefulSet. }
-                profile: { type: string }
-                member: { type: string, description: The pod that was copied. }
-                encryption: { type: string }
+                path:
+                  description: The location to pass to perdure restore.
+                  type: string
+                formatVersion:
+                  description: The format of the files in the store.
+                  type: integer
+                statefulSet:
+                  description: The name of the StatefulSet.
+                  type: string
+                uid:
+                  description: The UID of the StatefulSet.
+                  type: string
+                profile:
+                  description: The name of the DataProfile.
+                  type: string
+                member:
+                  description: The pod that was copied.
+                  type: string
+                encryption:
+                  description: The encryption format, if the backup is encrypted.
+                  type: string
             status:
+              description: The result.
               type: object
-              x-kubernetes-preserve-unknown-fields: true
               properties:
-                holdsUntil: { type: string, description: All that was acknowledged by then is in it. }
-                logUntil: { type: string, description: How far the log was saved while this was the newest backup. }
-                verifiedAt: { type: string, description: When a restore test last proved its contents. }
-                testFailedAt: { type: string, description: Set while its latest restore test has failed. }
-                bytes: { type: integer }
+                holdsUntil:
+                  description: The backup contains every write acknowledged by this time.
+                  type: string
+                logUntil:
+                  description: How far the log was archived while this was the newest backup.
+                  type: string
+                verifiedAt:
+                  description: When a restore test last verified its contents.
+                  type: string
+                testFailedAt:
+                  description: Set if its latest restore test failed.
+                  type: string
+                bytes:
+                  description: The size of the data.
+                  type: integer
+              x-kubernetes-preserve-unknown-fields: true
+          required:
+            - spec
+            - status
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
-metadata: { name: restores.perdure.dev }
+metadata:
+  name: restores.perdure.dev
 spec:
   group: perdure.dev
   scope: Namespaced
-  names: { kind: Restore, plural: restores, singular: restore }
+  names:
+    kind: Restore
+    listKind: RestoreList
+    plural: restores
+    singular: restore
   versions:
     - name: v1alpha1
       served: true
       storage: true
       additionalPrinterColumns:
-        - { name: Backup, type: string, jsonPath: .spec.backup }
-        - { name: Test, type: boolean, jsonPath: .spec.test }
-        - { name: Phase, type: string, jsonPath: .status.phase }
-        - { name: RPO, type: number, jsonPath: .status.rpoSeconds }
-        - { name: RTO, type: number, jsonPath: .status.rtoSeconds }
-        - { name: Age, type: date, jsonPath: .status.startedAt }
-        - { name: Message, type: string, jsonPath: .status.message, priority: 1 }
+        - name: Backup
+          type: string
+          jsonPath: .spec.backup
+        - name: Test
+          type: boolean
+          jsonPath: .spec.test
+        - name: Phase
+          type: string
+          jsonPath: .status.phase
+        - name: RPO
+          type: number
+          jsonPath: .status.rpoSeconds
+        - name: RTO
+          type: number
+          jsonPath: .status.rtoSeconds
+        - name: Age
+          type: date
+          jsonPath: .status.startedAt
+        - name: Message
+          type: string
+          jsonPath: .status.message
+          priority: 1
       schema:
         openAPIV3Schema:
-          description: The record of a restore or a restore test, written by "perdure restore" when it ends.
+          description: The record of a restore or restore test, written when perdure restore ends. Creating or deleting it affects neither the database nor the store.
           type: object
-          required: [spec, status]
           properties:
             spec:
+              description: What was requested.
               type: object
               properties:
-                statefulSet: { type: string }
-                backup: { type: string }
-                path: { type: string }
-                at: { type: string, description: The moment that was asked for. }
-                test: { type: boolean }
+                statefulSet:
+                  description: The name of the StatefulSet.
+                  type: string
+                backup:
+                  description: The name of the backup.
+                  type: string
+                path:
+                  description: The location of the backup.
+                  type: string
+                at:
+                  description: The target time of a point-in-time recovery.
+                  type: string
+                test:
+                  description: True for a restore test.
+                  type: boolean
             status:
+              description: The result.
               type: object
-              x-kubernetes-preserve-unknown-fields: true
               properties:
-                phase: { type: string, enum: [Succeeded, Failed] }
-                message: { type: string, description: Why it failed. }
-                startedAt: { type: string }
-                holdsUntil: { type: string, description: All that was acknowledged by then was restored. }
-                rpoSeconds: { type: number, description: "From holdsUntil to startedAt, or to the moment that was asked for." }
-                rtoSeconds: { type: number, description: From startedAt to the first answer. }
+                phase:
+                  description: Succeeded or Failed.
+                  type: string
+                  enum:
+                    - Succeeded
+                    - Failed
+                message:
+                  description: Why it failed.
+                  type: string
+                startedAt:
+                  description: When the restore started.
+                  type: string
+                holdsUntil:
+                  description: Every write acknowledged by this time was restored.
+                  type: string
+                rpoSeconds:
+                  description: The time from holdsUntil to startedAt, or to the target time.
+                  type: number
+                rtoSeconds:
+                  description: The time from startedAt to the database's first response.
+                  type: number
+              x-kubernetes-preserve-unknown-fields: true
+          required:
+            - spec
+            - status

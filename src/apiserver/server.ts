@@ -5,6 +5,7 @@ import type { Clock } from '../base/clock.ts';
 import type { MetricsText } from '../base/prometheus.ts';
 import type { Random } from '../base/random.ts';
 import type { FeatureGates, KindDefinition, UserInfo } from '../schema/kind.ts';
+import type { KubeObject } from '../schema/object.ts';
 import type { Store } from '../store/store.ts';
 import { AdmissionChain } from './admission/chain.ts';
 import type { Judge } from './admission/plugin.ts';
@@ -49,6 +50,8 @@ import { Webhooks } from './webhooks/webhooks.ts';
 export interface ApiServerOptions {
   readonly store: Store;
   readonly kinds: readonly KindDefinition[];
+  /** Custom kinds that are served even when their CRD is not installed. */
+  readonly defaultCrds?: readonly KubeObject[];
   readonly clock: Clock;
   readonly random: Random;
   readonly gates?: FeatureGates;
@@ -198,6 +201,7 @@ export class ApiServer {
     const { core } = this;
     const ranges = this.#options.ranges ?? DEFAULT_RANGES;
     core.allocations.restore(core.store);
+    this.#customResources.addDefaults(this.#options.defaultCrds ?? []);
     await this.#customResources.start();
     const { address, port } = this.#options.advertised ?? { address: '127.0.0.1', port: 6443 };
     const { clientAuthority } = this.#options;

@@ -51,7 +51,7 @@ async function run(subject: string, store: string, options: Options, command: Co
   const name = /^(?:sts|statefulsets?)\/([a-z0-9.-]+)$/.exec(subject)?.[1];
   if (name === undefined) throw new UserError(`${subject} is not a StatefulSet: use sts/NAME, or "list".`);
   if (options.log && (options.keep !== undefined || options.withSecrets))
-    throw new UserError('--keep and --with-secrets apply to full backups: leave them out, or --log.');
+    throw new UserError('--keep and --with-secrets apply only to full backups and cannot be combined with --log.');
   const result = await operate(options, command, (context, namespace) =>
     (options.log ? backupLog : backup)({ ...options, namespace: options.namespace ?? namespace, name, store }, context),
   );
@@ -60,5 +60,5 @@ async function run(subject: string, store: string, options: Options, command: Co
 
 function countOf(text: string): number {
   if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);
-  throw new UserError(`--keep takes a whole number from 1, not "${text}".`);
+  throw new UserError(`--keep must be a positive integer, not "${text}".`);
 }

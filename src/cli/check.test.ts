@@ -61,7 +61,7 @@ it('leaves out what a baseline accepts', async () => {
 });
 
 it('says what is wrong with what it was given', async () => {
-  await expect(run('-f', file('none.json'))).rejects.toThrow('there is no such file');
+  await expect(run('-f', file('none.json'))).rejects.toThrow('no such file');
   await expect(run('-f', file('good.json'), 'sts/web')).rejects.toThrow('there is no sts/web here. There are sts/db.');
   await expect(run('-f', file('good.json'), '--baseline', file('good.json'))).rejects.toThrow('--baseline');
   await expect(run('-f', file('good.json'), '--context', 'prod')).rejects.toThrow('name one of them');

@@ -6,14 +6,14 @@ import { DataDirectory, isAlive, type RunningState } from '../cluster/data-direc
 import { shellQuote } from '../operations/base/text.ts';
 import { type OutputFormat, UserError } from './output.ts';
 
-/** `$PERDURE_DATA_DIR`, else the user's data folder (XDG Base Directory). */
+/** `$PERDURE_DATA_DIR`, else the user's data directory (XDG Base Directory). */
 function defaultDataDir(): string {
   // An empty XDG_DATA_HOME counts as not set (XDG Base Directory).
   const data = process.env.XDG_DATA_HOME || join(homedir(), '.local', 'share');
   return process.env.PERDURE_DATA_DIR ?? join(data, 'perdure');
 }
 
-/** How the user called us, so that a command we print can be typed as it stands. */
+/** How the user invoked us, so that a printed command can be pasted as is. */
 export function selfName(): string {
   const script = process.argv[1] ?? 'perdure';
   const near = relative(process.cwd(), script);
@@ -23,11 +23,11 @@ export function selfName(): string {
   return near.startsWith('..') ? script : near;
 }
 
-/** A variable that is not set must not stand for the directory one happens to be in. */
+/** An unset shell variable must not select the current directory. */
 function named(path: string): string {
   if (path.trim() !== '') return path;
   throw new UserError(
-    'the data directory has an empty name: --data-dir or PERDURE_DATA_DIR was given a variable that is not set? Name a directory, or leave it out.',
+    '--data-dir or PERDURE_DATA_DIR is empty, perhaps because a shell variable is unset. Specify a directory, or omit it.',
   );
 }
 
@@ -40,12 +40,12 @@ export interface CommonOptions {
 export function withCommon(command: Command): Command {
   return command
     .addOption(
-      new Option('--data-dir <dir>', 'where keys, objects, volumes and logs are kept')
+      new Option('--data-dir <dir>', "the local cluster's directory for keys, objects, volumes and logs")
         .default(defaultDataDir())
         .argParser(named),
     )
     .hook('preAction', () => void named(command.getOptionValue('dataDir')))
-    .addOption(new Option('-o, --output <format>', 'how to print').choices(['text', 'json']).default('text'));
+    .addOption(new Option('-o, --output <format>', 'output format').choices(['text', 'json']).default('text'));
 }
 
 /** Keeps a released flag working, unlisted, as another name of an option. */
@@ -57,7 +57,7 @@ export function withOldSpelling(command: Command, flags: string, current: string
     .on(`option:${old.name()}`, (value) => (command as unknown as EventEmitter).emit(`option:${current}`, value));
 }
 
-/** Whether the data directory was named by an option or a variable, and is not merely the usual one. */
+/** Whether the data directory was set by the flag or the environment variable. */
 export function isDataDirNamed(command: Command): boolean {
   return process.env.PERDURE_DATA_DIR !== undefined || command.getOptionValueSource('dataDir') === 'cli';
 }
@@ -66,17 +66,17 @@ export function dataDirectory(options: CommonOptions): DataDirectory {
   return new DataDirectory(resolve(options.dataDir));
 }
 
-/** The process that runs on the data directory; a UserError with the way out when there is none. */
+/** The cluster process of a data directory. Throws a UserError if there is none. */
 export function requireRunning(directory: DataDirectory): RunningState {
   const state = directory.running();
   if (state === null && directory.isElsewhere()) {
     throw new UserError(
-      `the Perdure on ${directory.path} was started in another container: run the command there. If that container is gone, "perdure up" starts it here.`,
+      `the cluster in ${directory.path} was started in another container. Run the command there or, if that container is gone, start it here with "perdure up".`,
     );
   }
   if (state === null) {
     throw new UserError(
-      `no Perdure runs on ${directory.path}. Start one with "perdure up --data-dir ${shellQuote(directory.path)}", or name the right --data-dir.`,
+      `no cluster is running in ${directory.path}. Start one with "perdure up --data-dir ${shellQuote(directory.path)}", or check --data-dir.`,
     );
   }
   return state;

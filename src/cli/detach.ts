@@ -2,16 +2,16 @@ import { spawn } from 'node:child_process';
 import type { DataDirectory } from '../cluster/data-directory.ts';
 import { UserError } from './output.ts';
 
-/** What the process in the background says to the command that started it. */
+/** A message from the background process to the command that started it. */
 interface Message {
   readonly print?: string;
   readonly ready?: boolean;
-  /** Why it is not as wanted; it may run on or end. */
+  /** The error. The process may keep running or exit. */
   readonly failed?: string;
 }
 
 /**
- * Starts the same command without `--detach` in the background and shows its progress until it says that it is ready.
+ * Starts the same command without `--detach` in the background and shows its progress until it reports that it is ready.
  * Its later output goes to the log of the data directory.
  */
 export async function startDetached(directory: DataDirectory): Promise<void> {
@@ -29,7 +29,7 @@ export async function startDetached(directory: DataDirectory): Promise<void> {
       if (failed !== undefined) reject(new UserError(failed));
     });
     child.once('exit', (code) =>
-      reject(new UserError(`it did not start (exit status ${code}). The reason stands in ${directory.log}.`)),
+      reject(new UserError(`the cluster failed to start (exit status ${code}). See ${directory.log}.`)),
     );
   });
   if (child.connected) child.disconnect();

@@ -4,7 +4,9 @@ import { type CommonOptions, dataDirectory, requireRunning, withCommon } from '.
 
 export function registerEnv(program: Command): void {
   withCommon(
-    program.command('env').description('print the shell line that points kubectl here: eval "$(perdure env)"'),
+    program
+      .command('env')
+      .description('print the shell command that points kubectl at the local cluster: eval "$(perdure env)"'),
   ).action((options: CommonOptions) => {
     const directory = dataDirectory(options);
     requireRunning(directory);

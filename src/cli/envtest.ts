@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
 
-/** Beside the built program, as the package has it. */
+/** Relative to the bundle, as in the installed package. */
 const ASSETS = join(dirname(dirname(fileURLToPath(import.meta.url))), 'bin', 'envtest');
 
 export function isOnPath(program: string): boolean {
@@ -18,19 +18,17 @@ export function isOnPath(program: string): boolean {
 }
 
 const NEEDED = {
-  node: 'kube-apiserver and etcd of this directory need it',
-  kubectl: 'only suites that call it fail',
+  node: 'the kube-apiserver and etcd in this directory need it',
+  kubectl: 'test suites that call it will fail',
 };
 
 export function registerEnvtest(program: Command): void {
   program
     .command('envtest')
-    .description(
-      'print the directory that envtest starts a control plane from: KUBEBUILDER_ASSETS="$(perdure envtest)"',
-    )
+    .description('print the directory of Perdure\'s envtest binaries: KUBEBUILDER_ASSETS="$(perdure envtest)"')
     .action(() => {
       for (const [name, why] of Object.entries(NEEDED))
-        if (!isOnPath(name)) process.stderr.write(`perdure: there is no ${name} on the PATH; ${why}.\n`);
+        if (!isOnPath(name)) process.stderr.write(`perdure: ${name} is not on the PATH; ${why}.\n`);
       process.stdout.write(`${ASSETS}\n`);
     });
 }

@@ -37,7 +37,7 @@ async function add(
       output.step(`Loaded ${image.name} (${sizeOf(image.sizeBytes)})`, performance.now() - started);
     output.result({ images: images.map(shown) });
   } catch (error) {
-    throw new UserError(`${file === '-' ? 'standard input' : file} was not loaded: ${(error as Error).message}`);
+    throw new UserError(`cannot load ${file === '-' ? 'standard input' : file}: ${(error as Error).message}`);
   } finally {
     rmSync(spool, { force: true });
   }
@@ -62,7 +62,7 @@ async function importFiles(
   const { configOf, importImage } = await import('../node/images/store/import.ts');
   const { parseImageReference } = await import('../node/images/reference.ts');
   await add(directory, output, file, async (store, path, spool) => {
-    // Before what may take long to arrive.
+    // Validated first, because the archive may take long to read.
     const [reference, config] = [parseImageReference(name), configOf(changes)];
     return [await importImage(store, await plainArchive(path, spool), reference, config)];
   });
@@ -78,7 +78,7 @@ const shown = ({ name, id, digest, sizeBytes, addedAt }: StoredImage) => ({
 
 async function list(directory: DataDirectory, output: Output): Promise<void> {
   const images = (await storeOf(directory)).list();
-  if (images.length === 0) output.line('There are no images yet: perdure image load FILE');
+  if (images.length === 0) output.line('No images. Add one with: perdure image load FILE');
   const width = Math.max(0, ...images.map(({ name }) => name.length));
   for (const { name, id, sizeBytes } of images)
     output.line(`${name.padEnd(width)}  ${id.slice(7, 19)}  ${sizeOf(sizeBytes)}`);
@@ -94,11 +94,11 @@ async function remove(directory: DataDirectory, output: Output, names: readonly 
       .list()
       .find(({ id }) => text.length >= 12 && id.startsWith(`sha256:${text.replace('sha256:', '')}`));
     const named = image ?? store.find(parseImageReference(text));
-    if (named === null) throw new UserError(`there is no image "${text}". See: perdure image list`);
+    if (named === null) throw new UserError(`image "${text}" not found. List the images with: perdure image list`);
     return named.name;
   });
   const freed = await store.remove(found);
-  output.step(`Removed ${found.join(', ')}: ${sizeOf(freed)} free`, performance.now() - started);
+  output.step(`Removed ${found.join(', ')}; freed ${sizeOf(freed)}`, performance.now() - started);
   output.result({ removed: found, freedBytes: freed });
 }
 
@@ -107,45 +107,45 @@ async function prune(directory: DataDirectory, output: Output): Promise<void> {
   const store = await storeOf(directory);
   const names = store.unused().map(({ name }) => name);
   const freed = await store.remove(names);
-  const what = names.length === 0 ? 'No image is without a container' : `Removed ${names.join(', ')}`;
-  output.step(`${what}: ${sizeOf(freed)} free`, performance.now() - started);
+  const what = names.length === 0 ? 'No unused images' : `Removed ${names.join(', ')}`;
+  output.step(`${what}; freed ${sizeOf(freed)}`, performance.now() - started);
   output.result({ removed: names, freedBytes: freed });
 }
 
 export function registerImage(program: Command): void {
-  const image = program.command('image').description('images that pods run, without a registry');
+  const image = program.command('image').description('manage the local image store');
   type Options = CommonOptions & { readonly name?: string };
-  withCommon(image.command('load <file>').description('add the images of a file, a folder or - for standard input'))
-    .option('--name <image>', 'what to call it, where the file does not say')
-    .addHelpText('after', '\nTakes what "docker save" and "podman save" write, and OCI layouts; packed or not.')
+  withCommon(image.command('load <file>').description('load images from an archive or directory; - is standard input'))
+    .option('--name <image>', 'the name to use if the archive has none')
+    .addHelpText('after', '\nReads the output of "docker save" and "podman save", and OCI layouts, compressed or not.')
     .action((file: string, options: Options) =>
       load(dataDirectory(options), outputFor(options.output), file, options.name ?? null),
     );
   withCommon(
     image
       .command('import <file> <image>')
-      .description('make an image of the files in a tar archive; - for standard input'),
+      .description('create an image from a tar archive of files; - is standard input'),
   )
     .option(
       '-c, --change <instruction>',
-      'what the image says of its program, as a Dockerfile has it; again for more',
+      'apply a Dockerfile instruction, such as ENTRYPOINT, ENV or USER (repeatable)',
       (one: string, all: readonly string[]) => [...all, one],
       [],
     )
     .addHelpText(
       'after',
-      `\nFor example: tar -c server | perdure image import - example/server:1 -c 'ENTRYPOINT ["/server"]' -c 'USER 1000'`,
+      `\nExample: tar -c server | perdure image import - example/server:1 -c 'ENTRYPOINT ["/server"]' -c 'USER 1000'`,
     )
     .action((file: string, name: string, options: CommonOptions & { readonly change: readonly string[] }) =>
       importFiles(dataDirectory(options), outputFor(options.output), file, name, options.change),
     );
-  withCommon(image.command('list').alias('ls').description('the images that are here')).action((options: Options) =>
+  withCommon(image.command('list').alias('ls').description('list images')).action((options: Options) =>
     list(dataDirectory(options), outputFor(options.output)),
   );
-  withCommon(image.command('rm <image...>').description('take images away; containers that use them go on')).action(
+  withCommon(image.command('rm <image...>').description('remove images; running containers are not affected')).action(
     (names: string[], options: Options) => remove(dataDirectory(options), outputFor(options.output), names),
   );
-  withCommon(image.command('prune').description('take away all images that no container uses')).action(
-    (options: Options) => prune(dataDirectory(options), outputFor(options.output)),
+  withCommon(image.command('prune').description('remove all unused images')).action((options: Options) =>
+    prune(dataDirectory(options), outputFor(options.output)),
   );
 }

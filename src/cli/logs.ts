@@ -25,15 +25,16 @@ function tailOffset(path: string, lines: number): number {
 }
 
 export function registerLogs(program: Command): void {
-  withCommon(program.command('logs').description("print the control plane's own log"))
-    .option('-f, --follow', 'go on with what is written from now on')
-    .option('-n, --lines <count>', 'how many of the last lines', '100')
+  withCommon(program.command('logs').description("print the local cluster's log"))
+    .option('-f, --follow', 'keep printing new lines')
+    .option('-n, --lines <count>', 'number of lines to print from the end', '100')
     .action(async (options: CommonOptions & { readonly follow?: boolean; readonly lines: string }) => {
       const lines = Number(options.lines);
       if (!Number.isInteger(lines) || lines < 0)
-        throw new UserError(`--lines takes a whole number from 0, not "${options.lines}".`);
+        throw new UserError(`--lines must be a non-negative integer, not "${options.lines}".`);
       const { log } = dataDirectory(options);
-      if (!existsSync(log)) throw new UserError(`there is no log at ${log}: nothing was ever started there.`);
+      if (!existsSync(log))
+        throw new UserError(`${log} does not exist: no cluster has been started in this data directory.`);
       let position = tailOffset(log, lines);
       const print = async (): Promise<void> => {
         for await (const chunk of createReadStream(log, { start: position })) {

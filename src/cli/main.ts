@@ -4,10 +4,10 @@ import { createProgram } from './program.ts';
 
 const program = createProgram(PERDURE_VERSION);
 
-// Whoever read our output may stop reading; that is no reason to end.
+// A closed pipe must not end a running cluster.
 process.stdout.on('error', () => {});
 
-// The timers of the parts keep no process alive; a command that waits for something does.
+// The components' timers are unreferenced, so this one keeps the process alive until the command is done.
 const alive = setInterval(() => {}, 2 ** 30);
 
 program
@@ -18,7 +18,7 @@ program
         ? String((error as Error).message ?? error)
         : (error as Error).stack;
     process.stderr.write(`perdure: ${text}\n`);
-    // In the background nobody sees that but the log: the command that started us is told.
+    // In the background stderr goes to the log, so the parent command gets the error too.
     if (process.connected && process.send !== undefined) process.send({ failed: text }, () => leave(1));
     else leave(1);
   })

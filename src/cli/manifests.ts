@@ -7,7 +7,7 @@ import { UserError } from './output.ts';
 const MANIFEST = /\.(ya?ml|json)$/i;
 const KUSTOMIZATIONS = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
 const STANDARD_INPUT = 0;
-const MOST_BYTES = 512 * 1024 * 1024;
+const MAX_BYTES = 512 * 1024 * 1024;
 
 interface Source {
   readonly name: string;
@@ -21,7 +21,7 @@ function sourcesOf(path: string): Source[] {
   try {
     directory = statSync(path).isDirectory();
   } catch {
-    throw new UserError(`-f ${path}: there is no such file or directory.`);
+    throw new UserError(`-f ${path}: no such file or directory.`);
   }
   const file = (name: string): Source => ({ name, read: () => readFileSync(name) });
   if (!directory) return [file(path)];
@@ -33,24 +33,24 @@ function sourcesOf(path: string): Source[] {
   return names.map((name) => file(join(path, name)));
 }
 
-/** Kustomizations are kubectl's to build: it has kustomize in it. */
+/** Uses the kustomize that is built into kubectl. */
 function kustomize(directory: string): Uint8Array {
   try {
     return execFileSync('kubectl', ['kustomize', directory], {
-      maxBuffer: MOST_BYTES,
+      maxBuffer: MAX_BYTES,
       stdio: ['ignore', 'pipe', 'pipe'],
     });
   } catch (error) {
     const { code, stderr } = error as { readonly code?: string; readonly stderr?: Buffer };
     if (code === 'ENOENT')
       throw new UserError(
-        `-f ${directory}: its kustomization has to be built by kubectl, which is not installed. Build it elsewhere and pipe it: kustomize build ${directory} | perdure up -f -`,
+        `-f ${directory}: building a kustomization needs kubectl, which is not installed. Install it, or pipe the result: kustomize build ${directory} | perdure up -f -`,
       );
-    throw new UserError(`-f ${directory}: kubectl kustomize says: ${String(stderr ?? error).trim()}`);
+    throw new UserError(`-f ${directory}: kubectl kustomize failed: ${String(stderr ?? error).trim()}`);
   }
 }
 
-/** Reads what `-f` names, as kubectl reads it; what is ambiguous is refused with its place, or warned of. */
+/** Reads the `-f` paths as kubectl does. Ambiguous input gets an error with its position, or a warning. */
 export async function readManifests(
   paths: readonly string[],
   warn: (text: string) => void = (text) => process.stderr.write(`! ${text}\n`),

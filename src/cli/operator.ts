@@ -10,16 +10,14 @@ export function registerOperator(program: Command): void {
       .command('operator')
       .description('run the DataPolicy controller on any Kubernetes cluster (built into perdure up)'),
   )
-    .option('--context <context>', 'the cluster of this context of your kubeconfig')
-    .option(
-      '--kubeconfig <file>',
-      'take the cluster from this kubeconfig; default: in a pod its own cluster, else KUBECONFIG',
-    )
+    .option('--context <context>', 'the kubeconfig context to use')
+    .option('--kubeconfig <file>', 'the kubeconfig to use; default: the in-cluster configuration, then $KUBECONFIG')
     .option('--webhook <port>', 'serve the admission webhooks that block unsafe evictions, deletes and updates', portOf)
     .addOption(
-      new Option('--release', 'once the operator is removed: set the partitions that it left to 0, and end').conflicts(
-        'webhook',
-      ),
+      new Option(
+        '--release',
+        'after uninstalling the operator: reset the partitions that it set to 0, and exit',
+      ).conflicts('webhook'),
     )
     .action(operate);
 }
@@ -27,11 +25,11 @@ export function registerOperator(program: Command): void {
 function portOf(text: string): number {
   const port = Number(text);
   if (/^\d+$/.test(text) && port <= 65_535) return port;
-  throw new InvalidArgumentError('It is no port.');
+  throw new InvalidArgumentError('Expected a port from 0 to 65535.');
 }
 
 interface OperatorOptions {
-  /** Port of the webhook; undefined: none. */
+  /** The webhook's port, if it is served. */
   readonly webhook?: number;
   readonly release?: boolean;
 }

@@ -1,9 +1,9 @@
 import colors from 'picocolors';
 import type { Paint } from '../operations/why/print.ts';
 
-/** What a command shows: ticked steps for people, plain lines where nobody looks, one JSON document with `-o json`. */
+/** A command's output: ticked steps on a terminal, plain lines in a log, one JSON document with `-o json`. */
 export interface Output {
-  /** A step done, with what it took. */
+  /** A completed step and its duration. */
   step(text: string, tookMs: number): void;
   /** One line of progress below a step. */
   line(text: string): void;
@@ -46,7 +46,7 @@ function jsonOutput(write: (text: string) => void): Output {
   };
 }
 
-/** An error that is the user's to mend: printed without a stack, exit status 1. */
+/** An error that the user can fix: printed without a stack, exit status 1. */
 export class UserError extends Error {}
 
 export type OutputFormat = 'text' | 'json';
@@ -57,7 +57,7 @@ function write(text: string): void {
   else process.stdout.write(text);
 }
 
-/** Not where somebody asked for none (no-color.org), nor on a terminal that has none. */
+/** Respects NO_COLOR (no-color.org) and dumb terminals. */
 const mayPaint = (): boolean => !process.env.NO_COLOR && process.env.TERM !== 'dumb';
 
 export function outputFor(format: OutputFormat): Output {
@@ -67,13 +67,13 @@ export function outputFor(format: OutputFormat): Output {
 
 const NARROWEST = 60;
 const WIDEST = 120;
-/** Where nobody says how wide it is. */
-const USUAL = 100;
+/** Used when the output is not a terminal. */
+const DEFAULT_WIDTH = 100;
 
-/** How wide the screen is, and its colours, or none. */
+/** The width and colours of the output. */
 export function screenOf(): { readonly width: number; readonly paint: Paint } {
   const terminal = process.stdout.isTTY === true && mayPaint();
-  const width = Math.min(WIDEST, Math.max(NARROWEST, process.stdout.columns ?? USUAL));
+  const width = Math.min(WIDEST, Math.max(NARROWEST, process.stdout.columns ?? DEFAULT_WIDTH));
   return { width, paint: paintOf(terminal) };
 }
 

@@ -2,6 +2,7 @@ import { Command } from 'commander';
 import { registerBackup } from './backup.ts';
 import { registerCheck } from './check.ts';
 import { registerCompletion } from './completion.ts';
+import { registerCrds } from './crds.ts';
 import { registerDown } from './down.ts';
 import { registerEnv } from './env.ts';
 import { registerEnvtest } from './envtest.ts';
@@ -28,6 +29,7 @@ const COMMANDS = [
   registerCheck,
   registerSimulate,
   registerOperator,
+  registerCrds,
   registerBackup,
   registerRestore,
   registerCompletion,
@@ -37,7 +39,7 @@ export function createProgram(version: string): Command {
   const program = new Command('perdure')
     .description('Run, test and operate stateful workloads: a Kubernetes-compatible control plane in one process')
     .version(version)
-    .showHelpAfterError('(run the command with --help to see what it takes)');
+    .showHelpAfterError('(add --help for usage)');
   for (const register of COMMANDS) register(program);
   return program;
 }

@@ -9,22 +9,22 @@ import type { Output } from './output.ts';
 export interface Wait {
   readonly client: Client;
   readonly output: Output;
-  /** Since when the times of progress count. */
+  /** The time shown in progress lines. */
   readonly elapsedMs: () => number;
-  /** 0: as long as it takes. */
+  /** 0 means no limit. */
   readonly timeoutMs: number;
-  /** False while a pod that the API calls Ready is not known to run; left out: the API is believed. */
+  /** False while a pod that is Ready in the API is not known to be running. By default the API is trusted. */
   readonly runs?: (pod: KubeObject) => boolean;
 }
 
-/** What is not as wanted when the waiting ends, and why as far as it says itself. */
+/** An object that is not ready when the wait ends, with the reason from its status. */
 export interface Unready {
   readonly object: KubeObject;
   readonly lack: NonNullable<Lack>;
 }
 
-/** How often those are asked that nobody watches. */
-const LOOK_MS = 50;
+/** How often `runs` is polled. */
+const POLL_MS = 50;
 
 /** Reason a pod is not Ready yet, as short as the STATUS column. */
 function obstacle(pod: KubeObject): string | null {
@@ -67,17 +67,17 @@ async function follow(
   };
 }
 
-/** Where an object is listed; null for kinds of others, whose objects are as wanted when they are there. */
+/** The collection to watch. Null for kinds that are ready as soon as they exist. */
 function listOf(object: KubeObject): Target | null {
   return takesTime(object) ? targetOf(object) : null;
 }
 
-/** What has to become as wanted, and the pods that belong to it. */
-class Wanted {
+/** The objects being waited for, and their pods. */
+class Awaited {
   readonly lists = new Map<string, Target>();
   readonly #states = new Map<string, Unready | null>();
   readonly #deployments: string[] = [];
-  /** Ready by the API when they were first seen, and not known to run since. */
+  /** Pods that were Ready in the API when first seen, but are not yet known to be running. */
   readonly #unproved = new Map<string, KubeObject>();
   readonly #runs: (pod: KubeObject) => boolean;
 
@@ -101,7 +101,7 @@ class Wanted {
     this.#states.set(uid, lack === null ? null : { object, lack });
   }
 
-  /** Whether the pod is one of those, and runs if the API says so. One that did not is waited for until it does, or is over. */
+  /** Whether this is an awaited pod whose Ready status is true. One with a stale status is awaited until it runs or terminates. */
   proves(pod: KubeObject, gone: boolean): boolean {
     const uid = pod.metadata.uid!;
     const waitedFor = this.#unproved.delete(uid);
@@ -112,7 +112,7 @@ class Wanted {
     return proved;
   }
 
-  /** Pods that have turned out to run since they were asked for. */
+  /** Pods that have been found running since the last poll. */
   provedSince(): readonly KubeObject[] {
     return [...this.#unproved.values()].filter((pod) => isReady(pod) && this.proves(pod, false));
   }
@@ -127,23 +127,23 @@ class Wanted {
   }
 
   unready(): readonly Unready[] {
-    const unproved = [...this.#unproved.values()].map((object) => ({ object, lack: { text: 'does not run yet' } }));
+    const unproved = [...this.#unproved.values()].map((object) => ({ object, lack: { text: 'is not running yet' } }));
     return [...[...this.#states.values()].filter((state) => state !== null), ...unproved];
   }
 }
 
 /**
- * Prints each pod concerned as it becomes Ready, and what holds one up, until all objects are as wanted, one has failed
- * for good, or time is over. Returns what is not as wanted.
+ * Prints each pod as it becomes Ready, or why it is not, until all objects are ready, one has failed permanently, or the timeout
+ * expires. Returns the objects that are not ready.
  */
 export async function waitUntilReady(objects: readonly KubeObject[], wait: Wait): Promise<readonly Unready[]> {
   const { client, output, elapsedMs, timeoutMs, runs = () => true } = wait;
-  const wanted = new Wanted(objects, runs);
-  const told = new Map<string, string>();
-  const tell = (pod: KubeObject): void => {
+  const awaited = new Awaited(objects, runs);
+  const printed = new Map<string, string>();
+  const print = (pod: KubeObject): void => {
     const state = isReady(pod) ? 'Ready' : (obstacle(pod) ?? '');
-    if (state === '' || told.get(pod.metadata.uid!) === state) return;
-    told.set(pod.metadata.uid!, state);
+    if (state === '' || printed.get(pod.metadata.uid!) === state) return;
+    printed.set(pod.metadata.uid!, state);
     const where = state === 'Ready' ? `  ${pod.status?.podIP ?? ''}  ${pod.spec.nodeName ?? ''}` : '';
     output.line(`${String(Math.round(elapsedMs())).padStart(6)} ms  ${pod.metadata.name}  ${state}${where}`);
   };
@@ -153,22 +153,22 @@ export async function waitUntilReady(objects: readonly KubeObject[], wait: Wait)
   return new Promise<readonly Unready[]>((resolve, reject) => {
     let allSeen = false;
     const settle = (): void => {
-      const unready = wanted.unready();
+      const unready = awaited.unready();
       if ((allSeen && unready.length === 0) || unready.some(({ lack }) => lack.failed === true)) resolve(unready);
     };
-    const looking = setInterval(() => {
-      for (const pod of wanted.provedSince()) tell(pod);
+    const poll = setInterval(() => {
+      for (const pod of awaited.provedSince()) print(pod);
       settle();
-    }, LOOK_MS);
-    stops.push(() => clearInterval(looking));
+    }, POLL_MS);
+    stops.push(() => clearInterval(poll));
     if (timeoutMs > 0) {
-      const timer = setTimeout(() => resolve(wanted.unready()), timeoutMs);
+      const timer = setTimeout(() => resolve(awaited.unready()), timeoutMs);
       stops.push(() => clearTimeout(timer));
     }
-    const follows = [...wanted.lists.values()].map(async (target) => {
+    const follows = [...awaited.lists.values()].map(async (target) => {
       const stop = await follow(client, target, (object, gone) => {
-        wanted.see(object, gone);
-        if (object.kind === 'Pod' && wanted.proves(object, gone)) tell(object);
+        awaited.see(object, gone);
+        if (object.kind === 'Pod' && awaited.proves(object, gone)) print(object);
         settle();
       });
       if (over) stop();

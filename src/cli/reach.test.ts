@@ -37,5 +37,5 @@ it('writes to no cluster that was not named', async () => {
 it('does not switch clusters when the local one is only stopped', async () => {
   mkdirSync(options().dataDir);
   writeFileSync(join(options().dataDir, 'kubeconfig'), '');
-  await expect(reach(options(), { reads: true })).rejects.toThrow('no Perdure runs');
+  await expect(reach(options(), { reads: true })).rejects.toThrow('no cluster is running');
 });

@@ -8,24 +8,24 @@ import { shellQuote } from '../operations/base/text.ts';
 import { type CommonOptions, dataDirectory, requireRunning } from './common.ts';
 import { UserError } from './output.ts';
 
-/** Which cluster is meant. */
+/** Selects a cluster. */
 export interface ReachOptions extends CommonOptions {
   readonly context?: string;
   readonly kubeconfig?: string;
-  /** The data directory was named, and is not merely the usual one. */
+  /** The data directory was set explicitly. */
   readonly dataDirNamed?: boolean;
 }
 
 export interface Reached {
   readonly connection: Connection;
   readonly client: Client & PodExec & { close(): void };
-  /** How the user's own kubectl gets there. */
+  /** The kubectl command line for the same cluster. */
   readonly kubectl: string;
-  /** The Perdure that is reached, where it runs on a directory other than the usual one. */
+  /** Set if the cluster is a Perdure with a non-default data directory. */
   readonly dataDir?: string;
 }
 
-/** In a pod the cluster that it runs in; null elsewhere. */
+/** The in-cluster connection; null outside a pod. */
 export async function reachFromPod(): Promise<Reached | null> {
   const { inClusterConnection } = await import('../client/kubeconfig-in-cluster.ts');
   const connection = inClusterConnection();
@@ -52,10 +52,10 @@ export async function reach(options: ReachOptions, { reads = false } = {}): Prom
     isUndecided && !existsSync(dataDirectory(options).kubeconfig) && usual.some((path) => existsSync(path));
   if (hasOnlyKubectls && !reads)
     throw new UserError(
-      'there is no local Perdure, and this command makes changes. Name the cluster with --context ("kubectl config get-contexts" lists them), or start one with "perdure up".',
+      'no local cluster exists, and this command makes changes, so it does not fall back to kubectl\'s current context. Select a cluster with --context ("kubectl config get-contexts" lists them), or start one with "perdure up".',
     );
   const { paths, kubectl } = hasOnlyKubectls ? { paths: usual, kubectl: 'kubectl' } : kubeconfigsOf(options, usual);
-  if (!paths.some((path) => existsSync(path))) throw new UserError(`there is no kubeconfig at ${paths.join(' or ')}.`);
+  if (!paths.some((path) => existsSync(path))) throw new UserError(`no kubeconfig found at ${paths.join(' or ')}.`);
   try {
     const connection = await loadKubeconfig({
       paths,
@@ -72,7 +72,7 @@ export async function reach(options: ReachOptions, { reads = false } = {}): Prom
     };
   } catch (error) {
     throw new UserError(
-      `${paths.join(', ')}: ${(error as Error).message}\nName another one with --kubeconfig or --context ("kubectl config get-contexts" lists them).`,
+      `${paths.join(', ')}: ${(error as Error).message}\nSelect another one with --kubeconfig or --context ("kubectl config get-contexts" lists them).`,
     );
   }
 }
@@ -94,8 +94,8 @@ const isNamed = (options: ReachOptions): boolean =>
   isAsKubectl(options);
 
 /**
- * The kubeconfigs that are meant: the one named; the user's own when a context is named or `KUBECONFIG` is set, as for
- * kubectl, unless a data directory is named; else that of the data directory.
+ * The kubeconfigs to load: `--kubeconfig`; else kubectl's, if there is a `--context`, or `KUBECONFIG` without `--data-dir`;
+ * else that of the data directory.
  */
 function kubeconfigsOf(
   options: ReachOptions,

@@ -5,25 +5,27 @@ import { stopRunning } from './down.ts';
 import { outputFor, UserError } from './output.ts';
 
 export function registerReset(program: Command): void {
-  withCommon(program.command('reset').description('stop, then delete everything: objects, volumes, keys, logs'))
-    .option('--yes', 'do not ask')
+  withCommon(
+    program.command('reset').description('stop the local cluster and delete its objects, volumes, keys and logs'),
+  )
+    .option('--yes', 'confirm the deletion')
     .action(async (options: CommonOptions & { readonly yes?: boolean }) => {
       const directory = dataDirectory(options);
       const output = outputFor(options.output);
-      if (!existsSync(directory.path)) throw new UserError(`there is nothing at ${directory.path}.`);
+      if (!existsSync(directory.path)) throw new UserError(`${directory.path} does not exist.`);
       if (!directory.isOurs()) {
         throw new UserError(
-          `${directory.path} is not a data directory of Perdure: nothing was deleted. Name the right one with --data-dir.`,
+          `${directory.path} is not a Perdure data directory; nothing was deleted. Check --data-dir.`,
         );
       }
       if (options.yes !== true) {
         throw new UserError(
-          `this deletes all volumes and objects in ${directory.path} for good. Run it again with --yes if that is what you want.`,
+          `this permanently deletes all volumes and objects in ${directory.path}. Add --yes to confirm.`,
         );
       }
       if (directory.running() !== null) await stopRunning(directory, output);
       const started = performance.now();
-      // In a copy this forgets what belongs to the original.
+      // In a copied directory, locking drops the references to the original's processes and mounts.
       const store = await directory.lock();
       const { releasePods } = await import('../cluster/release-pods.ts');
       await releasePods(directory);
@@ -39,8 +41,8 @@ export function registerReset(program: Command): void {
         `Deleted ${existsSync(directory.path) ? `the cluster in ${directory.path}` : directory.path}`,
         performance.now() - started,
       );
-      if (kubeconfig !== null) output.step(`Context perdure taken out of ${kubeconfig}`, 0);
-      if (left.length > 0) output.warn(`Not Perdure's, and still there: ${left.join(', ')}`);
+      if (kubeconfig !== null) output.step(`Removed context perdure from ${kubeconfig}`, 0);
+      if (left.length > 0) output.warn(`Kept files that Perdure did not create: ${left.join(', ')}`);
       output.result({ deleted: directory.path, ...(left.length > 0 ? { left } : {}) });
     });
 }

@@ -19,13 +19,13 @@ export function registerRestore(program: Command): void {
       .description('restore a StatefulSet from a backup and check its data (never overwrites)')
       .argument('<backup>', 'STORE/NAME-TIME; or STORE/NAME for the newest backup and the log after it'),
   )
-    .option('-n, --namespace <namespace>', 'the target namespace; default: the one that it came from')
+    .option('-n, --namespace <namespace>', 'the target namespace; default: the source namespace')
     .option(
       '--at <time>',
       'recover to this point in time, such as 2026-01-15T12:30:00Z; without a log, to the last backup before it',
     )
     .option('--test', 'restore one member into a temporary namespace, check it, and delete it')
-    .option('--test-in <namespace>', 'the same in a namespace that is set aside for tests')
+    .option('--test-in <namespace>', 'like --test, in an existing namespace reserved for tests')
     .option('--dry-run', 'print the steps, and change nothing')
     .option(
       '--query <query>',
@@ -34,7 +34,7 @@ export function registerRestore(program: Command): void {
     )
     .option('--database <name>', 'the database for --query; default: postgres, or 0 for Redis')
     .option('--no-verify', "skip the comparison with the source and the database's verifiers")
-    .option('--storage-class <name>', 'the StorageClass of its volumes; default: the one that they had')
+    .option('--storage-class <name>', 'the StorageClass of its volumes; default: the original class')
     .option('--pending-timeout <duration>', 'how long a pod may lack a node, volume or image; default: 40s', durationOf)
     .option('--source-is-gone', 'restore although the copy shares something with its source, such as a lock in etcd')
     .option('--key-file <file>', 'the secret age key of an encrypted backup')
@@ -65,5 +65,5 @@ async function run(backup: string, options: Options, command: Command): Promise<
 
 function durationOf(text: string): number {
   if (/^(\d+(\.\d+)?[hms])+$/.test(text)) return parseGoDuration(text);
-  throw new UserError(`--pending-timeout takes a duration such as 90s or 5m, not "${text}".`);
+  throw new UserError(`--pending-timeout must be a duration such as 90s or 5m, not "${text}".`);
 }

@@ -91,18 +91,18 @@ it('begins with what a live cluster has, and leaves that as it is', async () => 
     expect([report.outcome, status]).toEqual(['as wanted', 0]);
     const after = await cluster.client.get(sets, 'web');
     expect(after.metadata.resourceVersion).toBe(before.metadata.resourceVersion);
-    await expect(run(...args, 'undo', '-n', 'other')).rejects.toThrow('there is no StatefulSet in namespace other');
+    await expect(run(...args, 'undo', '-n', 'other')).rejects.toThrow('no StatefulSet found in namespace other');
   } finally {
     await cluster.stop();
   }
 });
 
 it.each([
-  [['--scenario', 'undo'], 'simulate begins either with manifests (-f PATH) or with a live cluster'],
-  [['-f', 'MANIFEST', '--scenario', 'nothing.yaml'], 'there is no such file, and it does not begin with a step'],
+  [['--scenario', 'undo'], 'specify exactly one of -f PATH'],
+  [['-f', 'MANIFEST', '--scenario', 'nothing.yaml'], 'is neither a file nor a step'],
   [['-f', 'MANIFEST', '--scenario', 'undo'], 'undo: default/web has only one revision'],
-  [['-f', 'MANIFEST', '--scenario', 'start', '--nodes', '0'], 'Write a whole number from 1 to 500.'],
-  [['-f', 'MANIFEST', '--scenario', 'start', '--limit', 'soon'], 'Write a duration, such as 30s or 5m.'],
+  [['-f', 'MANIFEST', '--scenario', 'start', '--nodes', '0'], 'Expected an integer from 1 to 500.'],
+  [['-f', 'MANIFEST', '--scenario', 'start', '--limit', 'soon'], 'Expected a duration, such as 30s or 5m.'],
 ])('says what is wrong with %j', async (args, message) => {
   await expect(run(...args.map((arg) => (arg === 'MANIFEST' ? manifest : arg)))).rejects.toThrow(message);
 });

@@ -1,9 +1,7 @@
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { systemClock } from '../base/clock.ts';
 import { parseGoDuration } from '../base/time.ts';
-import { packageDirectory } from '../cluster/package-directory.ts';
 import type { Report } from '../simulator/what-if/report.ts';
 import type { Scenario } from '../simulator/what-if/scenario.ts';
 import type { Stage } from '../simulator/what-if/stage.ts';
@@ -30,23 +28,23 @@ interface SimulateOptions extends CommonOptions {
   readonly html?: string;
 }
 
-/** Exit status when something is not as wanted at the end. */
+/** The exit status if the desired state is not reached. */
 const STUCK = 2;
-const MOST_NODES = 500;
+const MAX_NODES = 500;
 
 function duration(text: string): number {
   try {
     return parseGoDuration(/^\d+(\.\d+)?$/.test(text) ? `${text}s` : text);
   } catch {
-    throw new InvalidArgumentError('Write a duration, such as 30s or 5m.');
+    throw new InvalidArgumentError('Expected a duration, such as 30s or 5m.');
   }
 }
 
-function count(least: number, most: number): (text: string) => number {
+function count(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = Number(text);
-    if (!Number.isInteger(value) || value < least || value > most)
-      throw new InvalidArgumentError(`Write a whole number from ${least} to ${most}.`);
+    if (!Number.isInteger(value) || value < min || value > max)
+      throw new InvalidArgumentError(`Expected an integer from ${min} to ${max}.`);
     return value;
   };
 }
@@ -65,32 +63,36 @@ export function registerSimulate(program: Command): void {
   const command = withCommon(
     program
       .command('simulate')
-      .description('play what would happen to StatefulSets, in virtual time; nothing real is touched')
-      .option('-f, --filename <path...>', 'start from these files or directories of manifests (- is standard input)')
-      .option('--context <context>', 'start from the objects of this kubeconfig context, which are only read')
+      .description('simulate a rollout, drain or failure in virtual time; no cluster is changed')
+      .option('-f, --filename <path...>', 'start from these manifest files or directories; - is standard input')
+      .option('--context <context>', 'start from the objects in this kubeconfig context (read-only)')
       .option(
         '--from-kubeconfig [context]',
-        'begin with what a live cluster has, which is only read; without a name that of --kubeconfig, or the Perdure on --data-dir',
+        'like --context; without a name, use the current context of --kubeconfig, or the local cluster',
       )
-      .option('--kubeconfig <file>', 'the kubeconfig that has the context')
-      .option('-n, --namespace <namespace>', 'its namespace to take; default: that of the context')
-      .option('-A, --all-namespaces', 'take all its namespaces'),
+      .option('--kubeconfig <file>', 'the kubeconfig to use; default: $KUBECONFIG, then the local cluster')
+      .option('-n, --namespace <namespace>', 'the namespace to read; default: that of the context')
+      .option('-A, --all-namespaces', 'read all namespaces'),
   )
     .requiredOption(
       '--scenario <words...>',
-      'a file of steps, or steps in words: "roll web:2 never-ready=2 then undo"; "start" does nothing more',
+      'a scenario file, or steps such as "roll web:2 never-ready=2 then undo"; "start" only starts the pods',
     )
-    .option('--nodes <n>', 'machines, where the manifests have no Nodes', count(1, MOST_NODES), 3)
-    .addOption(option('--zones <names>', 'zones given to them in turn', names, ['a', 'b', 'c'], 'a,b,c'))
-    .option('--seed <n>', 'another seed is another order of what happens at once', count(0, 2 ** 31 - 1), 1)
+    .option('--nodes <n>', 'number of nodes, if the manifests define none', count(1, MAX_NODES), 3)
+    .addOption(option('--zones <names>', 'zones, assigned to the nodes round-robin', names, ['a', 'b', 'c'], 'a,b,c'))
+    .option('--seed <n>', 'random seed for ordering concurrent events', count(0, 2 ** 31 - 1), 1)
+    .addOption(option('--start-delay <duration>', 'how long a container takes to start', duration, 2_000, '2s'))
     .addOption(
-      option('--start-delay <duration>', 'from the order to start a container until it runs', duration, 2_000, '2s'),
+      option(
+        '--ready-after <duration>',
+        'how long a container without a readiness probe takes to become ready',
+        duration,
+        5_000,
+        '5s',
+      ),
     )
-    .addOption(
-      option('--ready-after <duration>', 'until it is ready, where no readiness probe says so', duration, 5_000, '5s'),
-    )
-    .addOption(option('--limit <duration>', 'how long a step may go on changing things', duration, 900_000, '15m'))
-    .option('--without-policies', 'play the same members and writes without their DataPolicies, to compare')
+    .addOption(option('--limit <duration>', 'how long to wait for each step to settle', duration, 900_000, '15m'))
+    .option('--without-policies', 'run the same scenario without the DataPolicies, for comparison')
     .option('--html <file>', 'also write the report as one HTML file')
     .addHelpText(
       'after',
@@ -98,26 +100,23 @@ export function registerSimulate(program: Command): void {
 Steps: roll [set=S] IMAGE [never-ready=K|crash=K], undo, scale N, delete [cascade=orphan|foreground],
   delete-pod POD [force=true], drain NODE [timeout=T], uncordon NODE, lose-node NODE, restore-node NODE, lose-zone ZONE,
   restore-zone ZONE, partition NODE, annotate KEY=VALUE, followers-need-leader, wait T; joined by "then".
-Steps about data: leader POD, lag POD[,POD], catch-up POD[,POD], roll IMAGE format=NAME, let-go POD|SET,
+Database steps: leader POD, lag POD[,POD], catch-up POD[,POD], roll IMAGE format=NAME, let-go POD|SET,
   database [failover=T|never] [replication=sync|async].
-Exit status: 0 when everything is as wanted at the end, 2 when something is stuck or writes are lost, 1 for errors.`,
+Exit status: 0 if the desired state is reached, 2 if something is stuck or writes are lost, 1 on errors.`,
     )
     .action(simulate);
   withOldSpelling(command, '--file <path...>', 'filename');
 }
 
 async function simulate(options: SimulateOptions, command: Command): Promise<void> {
-  const { playsData, whatIf, WhatIfError } = await import('../simulator/what-if/index.ts');
+  const { whatIf, WhatIfError } = await import('../simulator/what-if/index.ts');
   let report: Report;
   try {
     const scenario = await readScenarioOption(options.scenario);
     const stage = await stageOf(options, scenario, isDataDirNamed(command));
     const { seed, startDelay, readyAfter, limit, withoutPolicies = false } = options;
     if (withoutPolicies && stage.data.policies.length === 0)
-      throw new UserError('--without-policies: there is no DataPolicy to leave out.');
-    const files = ['data-policy', 'data-profile'].map((kind) =>
-      join(packageDirectory(), 'examples', kind, 'definition.yaml'),
-    );
+      throw new UserError('--without-policies has no effect: the input has no DataPolicy.');
     report = await whatIf({
       stage,
       scenario,
@@ -126,7 +125,6 @@ async function simulate(options: SimulateOptions, command: Command): Promise<voi
       readyAfterMs: readyAfter,
       limitMs: limit,
       withoutPolicies,
-      definitions: playsData({ stage, scenario }) ? await readManifests(files) : [],
     });
   } catch (error) {
     if (error instanceof WhatIfError) throw new UserError(error.message);
@@ -148,11 +146,11 @@ async function print(report: Report, { output, html }: SimulateOptions): Promise
   if (output === 'json') process.stdout.write(`${JSON.stringify(report, null, 2)}\n`);
   else {
     process.stdout.write(printReport(report, screenOf()));
-    if (html !== undefined) process.stdout.write(`\nThe timeline is in ${html}.\n`);
+    if (html !== undefined) process.stdout.write(`\nWrote the report to ${html}.\n`);
   }
 }
 
-/** Words, or a file of steps. */
+/** Inline steps, or a scenario file. */
 async function readScenarioOption(words: readonly string[]): Promise<Scenario> {
   const { readScenario, scenarioOfWords, STEP_NAMES } = await import('../simulator/what-if/index.ts');
   const text = words.join(' ').trim();
@@ -165,16 +163,14 @@ async function readScenarioOption(words: readonly string[]): Promise<Scenario> {
   }
   const scenario = scenarioOfWords(text);
   if (scenario === null)
-    throw new UserError(
-      `--scenario "${text}": there is no such file, and it does not begin with a step. Steps are ${STEP_NAMES.join(', ')}.`,
-    );
+    throw new UserError(`--scenario "${text}" is neither a file nor a step. The steps are ${STEP_NAMES.join(', ')}.`);
   return scenario;
 }
 
 async function stageOf(options: SimulateOptions, scenario: Scenario, dataDirNamed: boolean): Promise<Stage> {
   const { filename: file, context, fromKubeconfig = context, nodes, zones } = options;
   if ((file === undefined) === (fromKubeconfig === undefined))
-    throw new UserError('simulate begins either with manifests (-f PATH) or with a live cluster (--context CONTEXT).');
+    throw new UserError('specify exactly one of -f PATH (manifests) and --context CONTEXT (a live cluster).');
   const { readSnapshot, stageOfManifests, stageOfSnapshot, withMembers } = await import(
     '../simulator/what-if/index.ts'
   );

@@ -3,7 +3,7 @@ import { type CommonOptions, dataDirectory, requireRunning, withCommon } from '.
 import { outputFor } from './output.ts';
 
 export function registerStatus(program: Command): void {
-  withCommon(program.command('status').description('say what runs on a data directory')).action(
+  withCommon(program.command('status').description('show the status of the local cluster')).action(
     (options: CommonOptions) => {
       const directory = dataDirectory(options);
       const state = requireRunning(directory);

@@ -38,7 +38,7 @@ export interface UpOptions extends CommonOptions {
 function wholeNumber(name: string, text: string, min: number, max: number): number {
   const value = Number(text);
   if (!Number.isInteger(value) || value < min || value > max) {
-    throw new UserError(`--${name} takes a whole number from ${min} to ${max}, not "${text}".`);
+    throw new UserError(`--${name} must be an integer from ${min} to ${max}, not "${text}".`);
   }
   return value;
 }
@@ -50,7 +50,9 @@ function seconds(name: string, text: string, min: number, max: number): number {
     ms = parseGoDuration(text);
   } catch {}
   if (ms % 1000 !== 0 || ms < min * 1000 || ms > max * 1000)
-    throw new UserError(`--${name} takes whole seconds from ${min}s to ${max}s, as 50s or 1m30s, not "${text}".`);
+    throw new UserError(
+      `--${name} must be a duration in whole seconds from ${min}s to ${max}s, such as 50s or 1m30s, not "${text}".`,
+    );
   return ms;
 }
 
@@ -60,17 +62,17 @@ function featureGates(text: string | undefined): Record<string, boolean> {
   for (const part of (text ?? '').split(',').filter((each) => each !== '')) {
     const match = /^(\w+)=(true|false)$/.exec(part);
     if (match === null)
-      throw new UserError(`--feature-gates takes NAME=true or NAME=false, joined by commas, not "${part}".`);
+      throw new UserError(`--feature-gates must be a comma-separated list of NAME=true or NAME=false, not "${part}".`);
     gates[match[1]!] = match[2] === 'true';
   }
   return gates;
 }
 
-/** `clouds` among the names stands for all well-known ones. */
+/** `clouds` expands to all well-known provisioners. */
 function provisionerAliases(names: readonly string[]): string[] {
   for (const name of names) {
     if (!/^[A-Za-z0-9][A-Za-z0-9./_-]*$/.test(name))
-      throw new UserError(`--alias-provisioner takes the provisioner of a StorageClass, or "clouds", not "${name}".`);
+      throw new UserError(`--alias-provisioner must be the provisioner of a StorageClass, or "clouds", not "${name}".`);
   }
   return [...new Set(names.flatMap((name) => (name === 'clouds' ? CLOUD_PROVISIONERS : [name])))];
 }
@@ -80,18 +82,20 @@ function evictionHard(text = DEFAULT_EVICTION): string {
     parseThresholds(text);
     return text;
   } catch (error) {
-    throw new UserError(`--eviction-hard takes the form ${DEFAULT_EVICTION}; '' is none: ${(error as Error).message}.`);
+    throw new UserError(
+      `invalid --eviction-hard: ${(error as Error).message}. Use the form ${DEFAULT_EVICTION}, or '' to disable eviction.`,
+    );
   }
 }
 
 export const DEFAULT_TIMEOUT = '10m';
 
-/** How long `--wait` waits, in milliseconds; 0: for ever. */
+/** How long `--wait` waits, in milliseconds; 0 means no limit. */
 export function waitLimit({ timeout = DEFAULT_TIMEOUT }: Pick<UpOptions, 'timeout'>): number {
   return timeout === '0' ? 0 : seconds('timeout', timeout, 0, 7 * 86_400);
 }
 
-/** Options that mean something to a Perdure that runs already. */
+/** Options that also apply to a running cluster. */
 const ANY_TIME: ReadonlySet<string> = new Set([
   'dataDir',
   'output',
@@ -103,7 +107,7 @@ const ANY_TIME: ReadonlySet<string> = new Set([
   'mergeKubeconfig',
 ]);
 
-/** Options on the command line that only a start takes, as they are written. */
+/** The given flags that apply only at startup. */
 export function startOptionsGiven(command: Command): string[] {
   return command.options
     .filter((option) => !ANY_TIME.has(option.attributeName()))
@@ -111,7 +115,7 @@ export function startOptionsGiven(command: Command): string[] {
     .map((option) => option.long ?? option.flags);
 }
 
-/** Checks every option of `up`; a UserError says which one is wrong and what it takes. */
+/** Validates the options of `up`. Throws a UserError that names the flag and its valid values. */
 export function clusterOptions(options: UpOptions): ClusterOptions {
   return {
     ...DEFAULT_OPTIONS,

@@ -14,8 +14,8 @@ import { type Wait, waitUntilReady } from './progress.ts';
 import { clusterOptions, DEFAULT_TIMEOUT, startOptionsGiven, type UpOptions, waitLimit } from './up-options.ts';
 
 const collect = (value: string, previous: readonly string[]): string[] => [...previous, value];
-/** So many objects are applied without a word in between. */
-const SILENT = 200;
+/** Progress is printed after this many objects. */
+const BATCH = 200;
 
 async function applyAll(
   client: Client,
@@ -26,7 +26,7 @@ async function applyAll(
   const written = writtenManifests(manifests);
   if (written.leftOut.length > 0)
     output.warn(
-      `left out, because their owners make them: ${written.leftOut.slice(0, 5).join(', ')}${written.leftOut.length > 5 ? ' …' : ''}`,
+      `skipped, because their controllers create them: ${written.leftOut.slice(0, 5).join(', ')}${written.leftOut.length > 5 ? ' …' : ''}`,
     );
   const all = written.manifests.length;
   const applied = await applyManifests(written.manifests, {
@@ -34,18 +34,18 @@ async function applyAll(
     clock: systemClock,
     fieldManager: 'perdure-up',
     onApplied: (count) => {
-      if (count % SILENT === 0 && count < all) output.line(`${count} of ${all} objects applied`);
+      if (count % BATCH === 0 && count < all) output.line(`${count} of ${all} objects applied`);
     },
   }).catch((error: unknown) => {
     throw error instanceof ManifestError ? new UserError(error.message) : error;
   });
-  const names = applied.slice(0, SILENT).map(({ object }) => `${object.kind}/${object.metadata.name}`);
+  const names = applied.slice(0, BATCH).map(({ object }) => `${object.kind}/${object.metadata.name}`);
   const rest = applied.length > names.length ? ` and ${applied.length - names.length} more` : '';
   output.step(`Applied ${names.join(', ')}${rest}`, performance.now() - started);
   return applied.map(({ object }) => object);
 }
 
-/** Applies what was given and, if asked, waits for it; without manifests for all workloads that are there. */
+/** Applies the manifests. With `--wait`, waits for them or, if there are none, for all existing workloads. */
 async function applyAndWait(
   client: Client,
   directory: DataDirectory,
@@ -70,15 +70,15 @@ async function applyAndWait(
   output.step('Everything is Ready', elapsedMs());
 }
 
-function tellWhereToGo(directory: DataDirectory, server: string, output: Output, front: boolean): void {
+function printNextSteps(directory: DataDirectory, server: string, output: Output, foreground: boolean): void {
   output.fact('API', server);
   output.fact('context', 'perdure');
   output.fact('data', directory.path);
   output.fact('next', `export KUBECONFIG=${shellQuote(directory.kubeconfig)}; kubectl get pods -o wide`);
-  output.fact('stop', front ? 'Ctrl-C' : `${selfName()} down --data-dir ${shellQuote(directory.path)}`);
+  output.fact('stop', foreground ? 'Ctrl-C' : `${selfName()} down --data-dir ${shellQuote(directory.path)}`);
 }
 
-/** Something already runs there: apply to it and, if asked, wait. */
+/** Applies to a cluster that is already running. */
 async function useRunning(
   directory: DataDirectory,
   options: UpOptions,
@@ -89,10 +89,10 @@ async function useRunning(
   const manifests = await readManifests(options.filename, (text) => output.warn(text));
   const { connect } = await import('../cluster/connect.ts');
   const client = await connect(directory);
-  output.line(`Perdure already runs here (pid ${state.pid}).`);
+  output.line(`Perdure is already running (pid ${state.pid}).`);
   if (ignored.length > 0)
     output.warn(
-      `${ignored.join(', ')}: only taken at a start, and without effect now. To have ${ignored.length === 1 ? 'it' : 'them'}: ${selfName()} down --data-dir ${shellQuote(directory.path)}, then this command again.`,
+      `${ignored.join(', ')}: ignored, because the cluster is already running. To apply ${ignored.length === 1 ? 'it' : 'them'}, run "${selfName()} down --data-dir ${shellQuote(directory.path)}" and repeat this command.`,
     );
   try {
     if (options.mergeKubeconfig === true) await mergeIntoKubeconfig(directory, output);
@@ -100,7 +100,7 @@ async function useRunning(
   } finally {
     client.close();
   }
-  tellWhereToGo(directory, state.server, output, false);
+  printNextSteps(directory, state.server, output, false);
   output.result({ pid: state.pid, server: state.server, dataDir: directory.path });
 }
 
@@ -108,11 +108,11 @@ async function mergeIntoKubeconfig(directory: DataDirectory, output: Output): Pr
   const started = performance.now();
   const { mergeKubeconfig } = await import('../cluster/merge-kubeconfig.ts');
   const { path, before } = await mergeKubeconfig(directory);
-  output.step(`Context perdure merged into ${path}, and made the current one`, performance.now() - started);
-  if (before !== null) output.line(`It was ${before}; back: kubectl config use-context ${shellQuote(before)}`);
+  output.step(`Merged context perdure into ${path} and switched to it`, performance.now() - started);
+  if (before !== null) output.line(`To switch back: kubectl config use-context ${shellQuote(before)}`);
 }
 
-async function runInFront(directory: DataDirectory, options: UpOptions, output: Output): Promise<void> {
+async function runInForeground(directory: DataDirectory, options: UpOptions, output: Output): Promise<void> {
   const manifests = await readManifests(options.filename, (text) => output.warn(text));
   const { startCluster } = await import('../cluster/cluster.ts');
   const { shrinkHeapInOnePass } = await import('../cluster/heap.ts');
@@ -125,13 +125,13 @@ async function runInFront(directory: DataDirectory, options: UpOptions, output: 
   shrinkHeapInOnePass();
   let stopping: Promise<void> | null = null;
   const stop = (): void => {
-    // Asked a second time: as if killed; the pods run on, and the next start finds them.
+    // A second signal exits at once. The pods keep running, and the next start adopts them.
     if (stopping !== null) {
       leave(130);
       return;
     }
     const started = performance.now();
-    output.line('Stopping: pods end within their grace, 30 s at most. Once more leaves them running.');
+    output.line('Stopping. Pods get their grace period, up to 30 s. Press Ctrl-C again to leave them running.');
     stopping = cluster.stop();
     stopping.then(
       () => {
@@ -139,7 +139,7 @@ async function runInFront(directory: DataDirectory, options: UpOptions, output: 
         leave(0);
       },
       (error: Error) => {
-        process.stderr.write(`perdure: stopping failed: ${error.message}\n`);
+        process.stderr.write(`perdure: failed to stop: ${error.message}\n`);
         leave(1);
       },
     );
@@ -150,70 +150,86 @@ async function runInFront(directory: DataDirectory, options: UpOptions, output: 
   try {
     await applyAndWait(cluster.client, directory, manifests, options, output, cluster.runs);
   } catch (error) {
-    // In the background it runs on, so that what is stuck can be looked at.
+    // A detached cluster keeps running, so that the user can inspect it.
     if (process.send !== undefined && error instanceof UserError) {
       process.send({
-        failed: `${error.message}\nPerdure runs on: ${selfName()} status --data-dir ${shellQuote(directory.path)}`,
+        failed: `${error.message}\nPerdure is still running: ${selfName()} status --data-dir ${shellQuote(directory.path)}`,
       });
       return;
     }
     await (stopping ?? cluster.stop());
     if (error instanceof UserError && options.wait === true)
-      throw new UserError(
-        `${error.message}\nPerdure was stopped. With --detach it runs on, so that this can be looked at.`,
-      );
+      throw new UserError(`${error.message}\nPerdure was stopped. Use --detach to keep it running for inspection.`);
     throw error;
   }
-  tellWhereToGo(directory, cluster.server, output, process.send === undefined);
+  printNextSteps(directory, cluster.server, output, process.send === undefined);
   output.result({ pid: process.pid, server: cluster.server, dataDir: directory.path });
   process.send?.({ ready: true });
 }
 
 export function registerUp(program: Command): void {
   const up = withCommon(
-    program.command('up').description('start the control plane, apply manifests, stay until Ctrl-C'),
+    program.command('up').description('start the local cluster and apply manifests; runs until Ctrl-C'),
   );
   withOldSpelling(up, '--file <path>', 'filename')
-    .option('-f, --filename <path>', 'manifest: a file, a directory, or - for standard input (repeatable)', collect, [])
-    .option('--nodes <n>', 'how many virtual nodes', '1')
-    .option('--zones <a,b,c>', 'zones given to the nodes in turn')
+    .option(
+      '-f, --filename <path>',
+      'a manifest file or directory to apply; - is standard input (repeatable)',
+      collect,
+      [],
+    )
+    .option('--nodes <n>', 'number of nodes', '1')
+    .option('--zones <a,b,c>', 'zones, assigned to the nodes round-robin')
     .addOption(
-      new Option('--runtime <name>', 'what runs the pods').choices(['process', 'simulated']).default('process'),
+      new Option('--runtime <name>', 'the container runtime: real processes, or simulated pods')
+        .choices(['process', 'simulated'])
+        .default('process'),
     )
     .addOption(
-      new Option('--network <mode>', 'pod network of the process runtime')
+      new Option('--network <mode>', 'how pods are networked, with the process runtime')
         .choices(['auto', 'namespace', 'loopback'])
         .default('auto'),
     )
     .option('--host <address>', 'address to listen on', '127.0.0.1')
-    .option('--port <n>', 'port of the API; 0: the last one, 6443, or a free one', '0')
+    .option('--port <n>', "the API server's port; 0 picks the previous port, 6443, or a free one", '0')
     .option('--ephemeral', 'keep API objects in memory only')
-    .option('--wait', 'wait until what was applied is Ready; without -f, all that is there')
+    .option('--wait', 'wait until the applied workloads are Ready; without -f, all workloads')
     .option(
       '--timeout <duration>',
-      'how long --wait waits before it says what is in the way and fails; 0: for ever',
+      'how long --wait waits before it fails with the cause; 0 means no limit',
       DEFAULT_TIMEOUT,
     )
-    .option('--detach', 'go to the background once started (and Ready, with --wait)')
-    .option('--simulate-nodes <selector>', 'play Node objects of clients with these labels')
-    .option('--feature-gates <list>', 'NAME=true|false, joined by commas')
-    .option('--images <file>', 'further images of the catalog (images.yaml)')
-    .option('--pull', 'let Perdure download images from registries, now and at later starts')
-    .option('--no-pull', 'ask no registry any more, but those that images.yaml lists')
-    .option('--allow-host-path', 'let pods mount hostPath volumes')
+    .option('--detach', 'run in the background once started (and Ready, with --wait)')
+    .option('--simulate-nodes <selector>', 'run simulated kubelets for Node objects that match this label selector')
+    .option('--feature-gates <list>', 'comma-separated NAME=true|false pairs')
+    .option('--images <file>', 'an images.yaml with additional images and registries')
+    .option('--pull', 'allow pulling images from registries; remembered for later starts')
+    .option('--no-pull', 'pull only from the registries listed in images.yaml')
+    .option('--allow-host-path', 'allow pods to mount hostPath volumes')
     .option(
       '--alias-provisioner <name>',
-      'serve classes of this provisioner too; "clouds" for all well-known ones (repeatable)',
+      'also provision volumes for StorageClasses with this provisioner; "clouds" means all well-known ones (repeatable)',
       collect,
       [],
     )
-    .option('--load-balancers', 'give Services of type LoadBalancer an address, which this machine reaches')
-    .option('--volume-snapshots', 'install the kinds of snapshot.storage.k8s.io')
-    .option('--self-fencing', 'nodes end their members when they cannot renew their lease')
-    .option('--eviction-hard <list>', 'give pods up when a node has less left, e.g. nodefs.available<5%; "" for never')
-    .option('--node-monitor-grace-period <duration>', 'how long a node may be silent before it is unhealthy', '50s')
-    .option('--node-lease-duration <duration>', 'how long the lease of a node lasts; renewed four times within', '40s')
-    .option('--merge-kubeconfig', 'add the context to your own kubeconfig')
+    .option('--load-balancers', 'give LoadBalancer Services an address that is reachable from this host')
+    .option('--volume-snapshots', 'install the VolumeSnapshot CRDs (snapshot.storage.k8s.io)')
+    .option('--self-fencing', 'make a node stop its StatefulSet pods when it cannot renew its Lease')
+    .option(
+      '--eviction-hard <list>',
+      'hard eviction thresholds, as for the kubelet, such as nodefs.available<5%; "" disables them',
+    )
+    .option(
+      '--node-monitor-grace-period <duration>',
+      'how long a node may be unresponsive before it is marked unhealthy',
+      '50s',
+    )
+    .option(
+      '--node-lease-duration <duration>',
+      "the duration of a node's Lease; it is renewed four times per duration",
+      '40s',
+    )
+    .option('--merge-kubeconfig', 'add the context to your kubeconfig and switch to it')
     .action(async (options: UpOptions, command: Command) => {
       const directory = dataDirectory(options);
       const output = outputFor(options.output);
@@ -221,6 +237,6 @@ export function registerUp(program: Command): void {
       waitLimit(options);
       if (directory.running() !== null) return useRunning(directory, options, output, startOptionsGiven(command));
       if (options.detach === true) return startDetached(directory);
-      return runInFront(directory, options, output);
+      return runInForeground(directory, options, output);
     });
 }

@@ -1,3 +1,4 @@
+export { type Clock, systemClock } from '../base/clock.ts';
 export type {
   Client,
   DeleteOptions,

@@ -4,6 +4,7 @@ import { ApiServer, type ApiServerOptions } from '../apiserver/server.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Random } from '../base/random.ts';
 import type { AgentManager } from '../node/agent-manager.ts';
+import { CRDS } from '../operations/crds/index.ts';
 import type { MemoryStore } from '../store/memory-store.ts';
 import type { Addresses } from './addresses.ts';
 import type { ControllersOptions } from './controllers.ts';
@@ -76,6 +77,7 @@ export function makeServer(
   nodes: AgentManager['directory'],
 ): ApiServer {
   return new ApiServer({
+    defaultCrds: CRDS,
     store,
     kinds: heededKinds(network),
     clock,

@@ -18,6 +18,7 @@ import { ensureStorageClasses } from './bootstrap-classes.ts';
 import { commitPace } from './commit-pace.ts';
 import { credentials, kubeconfig } from './credentials.ts';
 import { DataDirectory, explained, processNamespace, startTicks } from './data-directory.ts';
+import { ensurePolicyViewRole } from './data-policy-role.ts';
 import { checkObjects } from './directory-mark.ts';
 import { placeOf } from './directory-place.ts';
 import { choosePort } from './free-port.ts';
@@ -201,7 +202,11 @@ export async function startCluster(
     step(`API server on ${server}`);
     const client = new LocalClient(api.resources, { name: 'kubernetes-admin', groups: MASTERS }, 'perdure');
     const place = { address: addresses.node, port, clusterIP: address, serviceRange: rangesOf(network).serviceCidr };
-    await Promise.all([fresh ? ensureStorageClasses(client) : null, publishApi(client, place, clock)]);
+    await Promise.all([
+      fresh ? ensureStorageClasses(client) : null,
+      publishApi(client, place, clock),
+      ensurePolicyViewRole(client),
+    ]);
     if (options.volumeSnapshots) {
       const { ensureSnapshotKinds } = await import('./snapshot-kinds.ts');
       await ensureSnapshotKinds(client, clock);

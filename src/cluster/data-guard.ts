@@ -3,8 +3,8 @@ import { lookup } from '../apiserver/core.ts';
 import type { Guard, GuardedWrite } from '../operations/policy/index.ts';
 
 /**
- * What the guard of DataPolicies has to judge: pods that are to go, and sets that change. These wait for a guard that is on its way:
- * after a restart no controller may be faster than it.
+ * Passes pod deletions, evictions and StatefulSet updates to the DataPolicy guard. They wait while the guard is loading, so that no
+ * controller gets past it after a restart.
  */
 export function judgeWith(guard: Guard | Promise<Guard | null>): Judge {
   let ready = guard instanceof Promise ? null : guard;

@@ -71,12 +71,11 @@ export async function startPlanes(
     random,
     recorder: events.recorder({ component: 'default-scheduler' }),
   });
-  // Before any controller: after a restart none may be faster than the guard.
-  const endDataPolicies = followDataPolicies({
+  // The guard must be in place before any controller can delete a pod.
+  const endDataPolicies = await followDataPolicies({
     client: as('system:perdure-data-policy', 'perdure'),
     informers,
     clock,
-    catalog,
     events,
     server,
     connection: {

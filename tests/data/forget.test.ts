@@ -15,7 +15,7 @@ beforeEach(async () => {
 });
 afterEach(() => db.stop());
 
-it('has those that stay forget who left, each when the one before has found the others again', async () => {
+it('makes the remaining members forget a removed one, each after the previous one has rediscovered its peers', async () => {
   await db.scale(2);
   for (const [step, [member, left]] of [
     ['db-0', 3],
@@ -28,19 +28,28 @@ it('has those that stay forget who left, each when the one before has found the 
     db.startController();
     await db.pass(60_000);
     expect([asked.slice(step), db.order.at(-1)]).toEqual([[`${member} forgets db-${left}`], `db-${left}`]);
-    await expect(db.evict('db-1')).rejects.toThrow('one member at a time');
+    await expect(db.evict('db-1')).rejects.toMatchObject({
+      status: { details: { causes: [{}, { reason: 'PermitInUse' }] } },
+    });
     db.dataOf(member).counts = left;
   }
   await db.settled(1, 2);
 });
 
-it('says who does not forget, and goes on when its user insists', async () => {
+it('names the member that fails to forget, and continues after an override', async () => {
   db.forget = () => Promise.reject(new Error('NOPERM'));
   await db.scale(3);
   await db.pass(300_000);
-  const { message, timeline } = await db.status();
-  expect(message).toMatch(/^db-3 is gone, and db-0 is asked to forget it\. .*let-go=db-3$/);
-  expect(timeline.slice(-2).map(({ says }) => says)).toEqual(['db-3 leaves', 'db-0 has not forgotten db-3: NOPERM']);
+  const { timeline, ...status } = await db.status();
+  expect(status).toMatchObject({
+    reason: 'ForgettingMember',
+    params: { member: 'db-3', by: 'db-0' },
+    override: expect.stringMatching(/let-go=db-3$/),
+  });
+  expect(timeline.slice(-2)).toMatchObject([
+    { reason: 'RemovingMember', subject: 'db-3' },
+    { reason: 'ForgetFailed', params: { by: 'db-0', error: 'NOPERM' } },
+  ]);
   await db.annotate('db-3');
   await db.settled(1);
 });

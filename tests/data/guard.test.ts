@@ -1,15 +1,16 @@
 import { afterEach, expect, it } from 'vitest';
 import { STATEFUL_SETS } from '../../src/client/resources.ts';
+import { refusalReason } from '../../src/operations/policy/index.ts';
 import { DataWorld } from './support.ts';
 
 let db: DataWorld;
 afterEach(() => db.stop());
 
-/** What the client is told; null where it may. */
-const refusal = async (asked: Promise<unknown>): Promise<{ code: number; message: string } | null> =>
-  asked.then(
+/** The error that the client gets; null if the request is allowed. */
+const refusal = async (request: Promise<unknown>) =>
+  request.then(
     () => null,
-    ({ code, message }) => ({ code, message }),
+    (error) => ({ code: error.code, reason: refusalReason(error)?.reason }),
   );
 const back = (count: number): Promise<void> =>
   db.until('all are back', async () => db.order.length === count && (await db.policy()).status?.permit === undefined);
@@ -17,31 +18,35 @@ const back = (count: number): Promise<void> =>
 it('lets no member be evicted that has the only copy, until others have it too', async () => {
   db = await DataWorld.start({ guard: true });
   for (const name of ['db-1', 'db-2']) db.dataOf(name).lag = 20;
-  expect(await refusal(db.evict('db-0'))).toEqual({
-    code: 429,
-    message:
-      'Cannot evict pod db-0: it holds the only copy of the last 20 entries. To let it go once all the same: kubectl -n default annotate --overwrite datapolicy db perdure.dev/let-go=db-0',
-  });
+  expect(await refusal(db.evict('db-0'))).toEqual({ code: 429, reason: 'OnlyCopy' });
   db.dataOf('db-2').lag = 0;
   expect(await refusal(db.evict('db-0'))).toBeNull();
   await back(1);
+});
+
+it('wording: a refusal gives the reason, then the override', async () => {
+  db = await DataWorld.start({ guard: true });
+  for (const name of ['db-1', 'db-2']) db.dataOf(name).lag = 20;
+  await expect(db.evict('db-0')).rejects.toThrow(
+    'Cannot evict pod db-0: it holds the only copy of the last 20 entries. To override once: kubectl -n default annotate --overwrite datapolicy db perdure.dev/let-go=db-0',
+  );
 });
 
 it('keeps the leader of two while the other does not run', async () => {
   db = await DataWorld.start({ guard: true, replicas: 2 });
   await db.fail('db-1');
   expect(await refusal(db.deletePod('db-0'))).toMatchObject({
-    message: expect.stringContaining('one member at a time may be away, and db-1 is not Ready'),
+    reason: 'MemberNotReady',
   });
 });
 
-it('lets one member be away at a time, whoever asks', async () => {
+it('allows one disruption at a time, from any client', async () => {
   db = await DataWorld.start({ guard: true });
   await db.evict('db-2');
   expect((await db.status()).conditions?.[0]).toMatchObject({ type: 'Settled', status: 'False', reason: 'Waiting' });
   expect(await refusal(db.evict('db-1'))).toMatchObject({
     code: 429,
-    message: expect.stringContaining('one member at a time may be away, and db-2 is'),
+    reason: 'PermitInUse',
   });
   expect(await refusal(db.deletePod('db-1'))).toMatchObject({ code: 403 });
   await db.setImage(2);
@@ -49,14 +54,18 @@ it('lets one member be away at a time, whoever asks', async () => {
   expect([db.mostAway, db.order]).toEqual([1, ['db-2', 'db-2', 'db-1', 'db-0']]);
 });
 
-it('lets a member go once when its user insists', async () => {
+it('allows one disruption after an override', async () => {
   db = await DataWorld.start({ guard: true });
   for (const name of ['db-1', 'db-2']) db.dataOf(name).lag = 20;
   await db.annotate('db-0');
   expect(await refusal(db.deletePod('db-0'))).toBeNull();
   await back(1);
   expect(await refusal(db.deletePod('db-0'))).toMatchObject({ code: 403 });
-  expect((await db.status()).timeline?.map(({ says }) => says).join()).toContain('db-0 is deleted by');
+  expect((await db.status()).timeline?.[0]).toMatchObject({
+    reason: 'DisruptionAllowed',
+    subject: 'db-0',
+    params: { action: 'Delete', overridden: true },
+  });
 });
 
 it('lets a member that is broken be replaced, whatever the others say', async () => {
@@ -74,7 +83,7 @@ it('lets a member be replaced that breaks while the others are asked', async () 
   expect((await refusal(db.deletePod('db-1')))?.code).not.toBe(403);
 });
 
-it('strikes nobody off for a scale-down that is taken back while the members are asked', async () => {
+it('removes no voter for a scale-down that is cancelled while the members are queried', async () => {
   db = await DataWorld.start({ guard: true, replicas: 4 });
   await db.addVoters(4);
   await db.pass(60_000);
@@ -91,10 +100,10 @@ it('does not forget a member that still answers', async () => {
   const force = { gracePeriodSeconds: 0 };
   expect(await refusal(db.deletePod('db-1', force))).toMatchObject({
     code: 403,
-    message: expect.stringContaining('it still answers'),
+    reason: 'StillResponding',
   });
   db.dataOf('db-1').silent = true;
-  expect((await refusal(db.deletePod('db-1', force)))?.message).toContain('it is Ready and does not say how it is');
+  expect((await refusal(db.deletePod('db-1', force)))?.reason).toBe('ReadyButStateUnknown');
   await db.fail('db-1');
   expect(await refusal(db.deletePod('db-1', force))).toBeNull();
 });
@@ -106,9 +115,7 @@ it('refuses to go back to an image that cannot read the data', async () => {
   for (const name of ['db-0', 'db-1', 'db-2']) db.dataOf(name).format = 2;
   expect(await refusal(db.setImage(1))).toMatchObject({
     code: 403,
-    message: expect.stringContaining(
-      'db-0, db-1 and db-2 have data of format 2, and ledger-store:1 was seen with format 1',
-    ),
+    reason: 'ImageFormatMismatch',
   });
   await db.annotate('db');
   expect(await refusal(db.setImage(1))).toBeNull();
@@ -120,14 +127,18 @@ it.each(['OrderedReady', 'Parallel'])('takes members out of a %s set one by one,
   await db.scale(3);
   await db.until('db-4 left', async () => db.order.length === 1);
   await db.phase('Held');
-  expect((await db.status()).message).toMatch(/^db-3 is next to leave, but it leads: make db-0 the leader first/);
+  expect(await db.status()).toMatchObject({
+    reason: 'LeaderCannotLeave',
+    subject: 'db-3',
+    params: { action: 'Remove', candidate: 'db-0' },
+  });
   await db.pass(10 * 60_000);
   db.leader = 'db-0';
   await db.settled(1, 3);
   expect(db.order).toEqual(['db-4', 'db-3']);
 });
 
-it('lets nobody leave while the leader is silent: followers that lag alike seem to lack nothing', async () => {
+it('removes no member while the leader does not respond, since equally lagging followers look current', async () => {
   db = await DataWorld.start({ guard: true, replicas: 4 });
   db.leader = 'db-3';
   db.dataOf('db-3').silent = true;
@@ -135,23 +146,20 @@ it('lets nobody leave while the leader is silent: followers that lag alike seem 
   await db.scale(3);
   await db.phase('Held');
   await db.pass(60_000);
-  expect([db.order, (await db.status()).message]).toEqual([
-    [],
-    expect.stringContaining('db-3 is next to leave, but no member leads'),
-  ]);
+  expect([db.order, (await db.status()).reason]).toEqual([[], 'NoLeader']);
 });
 
-it('has a voter struck off before its pod goes', async () => {
+it('removes a voter from the membership before deleting its pod', async () => {
   db = await DataWorld.start({ guard: true, replicas: 5 });
   await db.addVoters(5);
-  // Of one that left before, and whom nobody struck off.
+  // A voter whose pod was deleted earlier.
   db.voters.add('id-of-db-9');
   const { strikeOff } = db;
   db.strikeOff = () => Promise.reject(new Error('no majority'));
   await db.scale(3);
   await db.pass(60_000);
   expect(db.order, 'it would count for the majority for ever').toEqual([]);
-  expect(await refusal(db.evict('db-4'))).toMatchObject({ message: expect.stringContaining('it has a vote') });
+  expect(await refusal(db.evict('db-4'))).toMatchObject({ reason: 'StillVoter' });
   db.strikeOff = strikeOff;
   await db.settled(1, 3);
   expect([db.order, [...db.voters]]).toEqual([
@@ -163,7 +171,7 @@ it('has a voter struck off before its pod goes', async () => {
 it('stops a set as a whole, but not for the price of all volumes', async () => {
   db = await DataWorld.start({ guard: true });
   await db.change({ persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Delete' } });
-  expect(await refusal(db.scale(0))).toMatchObject({ code: 403, message: expect.stringContaining('volumes of all') });
+  expect(await refusal(db.scale(0))).toMatchObject({ code: 403, reason: 'ScaleToZeroDeletesVolumes' });
   await db.change({ persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' } });
   await db.scale(0);
   await db.until('none is left', async () => (await db.images()).length === 0);

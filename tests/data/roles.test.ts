@@ -71,7 +71,10 @@ it('have Services that follow their policy, and leave those of others alone', as
     selector: { ...selector.matchLabels, [LABEL]: 'leader' },
     ports: [{ port: 5432 }],
   });
-  expect(await kept()).toMatchObject({ status: 'False', message: expect.stringContaining("somebody else's") });
+  expect(await kept()).toMatchObject({
+    status: 'False',
+    message: expect.stringContaining('does not belong to this policy'),
+  });
   expect((await named(serviceName)).spec.selector?.[LABEL]).toBeUndefined();
 
   await db.configure({ services: { follower: 'reads' } });

@@ -5,7 +5,8 @@ import { DataWorld } from './support.ts';
 let db: DataWorld;
 afterEach(() => db.stop());
 
-const says = async (): Promise<readonly string[]> => ((await db.status()).timeline ?? []).map((entry) => entry.says);
+const timeline = async (): Promise<readonly string[]> =>
+  ((await db.status()).timeline ?? []).map(({ reason, subject }) => `${reason} ${subject}`);
 const partition = async (): Promise<number> => (await db.settle(db.set())).spec?.updateStrategy.rollingUpdate.partition;
 
 it('updates the highest ordinal first, the leader last, and one member at a time', async () => {
@@ -14,41 +15,42 @@ it('updates the highest ordinal first, the leader last, and one member at a time
   await db.until('all were asked', async () => (await db.status()).members?.filter(({ role }) => role).length === 3);
   const { asked } = db;
   await db.pass(10 * 60_000);
-  expect(db.asked, 'at rest nobody is asked').toBe(asked);
+  expect(db.asked, 'an idle policy queries no member').toBe(asked);
   await db.setImage(2);
   await db.settled(2);
   expect(db.order).toEqual(['db-2', 'db-1', 'db-0']);
   expect([db.mostAway, await db.images(), await partition()]).toEqual([1, ['2', '2', '2'], IDLE_PARTITION]);
-  expect((await says()).filter((text) => text.includes('updated'))).toEqual([
-    'db-2 is updated',
-    'db-1 is updated',
-    'db-0 is updated',
+  expect(await timeline()).toEqual([
+    'RolloutStarted db',
+    ...['db-2', 'db-1', 'db-0'].flatMap((name) => [`UpdatingMember ${name}`, `MemberRecovered ${name}`]),
+    'RolloutComplete db',
   ]);
 });
 
-it('waits for a member that lacks what the leader has, and goes on when it has it', async () => {
+it('waits for a member that lags, and continues once it has caught up', async () => {
   db = await DataWorld.start();
   db.dataOf('db-1').lag = 700;
   await db.setImage(2);
   await db.phase('Held');
-  const { message } = await db.status();
-  expect(message).toMatch(
-    /^db-2 is next, but db-1 lacks the last 7\d\d entries\. To let it go once all the same: kubectl/,
-  );
+  const hold = {
+    reason: 'MemberLagging',
+    subject: 'db-2',
+    params: { action: 'Update', member: 'db-1', lag: 700, unit: 'entries' },
+    override: 'kubectl -n default annotate --overwrite datapolicy db perdure.dev/let-go=db-2',
+  };
+  expect(await db.status()).toMatchObject({ ...hold, timeline: [{ reason: 'RolloutStarted' }, hold] });
   await db.pass(60_000);
   expect(db.order).toEqual([]);
   db.dataOf('db-1').lag = 0;
   await db.settled(2);
+  expect(await db.status()).not.toHaveProperty('override');
   expect(db.order).toEqual(['db-2', 'db-1', 'db-0']);
 });
 
 it('stops at a member that does not come back, and takes it back when the rollout is undone', async () => {
   db = await DataWorld.start();
   await db.setImage(2, { 'simulate.perdure.dev/never-ready': 'true' });
-  await db.until(
-    'db-2 is not Ready',
-    async () => (await db.policy()).status?.message === 'db-1 is next; db-2 is not Ready',
-  );
+  await db.until('db-2 is not Ready', async () => (await db.policy()).status?.reason === 'MemberNotReady');
   await db.pass(10 * 60_000);
   expect([db.order, await db.images()]).toEqual([['db-2'], ['1', '1', '2']]);
   await db.setImage(1, { 'simulate.perdure.dev/never-ready': null });
@@ -71,9 +73,11 @@ it('does not update a leader before those that follow it, unless its user says s
   db.leader = 'db-1';
   await db.setImage(2);
   await db.phase('Held');
-  expect((await db.status()).message).toContain(
-    'db-1 is next, but it leads, and would be updated before db-0. ledger-store cannot hand over: make db-0 the leader, or set rollout.allowDowntime',
-  );
+  expect(await db.status()).toMatchObject({
+    reason: 'SwitchoverUnsupported',
+    subject: 'db-1',
+    params: { outdated: ['db-0'] },
+  });
   expect(db.order).toEqual(['db-2']);
   await db.annotate('db-0');
   await db.pass(60_000);
@@ -82,14 +86,14 @@ it('does not update a leader before those that follow it, unless its user says s
   await db.until('db-1 is updated', async () => db.order.includes('db-1'));
   expect((await db.settle(db.policy())).metadata.annotations ?? {}).toEqual({});
   await db.settled(2);
-  expect(await says()).toContain('db-1 is updated, as its user insists');
+  expect(await timeline()).toContain('UpdateOverridden db-1');
 });
 
 it.each([
   ['db-0', ['db-0 to db-2']],
   ['db-1', ['db-1 to db-0', 'db-0 to db-2']],
   ['db-2', ['db-2 to db-0', 'db-0 to db-2']],
-])('has a leader at %s hand over before it is updated', async (leader, moves) => {
+])('has a leader at %s switch over before it is updated', async (leader, moves) => {
   db = await DataWorld.start();
   db.addHandOver();
   db.leader = leader;
@@ -98,14 +102,17 @@ it.each([
   expect([db.moves, db.order]).toEqual([moves, ['db-2', 'db-1', 'db-0']]);
 });
 
-it('holds when the leader does not hand over', async () => {
+it('holds when the leader does not switch over', async () => {
   db = await DataWorld.start();
   db.addHandOver();
   db.handOver = async () => Promise.reject(new Error('no good candidate'));
   await db.setImage(2);
   await db.phase('Held');
-  expect((await db.status()).message).toContain('db-0 is next, but it leads again, though');
-  expect(await says()).toContain('db-0 has not handed over: no good candidate');
+  expect(await db.status()).toMatchObject({ reason: 'SwitchoverLimitReached', subject: 'db-0' });
+  expect((await db.status()).timeline?.find(({ reason }) => reason === 'SwitchoverFailed')?.params).toMatchObject({
+    from: 'db-0',
+    error: 'no good candidate',
+  });
   expect(db.order).toEqual(['db-2', 'db-1']);
   db.leader = 'db-2';
   await db.settled(2);
@@ -140,9 +147,10 @@ it('starts no image on data of a format that it was never seen with', async () =
   await db.setImage(1);
   await db.phase('Held');
   await db.pass(10 * 60_000);
-  expect((await db.status()).message).toMatch(
-    /^db-2 is next, but db-2 has data of format 2, and ledger-store:1 was seen with format 1 only/,
-  );
+  expect(await db.status()).toMatchObject({
+    reason: 'ImageFormatMismatch',
+    params: { members: ['db-2'], image: 'ledger-store:1' },
+  });
   expect(db.order).toEqual([]);
   await db.deletePod('db-1');
   await db.until('it is back as it was', async () => db.order.length === 1 && (await db.images()).join() === '2,2,2');
@@ -150,7 +158,7 @@ it('starts no image on data of a format that it was never seen with', async () =
   await db.settled(2);
 });
 
-it('knows after a restart who is away by its will', async () => {
+it('keeps its permit through a restart', async () => {
   db = await DataWorld.start({ replicas: 5 });
   await db.setImage(2);
   for (let restarts = 0; (await db.images()).includes('1'); restarts++) {
@@ -187,5 +195,5 @@ it('says that it has no set', async () => {
   db = await DataWorld.start();
   await db.deleteSet();
   await db.phase('Waiting');
-  expect((await db.status()).message).toContain('there is no StatefulSet db in default');
+  expect((await db.status()).reason).toBe('StatefulSetNotFound');
 });

@@ -241,7 +241,7 @@ export class DataWorld {
       groups: ['system:masters'],
     });
     const informers = new InformerFactory(client, clock);
-    const guard = new Guard({ client, informers, clock, door: this.door });
+    const guard = new Guard({ client, informers, clock, transport: this.transport });
     void informers.informer(DATA_POLICIES).start();
     server.judgeBy(judgeWith(guard));
   }
@@ -261,7 +261,14 @@ export class DataWorld {
     const { client, clock } = this.world;
     const informers = new InformerFactory(client, clock);
     const onError = (key: string, error: unknown): void => void this.errors.push(`${key}: ${error}`);
-    this.#controller = new DataPolicies({ client, informers, clock, door: this.door, events: NO_EVENTS, onError });
+    this.#controller = new DataPolicies({
+      client,
+      informers,
+      clock,
+      transport: this.transport,
+      events: NO_EVENTS,
+      onError,
+    });
     void this.#controller.start();
   }
 
@@ -291,7 +298,7 @@ export class DataWorld {
   /** What happens before the next answers of members, each once. */
   readonly whileAsked = [];
 
-  readonly door: MemberTransport = {
+  readonly transport: MemberTransport = {
     http: async (pod, port, path, post) => {
       this.asked++;
       const name = pod.metadata.name ?? '';

@@ -59,12 +59,14 @@ describe.skipIf(kubectl === undefined)('ledger-store under write load', () => {
     await db.post(1, 8080, 'pause');
     await soon(async () => (await db.facts('lagReceived'))[1]).toBeGreaterThan(0);
     await update();
-    await stopsFor(/ledger-store-2 is next, but ledger-store-1 lacks the last \d+ entries/, [OLD, OLD, OLD]);
+    await stopsFor(/cannot update ledger-store-2: ledger-store-1 is \d+ entries behind/, [OLD, OLD, OLD]);
     await db.post(1, 8080, 'resume');
     await db.settled(3, NEW);
     expect(await db.steps()).toMatch(/^2 1 0>[12] 0$/);
     await soon(() => db.facts('format')).toEqual(['2', '2', '2']);
-    expect((await undo()).stderr).toContain(`data of format 2, and example/${SET}:${OLD} was seen with format 1 only`);
+    expect((await undo()).stderr).toContain(
+      `data in format 2, and example/${SET}:${OLD} was only observed with format 1`,
+    );
     await db.nothingIsLost();
     expect(await db.tags()).toEqual([NEW, NEW, NEW]);
   });
@@ -74,9 +76,9 @@ describe.skipIf(kubectl === undefined)('ledger-store under write load', () => {
     const containers = [{ name: 'app', image: `example/${SET}:${NEW}`, env: [{ name: 'LEDGER_PORT', value: 'none' }] }];
     await db.kube.ok(['patch', 'sts', SET, '-p', JSON.stringify({ spec: { template: { spec: { containers } } } })]);
     await soon(async () => (await db.pods())[2].status.containerStatuses[0].restartCount).toBeGreaterThan(0);
-    await stopsFor(/ledger-store-1 is next; ledger-store-2 is not Ready/, [OLD, OLD, NEW]);
+    await stopsFor(/waiting to update ledger-store-1: ledger-store-2 is not Ready/, [OLD, OLD, NEW]);
     const { stderr } = await db.kube.try(['delete', 'pod', `${SET}-0`, '--wait=false']);
-    expect(stderr).toContain(`one member at a time may be away, and ${SET}-2 is`);
+    expect(stderr).toContain(`only one member may be disrupted at a time, and ${SET}-2 `);
     expect((await undo()).code).toBe(0);
     await db.settled(3, OLD);
     await update();
@@ -90,7 +92,11 @@ describe.skipIf(kubectl === undefined)('ledger-store under write load', () => {
     await start(2);
     await db.configure({ rollout: { pauseBeforeLeader: true } });
     await update();
-    await stopsFor(/ledger-store-2 is next, but it leads, and rollout.pauseBeforeLeader is set/, [OLD, OLD, OLD]);
+    await stopsFor(/cannot update ledger-store-2: it is the leader, and rollout.pauseBeforeLeader is set/, [
+      OLD,
+      OLD,
+      OLD,
+    ]);
     await db.configure({ rollout: { pauseBeforeLeader: false } });
     await db.settled(3, NEW);
     expect(await db.steps()).toMatch(/^2>0 2 1 0>[12] 0$/);

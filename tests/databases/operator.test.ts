@@ -110,12 +110,12 @@ describe.skipIf(!binaries || helms.length === 0)(
       await patch(SET, { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } });
       const { stderr } = await cluster.kube.try(['scale', SET, '--replicas=0', '--dry-run=server']);
       await patch(SET, { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain' } });
-      expect(stderr).toContain('would lose the volumes');
+      expect(stderr).toContain('would delete the volumes');
     });
 
     it('refuses a forced delete, and lets one override last for all that the API server asks', async () => {
       const force = () => kubectl('delete', 'pod', 'ledger-store-2', '--force', '--grace-period=0');
-      await expect(force()).rejects.toThrow('it still answers');
+      await expect(force()).rejects.toThrow('it still responds');
       await kubectl('annotate', POLICY, 'perdure.dev/let-go=ledger-store-2');
       await force();
       await settled();
@@ -152,7 +152,7 @@ describe.skipIf(!binaries || helms.length === 0)(
       await kubectl('rollout', 'status', 'deployment/perdure-operator', '-n', 'perdure');
       const operators = await lives('perdure');
       await cluster.controlPlane.kill('kube-apiserver');
-      await eventually(async () => expect(logsOfOperators()).toContain('no longer holds the lease'));
+      await eventually(async () => expect(logsOfOperators()).toContain('lost the Lease'));
       await cluster.controlPlane.startApiServer();
       await settled();
       expect(await lives('perdure')).toEqual(operators);

@@ -160,7 +160,7 @@ describe.skipIf(kubectl === undefined || lacks !== '')(`Patroni in three zones, 
     await nothingIsLost();
     await eventually(async () => (await kube.try(['scale', 'sts/pg', '--replicas=3'])).stderr).not.toMatch(/error/i);
     await settled(kube, 3);
-    expect(await field(kube, 'datapolicy pg', '.status.timeline')).toMatch(/pg-4[^"]* hand over/);
+    expect(await field(kube, 'datapolicy pg', '.status.timeline')).toMatch(/switchover from pg-4/);
     await nothingIsLost();
   });
 

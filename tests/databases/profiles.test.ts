@@ -107,7 +107,7 @@ describe.skipIf(kubectl === undefined)('the profile of', () => {
       exec java -Xmx64m -XX:TieredStopAtLevel=1 -cp ${JARS.join(':')} org.apache.zookeeper.server.quorum.QuorumPeerMain zoo.cfg`,
     );
     await soon(async () => (await db.facts('role')).sort()).toEqual(['follower', 'leader']);
-    expect(await refusal(0)).toContain('2 of 3 voters answer, and all of them are needed');
+    expect(await refusal(0)).toContain('2 of 3 voters respond, and the quorum needs all of them');
     await db.kube.ok(['scale', 'sts/zookeeper', '--replicas=3']);
     await soon(() => db.facts('mayStop')).toEqual([true, true, true]);
     expect(await refusal(0)).toBe('');

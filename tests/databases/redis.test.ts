@@ -31,7 +31,7 @@ describe.skipIf(!kubectl || !older || !newer)('examples/redis under write load',
 
   it('goes to the next minor version, the leader last', async () => {
     await db.kube.ok(['set', 'image', 'sts/redis', `*=redis:${NEW}`]);
-    await soon(db.news).toContain('redis-4 is back and well');
+    await soon(db.events).toContain('MemberRecovered redis-4');
     // Sentinel chooses who leads next: the one that is to leave first.
     await cli(4, 'CONFIG', 'SET', 'replica-priority', '1');
     await db.settled(5, NEW);

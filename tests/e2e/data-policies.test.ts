@@ -21,7 +21,7 @@ interface Policy {
   readonly status?: {
     readonly phase: string;
     readonly message: string;
-    readonly timeline: readonly { says: string }[];
+    readonly timeline: readonly { reason: string; subject: string }[];
   };
 }
 
@@ -68,9 +68,11 @@ describe.skipIf(kubectl === undefined)('a DataPolicy', () => {
 
   it('takes a set to the next version, the highest member first, and no acknowledged entry is lost', async () => {
     await kube.ok(['set', 'image', `sts/${SET}`, 'app=example/ledger-store:2.9.0']);
-    await until('the rollout is complete', async () => (await status()).timeline.at(-1)?.says.endsWith('is complete'));
-    const news = (await status()).timeline.map(({ says }) => says).filter((says) => says.endsWith('is updated'));
-    expect(news).toEqual([2, 1, 0].map((ordinal) => `${SET}-${ordinal} is updated`));
+    await until('the rollout is complete', async () => (await status()).timeline.at(-1)?.reason === 'RolloutComplete');
+    const news = (await status()).timeline
+      .filter(({ reason }) => reason === 'UpdatingMember')
+      .map(({ subject }) => subject);
+    expect(news).toEqual([2, 1, 0].map((ordinal) => `${SET}-${ordinal}`));
     const before = acknowledged.size;
     await until('writes go on', () => acknowledged.size > before + 5);
     const { entries } = await (await fetch(`http://${(await pod(0)).status.podIP}:8080/entries`)).json();
@@ -82,14 +84,14 @@ describe.skipIf(kubectl === undefined)('a DataPolicy', () => {
   it('refuses the way back once the old version cannot read the data', async () => {
     const { code, stderr } = await kube.try(['rollout', 'undo', `sts/${SET}`]);
     expect(code).not.toBe(0);
-    expect(stderr).toContain('data of format 2, and example/ledger-store:2.8.1 was seen with format 1 only');
+    expect(stderr).toContain('data in format 2, and example/ledger-store:2.8.1 was only observed with format 1');
     expect((await pod(2)).spec.containers[0]!.image).toBe('example/ledger-store:2.9.0');
   });
 
   it('lets one member be deleted at a time', async () => {
     await kube.ok(['delete', 'pod', `${SET}-2`, '--wait=false']);
     const { stderr } = await kube.try(['delete', 'pod', `${SET}-1`, '--wait=false']);
-    expect(stderr).toContain(`one member at a time may be away, and ${SET}-2 is`);
+    expect(stderr).toContain(`only one member may be disrupted at a time, and ${SET}-2 `);
     await settled();
     await kube.ok(['delete', 'pod', `${SET}-1`]);
   });

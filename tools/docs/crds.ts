@@ -1,5 +1,4 @@
-import { readFileSync } from 'node:fs';
-import { parseAllDocuments } from 'yaml';
+import { CRDS } from '../../src/operations/crds/index.ts';
 import { code, page, plain, table } from './markdown.ts';
 
 interface Schema {
@@ -20,12 +19,6 @@ interface Crd {
     readonly versions: readonly { readonly name: string; readonly schema: { readonly openAPIV3Schema: Schema } }[];
   };
 }
-
-const CRDS: Crd[] = ['data-policy/definition', 'data-profile/definition', 'backups/definitions'].flatMap((name) =>
-  parseAllDocuments(readFileSync(new URL(`../../examples/${name}.yaml`, import.meta.url), 'utf8')).map((each) =>
-    each.toJS(),
-  ),
-);
 
 function typeOf({ type = 'any', enum: values, items, additionalProperties: entries }: Schema): string {
   if (values !== undefined) return values.map(code).join(', ');
@@ -66,6 +59,6 @@ function sectionsOf({ spec: { group, scope, names, versions } }: Crd): string[] 
 
 export const crdsPage = (): string =>
   page('CRD reference', 'src/operations/crds', [
-    '`perdure up` serves these CustomResourceDefinitions. For other clusters, see [Install the CRDs](../operator.md#install-the-crds). `kubectl explain` shows the same descriptions.',
-    ...CRDS.flatMap(sectionsOf),
+    '`perdure up` serves these kinds without a CRD object; a CRD of the same name that you install takes precedence. For other clusters, see [Install the CRDs](../operator.md#install-the-crds). `kubectl explain` shows the same descriptions.',
+    ...(CRDS as unknown as readonly Crd[]).flatMap(sectionsOf),
   ]);

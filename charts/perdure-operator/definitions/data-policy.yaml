@@ -1,4 +1,4 @@
-# Operations of a StatefulSet that heed its data (docs/data-policies.md). A DataPolicy has the name of its set.
+# The output of "perdure crds datapolicies". Do not edit.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -6,133 +6,260 @@ metadata:
 spec:
   group: perdure.dev
   scope: Namespaced
-  names: { kind: DataPolicy, plural: datapolicies, singular: datapolicy }
+  names:
+    kind: DataPolicy
+    listKind: DataPolicyList
+    plural: datapolicies
+    singular: datapolicy
   versions:
     - name: v1alpha1
       served: true
       storage: true
-      subresources: { status: {} }
+      subresources:
+        status: {}
       additionalPrinterColumns:
-        - { name: Phase, type: string, jsonPath: .status.phase }
-        - { name: Away, type: string, jsonPath: .status.permit.member }
-        - { name: Age, type: date, jsonPath: .metadata.creationTimestamp }
-        - { name: Message, type: string, jsonPath: .status.message, priority: 1 }
+        - name: Phase
+          type: string
+          jsonPath: .status.phase
+        - name: Away
+          type: string
+          jsonPath: .status.permit.member
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
+        - name: Message
+          type: string
+          jsonPath: .status.message
+          priority: 1
       schema:
         openAPIV3Schema:
-          description: Lets a StatefulSet of the same name be operated by what its members say of their data.
+          description: Makes rollouts, drains and scale-downs of the StatefulSet with the same name replication-aware.
           type: object
           properties:
             spec:
+              description: How the StatefulSet is rolled out, drained and scaled down.
               type: object
               properties:
                 paused:
-                  description: Begin nothing, and write nothing on the set.
+                  description: Start no new step and do not modify the StatefulSet. Unsafe evictions and deletions are still rejected.
                   type: boolean
                 labelRoles:
-                  description: Label the pods perdure.dev/role=leader and =follower, for Services to select by. Members are asked at rest too then.
+                  description: Label pods with perdure.dev/role=leader or follower, for Services to select. Members are then queried continuously.
                   type: boolean
                 services:
-                  description: Names of Services to keep, which lead to the members of a role. Roles are labelled then.
+                  description: Services to create for each role. Implies labelRoles.
                   type: object
                   properties:
-                    leader: { type: string, maxLength: 63, format: k8s-short-name }
-                    follower: { type: string, maxLength: 63, format: k8s-short-name }
+                    leader:
+                      description: The name of the Service that selects the leader.
+                      type: string
+                      maxLength: 63
+                      format: k8s-short-name
+                    follower:
+                      description: The name of the Service that selects the followers.
+                      type: string
+                      maxLength: 63
+                      format: k8s-short-name
                 observeSeconds:
-                  description: How often members are asked while one is away, a rollout is under way, or roles are labelled. Default 5.
+                  description: How often to query the members during a rollout or disruption, or while roles are labelled. Default 5.
                   type: integer
                   minimum: 1
                 rollout:
+                  description: The gates that a member must pass before it is disrupted.
                   type: object
                   properties:
                     maxLag:
-                      description: How much a member may lack of what its leader has, in the unit of the profile (bytes, entries). Default 0.
+                      description: How far a member may be behind the leader, in the profile's unit (bytes or entries). Default 0.
                       type: integer
                       format: int64
                       minimum: 0
                     soakSeconds:
-                      description: How long a member has to stay well before the next one goes. Default 10.
+                      description: How long a member must stay healthy before the next one is disrupted. Default 10.
                       type: integer
                       minimum: 0
                     pauseBeforeLeader:
-                      description: Hold before the leader is moved or updated.
+                      description: Hold the rollout before the leader is switched over or updated.
                       type: boolean
                     allowDowntime:
-                      description: Go on where writes have to stop meanwhile, for lack of a majority or of a command to hand over.
+                      description: Continue even if writes must stop for a while, because the quorum is lost or no switchover is possible.
                       type: boolean
                     allowDataLoss:
                       description: Allow the restart of a leader that would come back without its data, as suits a cache.
                       type: boolean
             status:
+              description: What the policy is doing.
               type: object
               properties:
                 phase:
                   description: Settled, Updating, Waiting, Held or Paused.
                   type: string
-                message: { type: string }
+                message:
+                  description: Why the policy is in this phase. The wording may change; programs should use reason and params.
+                  type: string
+                reason:
+                  description: The message as a stable CamelCase code, such as MemberLagging.
+                  type: string
+                subject:
+                  description: The name of the pod or StatefulSet that the message is about.
+                  type: string
+                params:
+                  description: The names and figures in the message.
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                override:
+                  description: The command that overrides the hold once.
+                  type: string
                 revision:
-                  description: The revision that the members have, or are on their way to.
+                  description: The revision that the members run, or are being updated to.
                   type: string
                 permit:
-                  description: The one member that may be away.
+                  description: The one member that may be disrupted.
                   type: object
                   properties:
-                    member: { type: string }
-                    uid: { type: string }
-                    reason: { type: string }
-                    since: { type: string, format: date-time }
-                    beside: { type: array, items: { type: string } }
-                    voters: { type: integer }
-                    wellSince: { type: string, format: date-time }
-                handOvers: { type: integer }
+                    member:
+                      description: The name of the pod.
+                      type: string
+                    uid:
+                      description: The UID of the pod that may be deleted.
+                      type: string
+                    reason:
+                      description: Update (a rollout), Leave (a scale-down), Stop (an eviction or deletion) or LetGo (an override).
+                      type: string
+                    since:
+                      description: When the permit was granted.
+                      type: string
+                      format: date-time
+                    beside:
+                      description: Members that were already down when the gates were overridden. The permit lasts until they are back too.
+                      type: array
+                      items:
+                        type: string
+                    voters:
+                      description: The number of voters before this member was removed from the membership.
+                      type: integer
+                    wellSince:
+                      description: When the member became healthy again.
+                      type: string
+                      format: date-time
+                handOvers:
+                  description: Switchovers requested since a member was last disrupted.
+                  type: integer
                 members:
-                  description: What each member said when it was asked, at observedAt. What is unknown is left out.
+                  description: What each member last reported. Unknown values are omitted.
                   type: array
                   items:
                     type: object
                     properties:
-                      name: { type: string }
-                      role: { type: string }
-                      term: { type: number }
-                      lagReceived: { type: number, description: What it lacks of its leader's log. }
-                      lagApplied: { type: number, description: What it has to apply before it can take over. }
-                      version: { type: string }
-                      format: { type: string }
-                      voters: { type: number }
-                      mayStop: { type: boolean }
-                      silent: { type: string, description: Why it did not answer. }
-                      observedAt: { type: string, format: date-time }
+                      name:
+                        description: The name of the pod.
+                        type: string
+                      role:
+                        description: leader or follower.
+                        type: string
+                      term:
+                        description: "Increases with each change of leader: the Raft term, or the PostgreSQL timeline."
+                        type: number
+                      lagReceived:
+                        description: How much of the leader's log it has not received.
+                        type: number
+                      lagApplied:
+                        description: How much it must still apply before it can take over.
+                        type: number
+                      version:
+                        description: The version of the database.
+                        type: string
+                      format:
+                        description: The version of its on-disk data format.
+                        type: string
+                      voters:
+                        description: How many voters it counts.
+                        type: number
+                      mayStop:
+                        description: Whether it could stop without losing data or the quorum.
+                        type: boolean
+                      silent:
+                        description: The error, if the query failed.
+                        type: string
+                      observedAt:
+                        description: When it was queried.
+                        type: string
+                        format: date-time
                 leader:
-                  description: Who led last, where roles are labelled.
+                  description: The last known leader. Set while roles are labelled.
                   type: object
                   properties:
-                    member: { type: string }
-                    term: { type: integer, format: int64 }
+                    member:
+                      description: The name of the pod.
+                      type: string
+                    term:
+                      description: Its term.
+                      type: integer
+                      format: int64
                 formats:
-                  description: Data formats that images were seen with.
+                  description: The data formats that each image was observed with. They block unsafe downgrades.
                   type: array
                   items:
                     type: object
                     properties:
-                      image: { type: string }
-                      formats: { type: array, items: { type: string } }
+                      image:
+                        description: The database image.
+                        type: string
+                      formats:
+                        description: The formats that it has run on.
+                        type: array
+                        items:
+                          type: string
                 timeline:
-                  description: What was done and held back, the newest last.
+                  description: The last 30 actions and holds, oldest first.
                   type: array
                   items:
                     type: object
                     properties:
-                      time: { type: string, format: date-time }
-                      says: { type: string }
+                      time:
+                        description: When it happened.
+                        type: string
+                        format: date-time
+                      says:
+                        description: The message.
+                        type: string
+                      reason:
+                        description: The message as a stable CamelCase code, such as MemberLagging.
+                        type: string
+                      subject:
+                        description: The name of the pod or StatefulSet that the message is about.
+                        type: string
+                      params:
+                        description: The names and figures in the message.
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      override:
+                        description: The command that overrides the hold once.
+                        type: string
                 conditions:
+                  description: Settled is true when nothing is left to do. ServicesKept is true when the role Services exist.
                   type: array
-                  x-kubernetes-list-type: map
-                  x-kubernetes-list-map-keys: [type]
                   items:
                     type: object
-                    required: [type, status]
                     properties:
-                      type: { type: string }
-                      status: { type: string }
-                      reason: { type: string }
-                      message: { type: string }
-                      lastTransitionTime: { type: string, format: date-time }
+                      type:
+                        description: Settled or ServicesKept.
+                        type: string
+                      status:
+                        description: True or False.
+                        type: string
+                      reason:
+                        description: For Settled, the phase. For ServicesKept, Kept or Failed.
+                        type: string
+                      message:
+                        description: Details for people.
+                        type: string
+                      lastTransitionTime:
+                        description: When the status last changed.
+                        type: string
+                        format: date-time
+                    required:
+                      - type
+                      - status
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type

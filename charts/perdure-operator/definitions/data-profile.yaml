@@ -1,5 +1,4 @@
-# How the members of a database tell their state, for `perdure why` (docs/why.md). Cluster-scoped: what stands in a profile
-# is run in pods with the rights of whoever asks, so only those who administer the cluster should write one.
+# The output of "perdure crds dataprofiles". Do not edit.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -7,189 +6,487 @@ metadata:
 spec:
   group: perdure.dev
   scope: Cluster
-  names: { kind: DataProfile, plural: dataprofiles, singular: dataprofile }
+  names:
+    kind: DataProfile
+    listKind: DataProfileList
+    plural: dataprofiles
+    singular: dataprofile
   versions:
     - name: v1alpha1
       served: true
       storage: true
       schema:
         openAPIV3Schema:
+          description: Tells Perdure how to query, switch over and back up a database. Its commands run in pods with the caller's permissions, so only cluster administrators should be able to write one.
           type: object
-          required: [spec]
           properties:
             spec:
+              description: The queries and actions for one kind of database.
               type: object
-              required: [observe]
               properties:
                 images:
-                  description: Names of images, without registry and tag.
+                  description: The image names that this profile matches, without registry and tag.
                   type: array
-                  items: { type: string }
+                  items:
+                    type: string
                 unit:
-                  description: What positions count, for example bytes.
+                  description: The unit of log positions, such as bytes.
                   type: string
                 votes:
-                  description: True where a majority of the members decides; false where one leads and the others copy.
+                  description: True if a quorum of members commits writes; false if one leader writes and the others replicate from it.
                   type: boolean
                 discover:
                   description: Environment variables for the profile's commands. Each is the first group of a regular expression on the container's command line.
                   type: object
-                  additionalProperties: { type: string }
+                  additionalProperties:
+                    type: string
                 observe:
-                  description: Questions to each member, with the facts in their answers.
+                  description: Read-only queries for each member. Each sets one of http, exec and sql.
                   type: array
-                  minItems: 1
                   items:
                     type: object
-                    required: [facts]
                     properties:
                       http:
-                        description: A JSON answer, over pods/proxy. With post the body of a POST.
+                        description: An HTTP request through pods/proxy. The response must be JSON.
                         type: object
-                        required: [port, path]
                         properties:
-                          port: { type: integer, minimum: 1, maximum: 65535 }
-                          path: { type: string }
-                          post: { type: object, x-kubernetes-preserve-unknown-fields: true }
+                          port:
+                            description: The port of the pod.
+                            type: integer
+                            minimum: 1
+                            maximum: 65535
+                          path:
+                            description: The path of the URL.
+                            type: string
+                          post:
+                            description: Sends a POST with this JSON body instead of a GET.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                        required:
+                          - port
+                          - path
                       exec:
-                        description: A command that only reads, run in the container of the database; text.
+                        description: A command to run in the database container. Its output is read as text.
                         type: object
-                        required: [command]
                         properties:
-                          command: { type: array, minItems: 1, items: { type: string } }
+                          command:
+                            description: The command and its arguments. No shell is involved.
+                            type: array
+                            items:
+                              type: string
+                            minItems: 1
+                        required:
+                          - command
                       sql:
-                        description: One row with one JSON value, asked by psql.
+                        description: A statement to run with psql. A query must return one row with one JSON value.
                         type: string
                       facts:
-                        description: role (leader or follower), term, received, applied, version, format, voters, id, learner and persistent (true or false), directory.
+                        description: How to extract facts from the response. The keys are role (leader or follower), term, received, applied, version, format, voters, id, learner and persistent (true or false), and directory.
                         type: object
                         additionalProperties:
                           type: object
                           properties:
                             json:
-                              description: A path, .a.b, or several of which the first that is there counts.
+                              description: A path such as .a.b, or a list of paths of which the first that exists is used.
                               x-kubernetes-preserve-unknown-fields: true
-                            match: { type: string }
-                            same: { type: array, minItems: 2, maxItems: 2, items: { type: string } }
-                            count: { type: string }
-                            except: { type: string, description: "With count, a path within each item: items where its value is true are not counted." }
-                            unless: { type: string, description: "A path: where its value is true, the fact is unknown." }
-                            map: { type: object, additionalProperties: { type: string } }
+                            match:
+                              description: A regular expression whose first group is the value. It is applied to the output, or to the value that json found.
+                              type: string
+                            same:
+                              description: Two paths. The value is true if they hold the same value, and false otherwise.
+                              type: array
+                              items:
+                                type: string
+                              minItems: 2
+                              maxItems: 2
+                            count:
+                              description: The path of a list. The value is its length.
+                              type: string
+                            except:
+                              description: With count, a path within each item. Items where it is true are not counted.
+                              type: string
+                            unless:
+                              description: A path. If its value is true, the fact is unknown.
+                              type: string
+                            map:
+                              description: Translates the database's values. A value that is not listed is unknown.
+                              type: object
+                              additionalProperties:
+                                type: string
+                    required:
+                      - facts
+                  minItems: 1
                 handOver:
-                  description: "Asks the leader to hand over; {leader} and {candidate} stand for the names of the pods, {id} for the fact id of the candidate. One of http, exec and sql, as above."
+                  description: Requests a switchover from the leader. {leader} and {candidate} are pod names, and {id} is the candidate's id fact. Set one of http, exec and sql.
                   type: object
-                  properties: &request
-                    http: &http
-                      type: object
-                      required: [port, path]
-                      properties:
-                        port: { type: integer, minimum: 1, maximum: 65535 }
-                        path: { type: string }
-                        post: { type: object, x-kubernetes-preserve-unknown-fields: true }
-                    exec: &exec
-                      type: object
-                      required: [command]
-                      properties:
-                        command: { type: array, minItems: 1, items: { type: string } }
-                    sql: { type: string }
-                    otherwise:
-                      description: What is asked when `http` is refused with a status of 4xx.
-                      type: object
-                      properties: { http: *http, exec: *exec, sql: { type: string } }
-                leave:
-                  description: "Asks a member that stays to strike one off that leaves for good; {leaving} and {id} stand for its pod and its fact id."
-                  type: object
-                  properties: *request
-                forget:
-                  description: "Asks each member that stays, in turn, to forget the pod {leaving} once that is gone, until it tells of fewer voters."
-                  type: object
-                  properties: *request
-                backup:
-                  description: Commands in the container of the database, for perdure backup and restore.
-                  type: object
-                  required: [save, load, read]
                   properties:
+                    http:
+                      description: An HTTP request through pods/proxy. The response must be JSON.
+                      type: object
+                      properties:
+                        port:
+                          description: The port of the pod.
+                          type: integer
+                          minimum: 1
+                          maximum: 65535
+                        path:
+                          description: The path of the URL.
+                          type: string
+                        post:
+                          description: Sends a POST with this JSON body instead of a GET.
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                      required:
+                        - port
+                        - path
+                    exec:
+                      description: A command to run in the database container. Its output is read as text.
+                      type: object
+                      properties:
+                        command:
+                          description: The command and its arguments. No shell is involved.
+                          type: array
+                          items:
+                            type: string
+                          minItems: 1
+                      required:
+                        - command
+                    sql:
+                      description: A statement to run with psql. A query must return one row with one JSON value.
+                      type: string
+                    otherwise:
+                      description: The request to send instead if http fails with a 4xx status.
+                      type: object
+                      properties:
+                        http:
+                          description: An HTTP request through pods/proxy. The response must be JSON.
+                          type: object
+                          properties:
+                            port:
+                              description: The port of the pod.
+                              type: integer
+                              minimum: 1
+                              maximum: 65535
+                            path:
+                              description: The path of the URL.
+                              type: string
+                            post:
+                              description: Sends a POST with this JSON body instead of a GET.
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                          required:
+                            - port
+                            - path
+                        exec:
+                          description: A command to run in the database container. Its output is read as text.
+                          type: object
+                          properties:
+                            command:
+                              description: The command and its arguments. No shell is involved.
+                              type: array
+                              items:
+                                type: string
+                              minItems: 1
+                          required:
+                            - command
+                        sql:
+                          description: A statement to run with psql. A query must return one row with one JSON value.
+                          type: string
+                leave:
+                  description: Makes a remaining member remove another from the membership. {leaving} is its pod name, and {id} its id fact. Set one of http, exec and sql.
+                  type: object
+                  properties:
+                    http:
+                      description: An HTTP request through pods/proxy. The response must be JSON.
+                      type: object
+                      properties:
+                        port:
+                          description: The port of the pod.
+                          type: integer
+                          minimum: 1
+                          maximum: 65535
+                        path:
+                          description: The path of the URL.
+                          type: string
+                        post:
+                          description: Sends a POST with this JSON body instead of a GET.
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                      required:
+                        - port
+                        - path
+                    exec:
+                      description: A command to run in the database container. Its output is read as text.
+                      type: object
+                      properties:
+                        command:
+                          description: The command and its arguments. No shell is involved.
+                          type: array
+                          items:
+                            type: string
+                          minItems: 1
+                      required:
+                        - command
+                    sql:
+                      description: A statement to run with psql. A query must return one row with one JSON value.
+                      type: string
+                    otherwise:
+                      description: The request to send instead if http fails with a 4xx status.
+                      type: object
+                      properties:
+                        http:
+                          description: An HTTP request through pods/proxy. The response must be JSON.
+                          type: object
+                          properties:
+                            port:
+                              description: The port of the pod.
+                              type: integer
+                              minimum: 1
+                              maximum: 65535
+                            path:
+                              description: The path of the URL.
+                              type: string
+                            post:
+                              description: Sends a POST with this JSON body instead of a GET.
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                          required:
+                            - port
+                            - path
+                        exec:
+                          description: A command to run in the database container. Its output is read as text.
+                          type: object
+                          properties:
+                            command:
+                              description: The command and its arguments. No shell is involved.
+                              type: array
+                              items:
+                                type: string
+                              minItems: 1
+                          required:
+                            - command
+                        sql:
+                          description: A statement to run with psql. A query must return one row with one JSON value.
+                          type: string
+                forget:
+                  description: Makes each remaining member in turn forget the deleted pod {leaving}, until it reports fewer voters. Set one of http, exec and sql.
+                  type: object
+                  properties:
+                    http:
+                      description: An HTTP request through pods/proxy. The response must be JSON.
+                      type: object
+                      properties:
+                        port:
+                          description: The port of the pod.
+                          type: integer
+                          minimum: 1
+                          maximum: 65535
+                        path:
+                          description: The path of the URL.
+                          type: string
+                        post:
+                          description: Sends a POST with this JSON body instead of a GET.
+                          type: object
+                          x-kubernetes-preserve-unknown-fields: true
+                      required:
+                        - port
+                        - path
+                    exec:
+                      description: A command to run in the database container. Its output is read as text.
+                      type: object
+                      properties:
+                        command:
+                          description: The command and its arguments. No shell is involved.
+                          type: array
+                          items:
+                            type: string
+                          minItems: 1
+                      required:
+                        - command
+                    sql:
+                      description: A statement to run with psql. A query must return one row with one JSON value.
+                      type: string
+                    otherwise:
+                      description: The request to send instead if http fails with a 4xx status.
+                      type: object
+                      properties:
+                        http:
+                          description: An HTTP request through pods/proxy. The response must be JSON.
+                          type: object
+                          properties:
+                            port:
+                              description: The port of the pod.
+                              type: integer
+                              minimum: 1
+                              maximum: 65535
+                            path:
+                              description: The path of the URL.
+                              type: string
+                            post:
+                              description: Sends a POST with this JSON body instead of a GET.
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                          required:
+                            - port
+                            - path
+                        exec:
+                          description: A command to run in the database container. Its output is read as text.
+                          type: object
+                          properties:
+                            command:
+                              description: The command and its arguments. No shell is involved.
+                              type: array
+                              items:
+                                type: string
+                              minItems: 1
+                          required:
+                            - command
+                        sql:
+                          description: A statement to run with psql. A query must return one row with one JSON value.
+                          type: string
+                backup:
+                  description: The commands that perdure backup and perdure restore run in the database container. See docs/backup-profiles.md.
+                  type: object
+                  properties:
+                    save:
+                      description: Writes the data to standard output.
+                      type: array
+                      items:
+                        type: string
+                    load:
+                      description: Reads the output of save into an empty volume, while no server is running.
+                      type: array
+                      items:
+                        type: string
+                    read:
+                      description: Prints all data that the running database can read.
+                      type: array
+                      items:
+                        type: string
                     survey:
-                      description: Prints where the running database keeps its data and what save leaves out (docs/backup-profiles.md).
+                      description: Prints where the running database stores its data, and what save does not include.
                       type: array
-                      items: { type: string }
+                      items:
+                        type: string
                     count:
-                      description: "Prints one line for each table or keyspace: its name, its count, and how many a restore must have."
+                      description: "Prints one line for each table or keyspace: its name, its count, and the count that a restore must have."
                       type: array
-                      items: { type: string }
+                      items:
+                        type: string
                     finish:
                       description: Runs in the restored member, and removes what only its first start needed.
                       type: array
-                      items: { type: string }
+                      items:
+                        type: string
                     query:
-                      description: "Prints the result of a user's {query} in {database}, for restore --query."
+                      description: Prints the result of {query} in {database}, for restore --query.
                       type: array
-                      items: { type: string }
+                      items:
+                        type: string
                     checks:
                       description: The database's own verifiers. A restore fails if one exits with a status other than 0.
                       type: array
                       items:
                         type: object
-                        required: [name, stage, command]
                         properties:
-                          name: { type: string }
-                          stage: { type: string, enum: [files, server], description: "Right after load, or in the restored member." }
-                          command: { type: array, items: { type: string } }
+                          name:
+                            description: The name shown in the report.
+                            type: string
+                          stage:
+                            description: files runs right after load; server runs in the restored member.
+                            type: string
+                            enum:
+                              - files
+                              - server
+                          command:
+                            description: The command and its arguments.
+                            type: array
+                            items:
+                              type: string
+                        required:
+                          - name
+                          - stage
+                          - command
                     keepsPosition:
-                      description: False if a restored database does not report the position that its source had.
+                      description: False if a restored database does not report the log position of its source.
                       type: boolean
-                    save:
-                      description: Prints the data.
-                      type: array
-                      items: { type: string }
-                    load:
-                      description: Takes what save has printed, where no data are yet and no database runs.
-                      type: array
-                      items: { type: string }
-                    read:
-                      description: Prints all data that the running database can read.
-                      type: array
-                      items: { type: string }
                     recover:
-                      description: "Replays what was loaded along {term} and until {at}, before any member runs; prints time, position and notes as JSON."
+                      description: Replays the loaded log along timeline {term} up to {at}, before any member starts. Prints time, position and notes as JSON.
                       type: array
-                      items: { type: string }
+                      items:
+                        type: string
                     log:
-                      description: For point-in-time recovery (docs/backup-profiles.md); needs recover.
+                      description: Commands for point-in-time recovery. Requires recover.
                       type: object
-                      required: [mark, save, load]
                       properties:
                         mark:
-                          description: Writes the time into the log, and prints where that stands as JSON.
+                          description: Writes the current time into the log, and prints its position as JSON.
                           type: array
-                          items: { type: string }
+                          items:
+                            type: string
                         save:
-                          description: "Prints the log from {from} of {fromTerm} to {to} of {term}."
+                          description: Prints the log from position {from} of term {fromTerm} to position {to} of term {term}.
                           type: array
-                          items: { type: string }
+                          items:
+                            type: string
                         load:
-                          description: Takes what save has printed, one piece after the other.
+                          description: Reads the output of save, one segment at a time.
                           type: array
-                          items: { type: string }
-                        keptBy: { type: string, description: The setting that says how much log a member keeps. }
+                          items:
+                            type: string
+                        keptBy:
+                          description: The name of the setting that controls how much log a member retains.
+                          type: string
+                      required:
+                        - mark
+                        - save
+                        - load
                     rewrite:
-                      description: Regular expressions that are replaced in the commands, variables and configuration of a restored set.
+                      description: Replacements in the commands, environment and configuration of a restored StatefulSet.
                       type: array
                       items:
                         type: object
-                        required: [match, to]
-                        properties: { match: { type: string }, to: { type: string } }
+                        properties:
+                          match:
+                            description: A regular expression.
+                            type: string
+                          to:
+                            description: Its replacement.
+                            type: string
+                        required:
+                          - match
+                          - to
                     shares:
-                      description: Regular expressions that show in those that a restored set would meet its source.
+                      description: Patterns that show that a restored StatefulSet would share something with its source.
                       type: array
                       items:
                         type: object
-                        required: [match, says]
-                        properties: { match: { type: string }, says: { type: string } }
-                    namespaceVariable: { type: string, description: Is set to the namespace of a restored member. }
+                        properties:
+                          match:
+                            description: A regular expression.
+                            type: string
+                          says:
+                            description: What would be shared, for the error message.
+                            type: string
+                        required:
+                          - match
+                          - says
+                    namespaceVariable:
+                      description: An environment variable to set to the namespace of a restored member.
+                      type: string
                     stateAnnotations:
-                      description: ConfigMaps and Endpoints with the labels of the members and one of these are deleted before a restore.
+                      description: ConfigMaps and Endpoints that have the members' labels and one of these annotations are deleted before a restore.
                       type: array
-                      items: { type: string }
+                      items:
+                        type: string
+                  required:
+                    - save
+                    - load
+                    - read
                   x-kubernetes-validations:
-                    - { rule: "!has(self.log) || has(self.recover)", message: log needs recover }
+                    - rule: "!has(self.log) || has(self.recover)"
+                      message: log requires recover
+              required:
+                - observe
+          required:
+            - spec

@@ -39,6 +39,7 @@ function ignoreMissing(error: unknown): void {
 export class CustomResources {
   readonly #core: Core;
   readonly #kind: ServedKind | null;
+  readonly #defaults = new Map<string | undefined, KubeObject>();
   #watch: Watch | null = null;
 
   constructor(core: Core) {
@@ -54,13 +55,29 @@ export class CustomResources {
     this.#watch = store.watch<KubeObject>(this.#kind.prefix, snapshot.revision, (events) => {
       for (const { type, entry, previous } of events) {
         if (type === 'put') this.#serve(entry, previous?.value);
-        else this.#core.kinds.setCustom(entry.value.spec.group, entry.value.spec.names.plural, []);
+        else this.#serveDefault(entry.value);
       }
     });
   }
 
   stop(): void {
     this.#watch?.stop();
+  }
+
+  /**
+   * Serves the kinds of these CRDs without storing them, so clients can still create a CRD of the same name. While one exists,
+   * it replaces the default. Call it before `start`.
+   */
+  addDefaults(crds: readonly KubeObject[]): void {
+    for (const crd of crds) {
+      this.#defaults.set(crd.metadata.name, crd);
+      this.#serveDefault(crd);
+    }
+  }
+
+  #serveDefault({ metadata, spec }: KubeObject): void {
+    const crd = this.#defaults.get(metadata.name);
+    this.#core.kinds.setCustom(spec.group, spec.names.plural, crd === undefined ? [] : kindsOf(crd));
   }
 
   #serve(entry: Entry<KubeObject>, before?: KubeObject): void {

@@ -22,6 +22,8 @@ export const GROUP_PRIORITY: Readonly<Record<string, number>> = {
   'discovery.k8s.io': 16200,
   'resource.k8s.io': 16200,
   'flowcontrol.apiserver.k8s.io': 16100,
+  // Below all other CRDs, so that `kubectl get backups` means Velero's or CloudNativePG's where those are installed.
+  'perdure.dev': 1,
 };
 const CUSTOM_PRIORITY = 1000;
 

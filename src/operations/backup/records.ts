@@ -17,7 +17,7 @@ const targetIn = (namespace: string, resource: string): Target => ({
 });
 
 /**
- * What `kubectl get backups,restores` shows where examples/backups/definitions.yaml is applied. The store alone counts, so nothing
+ * What `kubectl get backups,restores` shows if the cluster has those CRDs. The store alone counts, so nothing
  * fails for the sake of a record.
  */
 export class Records {

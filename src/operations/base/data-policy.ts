@@ -1,32 +1,30 @@
 import { isRecord } from '../../base/json.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
+import { type Params, reason } from './reason.ts';
 
 export const DATA_POLICIES: ResourceId = { group: 'perdure.dev', version: 'v1alpha1', resource: 'datapolicies' };
 
-/** On a DataPolicy: the member (or, for its scale and its template, the set) that may go once, whatever the gates say. */
+/** On a DataPolicy: the pod that may bypass the gates once, or the StatefulSet whose next change may. */
 export const OVERRIDE_ANNOTATION = 'perdure.dev/let-go';
 
 /** On a StatefulSet: the partition that its DataPolicy last wrote. */
 export const PARTITION_ANNOTATION = 'perdure.dev/partition';
 
-/** What follows in a message is the override; before it stand the reason and the way out. */
-export const ALL_THE_SAME = ' To let it go once all the same: ';
-
 /**
- * The partition of a set at rest: above any number of members, so that a new template reaches nobody before its gates. Not the
- * number of replicas: a member that is added meanwhile would be of the new revision at once.
+ * The partition between rollouts. It is above any replica count, so a new template reaches no pod before the gates allow it.
+ * The replica count itself would not do: a pod added by a scale-up would get the new revision at once.
  */
 export const IDLE_PARTITION = 1_000_000;
 
-/** What a DataPolicy asks for. It has the name of its set, so no set has two. */
+/** A DataPolicy has the name of its StatefulSet, so a set has at most one. */
 export interface PolicySpec {
   readonly paused: boolean;
-  /** Label the members by their role, for Services. */
+  /** Label pods with their role, for Services. */
   readonly labelRoles: boolean;
-  /** Names of the Services to keep, by role. */
+  /** Names of the Services to manage, by role. */
   readonly services: Readonly<Partial<Record<'leader' | 'follower', string>>>;
   readonly observeMs: number;
-  /** How much a member may lack of what its leader has, in the unit of the profile. */
+  /** How far a member may be behind the leader, in the profile's unit. */
   readonly maxLag: number;
   readonly soakMs: number;
   readonly pauseBeforeLeader: boolean;
@@ -35,29 +33,29 @@ export interface PolicySpec {
   readonly allowDataLoss: boolean;
 }
 
-/** The right of one member to be away. There is one for a set, stored before the act it is for. */
+/** Permission to disrupt one member. A StatefulSet has one permit, and it is stored before the disruption starts. */
 export interface Permit {
   readonly member: string;
-  /** The pod that goes; the one that comes after it is another. */
+  /** Of the pod to be deleted; its replacement has another. */
   readonly uid: string;
-  /** Updated; removed for good; stopped by somebody who was let (an eviction, a delete); or let go by its user, whatever the gates say. */
+  /** A rollout, a scale-down, an eviction or deletion, or the user's override. */
   readonly reason: 'Update' | 'Leave' | 'Stop' | 'LetGo';
   readonly since: string;
-  /** Who was away already when a user let this one go all the same: it ends when they are back too. */
+  /** Members that were already down when the user overrode the gates. The permit lasts until they are back too. */
   readonly beside?: readonly string[];
-  /** How many had a vote when its own was to be struck off, or forgotten. */
+  /** The number of voters before this member's removal from the membership. */
   readonly voters?: number;
-  /** Since when it is back and well. */
+  /** When the member became healthy again. */
   readonly wellSince?: string;
 }
 
-/** A data format that an image was seen to work with. */
+/** The data formats that an image was observed to work with. */
 export interface ObservedFormat {
   readonly image: string;
   readonly formats: readonly string[];
 }
 
-/** What a member said, and when; what is unknown is left out. */
+/** What a member last reported. Unknown values are omitted. */
 export interface MemberStatus {
   readonly name: string;
   readonly role?: 'leader' | 'follower';
@@ -72,31 +70,41 @@ export interface MemberStatus {
   readonly observedAt: string;
 }
 
-/** The member that leads, as last heard of. A later word counts only when its term is no older. */
+/** The last known leader. It is replaced only by a leader of the same or a later term. */
 export interface KnownLeader {
   readonly member: string;
   readonly term?: number;
 }
 
-export interface TimelineEntry {
+/** A message as data. All fields are absent if Perdure 0.1 wrote the status, or if the cluster still has the CRD of 0.1. */
+export interface StoredReason {
+  readonly reason?: string;
+  /** The name of the pod or StatefulSet that it is about. */
+  readonly subject?: string;
+  readonly params?: Params;
+  /** The command that overrides the hold once. */
+  readonly override?: string;
+}
+
+export interface TimelineEntry extends StoredReason {
   readonly time: string;
   readonly says: string;
 }
 
-/** Waiting: all are up to date, and a member that was let go is not back yet. */
+/** Waiting: every pod is up to date, but a disrupted member is not back yet. */
 export type Phase = 'Settled' | 'Updating' | 'Waiting' | 'Held' | 'Paused';
 
-export interface PolicyStatus {
+export interface PolicyStatus extends StoredReason {
   readonly phase?: Phase;
   readonly message?: string;
-  /** The revision that the members have, or are on their way to. */
+  /** The revision that the members run, or are being updated to. */
   readonly revision?: string;
   readonly permit?: Permit;
-  /** How often the leader was asked to hand over since a member last went. */
+  /** Switchovers requested since a member was last disrupted. */
   readonly handOvers?: number;
   readonly members?: readonly MemberStatus[];
   readonly formats?: readonly ObservedFormat[];
-  /** Where roles are labelled. */
+  /** Set while roles are labelled. */
   readonly leader?: KnownLeader;
   readonly timeline?: readonly TimelineEntry[];
   readonly conditions?: readonly {
@@ -112,9 +120,25 @@ export interface DataPolicy extends KubeObject {
   readonly status?: PolicyStatus;
 }
 
+/** Appends the override command for readers who see only the message, as kubectl's users do. */
+export const withOverrideHint = (message: string, override: string | undefined): string =>
+  override === undefined
+    ? message
+    : `${message}. ${reason('OverrideHint', { override }, (p) => `To override once: ${p.override}`).message}`;
+
+/** The override command of a status. Without the field, as in a status of Perdure 0.1, it is the command that ends the message. */
+export const overrideOf = ({ override, message = '' }: PolicyStatus): string | undefined =>
+  override ?? /kubectl -n \S+ annotate --overwrite datapolicy \S+ perdure\.dev\/let-go=\S+$/.exec(message)?.[0];
+
+/** The message of a status, for readers who show `override` separately. */
+export function withoutOverrideHint({ message = '', override }: PolicyStatus): string {
+  const hint = withOverrideHint('', override);
+  return message.endsWith(hint) ? message.slice(0, message.length - hint.length) : message;
+}
+
 const numberOr = (value: unknown, other: number): number => (typeof value === 'number' && value >= 0 ? value : other);
 
-/** The spec with its defaults; its structure is checked by the definition (examples/data-policy). */
+/** The spec with its defaults. The CRD validates its structure. */
 export function policySpec({ spec }: KubeObject): PolicySpec {
   const given = isRecord(spec) ? spec : {};
   const rollout = isRecord(given.rollout) ? given.rollout : {};

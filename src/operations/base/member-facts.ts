@@ -34,9 +34,3 @@ export interface SetDataFacts {
   readonly votes: boolean;
   readonly members: readonly MemberFacts[];
 }
-
-/** Why a member may not stop now. */
-export interface Needed {
-  readonly name: string;
-  readonly says: string;
-}

@@ -1,7 +1,7 @@
 import { render } from './render.ts';
 
 /** JSON, so that it can be stored in a status and printed with `-o json`. Durations are milliseconds, in names that end in `Ms`. */
-type Param = string | number | boolean | null | undefined | readonly Param[] | Params;
+export type Param = string | number | boolean | null | undefined | readonly Param[] | Params;
 export interface Params {
   readonly [name: string]: Param;
 }
@@ -24,4 +24,21 @@ export function reason<Code extends string, P extends Params>(
   template: (params: P) => string,
 ): Reason<Code, P> {
   return { reason: code, params, message: render(code, params, template) };
+}
+
+type Catalog<Templates> = {
+  readonly [Code in keyof Templates & string]: Templates[Code] extends (params: infer P extends Params) => string
+    ? (params: P) => Reason<Code, P>
+    : never;
+};
+
+/** Builds a table of reasons that several files share: one constructor for each template, whose name is the code. */
+export function reasons<Templates extends Readonly<Record<string, (params: never) => string>>>(
+  templates: Templates,
+): Catalog<Templates> {
+  const constructors = Object.entries(templates).map(([code, template]) => [
+    code,
+    (params: Params) => reason(code, params, template as (params: Params) => string),
+  ]);
+  return Object.fromEntries(constructors);
 }

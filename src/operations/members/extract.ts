@@ -11,7 +11,7 @@ function valueAt(answer: unknown, path: string): unknown {
   return value;
 }
 
-/** One fact out of an answer; null when it is not in there: unknown, never a default. */
+/** Extracts one fact from a response. A missing fact is null, which means unknown; there are no defaults. */
 export function extract(answer: unknown, { json, match, same, count, except, unless, map }: Extraction): string | null {
   if (unless !== undefined && valueAt(answer, unless) === true) return null;
   let found: unknown = answer;

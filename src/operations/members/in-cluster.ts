@@ -6,9 +6,9 @@ import { PROFILES } from '../databases/index.ts';
 import { DATA_PROFILES, type DataProfile, profileOf } from '../databases/profile.ts';
 
 /**
- * The profiles of a cluster, and after them those that come with Perdure. Few clusters have the kind, and few users may list it; no
- * other failure passes for "none", since nobody would be asked then. `strictly`: nor does a lack of rights, which an API server that has
- * just started tells everybody.
+ * The cluster's DataProfiles, followed by the built-in ones. A missing CRD or a lack of permission means that there are none; any
+ * other error is thrown, because members would otherwise go unqueried. With `strictly`, 403 is thrown too: an API server that has just
+ * started returns it to every client.
  */
 export async function profilesIn(client: Client, { strictly = false } = {}): Promise<readonly DataProfile[]> {
   const meansNone = strictly ? [404] : [403, 404];
@@ -19,6 +19,6 @@ export async function profilesIn(client: Client, { strictly = false } = {}): Pro
   return [...own.items.flatMap((item) => profileOf(item) ?? []), ...PROFILES];
 }
 
-/** The pods of a set that can be asked. */
+/** The pods of a set that can be queried. */
 export const runningOf = (set: StatefulSet, pods: readonly Pod[]): readonly Pod[] =>
   pods.filter((pod) => pod.status.phase === 'Running' && isOwnedBy(pod, set));

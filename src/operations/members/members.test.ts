@@ -7,7 +7,7 @@ import { PROFILES } from '../databases/index.ts';
 import { extract } from './extract.ts';
 import { profilesIn } from './in-cluster.ts';
 import { lagsOf, mayStop, neededMembers } from './may-stop.ts';
-import { type MemberTransport, NoAnswer, profileFor, queryMember, queryMembers } from './query.ts';
+import { MemberTimeout, type MemberTransport, profileFor, queryMembers, runAction } from './query.ts';
 import { memberTable } from './table.ts';
 
 const member = (name: string, part: Partial<MemberFacts> = {}): MemberFacts => ({
@@ -40,7 +40,9 @@ const data = (members: readonly MemberFacts[], votes = false): SetDataFacts => (
   members,
 });
 const needed = (members: readonly MemberFacts[], votes = false): readonly string[] =>
-  neededMembers(data(members, votes)).map(({ name, says }) => `${name}: ${says}`);
+  neededMembers(data(members, votes)).map(({ name, why }) =>
+    [`${name}:`, why.reason, ...Object.values(why.params).flat()].join(' '),
+  );
 
 describe('may this member stop now?', () => {
   it('any may, while another has all it has', () => {
@@ -49,7 +51,7 @@ describe('may this member stop now?', () => {
 
   it('not the one with the only copy of the newest data', () => {
     expect(needed([member('a', { role: 'leader', received: 120 }), member('b'), member('c')])).toEqual([
-      'a: it holds the only copy of the last 20 bytes',
+      'a: OnlyCopy 20 bytes',
     ]);
   });
 
@@ -67,22 +69,18 @@ describe('may this member stop now?', () => {
   });
 
   it('without a leader not the longest log', () => {
-    expect(needed([unknown('a'), member('b', { received: 130 }), member('c')])).toEqual([
-      'b: it holds the only copy of the last 30 bytes; what a has is unknown',
-    ]);
+    expect(needed([unknown('a'), member('b', { received: 130 }), member('c')])).toEqual(['b: OnlyCopy 30 bytes a']);
   });
 
   it('none of several leaders', () => {
     expect(needed([member('a', { role: 'leader' }), member('b', { role: 'leader' }), member('c')])).toEqual([
-      'a: what was written to it while others led too may be nowhere else',
-      'b: what was written to it while others led too may be nowhere else',
+      'a: DivergedWrites',
+      'b: DivergedWrites',
     ]);
   });
 
   it('what is unknown is no copy', () => {
-    expect(needed([member('a', { role: 'leader' }), unknown('b')])).toEqual([
-      'a: it holds the only copy of all data, as far as is known; what b has is unknown',
-    ]);
+    expect(needed([member('a', { role: 'leader' }), unknown('b')])).toEqual(['a: OnlyCopy bytes b']);
   });
 
   it('a longer log of an older term is no copy of anything that counts', () => {
@@ -91,16 +89,13 @@ describe('may this member stop now?', () => {
 
   it('a member of an older term is no copy either', () => {
     expect(needed([member('a', { role: 'leader' }), member('c', { term: 2, received: 900 })])).toEqual([
-      'a: it holds the only copy of all data, as far as is known; what c has is unknown',
+      'a: OnlyCopy bytes c',
     ]);
   });
 
   it('no voter may when all that answer are needed', () => {
     const three = [member('a', { role: 'leader', voters: 3 }), member('b'), unknown('c')];
-    expect(needed(three, true)).toEqual([
-      'a: 2 of 3 voters answer, and all of them are needed',
-      'b: 2 of 3 voters answer, and all of them are needed',
-    ]);
+    expect(needed(three, true)).toEqual(['a: NeededForQuorum 2 3 2', 'b: NeededForQuorum 2 3 2']);
     expect(needed([...three.slice(0, 2), member('c')], true)).toEqual([]);
   });
 });
@@ -176,7 +171,7 @@ describe('facts', () => {
   it('are asked of the container of the database, and again of who is behind', async () => {
     const asked: string[] = [];
     const written = { 'web-0': [500], 'web-1': [450, 500], 'web-2': [] } as Record<string, number[]>;
-    const door: MemberTransport = {
+    const transport: MemberTransport = {
       http: () => Promise.reject(new Error('not over HTTP')),
       async exec({ metadata }: Pod, container, command) {
         asked.push(`${metadata.name} ${container} ${command[0]}`);
@@ -186,7 +181,7 @@ describe('facts', () => {
       },
     };
     const profile = profileFor(set(), PROFILES)!;
-    const found = await queryMembers(set(), [pod(0), pod(1), pod(2)], profile, door, () => NOW);
+    const found = await queryMembers(set(), [pod(0), pod(1), pod(2)], profile, transport, () => NOW);
     expect(asked).toEqual(['web-0 db sh', 'web-1 db sh', 'web-2 db sh', 'web-1 db sh']);
     expect(found.members.map(({ received }) => received)).toEqual([500, 500, null]);
     expect(memberTable(found, NOW + 2000).split('\n')).toEqual([
@@ -200,7 +195,7 @@ describe('facts', () => {
 
   it('have all when they have what their leader had, however much is written meanwhile', async () => {
     let written = 500;
-    const door: MemberTransport = {
+    const transport: MemberTransport = {
       http: async ({ metadata }) => {
         written += 10;
         return { role: metadata.name === 'web-0' ? 'leader' : 'follower', lastIndex: written };
@@ -208,7 +203,7 @@ describe('facts', () => {
       exec: () => Promise.reject(new Error('runs no commands')),
     };
     const profile = PROFILES.find(({ name }) => name === 'ledger-store')!;
-    const found = await queryMembers(set(), [pod(1), pod(0), pod(2)], profile, door, () => NOW);
+    const found = await queryMembers(set(), [pod(1), pod(0), pod(2)], profile, transport, () => NOW);
     expect(found.members.map((each) => lagsOf(each, found).received)).toEqual([0, 0, 0]);
   });
 
@@ -233,7 +228,7 @@ describe('asking', () => {
     const paths = [];
     const http = async (_pod, _port, path) => {
       paths.push(path);
-      throw new NoAnswer('no answer within 5 s');
+      throw new MemberTimeout('no answer within 5 s');
     };
     await queryMembers(set(), [pod(0)], etcd, { http }, () => NOW);
     expect(paths).toEqual(['v3/maintenance/status']);
@@ -241,10 +236,10 @@ describe('asking', () => {
 
   it('passes on no word of a member that could mean more than a name', async () => {
     const posts = [];
-    const door = { http: async (_pod, _port, _path, post) => posts.push(post) };
-    const strikeOff = (id) => queryMember(etcd.leave, { id }, set(), pod(0), etcd, door);
+    const transport = { http: async (_pod, _port, _path, post) => posts.push(post) };
+    const strikeOff = (id) => runAction(etcd.leave, { id }, set(), pod(0), etcd, transport);
     for (const id of ['1","ID":"2', '1; reboot', '../x', '--all'])
-      await expect(strikeOff(id)).rejects.toThrow('is no name');
+      await expect(strikeOff(id)).rejects.toThrow('is not a valid value');
     await strikeOff('10276657743932975437');
     expect(posts).toEqual([{ ID: '10276657743932975437' }]);
   });
@@ -254,12 +249,12 @@ describe('asking', () => {
     const names = { leader: 'db-2', candidate: 'db-0' };
     const posted = async (error) => {
       const posts = [];
-      const door = { http: (_pod, _port, _path, post) => posts.push(post) && Promise.reject(error) };
-      await expect(queryMember(patroni.handOver, names, set(), pod(2), patroni, door)).rejects.toBe(error);
+      const transport = { http: (_pod, _port, _path, post) => posts.push(post) && Promise.reject(error) };
+      await expect(runAction(patroni.handOver, names, set(), pod(2), patroni, transport)).rejects.toBe(error);
       return posts;
     };
     expect(await posted(new StatusError(412, '', 'no'))).toEqual([names, { leader: 'db-2' }]);
-    for (const error of [new NoAnswer(), new StatusError(503, '', 'unknown')])
+    for (const error of [new MemberTimeout(), new StatusError(503, '', 'unknown')])
       expect(await posted(error)).toEqual([names]);
   });
 

@@ -7,18 +7,18 @@ import { psql } from '../databases/postgresql/login.ts';
 import { type DataProfile, type FactName, PROFILE_ANNOTATION, type Request } from '../databases/profile.ts';
 import { extract } from './extract.ts';
 
-/** How a member is reached: over the API of the cluster alone. Both throw an Error that says why there is no answer. */
+/** Reaches a member through the Kubernetes API alone. A failure is an Error whose message gives the cause. */
 export interface MemberTransport {
-  http(pod: Pod, port: number, path: string, post?: object, withinMs?: number): Promise<unknown>;
-  exec(pod: Pod, container: string, command: readonly string[], withinMs?: number): Promise<string>;
-  /** Lets a moment pass, for what is on its way to arrive. */
+  http(pod: Pod, port: number, path: string, post?: object, timeoutMs?: number): Promise<unknown>;
+  exec(pod: Pod, container: string, command: readonly string[], timeoutMs?: number): Promise<string>;
+  /** Waits briefly for replication to catch up. */
   pause?(): Promise<void>;
 }
 
-/** What a MemberTransport throws when the time is over. */
-export class NoAnswer extends Error {}
+/** Thrown by a MemberTransport on a timeout. */
+export class MemberTimeout extends Error {}
 
-/** Which of the containers of a set, or of one of its pods, keeps the data. */
+/** The database container of a StatefulSet, or of one of its pods. */
 export function containerFor(
   set: StatefulSet,
   profile: DataProfile | undefined,
@@ -32,7 +32,7 @@ export function containerFor(
   );
 }
 
-/** The profile that a set names, else the one for its images. */
+/** The profile named in the StatefulSet's annotation, or else the one that matches its images. */
 export function profileFor(set: StatefulSet, profiles: readonly DataProfile[]): DataProfile | undefined {
   const named = set.metadata.annotations?.[PROFILE_ANNOTATION];
   if (named !== undefined) return profiles.find(({ name }) => name === named);
@@ -54,47 +54,47 @@ export function commandIn(
   return variables.length === 0 ? command : ['env', ...variables, ...command];
 }
 
-async function answerTo(
+async function send(
   { http, sql, exec }: Request,
   pod: Pod,
   container: Container | undefined,
   profile: DataProfile,
-  door: MemberTransport,
-  withinMs?: number,
+  transport: MemberTransport,
+  timeoutMs?: number,
 ): Promise<unknown> {
-  if (http !== undefined) return door.http(pod, http.port, http.path, http.post, withinMs);
+  if (http !== undefined) return transport.http(pod, http.port, http.path, http.post, timeoutMs);
   const command = commandIn(container, profile, sql === undefined ? (exec?.command ?? []) : psql(sql));
-  const answer = await door.exec(pod, container?.name ?? '', command, withinMs);
+  const answer = await transport.exec(pod, container?.name ?? '', command, timeoutMs);
   return sql === undefined ? answer : JSON.parse(answer);
 }
 
-/** What a database gets for an act, which may wait for its members. */
-const ACT_WITHIN_MS = 30_000;
+/** An action may have to wait for other members. */
+const ACTION_TIMEOUT_MS = 30_000;
 
 /**
- * Asks a member for an act of its profile, in whose texts `{leader}` and the like stand for names. Whether it was done is for the
- * facts to say.
+ * Runs one of the profile's actions on a member, with `{leader}` and the other placeholders filled in. Only the members' next
+ * reports prove that it took effect.
  */
-export async function queryMember(
-  act: Request,
+export async function runAction(
+  action: Request,
   names: Readonly<Record<string, string>>,
   set: StatefulSet,
   pod: Pod,
   profile: DataProfile,
-  door: MemberTransport,
+  transport: MemberTransport,
 ): Promise<void> {
-  const text = JSON.stringify(act).replace(/\{(\w+)\}/g, (whole, key: string) => {
+  const text = JSON.stringify(action).replace(/\{(\w+)\}/g, (whole, key: string) => {
     if (!Object.hasOwn(names, key)) return whole;
-    // An id is the word of a member: it must mean nothing to JSON, a shell, SQL or a path.
+    // An ID comes from a member, so it must contain nothing special to JSON, a shell, SQL or a path.
     if (/^\w[\w.:@-]*$/.test(names[key]!)) return names[key]!;
-    throw new Error(`${JSON.stringify(names[key])} is no name that could stand for ${whole}`);
+    throw new Error(`${JSON.stringify(names[key])} is not a valid value for ${whole}`);
   });
-  await answerTo(JSON.parse(text) as Request, pod, containerFor(set, profile), profile, door, ACT_WITHIN_MS).catch(
+  await send(JSON.parse(text) as Request, pod, containerFor(set, profile), profile, transport, ACTION_TIMEOUT_MS).catch(
     (error: unknown) => {
-      // After any other failure the act may be under way.
-      if (act.otherwise !== undefined && error instanceof StatusError && error.code >= 400 && error.code < 500)
-        return queryMember(act.otherwise, names, set, pod, profile, door);
-      // Its answer is not read, so it need not be JSON.
+      // After any other failure the action may already be running.
+      if (action.otherwise !== undefined && error instanceof StatusError && error.code >= 400 && error.code < 500)
+        return runAction(action.otherwise, names, set, pod, profile, transport);
+      // The response is not read, so it need not be JSON.
       if (error instanceof SyntaxError) return undefined;
       throw error;
     },
@@ -111,7 +111,7 @@ async function factsOf(
   pod: Pod,
   container: Container | undefined,
   profile: DataProfile,
-  door: MemberTransport,
+  transport: MemberTransport,
   now: () => number,
 ): Promise<MemberFacts> {
   // If the query for it fails, it is unknown rather than unreported.
@@ -119,14 +119,15 @@ async function factsOf(
     ? { persistent: null }
     : {};
   let silent: string | undefined;
-  for (const ask of profile.observe) {
+  for (const query of profile.observe) {
     try {
-      const answer = await answerTo(ask, pod, container, profile, door);
-      for (const [name, extraction] of Object.entries(ask.facts)) found[name as FactName] = extract(answer, extraction);
+      const answer = await send(query, pod, container, profile, transport);
+      for (const [name, extraction] of Object.entries(query.facts))
+        found[name as FactName] = extract(answer, extraction);
     } catch (error) {
       silent ??= (error as Error).message;
-      // Each further question would take as long to fail.
-      if (error instanceof NoAnswer) break;
+      // Each further query would time out as well.
+      if (error instanceof MemberTimeout) break;
     }
   }
   const role = found.role === 'leader' || found.role === 'follower' ? found.role : null;
@@ -148,23 +149,23 @@ async function factsOf(
   };
 }
 
-/** Who has not got by then what the leader had at first lags. */
-const MOST_REPEATS = 8;
+/** A follower that has not reached the leader's position after this many queries is lagging. */
+const MAX_REQUERIES = 8;
 
 /**
- * Asks all members of a set at once, and followers that are behind again: what one has by then that the leader had before is a copy,
- * however much is written meanwhile. The leader is asked once: what it has by then would be another measure.
+ * Queries all members at once, then queries lagging followers again. The leader is queried only once, so its position is a fixed
+ * target that a healthy follower reaches even under constant writes.
  */
 export async function queryMembers(
   set: StatefulSet,
   pods: readonly Pod[],
   profile: DataProfile,
-  door: MemberTransport,
+  transport: MemberTransport,
   now: () => number,
 ): Promise<SetDataFacts> {
   const container = containerFor(set, profile);
-  const ask = (pod: Pod): Promise<MemberFacts> => factsOf(pod, container, profile, door, now);
-  const first = await Promise.all(pods.map(ask));
+  const query = (pod: Pod): Promise<MemberFacts> => factsOf(pod, container, profile, transport, now);
+  const first = await Promise.all(pods.map(query));
   const leaders = first.filter(({ role }) => role === 'leader');
   const most = Math.max(0, ...(leaders.length > 0 ? leaders : first).map(({ received }) => received ?? 0));
   const isBehind = ({ received, applied }: MemberFacts): boolean =>
@@ -173,9 +174,9 @@ export async function queryMembers(
     first.map(async (facts, index) => {
       if (facts.role === 'leader') return facts;
       let latest = facts;
-      for (let repeat = 0; repeat < MOST_REPEATS && isBehind(latest); repeat++) {
-        await door.pause?.();
-        const again = await ask(pods[index]!);
+      for (let repeat = 0; repeat < MAX_REQUERIES && isBehind(latest); repeat++) {
+        await transport.pause?.();
+        const again = await query(pods[index]!);
         if (again.received === null) break;
         latest = again;
       }

@@ -3,19 +3,19 @@ import { ageText } from '../base/text.ts';
 import { lagsOf, mayStop } from './may-stop.ts';
 
 const COLUMNS = ['MEMBER', 'ROLE', 'TERM', 'LAG RECEIVED', 'LAG APPLIED', 'VERSION'];
-/** Columns that are left out where no member tells. */
+/** Columns that are omitted if no member reports them. */
 const WHERE_KNOWN = ['format', 'voters'] as const;
 
-/** What a member says is text for a screen: no control characters, one line, not longer than one. */
+/** Makes a member's text safe for a terminal: one short line without control characters. */
 const plain = (text: string): string =>
   [...(text.trim().split('\n')[0] ?? '')]
     .filter((char) => char >= ' ' && !(char >= '\u007f' && char <= '\u009f'))
-    .slice(0, MOST_CHARACTERS)
+    .slice(0, MAX_CHARACTERS)
     .join('');
 
-const MOST_CHARACTERS = 120;
+const MAX_CHARACTERS = 120;
 
-/** The members as they speak of themselves; `?` is unknown. */
+/** What the members report; `?` is unknown. */
 export function memberTable(data: SetDataFacts, now: number): string {
   const more = WHERE_KNOWN.filter((fact) => data.members.some((member) => member[fact] !== null));
   const columns = [...COLUMNS, ...more.map((fact) => fact.toUpperCase()), 'MAY STOP', 'AGE'];

@@ -61,10 +61,10 @@ export function checkCaches(options: CacheCheckOptions): () => void {
       const comparison = await orNullAfter(READ_WITHIN_MS, readLive(options));
       await new Promise<void>((resolve) => startTimer(CHECK_EVERY_MS, resolve));
       const missed = comparison?.();
-      if (missed !== undefined) return onStale(`its watch has not delivered a change of ${missed}`);
+      if (missed !== undefined) return onStale(`a watch has missed a change of ${missed}`);
       unanswered = comparison === null ? unanswered + 1 : 0;
     }
-    onStale('it cannot verify its watches, because the API server does not answer its reads');
+    onStale('cannot verify the watches, because the API server does not respond');
   };
   let timer: Timer | undefined;
   const startTimer = (delayMs: number, callback: () => void): void => {

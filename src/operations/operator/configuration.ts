@@ -29,7 +29,7 @@ export function readValidating(client: Client): Promise<KubeObject> {
   return client.get(VALIDATING, WEBHOOK).catch((error: unknown) => {
     if (!isStatus(error, 'NotFound')) throw error;
     throw new OperationError(
-      `there is no ValidatingWebhookConfiguration ${WEBHOOK}: apply examples/operator/operator.yaml first`,
+      `ValidatingWebhookConfiguration ${WEBHOOK} not found. Install the operator's Helm chart or manifests first (docs/operator.md)`,
     );
   });
 }

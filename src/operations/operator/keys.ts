@@ -14,13 +14,13 @@ const AUTHORITY = 'perdure-operator-ca';
 const DAYS = 365;
 const RENEW_BEFORE_MS = 30 * 86_400_000;
 
-/** PEM in base64, as the Secret has it. All operators of a cluster share the keys, since a Service leads to any. */
+/** Base64-encoded PEM, as in the Secret. All replicas share the keys, because the Service may route to any of them. */
 type Keys = Readonly<Partial<Record<'ca.crt' | 'ca.key' | 'tls.crt' | 'tls.key', string>>>;
 
 export interface KeysOptions {
   readonly client: Client;
   readonly clock: Clock;
-  /** Where the Secret with the keys is. */
+  /** The namespace of the Secret. */
   readonly namespace: string;
   readonly log: (text: string) => void;
 }
@@ -32,7 +32,7 @@ function certificateOf(keys: Keys): X509Certificate | null {
   try {
     return keys['tls.crt'] ? new X509Certificate(decoded(keys['tls.crt'])) : null;
   } catch {
-    throw new OperationError(`tls.crt in the Secret ${SECRET} is no certificate: replace it, or delete the Secret`);
+    throw new OperationError(`tls.crt in Secret ${SECRET} is not a certificate. Replace it, or delete the Secret`);
   }
 }
 
@@ -40,7 +40,7 @@ const serves = (certificate: X509Certificate, hosts: readonly string[], untilMs:
   Date.parse(certificate.validTo) > untilMs &&
   hosts.every((host) => (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined);
 
-/** The authority keeps its key, so an API server takes the old certificate and the new, whichever bundle it has heard of. */
+/** The CA keeps its key, so an API server accepts both the old and the new certificate, whichever bundle it has cached. */
 function renewed(old: Keys, hosts: readonly string[], nowMs: number): Keys {
   const around = () => ({ nowMs, serial: randomBytes(16) });
   const kept = decoded(old['ca.key']) || undefined;
@@ -54,7 +54,7 @@ function renewed(old: Keys, hosts: readonly string[], nowMs: number): Keys {
   };
 }
 
-/** Those of the Secret, made or renewed if need be; of several operators that do so at once one is heard. */
+/** The keys in the Secret, issued or renewed if necessary. If several replicas race, one write wins. */
 export async function sharedKeys(
   { client, clock, namespace, log }: KeysOptions,
   hosts: readonly string[],
@@ -71,7 +71,7 @@ export async function sharedKeys(
     if (certificate !== null && certificate.issuer !== `CN=${AUTHORITY}`) {
       if (serves(certificate, hosts, clock.now())) return found;
       throw new OperationError(
-        `the certificate in the Secret ${SECRET} has expired or is not for ${hosts.join(', ')}: replace it, or delete the Secret`,
+        `the certificate in Secret ${SECRET} has expired or is not valid for ${hosts.join(', ')}. Replace it, or delete the Secret`,
       );
     }
     if (certificate !== null && serves(certificate, hosts, clock.now() + RENEW_BEFORE_MS)) return found;
@@ -81,7 +81,7 @@ export async function sharedKeys(
         const fresh = { apiVersion: 'v1', kind: 'Secret', metadata: { name: SECRET }, type: 'kubernetes.io/tls', data };
         await client.create(target, fresh);
       } else await client.update(target, { ...secret, data });
-      log(`made a certificate for ${hosts.join(', ')}`);
+      log(`issued a certificate for ${hosts.join(', ')}`);
       return data;
     } catch (error) {
       if (!isStatus(error, 'Conflict') && !isStatus(error, 'AlreadyExists')) throw error;

@@ -20,8 +20,8 @@ const isUpdated = ({ metadata, status }: KubeObject): boolean =>
 const isReleasable = (set: KubeObject): boolean => partitionOf(set) === 0 || isUpdated(set);
 
 /**
- * Gives updates back to Kubernetes: without an operator a partition would never be lowered. Throws OperationError for sets in the
- * middle of an update, which stay as they are: it may have been held for a reason.
+ * Returns rollouts to Kubernetes: without the operator a partition would never be lowered. Throws OperationError for StatefulSets
+ * in the middle of a rollout and leaves them unchanged, since they may have been held for a reason.
  */
 export async function releaseSets(options: ReleaseOptions): Promise<void> {
   const { client, signal, onProgress } = options;
@@ -35,7 +35,7 @@ export async function releaseSets(options: ReleaseOptions): Promise<void> {
       if (isStatus(error, 'Conflict') || isStatus(error, 'NotFound')) return releaseSets(options);
       throw error;
     }
-    log(`${keyOf(set)}: the partition is 0`);
+    log(`${keyOf(set)}: set the partition to 0`);
   }
   const commands = ours
     .filter((set) => !isReleasable(set))
@@ -44,7 +44,7 @@ export async function releaseSets(options: ReleaseOptions): Promise<void> {
     );
   if (commands.length > 0)
     throw new OperationError(
-      `sets in the middle of an update keep their partition. To let them go on, whatever their data say:${commands.join('')}`,
+      `StatefulSets in the middle of a rollout keep their partition. To continue their rollouts without any gate:${commands.join('')}`,
     );
-  log('no set has a partition of the operator');
+  log('no StatefulSet has a partition that the operator set');
 }

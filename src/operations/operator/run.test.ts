@@ -8,6 +8,7 @@ import { parseKubeconfig } from '../../client/kubeconfig.ts';
 import { LEASES, PODS, SERVICE_ACCOUNTS, STATEFUL_SETS } from '../../client/resources.ts';
 import { ManualClock } from '../../client/testing/manual-clock.ts';
 import { startCluster, type TestCluster } from '../../testing/index.ts';
+import { withoutOverrideHint } from '../base/data-policy.ts';
 import { DATA_POLICIES, type DataPolicy, IDLE_PARTITION, OVERRIDE_ANNOTATION } from '../policy/index.ts';
 import { MUTATING, VALIDATING, WEBHOOK } from './configuration.ts';
 import { runOperator } from './run.ts';
@@ -70,7 +71,7 @@ it('works on another cluster with the rights of its manifest', async () => {
     ...{ client, signal: stop.signal, namespace: 'perdure', webhookPort: port },
     onProgress: (progress) => told.push(progress.description ?? progress.message),
   });
-  await vi.waitFor(() => expect(told.join()).toContain('answers the webhook'), 20_000);
+  await vi.waitFor(() => expect(told.join()).toContain('serving webhook'), 20_000);
   await cluster.apply(example('ledger-store/ledger-store.yaml'));
   await cluster.apply(example('data-policy/ledger-store.yaml'));
   await partition(IDLE_PARTITION);
@@ -78,12 +79,12 @@ it('works on another cluster with the rights of its manifest', async () => {
 
   const pods = { ...PODS, ...IN_DEFAULT };
   const member = `${NAME}-2`;
-  const why = expect.stringContaining('it is Ready and does not say how it is');
-  await expect(cluster.client.delete(pods, member)).rejects.toMatchObject({ code: 403, message: why });
+  const denial = { details: { causes: [{ reason: 'DataPolicy' }, { reason: 'ReadyButStateUnknown' }] } };
+  await expect(cluster.client.delete(pods, member)).rejects.toMatchObject({ code: 403, status: denial });
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: member } };
   // `kubectl drain` tries those again.
   const evicted = cluster.client.createSub(pods, member, 'eviction', eviction);
-  await expect(evicted).rejects.toMatchObject({ code: 429, reason: 'TooManyRequests', message: why });
+  await expect(evicted).rejects.toMatchObject({ code: 429, reason: 'TooManyRequests', status: denial });
   const annotations = { [OVERRIDE_ANNOTATION]: member };
   await cluster.client.patch(POLICIES, NAME, 'merge', { metadata: { annotations } });
   await cluster.client.delete(pods, member);
@@ -97,14 +98,14 @@ it('works on another cluster with the rights of its manifest', async () => {
   const changed = await cluster.client.patch(SETS, NAME, 'json', image);
   expect(changed.spec.updateStrategy.rollingUpdate.partition).toBe(IDLE_PARTITION);
   const held = await cluster.waitFor<DataPolicy>(POLICIES, NAME, ({ status }) => status?.phase === 'Held', 60_000);
-  expect(held.status?.message).toContain('does not say how it is');
+  expect(held.status?.reason).toBe('MemberStateUnknown');
 
   const events = { group: '', version: 'v1', resource: 'events', ...IN_DEFAULT };
   // Events are written in the background.
   await vi.waitFor(async () => {
     const { items } = await cluster.client.list(events);
-    const said = items.filter(({ reason }) => reason === 'DataPolicy').map(({ message }) => message);
-    expect(said.join()).toContain('held: ');
+    const warnings = items.filter(({ reason, type }) => reason === 'DataPolicy' && type === 'Warning');
+    expect(warnings.map(({ message }) => message)).toEqual([withoutOverrideHint(held.status!)]);
   }, 10_000);
 
   expect((await cluster.client.get(SETS, NAME)).status.conditions).toMatchObject([{ type: 'Reconciling' }]);
@@ -158,9 +159,9 @@ function startReplica(clock: ManualClock, identity: string, client = cluster.cli
 
 it('waits for a lease that it lost, and leads again', async () => {
   const { logs } = startReplica(new ManualClock(), 'first');
-  await logs('carries out');
+  await logs('managing');
   await cluster.client.patch(...LEASE, 'merge', { spec: { holderIdentity: 'another' } });
-  await logs('carries out', 2);
+  await logs('managing', 2);
 });
 
 it('gives the lease to another replica when its watches deliver nothing', async () => {
@@ -169,13 +170,13 @@ it('gives the lease to another replica when its watches deliver nothing', async 
     get: (client, method) => (method === 'watch' ? () => () => {} : client[method].bind(client)),
   });
   const deaf = startReplica(clock, 'deaf', silentWatches);
-  await deaf.logs('carries out');
+  await deaf.logs('managing');
   const standby = startReplica(clock, 'standby');
   await cluster.apply(example('data-policy/ledger-store.yaml'));
-  await deaf.logs('gives up the lease: its watch has not delivered a change of DataPolicy default/ledger-store');
-  await standby.logs('carries out');
+  await deaf.logs('releasing the Lease: a watch has missed a change of DataPolicy default/ledger-store');
+  await standby.logs('managing');
   for (let seconds = 0; seconds < 60; seconds += 2) await clock.advance(2000);
-  expect(standby.lines.join()).not.toContain('gives up');
+  expect(standby.lines.join()).not.toContain('releasing');
   expect((await cluster.client.get(...LEASE)).spec.holderIdentity).toBe('standby');
 });
 
@@ -187,7 +188,7 @@ it('says what is missing', async () => {
     'datapolicies.perdure.dev',
   );
   await expect(runOperator({ client, signal: AbortSignal.abort(), ...IN_DEFAULT })).rejects.toThrow(
-    'has no DataPolicies',
+    'does not have the DataPolicy CRD',
   );
   client.close();
 });

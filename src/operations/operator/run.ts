@@ -57,21 +57,21 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
     onProgress?.({ kind: 'warning', message: `${key}: ${(error as Error).message}` });
     if (isStatus(error, 'Unauthorized') && options.renewsCredentials !== true) fail(error);
   };
-  const common = { client, clock, door: memberTransport(client, clock), onError };
+  const common = { client, clock, transport: memberTransport(client, clock), onError };
   const events = new EventBroadcaster(client, clock);
   let stopTerm = (): void => {};
   const onStale = (reason: string): void => {
-    log(`gives up the lease: ${reason}`);
+    log(`releasing the Lease: ${reason}`);
     void election.resign();
   };
   const election = new LeaderElection({
     ...{ client, clock, namespace, name: LEASE, identity },
     onStarted() {
-      log(`carries out the DataPolicies of ${clusterName}`);
+      log(`managing the DataPolicies of ${clusterName}`);
       stopTerm = startTerm({ ...common, events, servesWebhook: webhookPort !== undefined, onStale });
     },
     onStopped() {
-      log('no longer holds the lease');
+      log('lost the Lease');
       stopTerm();
     },
     onError: (error) => onError(`lease ${namespace}/${LEASE}`, error),
@@ -88,7 +88,7 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
         mutate: (review) => answerMutatingReview(review, guard),
       });
     }
-    log(`waits for the lease ${namespace}/${LEASE}`);
+    log(`waiting for Lease ${namespace}/${LEASE}`);
     election.start();
     await ended;
   } finally {
@@ -101,7 +101,9 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
 async function requirePolicies(client: Client, clusterName: string): Promise<void> {
   await client.list(DATA_POLICIES, { limit: 1 }).catch((error: unknown) => {
     throw isStatus(error, 'NotFound')
-      ? new OperationError(`${clusterName} has no DataPolicies: apply examples/data-policy/definition.yaml first`)
+      ? new OperationError(
+          `${clusterName} does not have the DataPolicy CRD. Install it with: perdure crds | kubectl apply -f -`,
+        )
       : new OperationError(`cannot read the DataPolicies of ${clusterName}: ${(error as Error).message}`);
   });
 }

@@ -147,5 +147,5 @@ it('puts back a bundle that was wiped, and serves keys of others as they are', a
   await eventually(() => ask('db-0', authority.certificate));
   await eventually(async () => expect(await bundle()).toBe(authority.certificate));
   await put('localhost');
-  await expect(serve(new ManualClock(Date.now()))).rejects.toThrow('is not for 127.0.0.1');
+  await expect(serve(new ManualClock(Date.now()))).rejects.toThrow('is not valid for 127.0.0.1');
 });

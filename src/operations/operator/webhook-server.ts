@@ -11,12 +11,12 @@ import { readValidating, WEBHOOK } from './configuration.ts';
 import type { KeysOptions } from './keys.ts';
 import { keepRegistered } from './registration.ts';
 
-/** What an API server takes at most, twice: the object as it was and as it is to be. */
+/** Twice the API server's limit: a review holds the old and the new object. */
 const MAX_BODY = 2 * 3 * 2 ** 20;
 const USUAL_TIMEOUT_SECONDS = 10;
-/** Of the time that the API server waits; the rest is for the way here and back. */
+/** Our share of the API server's timeout; the rest is for the round trip. */
 const SHARE_OF_TIMEOUT = 0.8;
-/** Longer than an API server keeps an idle connection (90 s): a review sent into one that we just close would pass unjudged. */
+/** Longer than an API server keeps an idle connection (90 s): a review sent on one that we are closing would pass unchecked. */
 const IDLE_MS = 120_000;
 const READY_WITHIN_MS = 3000;
 
@@ -33,11 +33,11 @@ async function reviewOf(request: IncomingMessage): Promise<Review> {
   let size = 0;
   for await (const chunk of request as AsyncIterable<Buffer>) {
     size += chunk.length;
-    if (size > MAX_BODY) throw new Error(`a review of more than ${MAX_BODY} bytes`);
+    if (size > MAX_BODY) throw new Error(`the review is larger than ${MAX_BODY} bytes`);
     chunks.push(chunk);
   }
   const review = JSON.parse(Buffer.concat(chunks).toString()) as Review | null;
-  if (review?.request?.resource === undefined) throw new Error('this is no AdmissionReview');
+  if (review?.request?.resource === undefined) throw new Error('the request is not an AdmissionReview');
   return review;
 }
 
@@ -54,7 +54,7 @@ const replyTo = ({ apiVersion, kind, request }: Review, status?: Status): object
 function within<T>(clock: Clock, limitMs: number, answer: Promise<T>): Promise<T> {
   return new Promise<T>((resolve, reject) => {
     const timer = clock.setTimer(limitMs, () =>
-      reject(new Error('its members or the API server did not answer in time')),
+      reject(new Error('its members or the API server did not respond in time')),
     );
     answer.then(resolve, reject).finally(() => timer.cancel());
   });
@@ -106,7 +106,7 @@ async function answerTo(request: IncomingMessage, callers: CallerTokens, options
   return path === '/mutate' ? options.mutate(review) : validated(review, url, callers, options);
 }
 
-/** Serves the cluster's webhook `perdure-operator`. Returns what ends it, once the reviews under way are answered. */
+/** Serves the cluster's webhook `perdure-operator`. Returns the function that stops it, after the reviews in flight. */
 export async function serveWebhook(options: WebhookOptions): Promise<() => Promise<void>> {
   const { client, clock, port, log } = options;
   const callers = new CallerTokens(clock, () => within(clock, READY_WITHIN_MS, readValidating(client)));
@@ -121,7 +121,7 @@ export async function serveWebhook(options: WebhookOptions): Promise<() => Promi
       ({ message }: Error) => response.writeHead(400, { 'content-type': 'text/plain' }).end(message),
     );
   });
-  // Before it listens, and so is Ready.
+  // Before it listens, which makes it Ready.
   const stopRegistration = await keepRegistered({
     ...options,
     useKeys: ({ certificate, key }) => server.setSecureContext({ cert: certificate, key }),
@@ -129,9 +129,9 @@ export async function serveWebhook(options: WebhookOptions): Promise<() => Promi
   });
   await once(server.listen(port), 'listening').catch(({ message }: Error) => {
     stopRegistration();
-    throw new OperationError(`cannot answer the webhook on port ${port}: ${message}`);
+    throw new OperationError(`cannot serve the webhook on port ${port}: ${message}`);
   });
-  log(`answers the webhook ${WEBHOOK} on port ${(server.address() as AddressInfo).port}`);
+  log(`serving webhook ${WEBHOOK} on port ${(server.address() as AddressInfo).port}`);
   return async () => {
     stopRegistration();
     server.close();

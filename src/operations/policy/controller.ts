@@ -11,8 +11,8 @@ import type { KnownLeader } from '../base/data-policy.ts';
 import { DATA_POLICIES, type DataPolicy, OVERRIDE_ANNOTATION } from '../base/data-policy.ts';
 import type { SetDataFacts } from '../members/index.ts';
 import { decide, needsAnswers } from './decide.ts';
-import { type Decision, type HandOver, HELD } from './decision.ts';
-import { areMembersNews } from './members.ts';
+import { type Decision, type Switchover, switchoverFailed } from './decision.ts';
+import { isMemberStatusOutdated } from './members.ts';
 import {
   isPartitionManaged,
   ownsPartitionField,
@@ -20,50 +20,51 @@ import {
   releasePartition,
   writePartition,
 } from './partition.ts';
-import { type Found, Look, type LookOptions } from './reader.ts';
-import { ROLE_LABEL, rolesDue } from './roles.ts';
-import { keepServices } from './services.ts';
-import { isObserved, leadersOf, type Seen } from './snapshot.ts';
-import { hasServices, phaseOf, statusAfter, withAnswers, withServices } from './status.ts';
-import { storeNews, storeStatus } from './store.ts';
+import { PolicyReader, type PolicyTarget, type ReaderOptions } from './reader.ts';
+import { about, progress, type Statement } from './reasons.ts';
+import { ROLE_LABEL, roleChanges } from './roles.ts';
+import { reconcileServices } from './services.ts';
+import { isObserved, leadersOf, type PolicySnapshot } from './snapshot.ts';
+import { hasServices, statusAfter, withAnswers, withPhase, withServices } from './status.ts';
+import { storeEvent, storeStatus } from './store.ts';
 
 const WORKERS = 8;
-const LONGEST_RETRY_MS = 30_000;
-/** What a database gets to change its leader; less when it has answered that it can't. */
-const HAND_OVER_MS = 60_000;
-const REFUSED_HAND_OVER_MS = 15_000;
+const MAX_BACKOFF_MS = 30_000;
+/** How long to wait for a new leader; less if the request returned an error. */
+const SWITCHOVER_TIMEOUT_MS = 60_000;
+const REFUSED_SWITCHOVER_TIMEOUT_MS = 15_000;
 
-export interface DataPoliciesOptions extends LookOptions {
+export interface DataPoliciesOptions extends ReaderOptions {
   readonly informers: InformerFactory;
-  /** What is news in a timeline is an event of the set as well, where `kubectl describe` shows it. */
+  /** Timeline entries are also recorded as events on the StatefulSet, where `kubectl describe` shows them. */
   readonly events: EventRecorders;
   readonly onError?: ((key: string, error: unknown) => void) | undefined;
 }
 
 /**
- * Carries out DataPolicies: a client like any other, on any cluster. Objects are read anew before each decision, and every write
- * names the version it rests on, so that two of us, or one with an old memory, cannot both let a member go.
+ * The DataPolicy controller: an ordinary API client, so it runs on any cluster. It reads the objects before each decision and writes
+ * with their resourceVersion, so neither a second instance nor a stale one can disrupt a second member.
  */
 export class DataPolicies {
   readonly #options: DataPoliciesOptions;
   readonly #policies: Informer<DataPolicy>;
   readonly #queue: WorkQueue;
-  readonly #look: Look;
+  readonly #reader: PolicyReader;
   readonly #recorder: EventRecorder;
-  /** When the members of a set were asked last: never more often than its policy says. */
-  readonly #asked = new Map<string, number>();
+  /** When each set's members were last queried, to respect `observeSeconds`. */
+  readonly #queriedAt = new Map<string, number>();
   #stopped = false;
 
   constructor(options: DataPoliciesOptions) {
     this.#options = options;
-    this.#look = new Look(options);
+    this.#reader = new PolicyReader(options);
     this.#recorder = options.events.recorder({ component: 'data-policy' });
     this.#policies = options.informers.informer<DataPolicy>(DATA_POLICIES);
     this.#queue = new WorkQueue({
       clock: options.clock,
       workers: WORKERS,
       handle: (key) => this.#handle(key),
-      maxDelayMs: LONGEST_RETRY_MS,
+      maxDelayMs: MAX_BACKOFF_MS,
     });
   }
 
@@ -75,7 +76,7 @@ export class DataPolicies {
       add,
       delete: add,
       update: (policy, before) => {
-        if (isNews(policy, before)) add(policy);
+        if (needsReconcile(policy, before)) add(policy);
       },
     });
     const ofPolicy = (set: KubeObject): void => {
@@ -92,148 +93,152 @@ export class DataPolicies {
 
   async #handle(key: string): Promise<void> {
     try {
-      const againMs = await this.#pass(key);
+      const requeueMs = await this.#reconcile(key);
       this.#queue.forget(key);
-      if (againMs !== undefined) this.#queue.addAfter(key, againMs);
+      if (requeueMs !== undefined) this.#queue.addAfter(key, requeueMs);
     } catch (error) {
       this.#queue.addRateLimited(key);
-      // Somebody else wrote in between: nothing is wrong.
+      // A conflict with another writer is routine.
       if (!isStatus(error, 'Conflict')) this.#options.onError?.(key, error);
     }
   }
 
-  async #pass(key: string): Promise<number | undefined> {
+  async #reconcile(key: string): Promise<number | undefined> {
     const { client, clock } = this.#options;
     const { namespace, name } = splitKey(key);
-    const [policy, set] = await Promise.all([this.#look.policy(namespace, name), this.#look.set(namespace, name)]);
+    const [policy, set] = await Promise.all([this.#reader.policy(namespace, name), this.#reader.set(namespace, name)]);
     if (policy === null) {
-      this.#asked.delete(key);
+      this.#queriedAt.delete(key);
       if (set !== null && isPartitionManaged(set)) await releasePartition(client, set);
       return undefined;
     }
     if (set === null) {
-      const message = `there is no StatefulSet ${name} in ${namespace}: a policy has the name of its set`;
-      const { status = {} } = policy;
-      await storeStatus(client, policy, { ...status, ...phaseOf(status, 'Waiting', message, clock.now()) }, false);
+      const why = about(name, progress.StatefulSetNotFound({ name, namespace }));
+      await storeStatus(client, policy, withPhase(policy.status ?? {}, 'Waiting', why, clock.now()), false);
       return undefined;
     }
-    return this.#step(key, await this.#look.at(policy, set));
+    return this.#step(key, await this.#reader.at(policy, set));
   }
 
-  /** Asks, decides, stores, acts. Returns when to do so again though nothing was heard. */
-  async #step(key: string, found: Found): Promise<number | undefined> {
+  /** Queries, decides, stores, acts. Returns the delay until the next reconciliation, if one is due. */
+  async #step(key: string, found: PolicyTarget): Promise<number | undefined> {
     const { client, clock } = this.#options;
     const { policy, set } = found;
-    const { labelRoles, observeMs } = found.seen.spec;
-    const needs = needsAnswers(found.seen);
-    const asks = needs || labelRoles || areMembersNews(found.seen);
-    // Less than a millisecond is no time to wait for.
-    const restMs = Math.floor((this.#asked.get(key) ?? Number.NEGATIVE_INFINITY) + observeMs - clock.monotonic());
-    if (needs && found.seen.status.phase === 'Settled') {
-      // Before members are asked, which takes its time: `kubectl wait` follows `kubectl set image` at once.
-      const { status, now } = found.seen;
+    const { labelRoles, observeMs } = found.snapshot.spec;
+    const needs = needsAnswers(found.snapshot);
+    const queries = needs || labelRoles || isMemberStatusOutdated(found.snapshot);
+    // Rounded down, so that a fraction of a millisecond causes no requeue.
+    const waitMs = Math.floor((this.#queriedAt.get(key) ?? Number.NEGATIVE_INFINITY) + observeMs - clock.monotonic());
+    if (needs && found.snapshot.status.phase === 'Settled') {
+      // Querying takes time, and `kubectl wait` may follow `kubectl set image` at once.
+      const { status, now, facts } = found.snapshot;
       await storeStatus(
         client,
         policy,
-        { ...status, ...phaseOf(status, 'Updating', 'the members are asked', now) },
+        withPhase(status, 'Updating', about(facts.name, progress.QueryingMembers({})), now),
         false,
       );
       return 1;
     }
-    if (needs && restMs > 0) return restMs;
-    const problems = hasServices(found.seen)
-      ? await keepServices(client, found).catch((error: Error) => [error.message])
+    if (needs && waitMs > 0) return waitMs;
+    const problems = hasServices(found.snapshot)
+      ? await reconcileServices(client, found).catch((error: Error) => [error.message])
       : [];
-    const data = asks && restMs <= 0 ? await this.#ask(found) : null;
-    const seen = withAnswers(found.seen, data, clock.now());
-    if (needs && (await this.#look.isOvertaken(found, seen.status.permit?.member))) {
-      await this.#note(found, seen);
+    const data = queries && waitMs <= 0 ? await this.#query(found) : null;
+    const snapshot = withAnswers(found.snapshot, data, clock.now());
+    if (needs && (await this.#reader.hasChanged(found, snapshot.status.permit?.member))) {
+      await this.#record(found, snapshot);
       return 1;
     }
-    const decision = decide(seen);
-    const status = withServices(statusAfter(seen, decision), problems, seen);
-    // Stored before anything is done: after a restart we know who is away by our will, and who led last.
-    await storeStatus(client, policy, status, decision.letGone === true);
+    const decision = decide(snapshot);
+    const status = withServices(statusAfter(snapshot, decision), problems, snapshot);
+    // The status is stored before any action, so that a restart loses neither the permit nor the last known leader.
+    await storeStatus(client, policy, status, decision.overrideUsed === true);
     await this.#label(found, data, status.leader);
-    for (const says of decision.tells)
-      this.#recorder.event(set, says.startsWith(HELD) ? 'Warning' : 'Normal', 'DataPolicy', says);
+    for (const { message, override } of decision.events)
+      this.#recorder.event(set, override === undefined ? 'Normal' : 'Warning', 'DataPolicy', message);
     await this.#act(found, decision);
-    if (asks && restMs > 0) return restMs;
-    return labelRoles ? Math.min(decision.againMs ?? observeMs, observeMs) : decision.againMs;
+    if (queries && waitMs > 0) return waitMs;
+    return labelRoles ? Math.min(decision.requeueMs ?? observeMs, observeMs) : decision.requeueMs;
   }
 
-  #ask(found: Found): Promise<SetDataFacts | null> {
-    this.#asked.set(keyOf(found.set), this.#options.clock.monotonic());
-    return this.#look.ask(found);
+  #query(found: PolicyTarget): Promise<SetDataFacts | null> {
+    this.#queriedAt.set(keyOf(found.set), this.#options.clock.monotonic());
+    return this.#reader.query(found);
   }
 
-  /** Keeps what the members said, and decides nothing. */
-  async #note(found: Found, { status, data }: Seen): Promise<void> {
+  /** Records what the members reported, without deciding anything. */
+  async #record(found: PolicyTarget, { status, data }: PolicySnapshot): Promise<void> {
     await storeStatus(this.#options.client, found.policy, status, false);
     await this.#label(found, data, status.leader);
   }
 
-  async #label({ pods, seen }: Found, data: SetDataFacts | null, leader: KnownLeader | undefined): Promise<void> {
-    if (data === null || !seen.spec.labelRoles) return;
-    for (const { member, uid, role } of rolesDue(pods, data, leader)) {
+  async #label(
+    { pods, snapshot }: PolicyTarget,
+    data: SetDataFacts | null,
+    leader: KnownLeader | undefined,
+  ): Promise<void> {
+    if (data === null || !snapshot.spec.labelRoles) return;
+    for (const { member, uid, role } of roleChanges(pods, data, leader)) {
       const metadata = { uid, labels: { [ROLE_LABEL]: role } };
       await this.#options.client.patch({ ...PODS, namespace: data.namespace }, member, 'merge', { metadata });
     }
   }
 
-  async #act(found: Found, { partition, remove, handOver, strikeOff, forget }: Decision): Promise<void> {
+  async #act(found: PolicyTarget, { partition, remove, switchover, removeVoter, forget }: Decision): Promise<void> {
     const { client } = this.#options;
-    const wanted = partition ?? (needsAdoption(found) ? found.seen.facts.partition : undefined);
+    const wanted = partition ?? (needsAdoption(found) ? found.snapshot.facts.partition : undefined);
     if (wanted !== undefined) await writePartition(client, found.set, wanted);
     if (remove !== undefined) {
       const { namespace = '' } = found.set.metadata;
       await client.delete({ ...PODS, namespace }, remove.member, { preconditions: { uid: remove.uid } });
     }
-    if (strikeOff !== undefined) {
-      const { member, id, by } = strikeOff;
-      const failure = await this.#look.queryMember(found, 'leave', by, { leaving: member, id });
-      if (failure !== undefined) await this.#warn(found, `${by} has not struck off ${member}: ${failure}`);
+    if (removeVoter !== undefined) {
+      const { member, id, by } = removeVoter;
+      const error = await this.#reader.runAction(found, 'leave', by, { leaving: member, id });
+      if (error !== undefined)
+        await this.#warn(found, about(member, progress.VoterRemovalFailed({ member, by, error })));
     }
     if (forget !== undefined) {
       const { member, by } = forget;
-      const failure = await this.#look.queryMember(found, 'forget', by, { leaving: member });
-      if (failure !== undefined) await this.#warn(found, `${by} has not forgotten ${member}: ${failure}`);
+      const error = await this.#reader.runAction(found, 'forget', by, { leaving: member });
+      if (error !== undefined) await this.#warn(found, about(member, progress.ForgetFailed({ member, by, error })));
     }
-    if (handOver !== undefined) await this.#handOver(found, handOver);
+    if (switchover !== undefined) await this.#switchOver(found, switchover);
   }
 
-  #warn({ set, policy }: Found, says: string): Promise<void> {
-    this.#recorder.event(set, 'Warning', 'DataPolicy', says);
-    return storeNews(this.#options.client, policy, says, this.#options.clock.now());
+  #warn({ set, policy }: PolicyTarget, event: Statement): Promise<void> {
+    this.#recorder.event(set, 'Warning', 'DataPolicy', event.message);
+    return storeEvent(this.#options.client, policy, event, this.#options.clock.now());
   }
 
-  /** Until another leads. Its label follows at once: clients that go by it cannot write before. */
-  async #handOver(before: Found, handOver: HandOver): Promise<void> {
+  /** Waits for a new leader and labels it at once: clients of the leader Service cannot write until then. */
+  async #switchOver(before: PolicyTarget, switchover: Switchover): Promise<void> {
     const { clock } = this.#options;
-    const { facts, spec } = before.seen;
-    const failure = await this.#look.askToHandOver(before, handOver);
-    const end = clock.monotonic() + (failure === undefined ? HAND_OVER_MS : REFUSED_HAND_OVER_MS);
+    const { facts, spec } = before.snapshot;
+    const error = await this.#reader.requestSwitchover(before, switchover);
+    const end = clock.monotonic() + (error === undefined ? SWITCHOVER_TIMEOUT_MS : REFUSED_SWITCHOVER_TIMEOUT_MS);
     while (clock.monotonic() < end) {
-      const found = this.#stopped ? null : await this.#look.find(facts.namespace, facts.name);
+      const found = this.#stopped ? null : await this.#reader.find(facts.namespace, facts.name);
       if (found === null) return;
-      const seen = withAnswers(found.seen, await this.#ask(found), clock.now());
-      const leaders = leadersOf(seen);
-      if (leaders.length === 1 && leaders[0] !== handOver.from) return this.#note(found, seen);
+      const snapshot = withAnswers(found.snapshot, await this.#query(found), clock.now());
+      const leaders = leadersOf(snapshot);
+      if (leaders.length === 1 && leaders[0] !== switchover.from) return this.#record(found, snapshot);
       await sleep(clock, spec.observeMs);
     }
-    await this.#warn(before, `${handOver.from} has not handed over${failure === undefined ? '' : `: ${failure}`}`);
+    await this.#warn(before, switchoverFailed(switchover, error));
   }
 }
 
 /** Whether the partition lacks its annotation or still has us as its field manager, as after an upgrade of the operator. */
-const needsAdoption = ({ set, seen: { spec, facts } }: Found): boolean =>
+const needsAdoption = ({ set, snapshot: { spec, facts } }: PolicyTarget): boolean =>
   !spec.paused &&
   !facts.onDelete &&
   (recordedPartition(set) === undefined || ownsPartitionField(set)) &&
   isObserved(facts);
 
-/** Our own words in the status are none; that somebody has leave to go is. */
-const isNews = (policy: DataPolicy, before: DataPolicy): boolean =>
+/** Status updates are ignored, except for a permit that the guard has granted. */
+const needsReconcile = (policy: DataPolicy, before: DataPolicy): boolean =>
   policy.metadata.generation !== before.metadata.generation ||
   policy.metadata.annotations?.[OVERRIDE_ANNOTATION] !== before.metadata.annotations?.[OVERRIDE_ANNOTATION] ||
   policy.status?.permit?.uid !== before.status?.permit?.uid;

@@ -1,49 +1,56 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import { kubectl } from '../base/commands.ts';
-import { ALL_THE_SAME, OVERRIDE_ANNOTATION, type Permit, type Phase } from '../base/data-policy.ts';
+import { OVERRIDE_ANNOTATION, type Permit, type Phase } from '../base/data-policy.ts';
 import { isReady } from '../base/facts/pod-facts.ts';
 import type { Pod } from '../base/observed.ts';
-import type { Seen } from './snapshot.ts';
+import type { Reason } from '../base/reason.ts';
+import { type Action, about, holding, progress, type Statement } from './reasons.ts';
+import type { PolicySnapshot } from './snapshot.ts';
 
-/** What to do next. The status is stored first, then the acts follow. */
+/** The next step. The controller stores the status first, then acts. */
 export interface Decision {
   readonly phase: Phase;
-  readonly message: string;
-  /** What the rollout is to; left out: as before. */
+  /** Why the policy is in this phase. Undefined keeps the stored reason. */
+  readonly why: Statement | undefined;
+  /** The target of the rollout. Undefined keeps the stored one. */
   readonly revision?: string;
   readonly permit?: Permit | undefined;
-  /** News for the timeline. */
-  readonly tells: readonly string[];
-  /** To be written as the partition of the set. */
+  /** New timeline entries. */
+  readonly events: readonly Statement[];
+  /** The partition to write to the StatefulSet. */
   readonly partition?: number;
-  /** A pod that has leave to go, and that its set does not remove by itself. */
+  /** An approved pod that the StatefulSet controller does not delete. */
   readonly remove?: { readonly member: string; readonly uid: string };
-  readonly handOver?: HandOver;
-  /** A member that the database is to strike off, asked of one that stays. */
-  readonly strikeOff?: { readonly member: string; readonly id: string; readonly by: string };
-  /** A member that is gone, and one that stays and is to forget it. */
+  readonly switchover?: Switchover;
+  /** A member to remove from the database's membership, and the remaining member that gets the request. */
+  readonly removeVoter?: { readonly member: string; readonly id: string; readonly by: string };
+  /** A deleted member, and a remaining one that must forget it. */
   readonly forget?: { readonly member: string; readonly by: string };
-  /** The override is used up. */
-  readonly letGone?: boolean;
-  /** When to look again though nothing was heard; never where it is left out. */
-  readonly againMs?: number;
+  readonly overrideUsed?: boolean;
+  /** When to reconcile again without an event. Undefined: never. */
+  readonly requeueMs?: number;
 }
 
-export interface HandOver {
+export interface Switchover {
   readonly from: string;
   readonly to: string;
-  /** How the database calls the candidate, where it tells. */
+  /** The database's own ID for the candidate, if it reports one. */
   readonly id?: string;
 }
 
-/** What a decision has in common, whichever way it ends. */
-export type Under = Pick<Decision, 'permit' | 'tells' | 'againMs' | 'revision'>;
+/** The fields that every outcome of a decision shares. */
+export type DecisionBase = Pick<Decision, 'permit' | 'events' | 'requeueMs' | 'revision'>;
+
+/** The result of a gate: null if it is open, a switchover that would open it, or why it is closed. */
+export type GateResult = Reason | Switchover | null;
+
+export const isSwitchover = (closed: Reason | Switchover): closed is Switchover => 'to' in closed;
 
 export const permitFor = (
   name: string,
   pod: Pod | null,
   reason: Permit['reason'],
-  { now }: Pick<Seen, 'now'>,
+  { now }: Pick<PolicySnapshot, 'now'>,
   beside: readonly string[] = [],
 ): Permit => ({
   member: name,
@@ -53,48 +60,60 @@ export const permitFor = (
   ...(beside.length === 0 ? {} : { beside }),
 });
 
-/** What is left of a permit that was not used. Who is not Ready may be so from an earlier one: the others wait until it is back. */
+/** What remains of an unused permit. A pod that is not Ready may be down from an earlier permit, so the others keep waiting for it. */
 export const lapsed = (permit: Permit, pod: Pod | null): Permit | undefined =>
   pod !== null && isReady(pod) ? undefined : { ...permit, reason: 'Stop', uid: '' };
 
-/** The command of the one-time override. */
-export const letGoCommand = ({ namespace, name }: Seen['facts'], member: string): string =>
-  kubectl(namespace, 'annotate', '--overwrite', 'datapolicy', name, `${OVERRIDE_ANNOTATION}=${member}`);
+export const overrideCommand = ({ namespace, name }: PolicySnapshot['facts'], subject: string): string =>
+  kubectl(namespace, 'annotate', '--overwrite', 'datapolicy', name, `${OVERRIDE_ANNOTATION}=${subject}`);
 
-/** How news of a step that may not be taken begins. */
-export const HELD = 'held: ';
-
-/** A member that may not go now. That it stopped is news once: the numbers in reasons change. */
-export function held(name: string, what: string, why: string, seen: Seen, under: Under): Decision {
-  const { status, facts } = seen;
+/** Holds a member at a closed gate. Only the start of a hold enters the timeline, because figures such as the lag keep changing. */
+export function held(
+  name: string,
+  action: Action,
+  closed: Reason,
+  snapshot: PolicySnapshot,
+  base: DecisionBase,
+): Decision {
+  const why = about(name, holding(name, action, closed), overrideCommand(snapshot.facts, name));
   return {
-    ...under,
+    ...base,
     phase: 'Held',
-    message: `${name} is next${what}, but ${why}.${ALL_THE_SAME}${letGoCommand(facts, name)}`,
-    tells: status.phase === 'Held' ? under.tells : [...under.tells, `${HELD}${name} is next${what}, but ${why}`],
+    why,
+    events: snapshot.status.phase === 'Held' ? base.events : [...base.events, why],
   };
 }
 
-export const handOverNews = ({ from, to }: HandOver): string => `${from} leads and is asked to hand over to ${to}`;
+export const switchoverRequested = ({ from, to }: Switchover): Statement =>
+  about(from, progress.SwitchoverRequested({ from, to }));
 
-export function handsOver(handOver: HandOver, under: Under): Decision {
-  const { from, to } = handOver;
-  const tells = [...under.tells, handOverNews(handOver)];
-  return { ...under, phase: 'Updating', message: `${from} hands over to ${to}`, tells, handOver };
+export const switchoverFailed = ({ from, to }: Switchover, error: string | undefined): Statement =>
+  about(from, progress.SwitchoverFailed({ from, to, ...(error === undefined ? {} : { error }) }));
+
+export function switchingOver(switchover: Switchover, base: DecisionBase): Decision {
+  const why = switchoverRequested(switchover);
+  return { ...base, phase: 'Updating', why, events: [...base.events, why], switchover };
 }
 
-/** Whether the members were asked so long ago that a permit has to be judged again before its pod goes. */
-export const isOld = ({ reason, since }: Permit, { spec, now }: Pick<Seen, 'spec' | 'now'>, looks = 1): boolean =>
-  reason !== 'LetGo' && now - parseTime(since) >= looks * spec.observeMs;
+/** Whether a permit rests on answers so old that the gates must be checked again before its pod is deleted. */
+export const isStale = (
+  { reason, since }: Permit,
+  { spec, now }: Pick<PolicySnapshot, 'spec' | 'now'>,
+  intervals = 1,
+): boolean => reason !== 'LetGo' && now - parseTime(since) >= intervals * spec.observeMs;
 
 /**
- * A member that has leave to go and is still there: its set removes it in a moment, or never (a member that is not Ready is not
- * replaced, kubernetes#67250; a removal that was refused before the permit is tried again late). Then it is removed for it. Null: its
- * leave ends, since a gate closed before it went; not before those who go by it have to ask again.
+ * What to do about an approved pod that still exists. The StatefulSet controller usually deletes it at once, but not if it is
+ * not Ready (kubernetes#67250), and only after a backoff if an earlier attempt was refused. The policy then deletes it.
+ * Null revokes the permit because a gate has closed; that waits until the webhook has stopped honouring it.
  */
-export function overdue(permit: Permit, seen: Seen, gate: () => unknown): Pick<Decision, 'remove'> | null {
+export function overdue(
+  permit: Permit,
+  snapshot: PolicySnapshot,
+  gate: () => GateResult,
+): Pick<Decision, 'remove'> | null {
   const { member, uid, since } = permit;
-  if (seen.now - parseTime(since) < seen.spec.observeMs) return {};
-  if (!isOld(permit, seen) || gate() === null) return { remove: { member, uid } };
-  return isOld(permit, seen, 2) ? null : {};
+  if (snapshot.now - parseTime(since) < snapshot.spec.observeMs) return {};
+  if (!isStale(permit, snapshot) || gate() === null) return { remove: { member, uid } };
+  return isStale(permit, snapshot, 2) ? null : {};
 }

@@ -1,13 +1,13 @@
 import { IDLE_PARTITION, type Permit } from '../base/data-policy.ts';
 import { revisionLabel } from '../base/facts/pod-facts.ts';
 import type { Member } from '../base/facts/set-facts.ts';
-import type { Seen } from './snapshot.ts';
+import type { PolicySnapshot } from './snapshot.ts';
 
-export const outdatedOf = ({ members, updateRevision }: Seen['facts']): readonly Member[] =>
+export const outdatedOf = ({ members, updateRevision }: PolicySnapshot['facts']): readonly Member[] =>
   members.filter(({ pod }) => pod !== null && revisionLabel(pod) !== updateRevision);
 
-/** From which member on all have left the current revision, or -1. Below the partition they would come back with it. */
-export function firstAhead({ members, currentRevision }: Seen['facts']): number {
+/** The index from which no pod runs the current revision, or -1. Below the partition such pods would be recreated with it. */
+export function firstAhead({ members, currentRevision }: PolicySnapshot['facts']): number {
   const last = members.findLastIndex(({ pod }) => pod !== null && revisionLabel(pod) === currentRevision);
   return members.findIndex(({ pod }, index) => index > last && pod !== null);
 }
@@ -16,7 +16,7 @@ export function firstAhead({ members, currentRevision }: Seen['facts']): number 
  * The lowest partition at which no member gets the new template without a permit. The partition is below it only if another client
  * has lowered it, or if a permit has ended unused.
  */
-export function lowestSafePartition(facts: Seen['facts'], permit: Permit | undefined): number {
+export function lowestSafePartition(facts: PolicySnapshot['facts'], permit: Permit | undefined): number {
   const next = outdatedOf(facts).at(-1);
   if (next === undefined) return 0;
   const isPermitted = permit?.member === next.name && (permit.reason === 'Update' || permit.reason === 'LetGo');

@@ -2,114 +2,112 @@ import { isReady, revisionLabel } from '../base/facts/pod-facts.ts';
 import type { Member } from '../base/facts/set-facts.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Pod } from '../base/observed.ts';
-import { listed } from '../base/text.ts';
-import { lagsOf, neededMembers, withoutMajority } from '../members/may-stop.ts';
-import type { HandOver } from './decision.ts';
+import type { Reason } from '../base/reason.ts';
+import { lagsOf, neededMembers, withoutQuorum } from '../members/may-stop.ts';
+import type { GateResult, Switchover } from './decision.ts';
+import { formatBarrier } from './format-barrier.ts';
+import { gate, health, progress, unlessDowntimeAllowed } from './reasons.ts';
 import { lossOnRestart } from './restart-loss.ts';
-import { away, formatBarrier, leadersOf, type Seen, saidBy, unwell } from './snapshot.ts';
+import { leadersOf, type PolicySnapshot, reportOf, whyUnavailable, whyUnhealthy } from './snapshot.ts';
 
-/** Each try may stop writes for a moment. */
-const MOST_HAND_OVERS = 3;
+/** Each attempt may interrupt writes. */
+const MAX_SWITCHOVERS = 3;
 
 /**
- * How the leader can be moved: where the profile knows a command, and the leader a term. Who has none was not elected, and nobody would
- * follow another (Redis without Sentinel).
+ * A switchover needs a command in the profile and a leader with a term. A leader without a term was not elected, and the others
+ * would not follow a new one (Redis without Sentinel).
  */
-export const canHandOver = (leader: string, seen: Seen): boolean =>
-  seen.profile?.handOver !== undefined && (saidBy(leader, seen)?.term ?? null) !== null;
+export const canSwitchOver = (leader: string, snapshot: PolicySnapshot): boolean =>
+  snapshot.profile?.handOver !== undefined && (reportOf(leader, snapshot)?.term ?? null) !== null;
 
-/** Why a member may not be updated now; null: it may. The member itself may be in any state: an update may be what mends it. */
-export function updateGate(next: Member, seen: Seen): string | HandOver | null {
-  const { facts } = seen;
-  const leaving = facts.condemned[0]?.metadata.name;
-  if (leaving !== undefined) return `${leaving} is leaving`;
-  const closed = othersGate(next, seen);
+/** Whether a member may be updated now. The member itself need not be healthy: the update may be the fix. */
+export function updateGate(next: Member, snapshot: PolicySnapshot): GateResult {
+  const leaving = snapshot.facts.condemned[0]?.metadata.name;
+  if (leaving !== undefined) return progress.RemovingMember({ member: leaving });
+  const closed = othersGate(next, snapshot) ?? formatBarrier([next.name], snapshot);
   if (closed !== null) return closed;
-  const barrier = formatBarrier([next.name], seen);
-  if (barrier !== null) return `${barrier}. Go on to an image that reads it, or restore a backup of before`;
-  return leadersOf(seen).includes(next.name) ? leaderGate(next, seen) : possibleLeaderGate(next, seen);
+  return leadersOf(snapshot).includes(next.name) ? leaderGate(next, snapshot) : possibleLeaderGate(next, snapshot);
 }
 
-/** A Ready member that does not answer may be the leader, if no other member is. */
-function possibleLeaderGate({ name, pod }: Member, seen: Seen): string | null {
-  const { pauseBeforeLeader, allowDataLoss } = seen.spec;
-  const said = saidBy(name, seen);
-  if (pod === null || !isReady(pod) || said?.role != null || leadersOf(seen).length > 0) return null;
-  const unknown = 'it does not report its state and may be the leader';
-  if (pauseBeforeLeader) return `${unknown}, and rollout.pauseBeforeLeader is set`;
-  return said?.persistent === null && !allowDataLoss ? `${unknown}; whether it persists its data is unknown` : null;
+/** A Ready member that does not respond may be the leader, if no other member is. */
+function possibleLeaderGate({ name, pod }: Member, snapshot: PolicySnapshot): Reason | null {
+  const { pauseBeforeLeader, allowDataLoss } = snapshot.spec;
+  const report = reportOf(name, snapshot);
+  if (pod === null || !isReady(pod) || report?.role != null || leadersOf(snapshot).length > 0) return null;
+  if (pauseBeforeLeader) return gate.PausedBeforePossibleLeader({});
+  return report?.persistent === null && !allowDataLoss ? gate.PossibleLeaderMayRestartEmpty({}) : null;
 }
 
-/** Followers that lack the same seem to lack nothing while their leader is silent. */
-export function withoutLeader(seen: Seen): string | null {
-  const leaders = leadersOf(seen);
-  if (seen.data?.votes === true || leaders.length === 1) return null;
-  return leaders.length === 0 ? 'no member leads' : `${listed(leaders)} all say that they lead`;
+/** Lag means nothing without exactly one leader: followers that are equally far behind would all look current. */
+export function singleLeaderGate(snapshot: PolicySnapshot): Reason | null {
+  const leaders = leadersOf(snapshot);
+  if (snapshot.data?.votes === true || leaders.length === 1) return null;
+  return leaders.length === 0 ? gate.NoLeader({}) : gate.MultipleLeaders({ leaders });
 }
 
-/** Why the others cannot do without a member. While it is Ready it may vote, though it cannot be asked. */
-export function whyNeeded(pod: Pod, data: SetDataFacts, maxLag: number): string | null {
+/** Why the others cannot spare a member. A Ready member may be voting even if it does not respond to us. */
+export function whyNeeded(pod: Pod, data: SetDataFacts, maxLag: number): Reason | null {
   const isIt = ({ name }: { readonly name: string }): boolean => name === pod.metadata.name;
-  const said = data.members.find(isIt);
-  if (said?.learner === true) return null;
-  if (data.votes && isReady(pod) && said?.role == null) return withoutMajority(data, pod.metadata.name ?? '', maxLag);
-  return neededMembers(data, data.votes ? maxLag : 0).find(isIt)?.says ?? null;
+  const report = data.members.find(isIt);
+  if (report?.learner === true) return null;
+  if (data.votes && isReady(pod) && report?.role == null) return withoutQuorum(data, pod.metadata.name ?? '', maxLag);
+  return neededMembers(data, data.votes ? maxLag : 0).find(isIt)?.why ?? null;
 }
 
-/** Whether all others are well, and enough without this one. */
-function othersGate(next: Member, seen: Seen): string | null {
+/** Whether all other members are healthy, and are enough without this one. */
+function othersGate(next: Member, snapshot: PolicySnapshot): Reason | null {
   const { name } = next;
-  const { data, facts, profile, spec } = seen;
-  if (profile === undefined)
-    return 'no profile says how its members are asked (name one in the annotation perdure.dev/data-profile of the set)';
+  const { data, facts, profile, spec } = snapshot;
+  if (profile === undefined) return gate.NoProfile({});
   for (const member of facts.members) {
-    const why = member.name === name ? null : unwell(member, seen);
+    const why = member.name === name ? null : whyUnhealthy(member, snapshot);
     if (why !== null) return why;
   }
-  if (data === null) return `${name} was not asked yet`;
-  const unled = facts.members.length > 1 ? withoutLeader(seen) : null;
-  if (unled !== null) return unled;
+  if (data === null) return health.MemberNotQueried({ member: name });
+  const leaderless = facts.members.length > 1 ? singleLeaderGate(snapshot) : null;
+  if (leaderless !== null) return leaderless;
   if (!data.votes || spec.allowDowntime) return null;
   const why = next.pod === null ? null : whyNeeded(next.pod, data, spec.maxLag);
-  return why === null ? null : `${why} (rollout.allowDowntime lets it go)`;
+  return why === null ? null : unlessDowntimeAllowed(why);
 }
 
-/**
- * What has to happen before the leader is updated: nothing (null), a hand-over, or (text) something that only its user can do. The
- * others are well. We ask the database to hand over; we never make anybody a leader.
- */
-function leaderGate(next: Member, seen: Seen): HandOver | string | null {
-  const { facts, profile, spec, status, data } = seen;
+/** The gate for the leader, once the others are healthy. We request switchovers from the database; we never promote a member. */
+function leaderGate(next: Member, snapshot: PolicySnapshot): GateResult {
+  const { facts, profile, spec, status, data } = snapshot;
   const others = facts.members.filter((member) => member !== next);
-  const later = others.filter(({ pod }) => pod !== null && revisionLabel(pod) !== facts.updateRevision);
-  if (spec.pauseBeforeLeader) return 'it leads, and rollout.pauseBeforeLeader is set';
-  const loss = next.pod === null ? null : lossOnRestart(next.pod, seen);
+  const outdated = others.filter(({ pod }) => pod !== null && revisionLabel(pod) !== facts.updateRevision);
+  if (spec.pauseBeforeLeader) return gate.PausedBeforeLeader({});
+  const loss = next.pod === null ? null : lossOnRestart(next.pod, snapshot);
   if (others.length === 0) return loss;
-  if (!canHandOver(next.name, seen)) {
+  if (!canSwitchOver(next.name, snapshot)) {
     if (loss !== null) return loss;
-    // Where the members vote they choose another by themselves.
-    if (later.length === 0 || spec.allowDowntime || data?.votes === true) return null;
-    return `it leads, and would be updated before ${listed(later.map(({ name }) => name))}. ${profile?.name} cannot hand over: make ${later[0]!.name} the leader, or set rollout.allowDowntime`;
+    // Voters elect a new leader themselves.
+    if (outdated.length === 0 || spec.allowDowntime || data?.votes === true) return null;
+    return gate.SwitchoverUnsupported({ outdated: outdated.map(({ name }) => name), profile: profile?.name ?? '' });
   }
-  // To the lowest ordinal, which comes last; from there to one that is updated.
-  const candidates = later.length > 0 ? later.slice(0, 1) : others.toReversed();
-  if ((status.handOvers ?? 0) >= MOST_HAND_OVERS)
-    return `it leads again, though it was asked ${status.handOvers} times to hand over: make ${candidates[0]!.name} the leader`;
-  const names = listed(candidates.map(({ name }) => name));
+  // First to the lowest ordinal, which is updated last; from there to an updated member.
+  const candidates = outdated.length > 0 ? outdated.slice(0, 1) : others.toReversed();
+  const { handOvers: attempts = 0 } = status;
+  if (attempts >= MAX_SWITCHOVERS) return gate.SwitchoverLimitReached({ attempts, candidate: candidates[0]!.name });
   return (
-    handOverAmong(next.name, candidates, seen) ?? `it leads, and ${names} would have to apply what was received first`
+    switchoverTo(next.name, candidates, snapshot) ??
+    gate.NoSwitchoverCandidate({ candidates: candidates.map(({ name }) => name) })
   );
 }
 
-/** To the first that could lead at once. */
-export function handOverAmong(from: string, members: readonly Member[], seen: Seen): HandOver | undefined {
-  const { data, spec } = seen;
-  const { term = null } = saidBy(from, seen) ?? {};
-  const to = members
-    .flatMap((member) => (away(member, seen) === null ? (saidBy(member.name, seen) ?? []) : []))
-    .filter((said) => said.role === 'follower' && (said.term ?? term) === term)
-    .find((said) => {
-      const applied = data === null ? null : lagsOf(said, data).applied;
+/** A switchover to the first candidate that could take over at once. */
+export function switchoverTo(
+  from: string,
+  candidates: readonly Member[],
+  snapshot: PolicySnapshot,
+): Switchover | undefined {
+  const { data, spec } = snapshot;
+  const { term = null } = reportOf(from, snapshot) ?? {};
+  const to = candidates
+    .flatMap((member) => (whyUnavailable(member, snapshot) === null ? (reportOf(member.name, snapshot) ?? []) : []))
+    .filter((report) => report.role === 'follower' && (report.term ?? term) === term)
+    .find((report) => {
+      const applied = data === null ? null : lagsOf(report, data).applied;
       return applied !== null && applied <= spec.maxLag;
     });
   return to === undefined ? undefined : { from, to: to.name, ...(to.id == null ? {} : { id: to.id }) };

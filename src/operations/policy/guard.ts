@@ -2,46 +2,39 @@ import type { Informer } from '../../client/informer.ts';
 import type { InformerFactory } from '../../client/informer-factory.ts';
 import { controllerOf, keyOf, objectKey } from '../../client/meta.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { forbidden, isStatus, StatusError } from '../../schema/status.ts';
-import { ALL_THE_SAME, DATA_POLICIES, type DataPolicy, type PolicyStatus } from '../base/data-policy.ts';
+import { isStatus } from '../../schema/status.ts';
+import { DATA_POLICIES, type DataPolicy, type PolicyStatus } from '../base/data-policy.ts';
 import { type Amendment, amendSetUpdate, type SetUpdate } from './amend.ts';
-import { type HandOver, handOverNews, letGoCommand } from './decision.ts';
-import { type Found, Look, type LookOptions } from './reader.ts';
-import { barredChange } from './replace.ts';
-import type { Seen } from './snapshot.ts';
-import { phaseOf, withAnswers, withNews } from './status.ts';
-import { judgeStop, judgeUnasked, type StopAsked, type Verdict } from './stop.ts';
-import { storeNews, storeStatus } from './store.ts';
+import { type Switchover, switchoverFailed, switchoverRequested } from './decision.ts';
+import { PolicyReader, type PolicyTarget, type ReaderOptions } from './reader.ts';
+import { about, gate, progress } from './reasons.ts';
+import { Refusal } from './refusal.ts';
+import { whyChangeRejected } from './replace.ts';
+import type { PolicySnapshot } from './snapshot.ts';
+import { withAnswers, withEvents, withPhase } from './status.ts';
+import { judgeStop, judgeWithoutQuery, type StopRequest, type Verdict } from './stop.ts';
+import { storeEvent, storeStatus } from './store.ts';
 
-/** A write on its way into the API server. */
+/** A write in admission. */
 export interface GuardedWrite {
   readonly kind: 'delete' | 'evict' | 'update';
-  /** The pod that is to go, or the set as it is. */
+  /** The pod to delete or evict, or the StatefulSet before the update. */
   readonly object: KubeObject;
-  /** The set as it is to be. */
+  /** The StatefulSet after the update. */
   readonly next?: KubeObject;
   readonly user: string;
   readonly dryRun: boolean;
-  /** A delete without grace. */
+  /** A deletion with a grace period of 0. */
   readonly force: boolean;
 }
 
-/** What a client is told by the guard; other errors come from what it reads and writes itself. */
-export class Refusal extends StatusError {
-  constructor({ status }: StatusError) {
-    super(status.code ?? 403, status.reason ?? '', status.message ?? '', status.details);
-  }
-}
-
-const POD = { group: '', resource: 'pods' };
-const SET = { group: 'apps', resource: 'statefulsets' };
-/** Tries against others that write the policy at the same time. */
+/** Retries after a conflict with another writer of the policy. */
 const MAX_TRIES = 5;
-/** Nodes report the end of what they ran; parts of ours act on decisions that were judged already. */
+/** A kubelet deletes a pod only after its containers have exited. */
 const NODES = /^system:node(:|$)/;
 const CONTROLLERS = /^system:(?!serviceaccount:(?!kube-system:))/;
 
-interface GuardOptions extends LookOptions {
+interface GuardOptions extends ReaderOptions {
   /**
    * A cache that spares a read for StatefulSets without a policy. Pass it only inside the API server's process: a watch over a
    * network can stall, and a policy that is missing from the cache would protect nothing.
@@ -50,17 +43,17 @@ interface GuardOptions extends LookOptions {
   readonly onError?: ((key: string, error: unknown) => void) | undefined;
 }
 
-/** Refuses what would take a member away while the data say no: within our API server, or as a webhook of another. */
+/** Rejects unsafe evictions, deletions and StatefulSet updates, inside our API server or as another cluster's admission webhook. */
 export class Guard {
   readonly #options: GuardOptions;
-  readonly #look: Look;
+  readonly #reader: PolicyReader;
   readonly #policies: Informer<DataPolicy> | undefined;
-  /** Sets whose leader is being asked to hand over: a client that tries again does not have it asked twice. */
-  readonly #handing = new Set<string>();
+  /** StatefulSets with a switchover request in flight, so that a client's retry does not send a second one. */
+  readonly #switching = new Set<string>();
 
   constructor(options: GuardOptions) {
     this.#options = options;
-    this.#look = new Look(options);
+    this.#reader = new PolicyReader(options);
     this.#policies = options.informers?.informer<DataPolicy>(DATA_POLICIES);
   }
 
@@ -75,7 +68,7 @@ export class Guard {
     return amendSetUpdate({ ...update, now: this.#options.clock.now() });
   }
 
-  /** Null at once where no policy has a say. Rejects with what the client is told. */
+  /** Null if no policy applies. Otherwise the promise rejects with a `Refusal` unless the write is safe. */
   judge(write: GuardedWrite): Promise<void> | null {
     const { object, kind, user } = write;
     if (kind === 'update') return this.#mayHavePolicy(keyOf(object)) ? this.#judgeChange(write) : null;
@@ -85,96 +78,92 @@ export class Guard {
     return this.#mayHavePolicy(key) ? this.#judgeStop(write, owner.name) : null;
   }
 
-  async #answered(found: Found): Promise<Seen> {
-    return withAnswers(found.seen, await this.#look.ask(found), this.#options.clock.now());
+  async #queried(found: PolicyTarget): Promise<PolicySnapshot> {
+    return withAnswers(found.snapshot, await this.#reader.query(found), this.#options.clock.now());
   }
 
   async #judgeStop(write: GuardedWrite, setName: string): Promise<void> {
     const { metadata } = write.object;
-    const asked: StopAsked = { byController: CONTROLLERS.test(write.user), force: write.force };
+    const request: StopRequest = { byController: CONTROLLERS.test(write.user), force: write.force };
     for (let attempt = 1; ; attempt++) {
-      const found = await this.#look.find(metadata.namespace ?? '', setName);
+      const found = await this.#reader.find(metadata.namespace ?? '', setName);
       const pod = found?.pods.find((each) => each.metadata.uid === metadata.uid);
       if (found === null || pod === undefined) return;
-      let verdict = judgeUnasked(pod, found.seen, asked);
+      let verdict = judgeWithoutQuery(pod, found.snapshot, request);
       if (verdict === null) {
-        verdict = judgeStop(pod, await this.#answered(found), asked);
-        if (await this.#look.isOvertaken(found, metadata.name)) {
+        verdict = judgeStop(pod, await this.#queried(found), request);
+        if (await this.#reader.hasChanged(found, metadata.name)) {
           if (attempt < MAX_TRIES) continue;
-          verdict = { kind: 'refused', why: 'it or its set changes faster than the members answer: try again' };
+          verdict = { kind: 'refused', why: gate.ChangingTooFast({}) };
         }
       }
-      if (verdict.kind !== 'allowed') throw this.#refusal(write, found, verdict);
-      if (write.dryRun || (verdict.permit === undefined && verdict.letGone !== true)) return;
+      if (verdict.kind !== 'allowed') throw this.#refuseStop(write, found, verdict);
+      if (write.dryRun || (verdict.permit === undefined && verdict.overrideUsed !== true)) return;
       try {
         await this.#grant(found, verdict, write);
         return;
       } catch (error) {
-        // Somebody else was let go meanwhile, perhaps.
+        // Another member may have got the permit in the meantime.
         if (!isStatus(error, 'Conflict') || attempt === MAX_TRIES) throw error;
       }
     }
   }
 
-  /** Who has leave stands in the policy before it goes. */
-  #grant({ policy }: Found, verdict: Verdict & { readonly kind: 'allowed' }, write: GuardedWrite): Promise<void> {
-    const { permit, letGone = false } = verdict;
+  /** Stores the permit before the pod is deleted. */
+  #grant(
+    { policy }: PolicyTarget,
+    verdict: Verdict & { readonly kind: 'allowed' },
+    write: GuardedWrite,
+  ): Promise<void> {
+    const { permit, overrideUsed = false } = verdict;
     const { status = {} } = policy;
-    const { metadata } = write.object;
+    const { name: member = '' } = write.object.metadata;
     const now = this.#options.clock.now();
-    const what = write.kind === 'evict' ? 'evicted' : 'deleted';
-    const says = `${metadata.name} is ${what} by ${write.user}${letGone ? ', who insists' : ''}`;
+    const action = write.kind === 'evict' ? 'Evict' : 'Delete';
+    const event = about(
+      member,
+      progress.DisruptionAllowed({ member, action, user: write.user, overridden: overrideUsed }),
+    );
+    const waiting = about(member, progress.AwaitingDisruption({ member }));
     const next: PolicyStatus = {
-      ...status,
-      // Settled it is no more, from this moment on.
-      ...(status.phase === 'Settled' ? phaseOf(status, 'Waiting', `${metadata.name} has leave to stop`, now) : {}),
+      ...(status.phase === 'Settled' ? withPhase(status, 'Waiting', waiting, now) : status),
       ...(permit === undefined ? {} : { permit }),
-      timeline: withNews(status, [says], now),
+      timeline: withEvents(status, [event], now),
     };
-    return storeStatus(this.#options.client, policy, next, letGone);
+    return storeStatus(this.#options.client, policy, next, overrideUsed);
   }
 
-  /**
-   * An eviction is tried again by who asks for it: `kubectl drain` waits until the data say yes. Told when to, clients would do so
-   * without showing the reason.
-   */
-  #refusal(write: GuardedWrite, found: Found, verdict: Exclude<Verdict, { kind: 'allowed' }>): Refusal {
-    const { name = '' } = write.object.metadata;
-    if (verdict.kind === 'hands-over' && !write.dryRun) this.#handOver(found, verdict.handOver);
-    const why =
-      verdict.kind === 'refused'
-        ? verdict.why
-        : `it leads, and is asked to hand over to ${verdict.handOver.to}: try again in a few seconds`;
-    const text = `${why}.${ALL_THE_SAME}${letGoCommand(found.seen.facts, name)}`;
-    if (write.kind === 'delete') return new Refusal(forbidden(POD, name, text));
-    const causes = [{ reason: 'DataPolicy', message: why }];
-    return new Refusal(new StatusError(429, 'TooManyRequests', `Cannot evict pod ${name}: ${text}`, { causes }));
+  #refuseStop(write: GuardedWrite, found: PolicyTarget, verdict: Exclude<Verdict, { kind: 'allowed' }>): Refusal {
+    if (verdict.kind === 'refused') return new Refusal(write, verdict.why, found.snapshot.facts);
+    const { from, to } = verdict.switchover;
+    if (!write.dryRun) this.#switchOver(found, verdict.switchover);
+    return new Refusal(write, gate.SwitchoverPending({ from, to }), found.snapshot.facts);
   }
 
-  #handOver(found: Found, handOver: HandOver): void {
+  #switchOver(found: PolicyTarget, switchover: Switchover): void {
     const { client, clock, onError } = this.#options;
     const key = keyOf(found.set);
-    if (this.#handing.has(key)) return;
-    this.#handing.add(key);
-    this.#look
-      .askToHandOver(found, handOver)
-      .then((failure) => {
-        const says = `${handOverNews(handOver)}${failure === undefined ? '' : `, and answers: ${failure}`}`;
-        return storeNews(client, found.policy, says, clock.now());
+    if (this.#switching.has(key)) return;
+    this.#switching.add(key);
+    this.#reader
+      .requestSwitchover(found, switchover)
+      .then((error) => {
+        const event = error === undefined ? switchoverRequested(switchover) : switchoverFailed(switchover, error);
+        return storeEvent(client, found.policy, event, clock.now());
       })
       .catch((error: unknown) => onError?.(key, error))
-      .finally(() => this.#handing.delete(key));
+      .finally(() => this.#switching.delete(key));
   }
 
-  async #judgeChange({ object, next, dryRun }: GuardedWrite): Promise<void> {
+  async #judgeChange(write: GuardedWrite): Promise<void> {
+    const { object, next, dryRun } = write;
     const { namespace = '', name = '' } = object.metadata;
     if (next === undefined) return;
-    const found = await this.#look.find(namespace, name);
+    const found = await this.#reader.find(namespace, name);
     if (found === null) return;
-    const why = await barredChange(object, next, found.seen, () => this.#answered(found));
+    const why = await whyChangeRejected(object, next, found.snapshot, () => this.#queried(found));
     if (why === null) return;
-    if (found.seen.letGo !== name)
-      throw new Refusal(forbidden(SET, name, `${why}.${ALL_THE_SAME}${letGoCommand(found.seen.facts, name)}`));
+    if (found.snapshot.override !== name) throw new Refusal(write, why, found.snapshot.facts);
     if (!dryRun) await storeStatus(this.#options.client, found.policy, found.policy.status ?? {}, true);
   }
 }

@@ -4,19 +4,19 @@ import type { MemberStatus } from '../base/data-policy.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import { shortened } from '../base/text.ts';
 import { lagsOf, mayStop } from '../members/may-stop.ts';
-import type { Seen } from './snapshot.ts';
+import type { ObjectSnapshot } from './snapshot.ts';
 
-/** Lags move with every write of the database; each of ours is one of the cluster's store. */
-const RENEW_MS = 60_000;
+/** Lag changes with every database write, and each status update is a write to the cluster's store. */
+const LAG_REFRESH_MS = 60_000;
 
-const lasting = ({ observedAt: _, lagReceived = 0, lagApplied = 0, silent: __, ...rest }: MemberStatus) => ({
+const stableFields = ({ observedAt: _, lagReceived = 0, lagApplied = 0, silent: __, ...rest }: MemberStatus) => ({
   ...rest,
   lags: lagReceived + lagApplied > 0,
 });
 
-/** What the members said, for the status: at once where it is news, a lag once a minute, the same never again. What is unknown is left out. */
-export function membersAfter(seen: Omit<Seen, 'data'>, data: SetDataFacts): readonly MemberStatus[] {
-  const { status, spec, now } = seen;
+/** `status.members`. A change is recorded at once, a persisting lag once a minute, and unknown values are omitted. */
+export function membersAfter(snapshot: ObjectSnapshot, data: SetDataFacts): readonly MemberStatus[] {
+  const { status, spec, now } = snapshot;
   const members = data.members.map((member) => {
     const { name, role, term, version, format, voters, at, silent } = member;
     const { received: lagReceived, applied: lagApplied } = lagsOf(member, data);
@@ -30,20 +30,20 @@ export function membersAfter(seen: Omit<Seen, 'data'>, data: SetDataFacts): read
   members.sort((a, b) => a.name.length - b.name.length || compareText(a.name, b.name));
   const before = status.members ?? [];
   const isStale = (member: MemberStatus): boolean =>
-    lasting(member).lags && now - parseTime(member.observedAt) >= RENEW_MS;
-  const isRecent = !areMembersNews(seen) && !before.some(isStale);
-  return isRecent && deepEqual(before.map(lasting), members.map(lasting)) ? before : members;
+    stableFields(member).lags && now - parseTime(member.observedAt) >= LAG_REFRESH_MS;
+  const isRecent = !isMemberStatusOutdated(snapshot) && !before.some(isStale);
+  return isRecent && deepEqual(before.map(stableFields), members.map(stableFields)) ? before : members;
 }
 
-/** Whether the status tells of other members than there are, or of one before it became Ready: reason to ask once, also at rest. */
-export function areMembersNews({ facts, status, profile, now }: Omit<Seen, 'data'>): boolean {
-  const told = new Map(status.members?.map(({ name, observedAt }) => [name, parseTime(observedAt)]));
+/** Whether the status lists other members than exist, or predates one becoming Ready. The members are then queried once, even when idle. */
+export function isMemberStatusOutdated({ facts, status, profile, now }: ObjectSnapshot): boolean {
+  const recorded = new Map(status.members?.map(({ name, observedAt }) => [name, parseTime(observedAt)]));
   const readySince = facts.members.flatMap(({ name, pod }) => {
     const ready = pod?.status.conditions?.find(({ type, status: is }) => type === 'Ready' && is === 'True');
     return ready === undefined ? [] : [{ name, since: parseTime(ready.lastTransitionTime ?? '') }];
   });
   if (profile === undefined || readySince.length === 0) return false;
-  // The clock of a node may be ahead of ours.
-  const isUntold = readySince.some(({ name, since }) => since <= now && since > (told.get(name) ?? -1));
-  return isUntold || told.size !== facts.members.length + facts.condemned.length;
+  // A node's clock may be ahead of ours.
+  const isUnrecorded = readySince.some(({ name, since }) => since <= now && since > (recorded.get(name) ?? -1));
+  return isUnrecorded || recorded.size !== facts.members.length + facts.condemned.length;
 }

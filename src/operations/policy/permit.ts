@@ -1,79 +1,80 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import type { Permit } from '../base/data-policy.ts';
 import { isReady, isTerminating, revisionLabel } from '../base/facts/pod-facts.ts';
+import type { Reason } from '../base/reason.ts';
 import { lapsed, permitFor } from './decision.ts';
 import { untilForgotten } from './forget.ts';
-import { type Seen, unwell } from './snapshot.ts';
+import { about, progress, type Statement } from './reasons.ts';
+import { type PolicySnapshot, whyUnhealthy } from './snapshot.ts';
 
-/** A pod that has leave to stop and is still there after this long will not go: somebody else refused it. */
-const LEAVE_ENDS_MS = 60_000;
+/** A pod that still exists this long after its eviction or deletion was approved will stay: another admission step refused. */
+const APPROVAL_EXPIRES_MS = 60_000;
 
-export interface Judged {
-  readonly permit?: Permit | undefined;
-  /** What the others wait for; null without a permit. */
-  readonly waits: string | null;
-  readonly tells: readonly string[];
-}
+export type PermitState = { readonly events: readonly Statement[] } & (
+  | { readonly permit?: undefined }
+  | { readonly permit: Permit; readonly waitingFor: Reason }
+);
 
-const ENDED: Judged = { waits: null, tells: [] };
+const RELEASED: PermitState = { events: [] };
 
-/** The permit ends when its member is back and has been well for a while, or is gone for good; and so for who was away beside it. */
-export function judgePermit(seen: Seen): Judged {
-  const { status } = seen;
-  const judged = judgeMember(seen);
+/** A permit is released once its member, and each member listed in `beside`, has been healthy for the soak time or is gone for good. */
+export function checkPermit(snapshot: PolicySnapshot): PermitState {
+  const { status } = snapshot;
+  const state = checkMember(snapshot);
   const [next, ...others] = status.permit?.beside ?? [];
-  if (judged.permit !== undefined || next === undefined) return judged;
-  const permit = permitFor(next, null, 'Stop', seen, others);
-  const after = judgePermit({ ...seen, status: { ...status, permit } });
-  return { ...after, tells: [...judged.tells, ...after.tells] };
+  if (state.permit !== undefined || next === undefined) return state;
+  const permit = permitFor(next, null, 'Stop', snapshot, others);
+  const after = checkPermit({ ...snapshot, status: { ...status, permit } });
+  return { ...after, events: [...state.events, ...after.events] };
 }
 
-/** Who was away when its user let the member of this permit go too, and is not back. */
-export function awayBeside({ beside = [] }: Permit, { facts }: Pick<Seen, 'facts'>): string | undefined {
+/** A member that was already down when the user overrode the gates, and still is. */
+export function stillDown({ beside = [] }: Permit, { facts }: Pick<PolicySnapshot, 'facts'>): string | undefined {
   const all = [...facts.members, ...facts.condemned.map((pod) => ({ name: pod.metadata.name ?? '', pod }))];
   return all.find(({ name, pod }) => beside.includes(name) && (pod === null || isTerminating(pod) || !isReady(pod)))
     ?.name;
 }
 
-function judgeMember(seen: Seen): Judged {
-  const { facts, status, spec, now } = seen;
-  const { permit } = status;
-  if (permit === undefined) return ENDED;
-  const { wellSince, ...kept } = permit;
-  const { member: name } = kept;
+function checkMember(snapshot: PolicySnapshot): PermitState {
+  const { facts, status, spec, now } = snapshot;
+  if (status.permit === undefined) return RELEASED;
+  const { wellSince, ...permit } = status.permit;
+  const { member: name } = permit;
+  const params = { member: name };
   const member = facts.members.find((each) => each.name === name);
   if (member === undefined) {
     const surplus = facts.condemned.find(({ metadata }) => metadata.name === name);
     if (surplus === undefined) {
-      const stays = untilForgotten(kept, seen);
-      if (stays === undefined) return { ...ENDED, tells: [`${name} left`] };
-      return { permit: stays, waits: `${name} is still counted`, tells: [] };
+      const kept = untilForgotten(permit, snapshot);
+      if (kept === undefined) return { events: [about(name, progress.MemberRemoved(params))] };
+      return { permit: kept, waitingFor: progress.MemberStillCounted(params), events: [] };
     }
-    // Scaled away after it had leave for something else, and back: it goes in its turn, after others.
-    const isNext = surplus === facts.condemned[0] && (surplus.metadata.uid === kept.uid || !awayBeside(kept, seen));
-    if (!isTerminating(surplus) && !isNext && isReady(surplus)) return ENDED;
-    return { permit: kept, waits: `${name} is leaving`, tells: [] };
+    // It got the permit for another purpose, was then scaled away, and is Ready again: it is removed in ordinal order.
+    const isNext =
+      surplus === facts.condemned[0] && (surplus.metadata.uid === permit.uid || !stillDown(permit, snapshot));
+    if (!isTerminating(surplus) && !isNext && isReady(surplus)) return RELEASED;
+    return { permit, waitingFor: progress.RemovingMember(params), events: [] };
   }
   const { pod } = member;
   if (pod !== null && pod.metadata.uid === permit.uid && !isTerminating(pod)) {
-    if (isStillMeant(kept, seen)) return { permit: kept, waits: `${name} has leave to stop`, tells: [] };
-    const left = lapsed(kept, pod);
-    return left === undefined ? ENDED : judgeMember({ ...seen, status: { ...status, permit: left } });
+    if (isStillValid(permit, snapshot)) return { permit, waitingFor: progress.AwaitingDisruption(params), events: [] };
+    const rest = lapsed(permit, pod);
+    return rest === undefined ? RELEASED : checkMember({ ...snapshot, status: { ...status, permit: rest } });
   }
-  const why = unwell(member, seen);
-  if (why !== null) return { permit: kept, waits: why, tells: [] };
+  const unhealthy = whyUnhealthy(member, snapshot);
+  if (unhealthy !== null) return { permit, waitingFor: unhealthy, events: [] };
   const since = wellSince ?? rfc3339(now);
-  if (now - parseTime(since) >= spec.soakMs) return { ...ENDED, tells: [`${name} is back and well`] };
-  const waits = `${name} is back, and has to stay well for ${spec.soakMs / 1000} s`;
-  return { permit: { ...kept, wellSince: since }, waits, tells: [] };
+  if (now - parseTime(since) >= spec.soakMs) return { events: [about(name, progress.MemberRecovered(params))] };
+  const waitingFor = progress.Soaking({ ...params, soakMs: spec.soakMs });
+  return { permit: { ...permit, wellSince: since }, waitingFor, events: [] };
 }
 
-/** Whether what the permit was for can still come. */
-function isStillMeant({ member: name, reason, since }: Permit, { facts, now }: Seen): boolean {
-  const isNew = now - parseTime(since) <= LEAVE_ENDS_MS;
-  if (reason === 'Stop' || (reason === 'LetGo' && isNew)) return isNew;
-  // Not where a scale-down was taken back, an update undone, its partition not lowered before we ended, or where others are to go
-  // first by now: then it is asked again.
+/** Whether the disruption that the permit was granted for can still happen. */
+function isStillValid({ member: name, reason, since }: Permit, { facts, now }: PolicySnapshot): boolean {
+  const isRecent = now - parseTime(since) <= APPROVAL_EXPIRES_MS;
+  if (reason === 'Stop' || (reason === 'LetGo' && isRecent)) return isRecent;
+  // The gates are checked again if a scale-down was cancelled, an update was undone, the controller stopped before it lowered the
+  // partition, or other members now come first.
   if (facts.condemned.length > 0) return false;
   const next = facts.members.findLast(({ pod }) => pod !== null && revisionLabel(pod) !== facts.updateRevision);
   return reason !== 'Leave' && next?.name === name && facts.members.indexOf(next) >= facts.partition;

@@ -15,35 +15,35 @@ import {
   type MemberTransport,
   profileFor,
   profilesIn,
-  queryMember,
   queryMembers,
+  runAction,
   type SetDataFacts,
 } from '../members/index.ts';
-import type { HandOver } from './decision.ts';
-import type { Seen } from './snapshot.ts';
+import type { Switchover } from './decision.ts';
+import type { ObjectSnapshot } from './snapshot.ts';
 
-export interface LookOptions {
+export interface ReaderOptions {
   readonly client: Client;
   readonly clock: Clock;
-  readonly door: MemberTransport;
+  readonly transport: MemberTransport;
 }
 
 const UNKNOWN = { role: null, term: null, received: null, applied: null, version: null, format: null, voters: null };
 
-/** A set with its policy and pods, read just now. */
-export interface Found {
+/** A StatefulSet with its policy and pods, just read from the API server. */
+export interface PolicyTarget {
   readonly policy: DataPolicy;
   readonly set: KubeObject;
   readonly pods: readonly Pod[];
-  /** All but what the members say: they are asked when it matters. */
-  readonly seen: Omit<Seen, 'data'>;
+  /** The members are queried separately, and only when needed. */
+  readonly snapshot: ObjectSnapshot;
 }
 
-/** Reads what decisions rest on: always anew, since each of them lets a member go. */
-export class Look {
-  readonly #options: LookOptions;
+/** Reads the inputs of decisions. It never uses a cache, because any decision may disrupt a member. */
+export class PolicyReader {
+  readonly #options: ReaderOptions;
 
-  constructor(options: LookOptions) {
+  constructor(options: ReaderOptions) {
     this.#options = options;
   }
 
@@ -55,13 +55,13 @@ export class Look {
     return orNull(this.#options.client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name));
   }
 
-  /** Null where the policy or its set is not there. */
-  async find(namespace: string, name: string): Promise<Found | null> {
+  /** Null if the policy or its StatefulSet does not exist. */
+  async find(namespace: string, name: string): Promise<PolicyTarget | null> {
     const [policy, set] = await Promise.all([this.policy(namespace, name), this.set(namespace, name)]);
     return policy === null || set === null ? null : this.at(policy, set);
   }
 
-  async at(policy: DataPolicy, set: KubeObject): Promise<Found> {
+  async at(policy: DataPolicy, set: KubeObject): Promise<PolicyTarget> {
     const { client, clock } = this.#options;
     const { namespace = '' } = set.metadata;
     const typed = set as unknown as StatefulSet;
@@ -75,38 +75,38 @@ export class Look {
     const pods = (items as unknown as readonly Pod[]).filter((pod) => isOwnedBy(pod, typed));
     const now = clock.now();
     const facts = setFacts(typed, new World({ ...NOTHING_OBSERVED, statefulSets: [typed], pods }, now));
-    const letGo = policy.metadata.annotations?.[OVERRIDE_ANNOTATION];
+    const override = policy.metadata.annotations?.[OVERRIDE_ANNOTATION];
     return {
       policy,
       set,
       pods,
-      seen: {
+      snapshot: {
         spec: policySpec(policy),
         status: policy.status ?? {},
         facts,
         profile: profileFor(typed, profiles),
-        letGo,
+        override,
         now,
       },
     };
   }
 
-  /** What the members say of themselves; null when there is nobody to ask. */
-  async ask({ pods, seen }: Pick<Found, 'pods' | 'seen'>): Promise<SetDataFacts | null> {
+  /** Queries the members. Null if there is no profile, or no pod is running. */
+  async query({ pods, snapshot }: Pick<PolicyTarget, 'pods' | 'snapshot'>): Promise<SetDataFacts | null> {
     const running = pods.filter(({ status }) => status.phase === 'Running');
-    if (seen.profile === undefined || running.length === 0) return null;
-    const { door, clock } = this.#options;
-    const data = await queryMembers(seen.facts.set, running, seen.profile, door, () => clock.now());
-    const asked = new Set(data.members.map(({ name }) => name));
-    // What they have is as unknown as that of a member that runs and is silent.
-    const away = seen.facts.members
-      .filter(({ name }) => !asked.has(name))
-      .map(({ name }) => ({ ...UNKNOWN, name, at: clock.now(), silent: 'it does not run' }));
-    return { ...data, members: [...data.members, ...away] };
+    if (snapshot.profile === undefined || running.length === 0) return null;
+    const { transport, clock } = this.#options;
+    const data = await queryMembers(snapshot.facts.set, running, snapshot.profile, transport, () => clock.now());
+    const queried = new Set(data.members.map(({ name }) => name));
+    // Their state is as unknown as that of a running member that does not respond.
+    const down = snapshot.facts.members
+      .filter(({ name }) => !queried.has(name))
+      .map(({ name }) => ({ ...UNKNOWN, name, at: clock.now(), silent: 'the pod is not running' }));
+    return { ...data, members: [...data.members, ...down] };
   }
 
-  /** Whether the spec of the set, or how one of its members is, has changed since: asking a silent member takes seconds. */
-  async isOvertaken({ set, pods }: Found, member: string | undefined): Promise<boolean> {
+  /** Whether the StatefulSet's spec or this member's pod has changed since it was read. A query that times out takes seconds. */
+  async hasChanged({ set, pods }: PolicyTarget, member: string | undefined): Promise<boolean> {
     const { namespace = '', name = '', uid, generation } = set.metadata;
     const [now, pod] = await Promise.all([
       this.set(namespace, name),
@@ -117,24 +117,24 @@ export class Look {
     return before !== undefined && (pod === null || stateOf(pod as unknown as Pod) !== stateOf(before));
   }
 
-  /** Asks a member for an act of its profile. Returns what went wrong, if it says so: done is only what the facts show. */
-  async queryMember(
-    { pods, seen }: Found,
-    act: 'handOver' | 'leave' | 'forget',
+  /** Runs one of the profile's actions on a member, and returns its error, if any. Only the members' next reports prove success. */
+  async runAction(
+    { pods, snapshot }: PolicyTarget,
+    action: 'handOver' | 'leave' | 'forget',
     by: string,
     names: Readonly<Record<string, string>>,
   ): Promise<string | undefined> {
-    const { profile, facts } = seen;
+    const { profile, facts } = snapshot;
     const pod = pods.find(({ metadata }) => metadata.name === by);
-    if (pod === undefined || profile?.[act] === undefined) return undefined;
-    return queryMember(profile[act], names, facts.set, pod, profile, this.#options.door).then(
+    if (pod === undefined || profile?.[action] === undefined) return undefined;
+    return runAction(profile[action], names, facts.set, pod, profile, this.#options.transport).then(
       () => undefined,
       (error: Error) => shortened(error.message),
     );
   }
 
-  askToHandOver(found: Found, { from, to, id = to }: HandOver): Promise<string | undefined> {
-    return this.queryMember(found, 'handOver', from, { leader: from, candidate: to, id });
+  requestSwitchover(found: PolicyTarget, { from, to, id = to }: Switchover): Promise<string | undefined> {
+    return this.runAction(found, 'handOver', from, { leader: from, candidate: to, id });
   }
 }
 

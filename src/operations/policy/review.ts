@@ -2,9 +2,10 @@ import type { Client } from '../../client/client.ts';
 import { PODS, STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus, type Status } from '../../schema/status.ts';
-import { type Guard, type GuardedWrite, Refusal } from './guard.ts';
+import type { Guard, GuardedWrite } from './guard.ts';
+import { Refusal } from './refusal.ts';
 
-/** What an admission webhook is asked (admission.k8s.io/v1 AdmissionReview), as far as it matters here. */
+/** The fields of an admission.k8s.io/v1 AdmissionReview that we use. */
 export interface Review {
   readonly apiVersion: string;
   readonly kind: string;
@@ -26,7 +27,7 @@ interface Answer extends Pick<Review, 'apiVersion' | 'kind'> {
   readonly response: { readonly uid: string; readonly allowed: boolean; readonly status?: Status };
 }
 
-/** The write that a review is about; null where nobody's data depend on it. */
+/** The write under review. Null if no data can depend on it. */
 async function writeOf({ request }: Review, client: Client): Promise<GuardedWrite | null> {
   const { resource, subResource, namespace, name, object, oldObject, userInfo, options } = request;
   const user = userInfo.username ?? '';
@@ -36,30 +37,30 @@ async function writeOf({ request }: Review, client: Client): Promise<GuardedWrit
     const common = { user, dryRun, force: false, kind: 'update' } as const;
     if (subResource !== 'scale') return { ...common, object: oldObject, next: object };
     const set = await client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name);
-    // A Scale leaves out 0, where a set without the field has 1.
+    // A Scale omits 0, whereas a StatefulSet without the field has 1 replica.
     return { ...common, object: set, next: { ...set, spec: { ...set.spec, replicas: object.spec?.replicas ?? 0 } } };
   }
   if (subResource !== 'eviction')
     return oldObject === null
       ? null
       : { user, dryRun, force: options?.gracePeriodSeconds === 0, kind: 'delete', object: oldObject };
-  const asked = object?.deleteOptions as { gracePeriodSeconds?: number; dryRun?: readonly string[] } | undefined;
+  const deletion = object?.deleteOptions as { gracePeriodSeconds?: number; dryRun?: readonly string[] } | undefined;
   return {
     user,
-    dryRun: dryRun || (asked?.dryRun ?? []).length > 0,
-    force: asked?.gracePeriodSeconds === 0,
+    dryRun: dryRun || (deletion?.dryRun ?? []).length > 0,
+    force: deletion?.gracePeriodSeconds === 0,
     kind: 'evict',
     object: await client.get<KubeObject>({ ...PODS, namespace }, name),
   };
 }
 
-/** What is gone meanwhile is for the API server to say. */
+/** The API server itself reports an object that has been deleted in the meantime. */
 const unlessGone = (error: unknown): null => {
   if (isStatus(error, 'NotFound')) return null;
   throw error;
 };
 
-/** Answers an API server as its webhook. Throws where there is no answer: its `failurePolicy` decides then. */
+/** Answers a validating review. Throws if it cannot decide, which leaves the decision to the webhook's `failurePolicy`. */
 export async function answerReview(review: Review, guard: Guard, client: Client): Promise<Answer> {
   const { apiVersion, kind, request } = review;
   const answer = (refusal?: Refusal): Answer => ({
@@ -76,7 +77,7 @@ export async function answerReview(review: Review, guard: Guard, client: Client)
   }
 }
 
-/** Answers an API server as its mutating webhook. Reads and writes nothing. */
+/** Answers a mutating review. Reads and writes nothing. */
 export function answerMutatingReview({ apiVersion, kind, request }: Review, guard: Guard): object {
   const { uid, resource, subResource: subresource = '', object: next, oldObject: old, options } = request;
   const isSetUpdate = resource.resource === 'statefulsets' && next !== null && old !== null;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { pod } from '../base/testing/objects.ts';
-import { leaderAfter, ROLE_LABEL, rolesDue } from './roles.ts';
+import { leaderAfter, ROLE_LABEL, roleChanges } from './roles.ts';
 
 /** What the members say, in their order: `leader 3`, `follower 3`, `leader`; null: nothing. */
 const said = (...words) => ({
@@ -11,7 +11,7 @@ const said = (...words) => ({
 });
 const labelled = (...roles) =>
   roles.map((role, ordinal) => pod(ordinal, role === null ? {} : { metadata: { labels: { [ROLE_LABEL]: role } } }));
-const due = (pods, data, leader) => rolesDue(pods, data, leader).map(({ member, role }) => `${member} ${role}`);
+const due = (pods, data, leader) => roleChanges(pods, data, leader).map(({ member, role }) => `${member} ${role}`);
 const first = { member: 'web-0', term: 3 };
 
 describe('the leader', () => {

@@ -2,7 +2,7 @@ import type { KnownLeader } from '../base/data-policy.ts';
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { Pod } from '../base/observed.ts';
 
-/** What Services select members by. */
+/** The label that role Services select by. */
 export const ROLE_LABEL = 'perdure.dev/role';
 
 interface RoleChange {
@@ -12,7 +12,7 @@ interface RoleChange {
   readonly role: 'leader' | 'follower' | null;
 }
 
-/** Of all who say that they lead the one of the newest term; undefined where there is none, or more than one. */
+/** The leader with the latest term. Undefined if there is none, or more than one. */
 function newestLeader(members: readonly MemberFacts[]): MemberFacts | undefined {
   const leaders = members.filter(({ role }) => role === 'leader');
   const newest = Math.max(...leaders.map(({ term }) => term ?? 0));
@@ -21,16 +21,16 @@ function newestLeader(members: readonly MemberFacts[]): MemberFacts | undefined 
 }
 
 export function leaderAfter(last: KnownLeader | undefined, data: SetDataFacts): KnownLeader | undefined {
-  const said = newestLeader(data.members);
-  if (said === undefined || (said.term ?? 0) < (last?.term ?? 0)) return last;
-  return { member: said.name, ...(said.term === null ? {} : { term: said.term }) };
+  const reported = newestLeader(data.members);
+  if (reported === undefined || (reported.term ?? 0) < (last?.term ?? 0)) return last;
+  return { member: reported.name, ...(reported.term === null ? {} : { term: reported.term }) };
 }
 
 /**
- * The labels that have to change, in this order: whoever led loses its label before another has it. A silent member keeps what it has,
- * unless another leads: Services leave out who is not Ready.
+ * The label changes, in order: the old leader loses its label before the new one gets it. A member that does not respond keeps its
+ * label unless another is the leader; Services skip pods that are not Ready anyway.
  */
-export function rolesDue(
+export function roleChanges(
   pods: readonly Pod[],
   data: SetDataFacts,
   leader: KnownLeader | undefined,
@@ -38,8 +38,8 @@ export function rolesDue(
   const changes = pods.flatMap(({ metadata }): readonly RoleChange[] => {
     const { name = '', uid = '' } = metadata;
     const label = metadata.labels?.[ROLE_LABEL] ?? null;
-    const said = data.members.find((member) => member.name === name)?.role ?? null;
-    const other = said === null && label !== 'leader' ? label : said === 'follower' ? 'follower' : null;
+    const reported = data.members.find((member) => member.name === name)?.role ?? null;
+    const other = reported === null && label !== 'leader' ? label : reported === 'follower' ? 'follower' : null;
     const role = name === leader?.member ? 'leader' : (other as RoleChange['role']);
     return role === label ? [] : [{ member: name, uid, role }];
   });

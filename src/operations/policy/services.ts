@@ -4,7 +4,7 @@ import { controllerOf } from '../../client/meta.ts';
 import { SERVICES } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { containerFor } from '../members/query.ts';
-import type { Found } from './reader.ts';
+import type { PolicyTarget } from './reader.ts';
 import { ROLE_LABEL } from './roles.ts';
 
 interface Port {
@@ -14,7 +14,7 @@ interface Port {
   readonly targetPort?: number | string;
 }
 
-/** As the API server stores it, and without what it gives to one Service alone. */
+/** With the API server's defaults, and without allocated fields such as the node port. */
 const plainPort = ({ name, protocol = 'TCP', port, targetPort = port }: Port): Port => ({
   ...(name === undefined ? {} : { name }),
   protocol,
@@ -22,8 +22,8 @@ const plainPort = ({ name, protocol = 'TCP', port, targetPort = port }: Port): P
   targetPort,
 });
 
-/** Those of the governing Service; where that has none, those of the container of the database. */
-function portsOf({ seen: { facts, profile } }: Found, services: readonly KubeObject[]): readonly Port[] {
+/** The ports of the governing Service or, if it has none, of the database container. */
+function portsOf({ snapshot: { facts, profile } }: PolicyTarget, services: readonly KubeObject[]): readonly Port[] {
   const governing = services.find(({ metadata }) => metadata.name === facts.set.spec.serviceName)?.spec?.ports ?? [];
   if (governing.length > 0) return governing.map(plainPort);
   return (containerFor(facts.set, profile)?.ports ?? []).map(({ name, protocol = 'TCP', containerPort: port = 0 }) =>
@@ -31,23 +31,23 @@ function portsOf({ seen: { facts, profile } }: Found, services: readonly KubeObj
   );
 }
 
-/** A Service knows no expressions: the labels that they ask about stand for them. */
-function membersOf({ seen }: Found): Readonly<Record<string, string>> {
-  const { selector, template } = seen.facts.set.spec;
-  const asked = (selector?.matchExpressions ?? []).map(({ key }) => key);
-  const labels = Object.entries(template.metadata?.labels ?? {}).filter(([key]) => asked.includes(key));
+/** A Service selector has no expressions, so the template's labels with those keys replace them. */
+function selectorOf({ snapshot }: PolicyTarget): Readonly<Record<string, string>> {
+  const { selector, template } = snapshot.facts.set.spec;
+  const keys = (selector?.matchExpressions ?? []).map(({ key }) => key);
+  const labels = Object.entries(template.metadata?.labels ?? {}).filter(([key]) => keys.includes(key));
   return { ...Object.fromEntries(labels), ...selector?.matchLabels };
 }
 
 /**
- * Keeps the Services that a policy names, and no others of its own. They belong to the policy and go with it: nobody would keep
- * their labels true. Returns why one of them is not there.
+ * Creates and updates the Services that a policy names, and deletes its others. The policy owns them, because without it the role
+ * labels go stale. Returns a message for each Service that cannot be created.
  */
-export async function keepServices(client: Client, found: Found): Promise<readonly string[]> {
+export async function reconcileServices(client: Client, found: PolicyTarget): Promise<readonly string[]> {
   const { apiVersion, kind, metadata } = found.policy;
   const { namespace = '', uid } = metadata;
   const target = { ...SERVICES, namespace };
-  const wanted = found.seen.spec.services;
+  const wanted = found.snapshot.spec.services;
   const { items } = await client.list<KubeObject>(target);
   const ours = items.filter((service) => controllerOf(service)?.uid === uid);
   for (const { name = '', uid: its = '' } of ours.map((service) => service.metadata))
@@ -55,16 +55,17 @@ export async function keepServices(client: Client, found: Found): Promise<readon
   const ports = portsOf(found, items);
   const problems: string[] = [];
   for (const [role, name] of Object.entries(wanted)) {
-    const spec = { selector: { ...membersOf(found), [ROLE_LABEL]: role }, ports };
-    const there = items.find((service) => service.metadata.name === name);
-    if (role === 'follower' && name === wanted.leader) problems.push(`${name} cannot be the Service of both roles`);
-    else if (ports.length === 0) problems.push(`${name} would have no port: name one in the governing Service`);
-    else if (there === undefined) {
+    const spec = { selector: { ...selectorOf(found), [ROLE_LABEL]: role }, ports };
+    const existing = items.find((service) => service.metadata.name === name);
+    if (role === 'follower' && name === wanted.leader) problems.push(`${name} cannot be the Service for both roles`);
+    else if (ports.length === 0) problems.push(`${name} would have no port. Add one to the governing Service`);
+    else if (existing === undefined) {
       const ownerReferences = [{ apiVersion, kind, name: metadata.name, uid, controller: true }];
       await client.create(target, { apiVersion: 'v1', kind: 'Service', metadata: { name, ownerReferences }, spec });
-    } else if (!ours.includes(there)) problems.push(`the Service ${name} is somebody else's: choose another name`);
-    else if (!deepEqual(spec, { selector: there.spec?.selector, ports: there.spec?.ports?.map(plainPort) }))
-      await client.update(target, { ...there, spec: { ...there.spec, ...spec } });
+    } else if (!ours.includes(existing))
+      problems.push(`Service ${name} already exists and does not belong to this policy. Choose another name`);
+    else if (!deepEqual(spec, { selector: existing.spec?.selector, ports: existing.spec?.ports?.map(plainPort) }))
+      await client.update(target, { ...existing, spec: { ...existing.spec, ...spec } });
   }
   return problems;
 }

@@ -1,51 +1,61 @@
 import { rfc3339 } from '../../base/time.ts';
-import type { ObservedFormat, Phase, PolicyStatus } from '../base/data-policy.ts';
+import {
+  type ObservedFormat,
+  type Phase,
+  type PolicyStatus,
+  type TimelineEntry,
+  withOverrideHint,
+} from '../base/data-policy.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Decision } from './decision.ts';
+import { formatBarrier } from './format-barrier.ts';
 import { membersAfter } from './members.ts';
+import type { Statement } from './reasons.ts';
 import { leaderAfter } from './roles.ts';
-import { formatBarrier, imageOf, type Seen, saidBy } from './snapshot.ts';
+import { imageOf, type ObjectSnapshot, type PolicySnapshot, reportOf } from './snapshot.ts';
 
-const MOST_ENTRIES = 30;
-const MOST_IMAGES = 10;
+const MAX_ENTRIES = 30;
+const MAX_IMAGES = 10;
 
-/** One member that was let past the barrier proves nothing for the others: a program may start on data that it spoils. */
-const isPastBarrier = (name: string, image: string, format: string, seen: Seen): boolean =>
-  (seen.status.formats ?? []).some(({ formats }) => formats.includes(format)) &&
-  seen.facts.members.some((member) => imageOf(member, seen) !== image) &&
-  formatBarrier([name], seen, image) !== null;
+/** One member that passed the barrier by override proves nothing for the others: a server may start on data that it then corrupts. */
+const isPastBarrier = (name: string, image: string, format: string, snapshot: PolicySnapshot): boolean =>
+  (snapshot.status.formats ?? []).some(({ formats }) => formats.includes(format)) &&
+  snapshot.facts.members.some((member) => imageOf(member, snapshot) !== image) &&
+  formatBarrier([name], snapshot, image) !== null;
 
-/** Which data formats each image was seen with. What an image can read is known by no other means. */
-function learnedFormats(seen: Seen): readonly ObservedFormat[] {
-  const known = new Map((seen.status.formats ?? []).map((each) => [each.image, each]));
-  for (const member of seen.facts.members) {
-    const format = saidBy(member.name, seen)?.format ?? null;
-    const image = imageOf(member, seen);
+/** The data formats that each image was observed with. There is no other way to know what an image can read. */
+function learnedFormats(snapshot: PolicySnapshot): readonly ObservedFormat[] {
+  const known = new Map((snapshot.status.formats ?? []).map((each) => [each.image, each]));
+  for (const member of snapshot.facts.members) {
+    const format = reportOf(member.name, snapshot)?.format ?? null;
+    const image = imageOf(member, snapshot);
     if (format === null || image === undefined) continue;
     const { formats = [] } = known.get(image) ?? {};
-    if (formats.includes(format) || isPastBarrier(member.name, image, format, seen)) continue;
+    if (formats.includes(format) || isPastBarrier(member.name, image, format, snapshot)) continue;
     known.set(image, { image, formats: [...formats, format] });
   }
-  return [...known.values()].slice(-MOST_IMAGES);
+  return [...known.values()].slice(-MAX_IMAGES);
 }
 
-/** What is seen once the members have answered. */
-export function withAnswers(asked: Omit<Seen, 'data'>, data: SetDataFacts | null, now: number): Seen {
-  const seen: Seen = { ...asked, data, now };
-  if (data === null) return seen;
-  const leader = seen.spec.labelRoles ? leaderAfter(seen.status.leader, data) : undefined;
-  const learned = { formats: learnedFormats(seen), members: membersAfter(seen, data), ...(leader && { leader }) };
-  return { ...seen, status: { ...seen.status, ...learned } };
+/** Adds what the members reported. */
+export function withAnswers(objects: ObjectSnapshot, data: SetDataFacts | null, now: number): PolicySnapshot {
+  const snapshot: PolicySnapshot = { ...objects, data, now };
+  if (data === null) return snapshot;
+  const leader = snapshot.spec.labelRoles ? leaderAfter(snapshot.status.leader, data) : undefined;
+  const learned = {
+    formats: learnedFormats(snapshot),
+    members: membersAfter(snapshot, data),
+    ...(leader && { leader }),
+  };
+  return { ...snapshot, status: { ...snapshot.status, ...learned } };
 }
 
-/** The phase with its condition, for `kubectl wait`. */
-export function phaseOf(
-  before: PolicyStatus,
-  phase: Phase,
-  message: string,
-  now: number,
-): Pick<PolicyStatus, 'phase' | 'message' | 'conditions'> {
-  return { phase, message, conditions: withCondition(before, 'Settled', phase === 'Settled', phase, message, now) };
+/** Sets the phase, its reason, and the condition that `kubectl wait` uses. */
+export function withPhase(before: PolicyStatus, phase: Phase, why: Statement | undefined, now: number): PolicyStatus {
+  const { override: _, ...rest } = before;
+  const next = why === undefined ? before : { ...rest, ...why, message: withOverrideHint(why.message, why.override) };
+  const conditions = withCondition(before, 'Settled', phase === 'Settled', phase, next.message ?? '', now);
+  return { ...next, phase, conditions };
 }
 
 function withCondition(
@@ -70,39 +80,48 @@ function withCondition(
 
 const SERVICES_KEPT = 'ServicesKept';
 
-/** Whether a policy names Services, or did when it was last looked at. */
-export const hasServices = ({ spec, status }: Omit<Seen, 'data'>): boolean =>
+/** Whether a policy names Services, or did at the last reconciliation. */
+export const hasServices = ({ spec, status }: ObjectSnapshot): boolean =>
   Object.keys(spec.services).length > 0 || (status.conditions ?? []).some(({ type }) => type === SERVICES_KEPT);
 
-/** The status with what became of the Services by role. */
-export function withServices(status: PolicyStatus, problems: readonly string[], { spec, now }: Seen): PolicyStatus {
-  const isWell = problems.length === 0;
-  if (isWell && Object.keys(spec.services).length === 0)
+/** Sets the condition of the role Services. */
+export function withServices(
+  status: PolicyStatus,
+  problems: readonly string[],
+  { spec, now }: PolicySnapshot,
+): PolicyStatus {
+  const isOk = problems.length === 0;
+  if (isOk && Object.keys(spec.services).length === 0)
     return { ...status, conditions: (status.conditions ?? []).filter(({ type }) => type !== SERVICES_KEPT) };
-  const reason = isWell ? 'Kept' : 'Failed';
-  return { ...status, conditions: withCondition(status, SERVICES_KEPT, isWell, reason, problems.join('; '), now) };
+  const reason = isOk ? 'Kept' : 'Failed';
+  return { ...status, conditions: withCondition(status, SERVICES_KEPT, isOk, reason, problems.join('; '), now) };
 }
 
-/** The timeline with what is new; its oldest entries go. */
-export const withNews = ({ timeline = [] }: PolicyStatus, news: readonly string[], now: number) =>
-  [...timeline, ...news.map((says) => ({ time: rfc3339(now), says }))].slice(-MOST_ENTRIES);
+/** Appends to the timeline, and drops its oldest entries. */
+export const withEvents = (
+  { timeline = [] }: PolicyStatus,
+  events: readonly Statement[],
+  now: number,
+): readonly TimelineEntry[] =>
+  [...timeline, ...events.map(({ message, ...data }) => ({ time: rfc3339(now), says: message, ...data }))].slice(
+    -MAX_ENTRIES,
+  );
 
-/** The status that says what was decided. */
-export function statusAfter(seen: Seen, decision: Decision): PolicyStatus {
-  const { status, now } = seen;
-  const { phase, message, permit, tells, revision = status.revision, handOver } = decision;
-  const isSameStep = revision === status.revision && (permit === undefined || handOver !== undefined);
-  const moved = (isSameStep ? (status.handOvers ?? 0) : 0) + (handOver === undefined ? 0 : 1);
-  const { formats = [], leader, members } = status;
-  const timeline = withNews(status, tells, now);
+/** The status that records a decision. */
+export function statusAfter(snapshot: PolicySnapshot, decision: Decision): PolicyStatus {
+  const { status, now } = snapshot;
+  const { phase, why, permit, events, revision = status.revision, switchover } = decision;
+  const { permit: _, handOvers = 0, members, formats = [], timeline: __, ...kept } = status;
+  const isSameStep = revision === status.revision && (permit === undefined || switchover !== undefined);
+  const switchovers = (isSameStep ? handOvers : 0) + (switchover === undefined ? 0 : 1);
+  const timeline = withEvents(status, events, now);
   return {
-    ...phaseOf(status, phase, message, now),
+    ...withPhase(kept, phase, why, now),
     ...(revision === undefined ? {} : { revision }),
     ...(permit === undefined ? {} : { permit }),
-    ...(moved === 0 ? {} : { handOvers: moved }),
-    ...(members === undefined || seen.facts.replicas === 0 ? {} : { members }),
+    ...(switchovers === 0 ? {} : { handOvers: switchovers }),
+    ...(members === undefined || snapshot.facts.replicas === 0 ? {} : { members }),
     ...(formats.length === 0 ? {} : { formats }),
-    ...(leader === undefined ? {} : { leader }),
     ...(timeline.length === 0 ? {} : { timeline }),
   };
 }

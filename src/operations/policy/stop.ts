@@ -1,179 +1,191 @@
-import { ALL_THE_SAME, type Permit } from '../base/data-policy.ts';
+import { type Permit, withoutOverrideHint } from '../base/data-policy.ts';
 import { isDone, isReady, isTerminating, revisionLabel } from '../base/facts/pod-facts.ts';
 import type { Pod } from '../base/observed.ts';
+import type { Reason } from '../base/reason.ts';
 import { neededMembers } from '../members/may-stop.ts';
-import { type HandOver, isOld, permitFor } from './decision.ts';
-import { canHandOver, handOverAmong, updateGate } from './gates.ts';
-import { awayBeside } from './permit.ts';
+import { type GateResult, isStale, isSwitchover, permitFor, type Switchover } from './decision.ts';
+import { formatBarrier } from './format-barrier.ts';
+import { canSwitchOver, switchoverTo, updateGate } from './gates.ts';
+import { stillDown } from './permit.ts';
+import { gate, health, oneAtATime } from './reasons.ts';
 import { lossOnRestart } from './restart-loss.ts';
-import { hasVote, leaveGate, leaveGateAgain } from './shrink.ts';
+import { isVoter, recheckRemoval, removalGate } from './scale-down.ts';
 import {
-  away,
   dataImage,
-  formatBarrier,
+  getsNewTemplate,
   imageOf,
-  isMadeAnew,
   isObserved,
   leadersOf,
-  type Seen,
-  saidBy,
+  type ObjectSnapshot,
+  type PolicySnapshot,
+  reportOf,
+  whyUnavailable,
 } from './snapshot.ts';
 
-/** Who wants a member to stop, and how. */
-export interface StopAsked {
-  /** A controller of the cluster, such as that of the set. */
+/** A request to evict or delete a member's pod. */
+export interface StopRequest {
+  /** From one of the cluster's controllers, such as the StatefulSet controller. */
   readonly byController: boolean;
-  /** The pod is to be forgotten at once, whether its processes have ended or not. */
+  /** The pod object is removed at once, whether or not its processes have exited. */
   readonly force: boolean;
 }
 
 export type Verdict =
-  | { readonly kind: 'allowed'; readonly permit?: Permit; readonly letGone?: boolean }
-  | { readonly kind: 'refused'; readonly why: string }
-  | { readonly kind: 'hands-over'; readonly handOver: HandOver };
+  | { readonly kind: 'allowed'; readonly permit?: Permit; readonly overrideUsed?: boolean }
+  | { readonly kind: 'refused'; readonly why: Reason }
+  | { readonly kind: 'switchover'; readonly switchover: Switchover };
 
 const ALLOWED: Verdict = { kind: 'allowed' };
-const refused = (why: string): Verdict => ({ kind: 'refused', why });
+const refused = (why: Reason): Verdict => ({ kind: 'refused', why });
 
-/** Not Ready, and to stay: it comes back on its volume, and nobody is without it who was not before. */
-const isBroken = (pod: Pod, { facts }: Omit<Seen, 'data'>): boolean =>
+/** Deleting a pod that is not Ready disrupts nothing further, and it comes back on its volume. */
+const isBroken = (pod: Pod, { facts }: ObjectSnapshot): boolean =>
   !facts.condemned.includes(pod) && (isDone(pod) || (!isReady(pod) && !isTerminating(pod)));
 
-/** The image of a revision: where no member has it any more, any that ran here. */
-function imagesOf(revision: string, seen: Omit<Seen, 'data'>): readonly string[] {
-  const member = seen.facts.members.find(({ pod }) => pod !== null && revisionLabel(pod) === revision);
-  const image = member && imageOf(member, seen);
-  return image === undefined ? (seen.status.formats ?? []).map((each) => each.image) : [image];
+/** The image of a revision. If no member runs that revision, it may be any image observed so far. */
+function imagesOf(revision: string, snapshot: ObjectSnapshot): readonly string[] {
+  const member = snapshot.facts.members.find(({ pod }) => pod !== null && revisionLabel(pod) === revision);
+  const image = member && imageOf(member, snapshot);
+  return image === undefined ? (snapshot.status.formats ?? []).map((each) => each.image) : [image];
 }
 
-/** The images that the one after it may have past the gates of an update; none where it comes back as it is. */
-function comesBackWith(pod: Pod, seen: Omit<Seen, 'data'>): readonly string[] {
-  const { facts } = seen;
+/** The images that a pod's replacement could get without passing the update gates. Empty if it comes back unchanged. */
+function replacementImages(pod: Pod, snapshot: ObjectSnapshot): readonly string[] {
+  const { facts } = snapshot;
   const { currentRevision, updateRevision } = facts;
   const index = facts.members.findIndex(({ name }) => name === pod.metadata.name);
   if (index < 0) return [];
   const other = (revision: string): readonly string[] =>
-    revision === '' || revision === revisionLabel(pod) ? [] : imagesOf(revision, seen);
-  // Until the set's controller has seen the last change, it may go by the template and partition of before as well.
-  if (!isObserved(facts)) return [dataImage(facts.set, seen), ...other(currentRevision), ...other(updateRevision)];
-  if (!isMadeAnew(index, facts)) return other(currentRevision);
-  return revisionLabel(pod) === updateRevision ? [] : [dataImage(facts.set, seen)];
+    revision === '' || revision === revisionLabel(pod) ? [] : imagesOf(revision, snapshot);
+  // Until the StatefulSet controller has observed the latest spec, it may still act on the previous template and partition.
+  if (!isObserved(facts)) return [dataImage(facts.set, snapshot), ...other(currentRevision), ...other(updateRevision)];
+  if (!getsNewTemplate(index, facts)) return other(currentRevision);
+  return revisionLabel(pod) === updateRevision ? [] : [dataImage(facts.set, snapshot)];
 }
 
-/** The permit of this very pod. That of a scale-down which was taken back is none. */
-const leaveOf = (pod: Pod, { facts, status: { permit } }: Omit<Seen, 'data'>): Permit | undefined =>
+/** The permit for this very pod. That of a cancelled scale-down does not count. */
+const permitOf = (pod: Pod, { facts, status: { permit } }: ObjectSnapshot): Permit | undefined =>
   permit?.uid === pod.metadata.uid && (permit?.reason !== 'Leave' || facts.condemned.includes(pod))
     ? permit
     : undefined;
 
 /** The StatefulSet controller deletes a pod for a new template before it reports the new revision. */
-const mayBeOutdated = (pod: Pod, { facts }: Omit<Seen, 'data'>): boolean =>
+const mayBeOutdated = (pod: Pod, { facts }: ObjectSnapshot): boolean =>
   !isObserved(facts) || revisionLabel(pod) !== facts.updateRevision;
 
 /** Another member that is down, for whatever reason: a permit covers only those that were stopped on purpose. */
-const otherAway = (pod: Pod, seen: Omit<Seen, 'data'>): string | undefined =>
-  seen.facts.members.flatMap((member) => (member.pod === pod ? null : away(member, seen)) ?? [])[0];
+const otherUnavailable = (pod: Pod, snapshot: ObjectSnapshot): Reason | undefined =>
+  snapshot.facts.members.flatMap((member) => (member.pod === pod ? null : whyUnavailable(member, snapshot)) ?? [])[0];
 
 /** A member on a node that has just died is still Ready for most of a minute. */
-function otherSilent(name: string, seen: Seen): string | undefined {
-  return seen.facts.members.find((member) => {
-    const said = saidBy(member.name, seen);
-    return member.name !== name && said?.role == null && said?.learner !== true;
+function otherUnresponsive(name: string, snapshot: PolicySnapshot): string | undefined {
+  return snapshot.facts.members.find((member) => {
+    const report = reportOf(member.name, snapshot);
+    return member.name !== name && report?.role == null && report?.learner !== true;
   })?.name;
 }
 
-/** What can be said without asking the members; null: they have to be asked. */
-export function judgeUnasked(pod: Pod, seen: Omit<Seen, 'data'>, { byController, force }: StopAsked): Verdict | null {
-  const { facts, status, letGo, profile, spec } = seen;
+/** The verdict that follows from the API objects alone. Null if the members must be queried. */
+export function judgeWithoutQuery(
+  pod: Pod,
+  snapshot: ObjectSnapshot,
+  { byController, force }: StopRequest,
+): Verdict | null {
+  const { facts, status, override, profile, spec } = snapshot;
   const name = pod.metadata.name ?? '';
-  // A set that is deleted, or scaled to 0, stops as a whole; its volumes stay.
+  // A set that is deleted or scaled to 0 stops as a whole, and its volumes stay.
   if (facts.set.metadata.deletionTimestamp !== undefined || facts.replicas === 0) return ALLOWED;
-  // Upstream's API server asks twice about a delete by force: before it marks the pod, and before it removes it.
+  // Upstream's API server admits a forced deletion twice: before it marks the pod, and before it removes it.
   if (pod.metadata.deletionGracePeriodSeconds === 0) return ALLOWED;
-  if (letGo === name) return { ...allowedWith(pod, seen, 'LetGo'), letGone: true };
+  if (override === name) return { ...allowedWithPermit(pod, snapshot, 'LetGo'), overrideUsed: true };
   const { permit } = status;
   if (isTerminating(pod) && !force) return ALLOWED;
-  const leave = leaveOf(pod, seen);
-  if (leave !== undefined && (!force || (leave.reason === 'LetGo' && !isTerminating(pod))) && !isOld(leave, seen))
+  const own = permitOf(pod, snapshot);
+  if (own !== undefined && (!force || (own.reason === 'LetGo' && !isTerminating(pod))) && !isStale(own, snapshot))
     return ALLOWED;
-  if (isBroken(pod, seen))
-    return profile === undefined || comesBackWith(pod, seen).length === 0 ? goes(pod, seen) : null;
-  if (!isTerminating(pod) && leave === undefined) {
-    if (byController && (facts.condemned.includes(pod) || mayBeOutdated(pod, seen)) && !spec.paused && !facts.onDelete)
+  if (isBroken(pod, snapshot))
+    return profile === undefined || replacementImages(pod, snapshot).length === 0 ? allow(pod, snapshot) : null;
+  if (!isTerminating(pod) && own === undefined) {
+    if (
+      byController &&
+      (facts.condemned.includes(pod) || mayBeOutdated(pod, snapshot)) &&
+      !spec.paused &&
+      !facts.onDelete
+    )
       return refused(
-        `it waits for its turn: ${(status.message ?? 'its policy has not looked yet').split(`.${ALL_THE_SAME}`)[0]}`,
+        gate.AwaitingTurn(status.message === undefined ? {} : { policyStatus: withoutOverrideHint(status) }),
       );
-    const other = permit?.member === name ? awayBeside(permit, seen) : permit?.member;
-    if (other !== undefined) return refused(`one member at a time may be away, and ${other} is`);
-    const down = facts.condemned.includes(pod) ? undefined : otherAway(pod, seen);
-    if (down !== undefined) return refused(`one member at a time may be away, and ${down}`);
+    const holder = permit?.member === name ? stillDown(permit, snapshot) : permit?.member;
+    if (holder !== undefined) return refused(gate.PermitInUse({ member: holder }));
+    const down = facts.condemned.includes(pod) ? undefined : otherUnavailable(pod, snapshot);
+    if (down !== undefined) return refused(oneAtATime(down));
   }
-  return profile === undefined ? goes(pod, seen) : null;
+  return profile === undefined ? allow(pod, snapshot) : null;
 }
 
-/** Whether a member may stop now, by what all say. */
-export function judgeStop(pod: Pod, seen: Seen, asked: StopAsked): Verdict {
-  const early = judgeUnasked(pod, seen, asked);
+/** Whether a member may stop now, given what all members report. */
+export function judgeStop(pod: Pod, snapshot: PolicySnapshot, request: StopRequest): Verdict {
+  const early = judgeWithoutQuery(pod, snapshot, request);
   if (early !== null) return early;
   const name = pod.metadata.name ?? '';
-  const said = saidBy(name, seen);
-  const { data, facts, spec } = seen;
-  const [barrier] = comesBackWith(pod, seen).flatMap((image) => formatBarrier([name], seen, image) ?? []);
+  const report = reportOf(name, snapshot);
+  const { data, facts, spec } = snapshot;
+  const [barrier] = replacementImages(pod, snapshot).flatMap((image) => formatBarrier([name], snapshot, image) ?? []);
   if (barrier !== undefined) return refused(barrier);
-  if (isBroken(pod, seen)) return goes(pod, seen);
-  if (asked.force) {
-    if (said?.role != null || said?.learner === true)
-      return refused(
-        'it still answers, and could go on writing beside the one that follows it: delete it without --force',
-      );
-    // No answer is no proof that it has stopped: our own connection may be what failed.
-    return isTerminating(pod) ? goes(pod, seen) : refused('it is Ready and does not say how it is');
+  if (isBroken(pod, snapshot)) return allow(pod, snapshot);
+  if (request.force) {
+    if (report?.role != null || report?.learner === true) return refused(gate.StillResponding({}));
+    // No response does not prove that it has stopped: our own connection may be what failed.
+    return isTerminating(pod) ? allow(pod, snapshot) : refused(gate.ReadyButStateUnknown({}));
   }
-  const had = leaveOf(pod, seen)?.reason;
+  const purpose = permitOf(pod, snapshot)?.reason;
   if (facts.condemned.includes(pod)) {
-    const closed = had === 'Leave' ? leaveGateAgain(pod, seen) : (leaveGate(pod, seen) ?? voteOf(name, seen));
-    return judgeGate(closed, pod, seen);
+    const closed =
+      purpose === 'Leave' ? recheckRemoval(pod, snapshot) : (removalGate(pod, snapshot) ?? voterGate(name, snapshot));
+    return verdictOf(closed, pod, snapshot);
   }
   const next = facts.members.find((member) => member.pod === pod);
-  // While the policy is paused the StatefulSet controller gets this far with an update of its own.
+  // While the policy is paused the StatefulSet controller gets this far with its own update.
   const isExposed = next !== undefined && !facts.onDelete && facts.members.indexOf(next) >= facts.partition;
-  const isUpdate = had === 'Update' || (asked.byController && isExposed && mayBeOutdated(pod, seen));
-  if (next !== undefined && isUpdate) return judgeGate(updateGate(next, seen), pod, seen);
-  if (data === null || said?.role == null) return refused('it is Ready and does not say how it is');
+  const isUpdate = purpose === 'Update' || (request.byController && isExposed && mayBeOutdated(pod, snapshot));
+  if (next !== undefined && isUpdate) return verdictOf(updateGate(next, snapshot), pod, snapshot);
+  if (data === null || report?.role == null) return refused(gate.ReadyButStateUnknown({}));
   const needed = neededMembers(data, spec.maxLag).find((each) => each.name === name);
-  if (needed !== undefined) return refused(needed.says);
-  const silent = otherSilent(name, seen);
-  if (silent !== undefined) return refused(`one member at a time may be away, and ${silent} does not report its state`);
-  const moves = leadersOf(seen).includes(name) && canHandOver(name, seen);
-  return judgeGate((moves ? handOverAmong(name, facts.members, seen) : null) ?? lossOnRestart(pod, seen), pod, seen);
+  if (needed !== undefined) return refused(needed.why);
+  const unresponsive = otherUnresponsive(name, snapshot);
+  if (unresponsive !== undefined) return refused(oneAtATime(health.MemberStateUnknown({ member: unresponsive })));
+  const switches = leadersOf(snapshot).includes(name) && canSwitchOver(name, snapshot);
+  return verdictOf(
+    (switches ? switchoverTo(name, facts.members, snapshot) : null) ?? lossOnRestart(pod, snapshot),
+    pod,
+    snapshot,
+  );
 }
 
-/** Who is updated or leaves goes by the gates of its policy whoever asks, and also while that does nothing. */
-function judgeGate(closed: string | HandOver | null, pod: Pod, seen: Seen): Verdict {
-  if (closed === null) return goes(pod, seen);
-  return typeof closed === 'string' ? refused(closed) : { kind: 'hands-over', handOver: closed };
+/** Updates and removals pass the policy's gates whichever client deletes the pod, even while the policy is paused. */
+function verdictOf(closed: GateResult, pod: Pod, snapshot: PolicySnapshot): Verdict {
+  if (closed === null) return allow(pod, snapshot);
+  return isSwitchover(closed) ? { kind: 'switchover', switchover: closed } : refused(closed);
 }
 
-function voteOf(name: string, seen: Seen): string | null {
-  const next = seen.spec.paused || seen.facts.onDelete ? 'strike it off first' : 'it is struck off when its turn comes';
-  return hasVote(name, seen) ? `it has a vote, which would count for the majority for ever: ${next}` : null;
-}
+const voterGate = (name: string, snapshot: PolicySnapshot): Reason | null =>
+  isVoter(name, snapshot) ? gate.StillVoter({ automatic: !snapshot.spec.paused && !snapshot.facts.onDelete }) : null;
 
-/** Who is away already, or of no use, needs no permit beside that of another. */
-const goes = (pod: Pod, seen: Omit<Seen, 'data'>): Verdict => {
-  const { permit } = seen.status;
-  return permit === undefined || permit.member === pod.metadata.name ? allowedWith(pod, seen) : ALLOWED;
+/** A member that is already down needs no permit while another member holds it. */
+const allow = (pod: Pod, snapshot: ObjectSnapshot): Verdict => {
+  const { permit } = snapshot.status;
+  return permit === undefined || permit.member === pod.metadata.name ? allowedWithPermit(pod, snapshot) : ALLOWED;
 };
 
-function allowedWith(
+function allowedWithPermit(
   pod: Pod,
-  seen: Omit<Seen, 'data'>,
-  reason = leaveOf(pod, seen)?.reason ?? 'Stop',
+  snapshot: ObjectSnapshot,
+  reason = permitOf(pod, snapshot)?.reason ?? 'Stop',
 ): Verdict & { readonly kind: 'allowed' } {
   const { name = '' } = pod.metadata;
-  const { permit } = seen.status;
-  const away = permit === undefined ? [] : [permit.member, ...(permit.beside ?? [])];
-  const beside = away.filter((each) => each !== name);
-  const voters = leaveOf(pod, seen)?.voters;
-  return { kind: 'allowed', permit: { ...permitFor(name, pod, reason, seen, beside), ...(voters && { voters }) } };
+  const { permit } = snapshot.status;
+  const down = permit === undefined ? [] : [permit.member, ...(permit.beside ?? [])];
+  const beside = down.filter((each) => each !== name);
+  const voters = permitOf(pod, snapshot)?.voters;
+  return { kind: 'allowed', permit: { ...permitFor(name, pod, reason, snapshot, beside), ...(voters && { voters }) } };
 }

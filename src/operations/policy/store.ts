@@ -2,22 +2,23 @@ import { deepEqual } from '../../base/json.ts';
 import type { Client } from '../../client/client.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { DATA_POLICIES, type DataPolicy, OVERRIDE_ANNOTATION, type PolicyStatus } from '../base/data-policy.ts';
-import { withNews } from './status.ts';
+import type { Statement } from './reasons.ts';
+import { withEvents } from './status.ts';
 
 /**
- * Stores a status, and takes the override away where it was used. Both name the version of the policy that was read: of two who
- * want to let a member go one gets a Conflict.
+ * Stores a status, and removes the override annotation if it was used. Both writes carry the resourceVersion that was read, so of two
+ * concurrent approvals one gets a Conflict.
  */
 export async function storeStatus(
   client: Client,
   policy: DataPolicy,
   status: PolicyStatus,
-  letGone: boolean,
+  overrideUsed: boolean,
 ): Promise<void> {
   const { namespace = '', name = '', resourceVersion } = policy.metadata;
   const target = { ...DATA_POLICIES, namespace };
   let current = policy;
-  if (letGone) {
+  if (overrideUsed) {
     const metadata = { resourceVersion, annotations: { [OVERRIDE_ANNOTATION]: null } };
     current = await client.patch<DataPolicy>(target, name, 'merge', { metadata });
   }
@@ -25,11 +26,18 @@ export async function storeStatus(
     await client.update(target, { ...current, status } as KubeObject, 'status');
 }
 
-/** Adds to the timeline of a policy as it is by now, unless that ends with the same words. */
-export async function storeNews(client: Client, { metadata }: DataPolicy, says: string, now: number): Promise<void> {
+/** Appends to the current timeline of a policy, unless the entry repeats the last one. */
+export async function storeEvent(
+  client: Client,
+  { metadata }: DataPolicy,
+  event: Statement,
+  now: number,
+): Promise<void> {
   const { namespace = '', name = '' } = metadata;
   const policy = await client.get<DataPolicy>({ ...DATA_POLICIES, namespace }, name);
   const { status = {} } = policy;
-  if (status.timeline?.at(-1)?.says !== says)
-    await storeStatus(client, policy, { ...status, timeline: withNews(status, [says], now) }, false);
+  const last = status.timeline?.at(-1);
+  // An outdated CRD prunes `params`.
+  if (last?.says !== event.message || !deepEqual(last.params ?? event.params, event.params))
+    await storeStatus(client, policy, { ...status, timeline: withEvents(status, [event], now) }, false);
 }

@@ -1,6 +1,8 @@
+import type { Reason } from '../../operations/base/reason.ts';
 import type { VirtualClock } from '../time/virtual-clock.ts';
 import type { Dialect } from './dialects.ts';
 import { HARDY, type Nature } from './nature.ts';
+import { outage } from './outages.ts';
 
 /** What a member keeps on its disk: it outlives its pods. */
 interface Copy {
@@ -145,25 +147,26 @@ export class Database {
   }
 
   /** Null while writes are acknowledged. */
-  whyNoWrites(): string | null {
+  whyNoWrites(): Reason | null {
     const { leader, voters } = this;
-    if (leader === null) return 'nobody leads';
-    if (!this.runs(leader)) return `${leader}, the leader, is away${this.#whyNoSuccessor()}`;
-    if (this.#handsOver) return 'the leader hands over';
+    if (leader === null) return outage.NoLeaderElected({});
+    if (!this.runs(leader)) return this.#whyNoSuccessor(leader);
+    if (this.#handsOver) return outage.SwitchoverInProgress({});
     const followers = this.followers();
     const votes = [leader, ...followers].filter((name) => voters.has(this.idOf(name))).length;
-    if (!this.#hasMajority(votes)) return `only ${votes} of ${voters.size} voters can acknowledge`;
-    return this.nature.synchronous && followers.length === 0 ? 'no follower can acknowledge' : null;
+    if (!this.#hasMajority(votes)) return outage.NoWriteQuorum({ acknowledging: votes, voters: voters.size });
+    return this.nature.synchronous && followers.length === 0 ? outage.NoSynchronousFollower({}) : null;
   }
 
-  /** What keeps those that run from electing one of them, as a clause; empty where nothing does. */
-  #whyNoSuccessor(): string {
+  /** What, if anything, keeps the running members from electing a new leader. */
+  #whyNoSuccessor(leader: string): Reason {
     const { electsByMajority, synchronous, mayLose } = this.nature;
-    const { length } = this.#running();
-    if (length === 0) return ', and no other member runs';
-    if ((this.dialect.votes || electsByMajority) && length <= this.voters.size / 2)
-      return `, and ${length} of ${this.voters.size} voters cannot elect another`;
-    return this.stranded() > (synchronous ? 0 : mayLose) ? ', and the others lack too much to take over' : '';
+    const { length: running } = this.#running();
+    if (running === 0) return outage.AllMembersDown({ leader });
+    if ((this.dialect.votes || electsByMajority) && running <= this.voters.size / 2)
+      return outage.NoElectionQuorum({ leader, running, voters: this.voters.size });
+    const isTooFarBehind = this.stranded() > (synchronous ? 0 : mayLose);
+    return isTooFarBehind ? outage.FollowersTooFarBehind({ leader }) : outage.LeaderDown({ leader });
   }
 
   /** Acknowledged writes that no running member has. */
@@ -387,7 +390,7 @@ export class Database {
 
   #elect(running: readonly Copy[], missedMs: number): void {
     const { electAfterMs, giveUpAfterMs } = this.nature;
-    if (this.#whyNoSuccessor() !== '') return;
+    if (this.#whyNoSuccessor(this.leader ?? '').reason !== 'LeaderDown') return;
     const old = running.find(({ name }) => name === this.leader);
     const best = running.reduce((one, other) => (this.#endOf(other) > this.#endOf(one) ? other : one));
     const hasAll = this.#endOf(best) === this.#end();

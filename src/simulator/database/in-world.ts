@@ -6,7 +6,7 @@ import { InformerFactory } from '../../client/informer-factory.ts';
 import { LocalClient } from '../../client/local.ts';
 import { judgeWith } from '../../cluster/data-guard.ts';
 import type { MemberTransport } from '../../operations/members/index.ts';
-import { NoAnswer } from '../../operations/members/query.ts';
+import { MemberTimeout } from '../../operations/members/query.ts';
 import { DATA_POLICIES, DataPolicies, Guard } from '../../operations/policy/index.ts';
 import type { Program } from '../world/program.ts';
 import type { World } from '../world/world.ts';
@@ -53,7 +53,7 @@ function memberTransport(
   const { clock, random } = program;
   const silence = async (): Promise<never> => {
     await sleep(clock, SILENT_AFTER_MS);
-    throw new NoAnswer(`no answer within ${SILENT_AFTER_MS / 1000} s`);
+    throw new MemberTimeout(`no answer within ${SILENT_AFTER_MS / 1000} s`);
   };
   return {
     pause: () => sleep(clock, PAUSE_MS),
@@ -77,7 +77,12 @@ export function guardData(server: ApiServer, program: Program, members: Database
   const user = { name: 'system:perdure-data-policy', groups: ['system:masters'] };
   const client = program.guard(new LocalClient(server.resources, user));
   const informers = new InformerFactory(client, clock);
-  const guard = new Guard({ client, informers, clock, door: memberTransport(program, members, world, () => false) });
+  const guard = new Guard({
+    client,
+    informers,
+    clock,
+    transport: memberTransport(program, members, world, () => false),
+  });
   const loaded = informers
     .informer(DATA_POLICIES)
     .start()
@@ -95,12 +100,17 @@ interface PoliciesOptions {
 
 /** Carries out DataPolicies from outside of the API server, as `perdure operator` does. */
 export function carryOutPolicies({ program, informers, client, members, world }: PoliciesOptions): void {
-  const door = memberTransport(program, members, world, () => !world.server.up || world.policies?.link.cut !== 'none');
+  const transport = memberTransport(
+    program,
+    members,
+    world,
+    () => !world.server.up || world.policies?.link.cut !== 'none',
+  );
   const policies = new DataPolicies({
     client,
     informers,
     clock: program.clock,
-    door,
+    transport,
     events: NO_EVENTS,
     onError: (key, error) =>
       world.journal.add({ kind: 'trouble', program: program.name, detail: `${key}: ${(error as Error).message}` }),

@@ -220,10 +220,9 @@ export async function repairDatabase(world: World): Promise<void> {
     if (!image.endsWith(`:${NEWEST}`)) await update(world, NEWEST).catch(() => undefined);
     const first = `${DATABASE}-0`;
     if (!dialect.handsOver && leader !== null && leader !== first) database.moveTo(first);
-    // Moved as often as is right, and back by somebody: its user takes the way out.
-    const says: string = world.history.now(`perdure.dev/datapolicies/${NAMESPACE}/${DATABASE}`)?.status?.message ?? '';
-    const again = /^(\S+) is next, but it leads again/.exec(says)?.[1];
-    if (again !== undefined) await letGo.perform(world, { member: again }).catch(() => undefined);
+    // After the last switchover attempt only the user's override helps.
+    const { reason, subject } = world.history.now(`perdure.dev/datapolicies/${NAMESPACE}/${DATABASE}`)?.status ?? {};
+    if (reason === 'SwitchoverLimitReached') await letGo.perform(world, { member: subject }).catch(() => undefined);
     await new Promise<void>((resolve) => clock.setTimer(LOOK_EVERY_MS, resolve));
   }
 }

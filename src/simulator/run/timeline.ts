@@ -1,3 +1,4 @@
+import { withoutOverrideHint } from '../../operations/base/data-policy.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { StoreEvent } from '../../store/store.ts';
 import { type JournalEntry, line } from '../observe/journal.ts';
@@ -135,5 +136,5 @@ const policyFacts = ({ metadata, status }: KubeObject): Facts => ({
   letGo: metadata.annotations?.['perdure.dev/let-go'],
   phase: status?.phase,
   permit: status?.permit && `${status.permit.reason} ${status.permit.member}`,
-  says: status?.message?.split(' To let it go')[0],
+  says: status?.message && withoutOverrideHint(status),
 });

@@ -1,4 +1,3 @@
-export { playsData } from './data/play.ts';
 export { withMembers } from './live/data.ts';
 export { readSnapshot } from './live/snapshot.ts';
 export { stageOfSnapshot } from './live/stage.ts';

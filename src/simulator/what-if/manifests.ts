@@ -55,7 +55,7 @@ export function stageOfManifests(given: readonly Manifest[], machines: Machines)
   const { manifests, leftOut } = writtenManifests(given);
   const objects = manifests.map(({ object }) => object);
   if (!objects.some(({ kind }) => kind === 'StatefulSet'))
-    throw new WhatIfError('there is no StatefulSet in the manifests; name those of one with -f.');
+    throw new WhatIfError('the manifests contain no StatefulSet. Add one with -f.');
   const nodes = objects.filter(({ kind }) => kind === 'Node');
   const rest = manifests.filter(({ object }) => object.kind !== 'Node');
   const ours = (kind: string): Manifest[] =>
@@ -74,10 +74,10 @@ export function stageOfManifests(given: readonly Manifest[], machines: Machines)
     provisionerAliases: foreignProvisioners(objects),
     notes: [
       ...standIns.notes,
-      ...(leftOut.length === 0 ? [] : [`made anew by their owners, and not taken over: ${leftOut.join(', ')}`]),
+      ...(leftOut.length === 0 ? [] : [`skipped, because their controllers create them: ${leftOut.join(', ')}`]),
       ...unknown.map(
         ({ source, object }) =>
-          `${source}: ${object.kind} ${object.metadata.name} is left out: ${object.apiVersion} is not a built-in API`,
+          `${source}: ${object.kind} ${object.metadata.name} was skipped: ${object.apiVersion} is not a built-in API`,
       ),
     ],
     data,
@@ -118,7 +118,7 @@ export async function apply({ client }: World, target: Target, { source, object 
     if (object.metadata.name === undefined) await client.create(target, object, options);
     else await client.patch(target, name, 'apply', object, undefined, options);
   } catch (error) {
-    throw new WhatIfError(`${source}: ${object.kind} ${name} was refused: ${(error as Error).message}`);
+    throw new WhatIfError(`${source}: ${object.kind} ${name} was rejected: ${(error as Error).message}`);
   }
 }
 

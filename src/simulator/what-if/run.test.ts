@@ -123,7 +123,7 @@ describe('a drain', () => {
     const step = report.steps[1]!;
     expect(step.failed).toBe(true);
     expect(step.notes.join()).toMatch(
-      /default\/web-\d was not evicted, for PodDisruptionBudget web: .* needs 3 healthy/,
+      /default\/web-\d was not evicted because of PodDisruptionBudget web: .* needs 3 healthy/,
     );
     expect(why(report, 1)).toContain('it never allows an eviction');
     // Nobody waits ten minutes for what cannot change.
@@ -193,12 +193,12 @@ it('takes nodes, zones and sizes from the manifests', async () => {
 
 it.each([
   ['undo', 'undo: default/web has only one revision'],
-  ['roll db:2 set=db', 'there is no StatefulSet "db"; there is default/web.'],
-  ['drain node-9', 'there is no node "node-9"; there is node-1, node-2, node-3.'],
+  ['roll db:2 set=db', 'StatefulSet "db" not found. Available: default/web.'],
+  ['drain node-9', 'node "node-9" not found. Available: node-1, node-2, node-3.'],
   ['roll web:2 never-ready=3', 'roll: default/web has no ordinal 3; its ordinals are 0 to 2.'],
-  ['annotate Bad_/key=x', 'annotate Bad_/key=x: the API refused it: StatefulSet.apps "web" is invalid'],
-  ['lose-zone z', 'there is no node in a zone "z"; the zones are a, b, c.'],
-  ['delete-pod web-7', 'delete-pod: there is no pod "web-7" at this point.'],
+  ['annotate Bad_/key=x', 'annotate Bad_/key=x: rejected by the API server: StatefulSet.apps "web" is invalid'],
+  ['lose-zone z', 'no node is in zone "z". Available zones: a, b, c.'],
+  ['delete-pod web-7', 'delete-pod: pod "web-7" does not exist at this point.'],
 ])('says what is wrong with %s', async (words, message) => {
   await expect(play([set('web')], words)).rejects.toThrow(message);
 });
@@ -206,13 +206,13 @@ it.each([
 it('says which manifest is refused, and which is left out', async () => {
   const broken = { ...set('web'), spec: { ...set('web').spec, replicas: -1 } } as KubeObject;
   await expect(play([broken], 'start')).rejects.toThrow(
-    'test.yaml: StatefulSet web was refused: StatefulSet.apps "web"',
+    'test.yaml: StatefulSet web was rejected: StatefulSet.apps "web"',
   );
-  await expect(play([budget('web', {})], 'start')).rejects.toThrow('there is no StatefulSet in the manifests');
+  await expect(play([budget('web', {})], 'start')).rejects.toThrow('the manifests contain no StatefulSet');
   const monitor = { apiVersion: 'monitoring.coreos.com/v1', kind: 'ServiceMonitor', metadata: { name: 'web' } };
   const report = await play([set('web'), monitor as KubeObject], 'start');
   expect(report.notes).toEqual([
-    'test.yaml: ServiceMonitor web is left out: monitoring.coreos.com/v1 is not a built-in API',
+    'test.yaml: ServiceMonitor web was skipped: monitoring.coreos.com/v1 is not a built-in API',
   ]);
 });
 
@@ -228,8 +228,8 @@ describe('manifests as they lie about', () => {
     const report = await play([set('db', { claims: 'premium', podSpec })], 'start');
     expect(report).toMatchObject({ outcome: 'as wanted', neverQuorate: [] });
     expect(report.notes).toEqual([
-      'not among the manifests, and taken to be there: ConfigMap settings',
-      'StorageClass premium is not among the manifests: played as disks that belong to a zone and are made with the first pod',
+      'not in the manifests, and assumed to exist: ConfigMap settings',
+      'StorageClass premium is not in the manifests; it is simulated as zonal disks with WaitForFirstConsumer',
     ]);
   });
 

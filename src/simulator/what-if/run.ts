@@ -69,7 +69,7 @@ export async function whatIf(options: WhatIfOptions): Promise<Report> {
 
 /** What the API refuses is the user's to mend. */
 function refused(title: string, error: unknown): never {
-  if (error instanceof StatusError) throw new WhatIfError(`${title}: the API refused it: ${error.message}`);
+  if (error instanceof StatusError) throw new WhatIfError(`${title}: rejected by the API server: ${error.message}`);
   throw error;
 }
 
@@ -150,7 +150,7 @@ class WhatIf {
     if (this.#data === undefined) return;
     // What was told before time began to count is left out.
     this.#data.takeEvents(this.#originMs);
-    this.#data.onNews = () => {
+    this.#data.onEvent = () => {
       this.#changedMs = clock.monotonic();
     };
   }

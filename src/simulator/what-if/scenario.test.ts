@@ -47,20 +47,32 @@ describe('scenarios', () => {
     [
       'an unknown step',
       () => words('undo then rol web:2'),
-      '--scenario: step 2: unknown step "rol"; known are start, roll',
+      '--scenario: step 2: unknown step "rol"; valid steps are start, roll',
     ],
-    ['an unknown field', () => words('roll web:2 never=2'), 'step 1 roll: unknown field "never"; known are image, set'],
+    [
+      'an unknown field',
+      () => words('roll web:2 never=2'),
+      'step 1 roll: unknown field "never"; valid fields are image, set',
+    ],
     ['a missing value', () => words('drain'), '--scenario: step 1 drain: "node" is missing'],
-    ['two values', () => words('roll a b'), '--scenario: step 1: both "a" and "b" for image'],
-    ['no number', () => words('scale many'), 'scale: "replicas" wants a number, not "many"'],
-    ['no duration', () => words('wait long'), 'wait: "for" wants a duration such as 90s or 10m, not "long"'],
-    ['no choice', () => words('delete web cascade=all'), 'delete: "cascade" is one of background, foreground, orphan'],
-    ['no annotations', () => words('annotate web'), 'annotate: "annotations" wants key: value pairs'],
+    ['two values', () => words('roll a b'), '--scenario: step 1: image is given twice, as "a" and "b"'],
+    ['no number', () => words('scale many'), 'scale: "replicas" must be a number, not "many"'],
+    ['no duration', () => words('wait long'), 'wait: "for" must be a duration such as 90s or 10m, not "long"'],
+    [
+      'no choice',
+      () => words('delete web cascade=all'),
+      'delete: "cascade" must be one of background, foreground, orphan',
+    ],
+    ['no annotations', () => words('annotate web'), 'annotate: "annotations" must be key: value pairs'],
     ['a value for nothing', () => words('start web'), 'step 1: "start" takes no value, not "web"'],
-    ['a list for a value', () => yaml({ roll: { image: ['a'] } }), 's.yaml: step 1 roll: "image" wants one value'],
-    ['two steps in one', () => yaml({ undo: null, wait: '1m' }), 's.yaml: step 1: a step is one of start, roll'],
-    ['no steps', () => readScenario({ name: 'x' }, 's.yaml'), 's.yaml: a scenario has a list of "steps"'],
-    ['no scenario', () => readScenario(null, 's.yaml'), 's.yaml: a scenario has a list of "steps"'],
+    [
+      'a list for a value',
+      () => yaml({ roll: { image: ['a'] } }),
+      's.yaml: step 1 roll: "image" must be a single value',
+    ],
+    ['two steps in one', () => yaml({ undo: null, wait: '1m' }), 's.yaml: step 1: a step must be one of start, roll'],
+    ['no steps', () => readScenario({ name: 'x' }, 's.yaml'), 's.yaml: a scenario must have a list of "steps"'],
+    ['no scenario', () => readScenario(null, 's.yaml'), 's.yaml: a scenario must have a list of "steps"'],
   ];
   it.each(bad)('say what is wrong: %s', (_, read, message) => {
     expect(read).toThrow(message);
@@ -70,6 +82,6 @@ describe('scenarios', () => {
     const told = words('roll web:2 never-ready=2 set=web then wait 10m then lose-zone a nodes=deleted')?.map(
       describeStep,
     );
-    expect(told).toEqual(['roll web to web:2, ordinal 2 never gets ready with it', 'wait 10m', 'lose zone a for good']);
+    expect(told).toEqual(['roll web to web:2, ordinal 2 never becomes ready', 'wait 10m', 'lose zone a permanently']);
   });
 });

@@ -19,7 +19,7 @@ export type ScenarioStep =
   | DataStep
   /** Brings up what the manifests say; always the first, said or not. */
   | { readonly do: 'start' }
-  /** A new image; `neverReady`: the pod of this ordinal never gets ready with it, `crash`: it crashes. */
+  /** A new image; `neverReady`: the pod of this ordinal never becomes ready, `crash`: it crashes. */
   | {
       readonly do: 'roll';
       readonly set?: string;
@@ -74,7 +74,7 @@ class StepReader {
     this.#where = where;
     const plain = typeof value === 'string' || typeof value === 'number';
     if (!plain && (typeof value !== 'object' || value === null || Array.isArray(value)))
-      throw new ScenarioError(`${where}: wants ${bare === '' ? 'nothing' : `${bare}, or fields`}`);
+      throw new ScenarioError(`${where}: expected ${bare === '' ? 'no value' : `${bare}, or a mapping of fields`}`);
     if (plain && bare === '') throw new ScenarioError(`${where}: takes no value, not "${value}"`);
     this.#fields = plain ? { [bare]: value } : (value as Fields);
   }
@@ -89,7 +89,7 @@ class StepReader {
     this.#used.add(name);
     const value = this.#fields[name];
     if (typeof value === 'object')
-      throw new ScenarioError(`${this.#where}: "${name}" wants one value, not ${JSON.stringify(value)}`);
+      throw new ScenarioError(`${this.#where}: "${name}" must be a single value, not ${JSON.stringify(value)}`);
     return value === undefined ? undefined : String(value);
   }
 
@@ -103,7 +103,7 @@ class StepReader {
     const text = this.optionalText(name) ?? fallback;
     const known = choices.find((one) => one === text);
     if (known === undefined)
-      throw new ScenarioError(`${this.#where}: "${name}" is one of ${choices.join(', ')}, not ${text}`);
+      throw new ScenarioError(`${this.#where}: "${name}" must be one of ${choices.join(', ')}, not ${text}`);
     return known;
   }
 
@@ -111,7 +111,7 @@ class StepReader {
     const text = this.optionalText(name);
     if (text === undefined) return undefined;
     if (!/^\d+$/.test(text))
-      throw new ScenarioError(`${this.#where}: "${name}" wants a number, not ${JSON.stringify(text)}`);
+      throw new ScenarioError(`${this.#where}: "${name}" must be a number, not ${JSON.stringify(text)}`);
     return Number(text);
   }
 
@@ -121,7 +121,7 @@ class StepReader {
     const ms = text === undefined ? null : durationMs(text);
     if (ms === null || ms < 0)
       throw new ScenarioError(
-        `${this.#where}: "${name}" wants a duration such as 90s or 10m, not ${JSON.stringify(text)}`,
+        `${this.#where}: "${name}" must be a duration such as 90s or 10m, not ${JSON.stringify(text)}`,
       );
     return ms;
   }
@@ -130,7 +130,7 @@ class StepReader {
     this.#used.add(name);
     const value = this.#fields[name];
     if (typeof value !== 'object' || value === null || Object.keys(value).length === 0)
-      throw new ScenarioError(`${this.#where}: "${name}" wants key: value pairs (in words: key=value)`);
+      throw new ScenarioError(`${this.#where}: "${name}" must be key: value pairs (inline: key=value)`);
     return Object.fromEntries(Object.entries(value).map(([key, text]) => [key, String(text)]));
   }
 
@@ -138,7 +138,9 @@ class StepReader {
   done<T extends object>(step: T): T {
     const unknown = Object.keys(this.#fields).filter((name) => !this.#used.has(name));
     if (unknown.length > 0)
-      throw new ScenarioError(`${this.#where}: unknown field "${unknown[0]}"; known are ${[...this.#used].join(', ')}`);
+      throw new ScenarioError(
+        `${this.#where}: unknown field "${unknown[0]}"; valid fields are ${[...this.#used].join(', ')}`,
+      );
     return Object.fromEntries(Object.entries(step).filter(([, value]) => value !== undefined)) as T;
   }
 }
@@ -238,7 +240,7 @@ export const STEP_NAMES: readonly string[] = Object.keys(STEPS);
 function bareOf(name: string, where: string): string {
   const known = Object.hasOwn(STEPS, name) ? STEPS[name] : undefined;
   if (known === undefined)
-    throw new ScenarioError(`${where}: unknown step "${name}"; known are ${STEP_NAMES.join(', ')}`);
+    throw new ScenarioError(`${where}: unknown step "${name}"; valid steps are ${STEP_NAMES.join(', ')}`);
   return known[0];
 }
 
@@ -246,7 +248,7 @@ function readStep(value: unknown, where: string): ScenarioStep {
   const entries = typeof value === 'string' ? [[value, {}] as const] : Object.entries((value ?? {}) as Fields);
   const [entry] = entries;
   if (entry === undefined || entries.length !== 1)
-    throw new ScenarioError(`${where}: a step is one of ${STEP_NAMES.join(', ')}`);
+    throw new ScenarioError(`${where}: a step must be one of ${STEP_NAMES.join(', ')}`);
   const [name, fields] = entry;
   const reader = new StepReader(`${where} ${name}`, fields ?? {}, bareOf(name, where));
   return reader.done(STEPS[name]![1](reader));
@@ -267,7 +269,7 @@ function withoutStart(steps: readonly ScenarioStep[], source: string): readonly 
 export function readScenario(value: unknown, source: string): Scenario {
   const document = value as { name?: unknown; steps?: unknown } | null;
   if (typeof document !== 'object' || document === null || !Array.isArray(document.steps)) {
-    throw new ScenarioError(`${source}: a scenario has a list of "steps"`);
+    throw new ScenarioError(`${source}: a scenario must have a list of "steps"`);
   }
   const steps = document.steps.map((step, index) => readStep(step, `${source}: step ${index + 1}`));
   return { name: typeof document.name === 'string' ? document.name : source, steps: withoutStart(steps, source) };
@@ -284,7 +286,7 @@ function fieldsOfWords([name = '', ...rest]: readonly string[], where: string): 
     if (at < 0 && bare === '') throw new ScenarioError(`${where}: "${name}" takes no value, not "${word}"`);
     if (name === 'annotate' && at >= 0 && key !== 'set') annotations[key] = value;
     else if (fields[key] !== undefined)
-      throw new ScenarioError(`${where}: both "${fields[key]}" and "${value}" for ${key}`);
+      throw new ScenarioError(`${where}: ${key} is given twice, as "${fields[key]}" and "${value}"`);
     else fields[key] = value;
   }
   return name === 'annotate' ? { ...fields, annotations } : fields;
@@ -318,9 +320,9 @@ function describeDatabase({ set, failoverMs, replication }: Extract<DataStep, { 
 export function describeStep(step: ScenarioStep): string {
   switch (step.do) {
     case 'roll': {
-      const never = step.neverReady === undefined ? '' : `, ordinal ${step.neverReady} never gets ready with it`;
-      const crash = step.crash === undefined ? '' : `, ordinal ${step.crash} crashes with it`;
-      const format = step.format === undefined ? '' : `, which brings data format ${step.format}`;
+      const never = step.neverReady === undefined ? '' : `, ordinal ${step.neverReady} never becomes ready`;
+      const crash = step.crash === undefined ? '' : `, ordinal ${step.crash} crashes`;
+      const format = step.format === undefined ? '' : ` with data format ${step.format}`;
       return `roll${nameOfSet(step.set)} to ${step.image}${format}${never}${crash}`;
     }
     case 'leader':
@@ -329,7 +331,7 @@ export function describeStep(step: ScenarioStep): string {
     case 'catch-up':
       return `let ${step.pods.join(', ')} ${step.do.replace('-', ' ')}`;
     case 'let-go':
-      return `let ${step.name} go all the same`;
+      return `override the DataPolicy once for ${step.name}`;
     case 'database':
       return describeDatabase(step);
     case 'scale':
@@ -337,16 +339,16 @@ export function describeStep(step: ScenarioStep): string {
     case 'delete':
       return `delete${nameOfSet(step.set)}${step.cascade === 'background' ? '' : ` (cascade ${step.cascade})`}`;
     case 'delete-pod':
-      return `delete pod ${step.pod}${step.force ? ' by force' : ''}`;
+      return `delete pod ${step.pod}${step.force ? ' with --force' : ''}`;
     case 'drain':
     case 'uncordon':
       return `${step.do} ${step.node}`;
     case 'lose-node':
-      return `lose node ${step.node}${step.nodes === 'deleted' ? ' for good' : ''}`;
+      return `lose node ${step.node}${step.nodes === 'deleted' ? ' permanently' : ''}`;
     case 'restore-node':
       return `restore node ${step.node}`;
     case 'lose-zone':
-      return `lose zone ${step.zone}${step.nodes === 'deleted' ? ' for good' : ''}`;
+      return `lose zone ${step.zone}${step.nodes === 'deleted' ? ' permanently' : ''}`;
     case 'restore-zone':
       return `restore zone ${step.zone}`;
     case 'partition':

@@ -25,9 +25,9 @@ export function resolvePod(world: World, named: string, step: string): KubeObjec
   const [pod, other] = present(world, 'core/pods').filter(
     ({ metadata }) => metadata.name === name && (namespace === undefined || metadata.namespace === namespace),
   );
-  if (pod === undefined) throw new WhatIfError(`${step}: there is no pod "${named}" at this point.`);
+  if (pod === undefined) throw new WhatIfError(`${step}: pod "${named}" does not exist at this point.`);
   if (other !== undefined)
-    throw new WhatIfError(`${step}: pods of this name are in several namespaces; write NAMESPACE/${name}.`);
+    throw new WhatIfError(`${step}: several namespaces have a pod with this name. Use NAMESPACE/${name}.`);
   return pod;
 }
 
@@ -35,12 +35,12 @@ export function resolvePod(world: World, named: string, step: string): KubeObjec
 export function resolveSet(world: World, named: string | undefined): KubeObject {
   const sets = setsOf(world);
   const names = sets.map(setKey).join(', ');
-  if (sets.length === 0) throw new WhatIfError('there is no StatefulSet to do this to.');
+  if (sets.length === 0) throw new WhatIfError('this step needs a StatefulSet, and there is none.');
   const found = named === undefined ? sets : sets.filter((set) => setKey(set) === named || set.metadata.name === named);
   if (found.length === 1) return found[0]!;
   if (named === undefined || found.length > 1)
-    throw new WhatIfError(`several StatefulSets could be meant; say which with set=NAMESPACE/NAME: ${names}.`);
-  throw new WhatIfError(`there is no StatefulSet "${named}"; there is ${names}.`);
+    throw new WhatIfError(`several StatefulSets match. Select one with set=NAMESPACE/NAME: ${names}.`);
+  throw new WhatIfError(`StatefulSet "${named}" not found. Available: ${names}.`);
 }
 
 /** Pods whose controller is the set. */

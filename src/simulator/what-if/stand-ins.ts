@@ -77,12 +77,12 @@ export function standInsFor(objects: readonly KubeObject[]): {
   const plain = missing.filter(({ kind }) => kind !== 'StorageClass');
   if (plain.length > 0)
     notes.push(
-      `not among the manifests, and taken to be there: ${plain.map(({ kind, metadata }) => `${kind} ${metadata.name}`).join(', ')}`,
+      `not in the manifests, and assumed to exist: ${plain.map(({ kind, metadata }) => `${kind} ${metadata.name}`).join(', ')}`,
     );
   for (const { kind, metadata } of missing)
     if (kind === 'StorageClass')
       notes.push(
-        `StorageClass ${metadata.name} is not among the manifests: played as disks that belong to a zone and are made with the first pod`,
+        `StorageClass ${metadata.name} is not in the manifests; it is simulated as zonal disks with WaitForFirstConsumer`,
       );
   const hasDefault = objects.some(
     ({ kind, metadata }) =>
@@ -91,7 +91,7 @@ export function standInsFor(objects: readonly KubeObject[]): {
   );
   if (!hasDefault && claims.some(({ spec }) => spec?.storageClassName === undefined))
     notes.push(
-      'claims without a class are played as disks of one machine, which cannot follow a member to another; to play those of a cloud, add its default StorageClass to the manifests (provisioner ebs.csi.aws.com, say)',
+      'claims without a StorageClass are simulated as node-local disks, which cannot move with a pod. To simulate cloud disks, add the default StorageClass to the manifests (for example with provisioner ebs.csi.aws.com)',
     );
   return { objects: missing, notes };
 }

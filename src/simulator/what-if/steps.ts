@@ -37,7 +37,8 @@ export interface Done {
 
 export const DONE: Done = { notes: [], failed: false, budgets: [] };
 const FAILED: Done = { ...DONE, failed: true };
-/** Who is told to try again in a few seconds does, so often. */
+/** Refusals that a user would retry after a few seconds. */
+const TRANSIENT: readonly string[] = ['SwitchoverPending', 'ChangingTooFast'];
 const TRIES = 6;
 const AGAIN_MS = 5_000;
 const PROPAGATION = { background: 'Background', foreground: 'Foreground', orphan: 'Orphan' } as const;
@@ -115,7 +116,7 @@ async function patchSet({ world, data }: Scene, set: KubeObject, patch: object):
     await world.client.patch({ ...STATEFUL_SETS, namespace }, name, 'strategic', patch);
     return DONE;
   } catch (error) {
-    if (data?.refused(setKey(set), `change ${name}`, error as Error)) return FAILED;
+    if (data?.refused(setKey(set), 'update', name, error)) return FAILED;
     throw error;
   }
 }
@@ -136,7 +137,7 @@ async function roll(scene: Scene, step: Extract<ScenarioStep, { do: 'roll' }>): 
   const done = await patchSet(scene, set, {
     spec: { template: { spec: { containers: [{ name: container.name, image }] } } },
   });
-  return same ? { ...DONE, notes: [`${set.metadata.name} has image ${image} already: nothing to roll`] } : done;
+  return same ? { ...DONE, notes: [`${set.metadata.name} already has image ${image}; nothing to roll out`] } : done;
 }
 
 function requireMember(set: KubeObject, ordinal: number): void {
@@ -155,7 +156,7 @@ async function undo(scene: Scene, set: KubeObject): Promise<Done> {
     .sort((a, b) => Number(a.revision) - Number(b.revision));
   const last = own.at(-2);
   if (last === undefined) {
-    throw new WhatIfError(`undo: ${setKey(set)} has only one revision: there is nothing to go back to.`);
+    throw new WhatIfError(`undo: ${setKey(set)} has only one revision, so there is nothing to undo.`);
   }
   const { name = '', namespace = '' } = last.metadata;
   const { data } = await world.client.get<KubeObject & { data?: object }>({ ...CONTROLLER_REVISIONS, namespace }, name);
@@ -169,8 +170,9 @@ async function deletePod({ world, data }: Scene, step: Extract<ScenarioStep, { d
       await world.client.delete({ ...PODS, namespace }, name, step.force && { gracePeriodSeconds: 0 });
       return DONE;
     } catch (error) {
-      if (!data?.refused(`${namespace}/${setOfMember(name)}`, `delete ${name}`, error as Error)) throw error;
-      if (attempt === TRIES || !(error as Error).message.includes('try again')) return FAILED;
+      const reason = data?.refused(`${namespace}/${setOfMember(name)}`, 'delete', name, error);
+      if (reason === undefined) throw error;
+      if (attempt === TRIES || !TRANSIENT.includes(reason)) return FAILED;
       await sleep(world.clock, AGAIN_MS);
     }
   }
@@ -185,15 +187,15 @@ async function needLeader({ world, conduct }: Scene, set: KubeObject): Promise<D
 
 async function drained({ world, stopped, data }: Scene, node: string, timeoutMs: number): Promise<Done> {
   const { evicted, refused, left } = await drain(world, node, timeoutMs, stopped, (pod, error) =>
-    data?.refused(setOfMember(setKey(pod)), `evict ${pod.metadata.name}`, error),
+    data?.refused(setOfMember(setKey(pod)), 'evict', pod.metadata.name ?? '', error),
   );
   const notes = [
     evicted.length === 0 ? `nothing was evicted from ${node}` : `evicted: ${evicted.join(', ')}`,
     ...refused.map(
       ({ pod, budget, why }) =>
-        `${pod} was not evicted${budget === '' ? '' : `, for PodDisruptionBudget ${budget}`}: ${why}`,
+        `${pod} was not evicted${budget === '' ? '' : ` because of PodDisruptionBudget ${budget}`}: ${why}`,
     ),
-    ...left.map((pod) => `${pod} was evicted but has not left`),
+    ...left.map((pod) => `${pod} was evicted but is still terminating`),
   ];
   const named = refused.filter(({ budget }) => budget !== '').map(({ pod, budget }) => `${namespaceOf(pod)}/${budget}`);
   const budgets = [...new Set(named)].map((key): Subject => {
@@ -208,7 +210,7 @@ const namespaceOf = (pod: string): string => pod.slice(0, pod.indexOf('/'));
 function machine(world: World, name: string): Machine {
   const found = world.machines.get(name);
   if (found === undefined) {
-    throw new WhatIfError(`there is no node "${name}"; there is ${[...world.machines.keys()].join(', ')}.`);
+    throw new WhatIfError(`node "${name}" not found. Available: ${[...world.machines.keys()].join(', ')}.`);
   }
   return found;
 }
@@ -218,7 +220,7 @@ function inZone(world: World, zone: string): readonly Machine[] {
   const found = machines.filter((one) => one.zone === zone);
   if (found.length === 0) {
     const zones = [...new Set(machines.map((one) => one.zone))].filter((one) => one !== '');
-    throw new WhatIfError(`there is no node in a zone "${zone}"; the zones are ${zones.join(', ') || 'none'}.`);
+    throw new WhatIfError(`no node is in zone "${zone}". Available zones: ${zones.join(', ') || 'none'}.`);
   }
   return found;
 }

@@ -32,8 +32,8 @@ export class Operated {
   #in = (resource) => ({ ...resource, namespace: this.kube.namespace });
   status = async () => (await this.#client.get(this.#in(DATA_POLICIES), this.name)).status ?? {};
   message = async () => (await this.status()).message;
-  news = async (pattern = /./) =>
-    ((await this.status()).timeline ?? []).map(({ says }) => says).filter((says) => pattern.test(says));
+  timeline = async () => (await this.status()).timeline ?? [];
+  events = async () => (await this.timeline()).map(({ reason, subject }) => `${reason} ${subject}`);
   /** One fact of each member. */
   facts = async (fact) => ((await this.status()).members ?? []).map((member) => member[fact]);
   leader = async () => (await this.facts('role')).indexOf('leader');
@@ -46,9 +46,15 @@ export class Operated {
     this.kube.ok(['patch', 'datapolicy', this.name, '--type=merge', '-p', JSON.stringify({ spec })]);
   #writer = (path) => this.#client.get(this.#in(PODS), 'writer:8000', `proxy/${path}`);
 
-  /** `2` for an update or a member that leaves, `0>2` for a hand-over. */
+  /** `2` for an update or a removal, `0>2` for a switchover. */
   steps = async () =>
-    (await this.news(/is updated$|leaves$|hand over to \S+$/)).map((says) => says.match(/\d/g).join('>')).join(' ');
+    (await this.timeline())
+      .filter(({ reason }) => ['UpdatingMember', 'RemovingMember', 'SwitchoverRequested'].includes(reason))
+      .filter(({ override }) => override === undefined)
+      .map(({ params: { member, from, to } }) =>
+        [member, from, to].flatMap((name) => name?.split('-').at(-1) ?? []).join('>'),
+      )
+      .join(' ');
 
   /** An example as it is, with a policy that is in a hurry. */
   async applyExample() {
@@ -57,7 +63,7 @@ export class Operated {
   }
 
   async tellOf(task) {
-    if (task.result?.state === 'fail') console.log(await this.message(), await this.news(), await this.why());
+    if (task.result?.state === 'fail') console.log(await this.message(), await this.timeline(), await this.why());
   }
 
   async why() {
@@ -114,8 +120,8 @@ export class Operated {
       nodeName,
       `--pod-selector=app.kubernetes.io/name=${this.name}`,
     ]);
-    expect([code, stderr]).toEqual([0, expect.stringContaining('it leads, and is asked to hand over to')]);
+    expect([code, stderr]).toEqual([0, expect.stringContaining('it is the leader; a switchover to')]);
     await this.kube.ok(['uncordon', nodeName]);
-    await soon(async () => (await this.news()).at(-1)).toBe(`${leader.metadata.name} is back and well`);
+    await soon(async () => (await this.events()).at(-1)).toBe(`MemberRecovered ${leader.metadata.name}`);
   }
 }

@@ -1,30 +1,34 @@
 import { cause } from '../../base/cause.ts';
-import { ALL_THE_SAME } from '../../base/data-policy.ts';
+import { overrideOf, withoutOverrideHint } from '../../base/data-policy.ts';
 import { stoppedOperator } from '../../base/facts/operator.ts';
 import { policyOf } from '../../base/facts/policy.ts';
 import { fix, risk } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
 
 const RULE = {
-  text: 'A DataPolicy lets the next member be updated or removed when all others are well and have what their leader has, one member at a time.',
+  text: 'A DataPolicy updates or removes one member at a time, and only while all others are healthy and caught up with the leader.',
   source: 'docs/data-policies.md',
 };
 
-/** A rollout or scale-down whose next step a DataPolicy holds back, or has under way. */
+/** A rollout or scale-down that a DataPolicy is holding or carrying out. The finding has the reason from the policy's status. */
 export const heldByPolicy = cause({
   id: 'held-by-policy',
   kind: 'StatefulSet',
   applies(set, world) {
-    const { phase, message = '' } = policyOf(set, world)?.status ?? {};
+    const status = policyOf(set, world)?.status ?? {};
+    const { phase, subject } = status;
+    const override = overrideOf(status);
     if (phase === undefined || phase === 'Settled') return null;
     // The status of a stopped operator is stale: `no-operator` reports that instead.
     if (phase !== 'Paused' && stoppedOperator(world) !== undefined) return null;
-    const [says = '', command] = message.split(ALL_THE_SAME);
-    const text = says.replace(/\.$/, '');
-    if (phase !== 'Held') return { severity: phase === 'Paused' ? 'note' : 'waits', says: text, rule: RULE };
-    const ways =
-      command === undefined
-        ? []
-        : [fix('let it go once all the same', command, risk('what the reason says may come true'))];
-    return { severity: 'blocks', says: `its DataPolicy holds it: ${text}`, rule: RULE, ways };
+    const text = withoutOverrideHint(status);
+    const params = { ...status.params, phase, ...(subject === undefined ? {} : { subject }) };
+    const says = reason(status.reason ?? 'HeldByPolicy', params, (p) =>
+      p.phase === 'Held' ? `held by its DataPolicy: ${text}` : text,
+    );
+    if (phase !== 'Held') return { severity: phase === 'Paused' ? 'note' : 'waits', says, rule: RULE };
+    if (override === undefined) return { severity: 'blocks', says, rule: RULE };
+    const effect = risk('it skips this check, so writes may stop or be lost');
+    return { severity: 'blocks', says, rule: RULE, override, ways: [fix('override once', override, effect)] };
   },
 });

@@ -13,7 +13,7 @@ export const mayNotStop = cause({
     if (first === undefined) return null;
     return {
       severity: 'risk',
-      says: `${listed(needed.map(({ name }) => name))} may not stop now: ${first.says}`,
+      says: `${listed(needed.map(({ name }) => name))} may not stop now: ${first.why.message}`,
       rule: {
         text: data.votes
           ? 'Voters that do not answer do not count: with one less there is no majority, and nothing is written or elected.'

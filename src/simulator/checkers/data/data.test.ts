@@ -162,14 +162,16 @@ test('D7: a broken member may not be replaced', () => {
 });
 
 test('D8: a step is held, and nothing says how to go on', () => {
-  const held = (message: string): readonly string[] => {
+  const held = (more: object): readonly string[] => {
     const bench = benchOf('D8');
-    bench.change(POLICY_KEY, { status: { phase: 'Held', message } });
+    bench.change(POLICY_KEY, { status: { phase: 'Held', message: 'held', subject: 'database-1', ...more } });
     return bench.violations;
   };
-  const why = 'database-1 is next, but database-0 is not Ready.';
-  expect(held(`${why} To …: kubectl annotate datapolicy database perdure.dev/let-go=database-1`)).toEqual([]);
-  expect(held(why)).toEqual([`held without a way out: ${why}`]);
+  const override = 'kubectl annotate datapolicy database perdure.dev/let-go=database-1';
+  const reason = 'MemberNotReady';
+  expect(held({ reason, override })).toEqual([]);
+  for (const status of [{ reason }, { override }, { reason, override, subject: 'database-0' }])
+    expect(held(status)).toHaveLength(1);
 });
 
 test('D9: members stay out of date, or a policy leaves its partition', () => {

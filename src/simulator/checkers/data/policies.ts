@@ -65,11 +65,11 @@ export const D8: CheckerDefinition = {
     return {
       on(entry) {
         if (entry.kind !== 'write' || entry.event.key !== POLICY_KEY || entry.event.type === 'delete') return;
-        const { phase, message = '' } = entry.event.entry.value.status ?? {};
+        const { phase, message = '', reason, subject, override = '' } = entry.event.entry.value.status ?? {};
         if (phase !== 'Held') return;
         evaluated();
-        if (!/, but .+ kubectl .*annotate .*perdure\.dev\/let-go=/.test(message))
-          violated(`held without a way out: ${message}`);
+        const overrides = /^kubectl .*annotate /.test(override) && override.endsWith(` perdure.dev/let-go=${subject}`);
+        if (reason === undefined || !overrides) violated(`held without a reason or an override: ${message}`);
       },
     };
   },

@@ -2,6 +2,7 @@ import { sleep } from '../../../base/clock.ts';
 import type { Target } from '../../../client/client.ts';
 import type { Manifest } from '../../../client/manifests/index.ts';
 import { targetOf } from '../../../client/target-of.ts';
+import { OPERATOR_CRDS } from '../../../operations/crds/index.ts';
 import { DATA_PROFILES } from '../../../operations/databases/profile.ts';
 import { type DataProfile, profilesIn } from '../../../operations/members/index.ts';
 import { DATA_POLICIES, type DataPolicy } from '../../../operations/policy/index.ts';
@@ -11,17 +12,13 @@ import type { World } from '../../world/world.ts';
 import { fresh } from '../live/objects.ts';
 import { apply, ensureNamespace } from '../manifests.ts';
 
-/** A kind is served a moment after its definition is stored. */
+/** A kind is served a moment after its CRD is stored. */
 const SERVED_MS = 100;
 
-/** Serves both kinds and puts a stand-in in the place of every profile. Returns the originals, as the API has checked them. */
-export async function installProfiles(
-  world: World,
-  definitions: readonly Manifest[],
-  own: readonly Manifest[],
-): Promise<readonly DataProfile[]> {
+/** Installs the CRDs and replaces every profile with a simulated one. Returns the originals, as validated by the API server. */
+export async function installProfiles(world: World, own: readonly Manifest[]): Promise<readonly DataProfile[]> {
   const { client, clock } = world;
-  for (const definition of definitions) await apply(world, targetOf(definition.object)!, definition);
+  for (const object of OPERATOR_CRDS) await apply(world, targetOf(object)!, { source: 'built-in', object });
   await sleep(clock, SERVED_MS);
   for (const profile of own) await apply(world, DATA_PROFILES, profile);
   const all = await profilesIn(client);
@@ -37,7 +34,7 @@ export async function installProfiles(
   return profiles;
 }
 
-/** `livePods`: those of the cluster that the policy was read from; it then goes on where it was. */
+/** With `livePods`, the pods of the cluster that the policy was read from, the policy continues from its status. */
 export async function installPolicy(
   world: World,
   { source, object }: Manifest,

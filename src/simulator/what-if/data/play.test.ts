@@ -1,6 +1,4 @@
-import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { readObjects } from '../../../client/manifests/index.ts';
 import { STATEFUL_SETS } from '../../../client/resources.ts';
 import type { MemberTransport } from '../../../operations/members/index.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -20,10 +18,6 @@ import {
 import { printHtml } from '../print/index.ts';
 import { set } from '../testing.ts';
 import { DataPlay } from './play.ts';
-
-const read = (kind: string) =>
-  readObjects(readFileSync(new URL(`../../../../examples/${kind}/definition.yaml`, import.meta.url), 'utf8'), kind);
-const definitions = [...(await read('data-policy')), ...(await read('data-profile'))];
 
 const ours = (kind: string, name: string, spec: object): KubeObject => ({
   apiVersion: 'perdure.dev/v1alpha1',
@@ -58,10 +52,11 @@ const stageOf = (...objects: KubeObject[]): Stage =>
     { count: 3, zones: ['a', 'b', 'c'] },
   );
 const play = (stage: Stage, words: string, withoutPolicies = false): Promise<Report> =>
-  whatIf({ ...DEFAULTS, limitMs: 240_000, stage, scenario: scenarioOfWords(words)!, definitions, withoutPolicies });
+  whatIf({ ...DEFAULTS, limitMs: 240_000, stage, scenario: scenarioOfWords(words)!, withoutPolicies });
 const both = async (stage: Stage, words: string) => [await play(stage, words), await play(stage, words, true)] as const;
-const told = ({ steps }: Report, kind: string): string =>
-  steps.flatMap(({ events = [] }) => events.filter((event) => event.kind === kind).map(({ says }) => says)).join('\n');
+const eventsOf = ({ steps }: Report, kind: string) =>
+  steps.flatMap(({ events = [] }) => events.filter((event) => event.kind === kind));
+const reasonsOf = (report: Report, kind: string): string[] => eventsOf(report, kind).map(({ reason }) => reason);
 const leaders = ({ data }: Report): string[] => data![0]!.leaders.map(({ member }) => member);
 
 describe('with and without a policy', () => {
@@ -70,7 +65,14 @@ describe('with and without a policy', () => {
       stageOf(db('own:1'), own, policy),
       'leader db-2 then lag db-0,db-1 then scale 2 then catch-up db-0,db-1',
     );
-    expect(told(kept, 'held')).toMatch(/^held: db-2 is next to leave, but db-0 lacks the last \d+ positions$/);
+    expect(eventsOf(kept, 'held')).toMatchObject([
+      {
+        reason: 'MemberLagging',
+        subject: 'db-2',
+        params: { action: 'Remove', member: 'db-0', unit: 'positions' },
+        override: expect.stringContaining('let-go=db-2'),
+      },
+    ]);
     expect(leaders(kept)).toEqual(['db-0', 'db-2', 'db-0']);
     expect(kept).toMatchObject({ outcome: 'as wanted', data: [{ policy: true, lostWrites: 0, stoppedMs: 1000 }] });
     expect(plain.outcome).toBe('writes lost');
@@ -82,10 +84,14 @@ describe('with and without a policy', () => {
 
   it('undoes a rollout that changed the format', async () => {
     const [kept, plain] = await both(stageOf(db('postgres:16'), policy), 'roll postgres:17 format=<b> then undo');
-    expect(told(kept, 'refused')).toContain('have data of format <b>, and postgres:16 was seen with format 1 only');
+    expect(eventsOf(kept, 'refused')).toMatchObject([{ reason: 'ImageFormatMismatch', subject: 'db' }]);
     expect(kept.steps.at(-1)).toMatchObject({ failed: true, stuck: [] });
     expect(printHtml(kept)).not.toContain('<b>');
-    expect(told(plain, 'database')).toContain('db-2 crashes: postgres:16 cannot read data of format <b>');
+    expect(eventsOf(plain, 'database').find(({ reason }) => reason === 'FormatUnreadable')?.params).toEqual({
+      member: 'db-2',
+      image: 'postgres:16',
+      format: '<b>',
+    });
     expect(plain.outcome).toBe('stuck');
   });
 
@@ -94,20 +100,22 @@ describe('with and without a policy', () => {
     expect(kept).toMatchObject({ outcome: 'as wanted', data: [{ outages: [] }] });
     expect(plain).toMatchObject({
       outcome: 'stuck',
-      data: [{ outages: [{ why: 'only 2 of 5 voters can acknowledge' }] }],
+      data: [{ outages: [{ reason: 'NoWriteQuorum', params: { acknowledging: 2, voters: 5 } }] }],
     });
   });
 });
 
-it('refuses to evict the only copy until its user insists', async () => {
+it('refuses to evict the only copy until the user overrides it', async () => {
   const stage = stageOf(db('patroni:1'), policy);
   const node = (await play(stage, 'start')).members[0]!.intervals.at(-1)!.node;
   const report = await play(
     stage,
     `lag db-1,db-2 then drain ${node} timeout=20s then let-go db-0 then delete-pod db-0`,
   );
-  expect(told(report, 'refused')).toMatch(/^refused to evict db-0: it holds the only copy of the last \d+ bytes$/);
-  expect(told(report, 'stopped')).toContain('the others lack too much to take over');
+  expect(eventsOf(report, 'refused')).toMatchObject([
+    { reason: 'OnlyCopy', subject: 'db-0', params: { request: 'evict' } },
+  ]);
+  expect(reasonsOf(report, 'stopped')).toContain('FollowersTooFarBehind');
   expect(report.data![0]!.strandedWrites).toBeGreaterThan(0);
 });
 
@@ -126,22 +134,28 @@ it('loses no acknowledged write with a leader where writes wait for others', asy
   }
 });
 
+it('retries a deletion while the leader switches over', async () => {
+  const report = await play(stageOf(db('own:1'), own, policy), 'delete-pod db-0');
+  expect(reasonsOf(report, 'refused')).toEqual(['SwitchoverPending']);
+  expect(report).toMatchObject({ outcome: 'as wanted', data: [{ lostWrites: 0 }] });
+});
+
 it('loses all when a leader without a volume comes back empty', async () => {
   const { data } = await play(stageOf(set('db')), 'database then delete-pod db-0');
   const { fromMs, toMs } = data![0]!.leaders[0]!;
   expect(data![0]!.lostWrites).toBeCloseTo((toMs - fromMs) / 10, -1);
 });
 
-it('says nothing of data unasked', async () => {
+it('reports no database unless the scenario or a policy needs one', async () => {
   expect(JSON.stringify(await play(stageOf(db('etcd:3')), 'start'))).not.toMatch(/"(data|events|unwritable)":/);
 });
 
 it.each([
-  ['let-go db-9', [db('etcd:3'), policy], 'let-go: there is no pod'],
-  ['lag db-0', [db('etcd:3')], 'lag: db-0 leads at this point'],
-  ['lag db-1 then leader db-1', [db('etcd:3')], 'leader: db-1 cannot lead'],
+  ['let-go db-9', [db('etcd:3'), policy], 'let-go: pod "db-9" does not exist'],
+  ['lag db-0', [db('etcd:3')], 'lag: db-0 is the leader at this point'],
+  ['lag db-1 then leader db-1', [db('etcd:3')], 'leader: db-1 cannot become the leader'],
   ['leader db-1', [db('cassandra:5')], 'Cassandra has no single leader'],
-  ['start', [db('etcd:3'), ours('DataPolicy', 'db', { observeSeconds: 0 })], 'test.yaml: DataPolicy db was refused'],
+  ['start', [db('etcd:3'), ours('DataPolicy', 'db', { observeSeconds: 0 })], 'test.yaml: DataPolicy db was rejected'],
 ])('refuses %s', async (words, objects, says) => {
   await expect(play(stageOf(...objects), words)).rejects.toThrow(says);
 });
@@ -149,7 +163,7 @@ it.each([
 it('begins a live cluster with the leader that its members name, else its policy', async () => {
   const scenario = scenarioOfWords('roll own:2')!;
   const stage = stageOf(db('own:1'), own, ours('DataPolicy', 'db', { labelRoles: true }));
-  const data = new DataPlay({ stage, scenario, definitions });
+  const data = new DataPlay({ stage, scenario });
   const options = { seed: 1, nodes: stage.nodes, controllerManagers: 1, everyKind: true, members: data.databaseOf };
   const world = await World.start(options, (unstarted) => data.prepare(unstarted, new Conduct(DEFAULTS)));
   const { clock } = world;
@@ -173,7 +187,7 @@ it('begins a live cluster with the leader that its members name, else its policy
 
   const [kept, plain] = await both(await found(silent), 'roll own:2');
   expect([kept.outcome, ...leaders(kept)]).toEqual(['as wanted', 'db-2', 'db-0', 'db-2']);
-  expect(plain.data).toMatchObject([{ outages: [{ why: 'db-2, the leader, is away' }] }]);
+  expect(plain.data).toMatchObject([{ outages: [{ reason: 'LeaderDown', params: { leader: 'db-2' } }] }]);
 
   expect(leaders(await play(await found(silent, shrinking), 'wait 1m'))).toEqual(['db-2', 'db-0']);
 
@@ -183,5 +197,5 @@ it('begins a live cluster with the leader that its members name, else its policy
   );
   const behind = await play(answering, 'roll own:2');
   expect(leaders(behind)).toEqual(['db-1']);
-  expect(told(behind, 'held')).toContain('db-0 lacks');
+  expect(eventsOf(behind, 'held')[0]).toMatchObject({ reason: 'MemberLagging', params: { member: 'db-0' } });
 });

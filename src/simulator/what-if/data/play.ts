@@ -1,9 +1,16 @@
-import type { Manifest } from '../../../client/manifests/index.ts';
+import { deepEqual } from '../../../base/json.ts';
 import { STATEFUL_SETS } from '../../../client/resources.ts';
-import { ALL_THE_SAME, DATA_POLICIES, type DataPolicy, policySpec } from '../../../operations/base/data-policy.ts';
+import {
+  DATA_POLICIES,
+  type DataPolicy,
+  policySpec,
+  type StoredReason,
+  withoutOverrideHint,
+} from '../../../operations/base/data-policy.ts';
 import type { StatefulSet } from '../../../operations/base/observed.ts';
+import type { Reason } from '../../../operations/base/reason.ts';
 import { type DataProfile, profileFor } from '../../../operations/members/index.ts';
-import { HELD } from '../../../operations/policy/decision.ts';
+import { refusalReason } from '../../../operations/policy/index.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { DatabaseOfPod } from '../../database/in-world.ts';
 import type { JournalEntry } from '../../observe/journal.ts';
@@ -12,6 +19,7 @@ import type { Conduct } from '../conduct.ts';
 import type { Scenario } from '../scenario.ts';
 import { POLICIES, setKey, setOfMember, setsOf } from '../sets.ts';
 import type { Stage } from '../stage.ts';
+import { type Request, requestRefused } from './events.ts';
 import { installPolicy, installProfiles } from './install.ts';
 import { PlayedSet } from './played-set.ts';
 import type { DataEvent, DataReport } from './report.ts';
@@ -20,24 +28,22 @@ import { speaksOfData } from './steps.ts';
 export interface DataOptions {
   readonly stage: Stage;
   readonly scenario: Scenario;
-  /** The CustomResourceDefinitions of DataPolicy and DataProfile; needed where data are played. */
-  readonly definitions?: readonly Manifest[];
-  /** Plays the members of sets that have a policy, and leaves the policy out. */
+  /** Simulates the databases of sets that have a policy, but without the policy. */
   readonly withoutPolicies?: boolean;
 }
 
 export const playsData = ({ stage, scenario }: DataOptions): boolean =>
   stage.data.policies.length > 0 || speaksOfData(scenario);
 
-/** Numbers in reasons grow while the reason stays; those in names do not. */
-const gistOf = (text: string): string => text.replace(/ \d+/g, '');
-const reasonIn = (message: string): string => message.split(`.${ALL_THE_SAME}`)[0]!;
+/** Identifies a reason apart from its figures: a lag keeps growing while the reason stays the same. */
+const gistOf = ({ reason, subject, params }: StoredReason): string =>
+  JSON.stringify([reason, subject, params], (_, value) => (typeof value === 'number' ? 0 : value));
 
-/** The data of a what-if: a database for each set that has a policy or that the scenario speaks of, and all that is told of them. */
+/** Simulates a database for each StatefulSet that has a policy or that the scenario names in a data step, and collects the events. */
 export class DataPlay {
   readonly sets = new Map<string, PlayedSet>();
-  /** Called whenever something is told: the world is not at rest. */
-  onNews: () => void = () => {};
+  /** Called for each event, which shows that the cluster has not settled. */
+  onEvent: () => void = () => {};
   readonly #o: DataOptions;
   readonly #withPolicy: ReadonlySet<string>;
   #world!: World;
@@ -58,17 +64,17 @@ export class DataPlay {
 
   /** Prepares the stage, with profiles before it and policies after it. */
   async prepare(world: World, conduct: Conduct): Promise<void> {
-    const { stage, definitions = [] } = this.#o;
+    const { stage } = this.#o;
     this.#world = world;
     this.#conduct = conduct;
-    this.#profiles = await installProfiles(world, definitions, stage.data.profiles);
+    this.#profiles = await installProfiles(world, stage.data.profiles);
     world.journal.on((entry) => this.#on(entry));
     await stage.prepare(world, conduct);
     for (const policy of stage.data.policies) await installPolicy(world, policy, stage.data.live?.pods);
     if (stage.data.live !== undefined) await this.release();
   }
 
-  /** Where policies are left out, takes them away with their partitions. New sets start with them, so that pods are placed alike in both runs. */
+  /** For `withoutPolicies`: deletes the policies and their partitions. New sets start with them, so that both runs place pods alike. */
   async release(): Promise<void> {
     if (!this.#o.withoutPolicies) return;
     for (const key of this.#withPolicy) {
@@ -99,50 +105,59 @@ export class DataPlay {
     if (!(this.#withPolicy.has(key) && profile !== undefined) && !speaksOfData(this.#o.scenario, object)) return;
     const { live } = this.#o.stage.data;
     const found = live && (live.found.get(key) ?? {});
-    const tell = (kind: DataEvent['kind'], says: string): void => this.#tell(key, kind, says);
-    this.sets.set(key, new PlayedSet({ set, profile, found, world: this.#world, conduct: this.#conduct, tell }));
+    const record = (
+      kind: DataEvent['kind'],
+      { message: says, ...data }: Reason,
+      subject = object.metadata.name ?? '',
+    ): void => this.#record({ set: key, kind, ...data, subject, says });
+    this.sets.set(key, new PlayedSet({ set, profile, found, world: this.#world, conduct: this.#conduct, record }));
   }
 
   #policyWritten(policy: DataPolicy, before: DataPolicy | undefined): void {
-    const { timeline = [], phase, message = '' } = policy.status ?? {};
+    const { status = {} } = policy;
     const old = before?.status ?? {};
-    const told = new Set(old.timeline?.map(({ time, says }) => time + says));
-    for (const { time, says } of timeline)
-      if (!told.has(time + says) && !says.startsWith(HELD)) this.#tell(setKey(policy), 'policy', says);
-    // Its timeline has the first reason of a hold only.
-    if (phase === 'Held' && gistOf(message) !== gistOf(old.message ?? ''))
-      this.#tell(setKey(policy), 'held', HELD + reasonIn(message));
+    const add = (kind: DataEvent['kind'], stored: StoredReason, says: string): void => {
+      const { reason = '', subject = policy.metadata.name ?? '', params = {}, override } = stored;
+      this.#record({ set: setKey(policy), kind, reason, subject, params, ...(override && { override }), says });
+    };
+    for (const entry of status.timeline ?? [])
+      if (entry.override === undefined && !old.timeline?.some((each) => deepEqual(each, entry)))
+        add('policy', entry, entry.says);
+    // The timeline has only the first reason of a hold.
+    if (status.phase === 'Held' && (old.phase !== 'Held' || gistOf(status) !== gistOf(old)))
+      add('held', status, withoutOverrideHint(status));
   }
 
-  #tell(set: string, kind: DataEvent['kind'], says: string): void {
-    this.#events.push({ atMs: this.#world.clock.monotonic(), set, kind, says });
-    this.onNews();
+  #record(event: Omit<DataEvent, 'atMs'>): void {
+    this.#events.push({ atMs: this.#world.clock.monotonic(), ...event });
+    this.onEvent();
   }
 
-  /** Tells an answer of the API, once a step, if it is a refusal by the guard; false for any other. */
-  refused(set: string, what: string, { message }: Error): boolean {
-    if (!message.includes(ALL_THE_SAME)) return false;
-    const says = `refused to ${what}: ${reasonIn(message).replace(/^.*?: /, '')}`;
-    if (!this.#events.some((event) => event.set === set && gistOf(event.says) === gistOf(says)))
-      this.#tell(set, 'refused', says);
-    return true;
+  /** Records a DataPolicy's refusal, once per step and reason, and returns its code. Undefined for any other error. */
+  refused(set: string, request: Request, subject: string, error: unknown): string | undefined {
+    const why = refusalReason(error);
+    if (why === undefined) return undefined;
+    const { message: says, ...data } = requestRefused(request, subject, why);
+    const event = { set, kind: 'refused', ...data, subject, says } as const;
+    if (!this.#events.some((each) => each.set === set && gistOf(each) === gistOf(event))) this.#record(event);
+    return why.reason;
   }
 
-  /** What was told since the last call. */
+  /** The events since the last call. */
   takeEvents(originMs: number): readonly DataEvent[] {
     const events = this.#events.map((event) => ({ ...event, atMs: Math.round(event.atMs - originMs) }));
     this.#events = [];
     return events;
   }
 
-  /** Sets that are to run and take no writes. */
+  /** Sets that should be running but accept no writes. */
   unwritable(): readonly string[] {
     return [...this.sets]
       .filter(([, set]) => set.replicas > 0 && set.database.whyNoWrites() !== null)
       .map(([key]) => key);
   }
 
-  /** How long policies and databases may be silent before they go on. */
+  /** The longest that a policy or database may wait between two visible actions. */
   slownessMs(): number {
     const policies = this.#o.stage.data.policies.map(({ object }) => policySpec(object));
     const elections = [...this.sets.values()].map(({ database }) => database.nature.electAfterMs);
@@ -153,14 +168,14 @@ export class DataPlay {
     );
   }
 
-  /** Policies that had nothing to operate. */
+  /** Warns of policies that had no effect. */
   notes(): readonly string[] {
     return [...this.#withPolicy]
       .filter((key) => !this.sets.has(key))
       .map((key) =>
         this.#world.history.versions(`apps/statefulsets/${key}`).length === 0
-          ? `DataPolicy ${key} does nothing: there is no StatefulSet of that name`
-          : `no DataProfile fits ${key}: its writes are not played`,
+          ? `DataPolicy ${key} has no effect: no StatefulSet has that name`
+          : `no DataProfile matches ${key}, so its writes are not simulated`,
       );
   }
 

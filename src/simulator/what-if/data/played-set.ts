@@ -1,6 +1,7 @@
 import { isReady } from '../../../api/shared/pod-state.ts';
 import { outlivesPod } from '../../../operations/base/facts/lasting.ts';
 import type { StatefulSet } from '../../../operations/base/observed.ts';
+import type { Reason } from '../../../operations/base/reason.ts';
 import { containerFor, type DataProfile } from '../../../operations/members/index.ts';
 import type { PolicyStatus } from '../../../operations/policy/index.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -10,9 +11,10 @@ import type { ContainerFact, JournalEntry } from '../../observe/journal.ts';
 import type { World } from '../../world/world.ts';
 import { type Conduct, CRASHING, NEVER_READY, REVISION } from '../conduct.ts';
 import { assumedText, assumptionsFor } from './assumptions.ts';
+import { databaseEvent, writesStopped } from './events.ts';
 import { Formats } from './formats.ts';
 import type { DataEvent, DataReport } from './report.ts';
-import { WriteLine } from './writes.ts';
+import { WriteHistory } from './writes.ts';
 
 interface PlayedSetOptions {
   readonly set: StatefulSet;
@@ -21,7 +23,8 @@ interface PlayedSetOptions {
   readonly found: PolicyStatus | undefined;
   readonly world: World;
   readonly conduct: Conduct;
-  tell(kind: DataEvent['kind'], says: string): void;
+  /** `subject` defaults to the StatefulSet. */
+  record(kind: DataEvent['kind'], why: Reason, subject?: string): void;
 }
 
 interface Process extends ContainerFact {
@@ -30,32 +33,32 @@ interface Process extends ContainerFact {
 }
 
 /**
- * Ties a simulated database to the pods of a user's set. A member takes part from when its pod is Ready until its container ends or
- * its machine is cut off, and has its data for as long as its claim, or without one its pod.
+ * Ties a simulated database to the pods of a user's StatefulSet. A member participates from when its pod is Ready until its container
+ * exits or its node is cut off. Its data lasts as long as its claim or, without one, its pod.
  */
 export class PlayedSet {
   readonly database: Database;
   readonly formats: Formats;
-  /** Name of the container that keeps the data. */
+  /** Name of the container that runs the database. */
   readonly container: string;
   readonly #o: PlayedSetOptions;
   readonly #namespace: string;
   readonly #processes = new Map<string, Process>();
-  readonly #writes = new WriteLine();
+  readonly #writes = new WriteHistory();
   #lost = 0;
 
   constructor(options: PlayedSetOptions) {
     this.#o = options;
     const { set, profile, found, world } = options;
     const { name = '', namespace = '' } = set.metadata;
-    const said = found?.members ?? [];
+    const reported = found?.members ?? [];
     this.#namespace = namespace;
     this.container = containerFor(set, profile)?.name ?? '';
     this.formats = new Formats(
-      said.flatMap(({ format }) => format ?? []),
+      reported.flatMap(({ format }) => format ?? []),
       found?.formats ?? [],
     );
-    const { nature, ...traits } = assumptionsFor(set, profile, said);
+    const { nature, ...traits } = assumptionsFor(set, profile, reported);
     const dialect = standInDialect({ profile, ...traits, formatName: this.formats.nameOf });
     this.database = new Database(
       name,
@@ -65,8 +68,8 @@ export class PlayedSet {
         versionOf: (member) => this.formats.readBy(this.#processes.get(member)?.image ?? ''),
         isKnown: (member, uid) => this.#pod(member)?.metadata.uid === uid,
         replicas: () => this.replicas,
-        tell: (what, detail) => this.#heard(what, detail),
-        judged: (database) => this.#judged(database),
+        tell: (what, detail) => this.#onDatabaseEvent(what, detail),
+        judged: (database) => this.#trackWrites(database),
       },
       nature,
     );
@@ -81,16 +84,16 @@ export class PlayedSet {
   #begin(): void {
     const { set, profile, found } = this.#o;
     const nameAt = (index: number): string => `${set.metadata.name}-${(set.spec.ordinals?.start ?? 0) + index}`;
-    const said = found?.members ?? [];
+    const reported = found?.members ?? [];
     const lags = new Map(
       Array.from({ length: found === undefined ? 0 : this.replicas }, (_, index) => [nameAt(index), 0]),
     );
-    for (const { name, lagReceived = 0 } of said) lags.set(name, Math.ceil(lagReceived / unitsPerWrite(profile)));
+    for (const { name, lagReceived = 0 } of reported) lags.set(name, Math.ceil(lagReceived / unitsPerWrite(profile)));
     this.database.begin({
       leader: found?.leader?.member ?? nameAt(0),
       term: found?.leader?.term ?? 1,
       format: this.formats.found,
-      voters: Math.max(0, ...said.map(({ voters = 0 }) => voters)),
+      voters: Math.max(0, ...reported.map(({ voters = 0 }) => voters)),
       lags,
     });
   }
@@ -124,10 +127,8 @@ export class PlayedSet {
       this.#processes.set(fact.pod, { ...fact, image, wasReady: false });
       this.refresh();
     } else if (fact.attempt === 0) {
-      this.#o.tell(
-        'database',
-        `${fact.pod} crashes: ${image} cannot read data of format ${this.formats.nameOf(format)}`,
-      );
+      const params = { member: fact.pod, image, format: this.formats.nameOf(format) };
+      this.#o.record('database', databaseEvent.FormatUnreadable(params), fact.pod);
       this.#o.conduct.misbehave({
         set: `${this.#namespace}/${this.database.set}`,
         ordinal: Number(fact.pod.split('-').at(-1)),
@@ -162,7 +163,7 @@ export class PlayedSet {
     }
   }
 
-  /** Looks again who takes part. */
+  /** Re-evaluates which members participate. */
   refresh(): void {
     const { database } = this;
     for (const [member, process] of this.#processes) {
@@ -178,25 +179,22 @@ export class PlayedSet {
     }
   }
 
-  #heard(what: string, detail: string): void {
-    const { tell } = this.#o;
-    if (what === 'leads') tell('database', `${this.database.leader} leads`);
-    if (what === 'converted') tell('database', `the data are now of format ${this.formats.nameOf(Number(detail))}`);
+  #onDatabaseEvent(what: string, detail: string): void {
+    const { record } = this.#o;
+    const { leader } = this.database;
+    if (what === 'leads' && leader !== null) record('database', databaseEvent.LeaderChanged({ leader }), leader);
+    if (what === 'converted')
+      record('database', databaseEvent.FormatUpgraded({ format: this.formats.nameOf(Number(detail)) }));
   }
 
-  #judged(database: Database): void {
-    const { world, tell } = this.#o;
-    if (database.lost > this.#lost) tell('lost', `${database.lost - this.#lost} acknowledged writes are lost`);
+  #trackWrites(database: Database): void {
+    const { world, record } = this.#o;
+    if (database.lost > this.#lost) record('lost', databaseEvent.WritesLost({ count: database.lost - this.#lost }));
     this.#lost = database.lost;
     const why = database.whyNoWrites();
-    const news = this.#writes.add({
-      fromMs: world.clock.monotonic(),
-      member: why === null ? database.leader : null,
-      why: why ?? '',
-    });
-    if (news === 'stopped') tell('stopped', `writes stop: ${why}`);
-    if (news === 'stay stopped') tell('stopped', `writes stay stopped: ${why}`);
-    if (news === 'resumed') tell('database', 'writes go on');
+    const transition = this.#writes.add({ fromMs: world.clock.monotonic(), writer: why ?? database.leader ?? '' });
+    if (transition === 'resumed') record('database', databaseEvent.WritesResumed({}));
+    else if (transition !== null && why !== null) record('stopped', writesStopped(why, transition === 'stopped'));
   }
 
   report(originMs: number): Omit<DataReport, 'set' | 'policy'> {

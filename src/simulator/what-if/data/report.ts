@@ -1,9 +1,18 @@
-/** Something that a policy, its guard or a database did. Times are virtual milliseconds since the beginning. */
+import type { Params } from '../../../operations/base/reason.ts';
+
+/** Something that a DataPolicy or a database did. Times are virtual milliseconds since the start. */
 export interface DataEvent {
   readonly atMs: number;
   /** `namespace/name`. */
   readonly set: string;
   readonly kind: 'policy' | 'held' | 'refused' | 'database' | 'stopped' | 'lost';
+  /** CamelCase, and stable across releases. */
+  readonly reason: string;
+  /** The name of the pod or StatefulSet that it is about. */
+  readonly subject: string;
+  readonly params: Params;
+  /** The command that overrides a hold once. */
+  readonly override?: string;
   readonly says: string;
 }
 
@@ -12,20 +21,20 @@ export interface Span {
   readonly toMs: number;
 }
 
-/** What came of the writes to one set. */
+/** What happened to the writes to one StatefulSet. */
 export interface DataReport {
   readonly set: string;
-  /** Whether a DataPolicy operated it. */
+  /** Whether a DataPolicy managed it. */
   readonly policy: boolean;
-  /** How its database was taken to behave. */
+  /** How its database was assumed to behave. */
   readonly assumed: string;
-  /** Who took writes when. */
+  /** Which member accepted writes when. */
   readonly leaders: readonly (Span & { readonly member: string })[];
-  /** When nobody did, with the last reason. The first start of a new set is none. */
-  readonly outages: readonly (Span & { readonly why: string })[];
+  /** When none did, with the last reason. The first start of a new set is not an outage. */
+  readonly outages: readonly (Span & { readonly why: string; readonly reason: string; readonly params: Params })[];
   readonly stoppedMs: number;
-  /** Acknowledged writes that are gone for good. */
+  /** Acknowledged writes that are lost for good. */
   readonly lostWrites: number;
-  /** Acknowledged writes that, at the end, only members have that do not run. */
+  /** Acknowledged writes that, at the end, exist only on members that are not running. */
   readonly strandedWrites: number;
 }

@@ -27,7 +27,7 @@ function databaseFor(sets: Played, set: KubeObject, step: string) {
   const { database } = sets.get(setKey(set))!;
   const known = databaseOf(set as unknown as StatefulSet)?.database;
   if (known?.hasLeader === false && database.dialect.image === '')
-    throw new WhatIfError(`${step}: ${known.name} has no single leader and log; its data cannot be played.`);
+    throw new WhatIfError(`${step}: ${known.name} has no single leader and log; its data cannot be simulated.`);
   return database;
 }
 
@@ -37,7 +37,9 @@ export async function performOnData(world: World, sets: Played, step: DataStep):
   if (step.do === 'database') {
     const database = databaseFor(sets, resolveSet(world, step.set), step.do);
     if (step.replication !== undefined && database.dialect.votes)
-      throw new WhatIfError(`database: the members of ${database.set} vote, so a write always waits for a majority.`);
+      throw new WhatIfError(
+        `database: the members of ${database.set} use a quorum, so replication is always synchronous.`,
+      );
     database.nature = {
       ...database.nature,
       ...(step.failoverMs !== undefined && failingOverAfter(step.failoverMs)),
@@ -49,12 +51,12 @@ export async function performOnData(world: World, sets: Played, step: DataStep):
     const { name = '', namespace } = resolvePod(world, named, step.do).metadata;
     const database = databaseFor(sets, resolveSet(world, `${namespace}/${setOfMember(name)}`), step.do);
     if (step.do === 'lag' && name === database.leader)
-      throw new WhatIfError(`lag: ${name} leads at this point; only followers lag.`);
+      throw new WhatIfError(`lag: ${name} is the leader at this point, and only followers can lag.`);
     if (step.do === 'lag') database.lag(name, NEVER);
     else if (step.do === 'catch-up') database.catchUp(name);
     else if (!database.promote(name))
       throw new WhatIfError(
-        `leader: ${name} cannot lead at this point: it is not Ready, is cut off, or would not get a majority.`,
+        `leader: ${name} cannot become the leader at this point: it is not Ready, is partitioned, or would not get a quorum.`,
       );
   }
   return [];
@@ -64,7 +66,7 @@ export async function performOnData(world: World, sets: Played, step: DataStep):
 async function letGo(world: World, named: string): Promise<readonly string[]> {
   const isSet = setsOf(world).some((set) => [set.metadata.name, setKey(set)].includes(named));
   const set = resolveSet(world, isSet ? named : setOfMember(named));
-  if (!hasPolicy(world, set)) return [`${setKey(set)} has no DataPolicy: nothing holds it`];
+  if (!hasPolicy(world, set)) return [`${setKey(set)} has no DataPolicy, so there is nothing to override`];
   const { namespace = '', name = '' } = set.metadata;
   if (!isSet) resolvePod(world, named, 'let-go');
   const annotations = { [OVERRIDE_ANNOTATION]: named.split('/').at(-1) };

@@ -1,43 +1,50 @@
-import type { DataReport, Span } from './report.ts';
+import { deepEqual } from '../../../base/json.ts';
+import type { Reason } from '../../../operations/base/reason.ts';
+import type { DataReport } from './report.ts';
 
 interface Change {
   readonly fromMs: number;
-  /** Who takes writes; null: nobody, for this reason. */
-  readonly member: string | null;
-  readonly why: string;
+  /** The member that accepts writes, or why none does. */
+  readonly writer: string | Reason;
 }
 
-/** Who took the writes of a set from one moment to the next. */
-export class WriteLine {
+const isOutage = (writer: Change['writer']): writer is Reason => typeof writer !== 'string';
+
+/** Which member of a StatefulSet accepted writes, over time. */
+export class WriteHistory {
   readonly #changes: Change[] = [];
 
-  /** What there is to tell of it; null when it is no news. */
-  add(change: Change): 'stopped' | 'stay stopped' | 'resumed' | null {
+  /** Returns the transition to report, if any. */
+  add(change: Change): 'stopped' | 'reason-changed' | 'resumed' | null {
+    const { writer } = change;
     const last = this.#changes.at(-1);
-    if (last?.member === change.member) {
-      if (last.why === change.why) return null;
-      this.#changes.splice(-1, 1, { ...last, why: change.why });
-      return this.#changes.length > 1 ? 'stay stopped' : null;
+    if (last !== undefined && deepEqual(last.writer, writer)) return null;
+    const wasOutage = last !== undefined && isOutage(last.writer);
+    if (wasOutage && isOutage(writer)) {
+      this.#changes.splice(-1, 1, { ...last, writer });
+      return this.#changes.length > 1 ? 'reason-changed' : null;
     }
     this.#changes.push(change);
-    if (change.member === null) return last === undefined ? null : 'stopped';
-    return last?.member === null && this.#changes.length > 2 ? 'resumed' : null;
+    if (isOutage(writer)) return last === undefined ? null : 'stopped';
+    return wasOutage && this.#changes.length > 2 ? 'resumed' : null;
   }
 
-  /** Times count from the origin. `isNew`: the wait for its first leader is no outage, if one came. */
+  /** Times count from the origin. For a new set, the wait for its first leader is not an outage, provided that one came. */
   spans(originMs: number, untilMs: number, isNew: boolean): Pick<DataReport, 'leaders' | 'outages' | 'stoppedMs'> {
     const since = (atMs: number): number => Math.round(Math.max(0, atMs - originMs));
-    const spans: (Change & Span)[] = this.#changes
-      .map((change, index, all) => ({
-        ...change,
-        fromMs: since(change.fromMs),
+    const spans = this.#changes
+      .map(({ writer, fromMs }, index, all) => ({
+        writer,
+        fromMs: since(fromMs),
         toMs: since(all[index + 1]?.fromMs ?? untilMs),
       }))
       .slice(isNew && this.#changes.length > 1 ? 1 : 0)
       .filter(({ fromMs, toMs }) => toMs > fromMs);
-    const outages = spans.flatMap(({ member, fromMs, toMs, why }) => (member === null ? [{ fromMs, toMs, why }] : []));
+    const outages = spans.flatMap(({ writer, ...span }) =>
+      isOutage(writer) ? [{ ...span, why: writer.message, reason: writer.reason, params: writer.params }] : [],
+    );
     return {
-      leaders: spans.flatMap(({ member, fromMs, toMs }) => (member === null ? [] : [{ fromMs, toMs, member }])),
+      leaders: spans.flatMap(({ writer, ...span }) => (isOutage(writer) ? [] : [{ ...span, member: writer }])),
       outages,
       stoppedMs: outages.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0),
     };

@@ -19,12 +19,18 @@ import type { Snapshot } from './snapshot.ts';
 async function answersOf(
   object: KubeObject,
   { pods, profiles, takenMs }: Snapshot,
-  door: MemberTransport,
+  transport: MemberTransport,
 ): Promise<readonly MemberStatus[]> {
   const set = object as unknown as StatefulSet;
   const profile = profileFor(set, [...profiles.flatMap((each) => profileOf(each) ?? []), ...PROFILES]);
   if (profile === undefined) return [];
-  const data = await queryMembers(set, runningOf(set, pods as unknown as readonly Pod[]), profile, door, () => takenMs);
+  const data = await queryMembers(
+    set,
+    runningOf(set, pods as unknown as readonly Pod[]),
+    profile,
+    transport,
+    () => takenMs,
+  );
   return data.members.map((member) => {
     const { name, role, term, format, voters } = member;
     const facts = Object.entries({ role, term, format, voters, lagReceived: lagsOf(member, data).received });
@@ -38,7 +44,11 @@ function leaderAmong(members: readonly MemberStatus[]): PolicyStatus['leader'] {
 }
 
 /** The snapshot with who leads and who lags in the sets whose data are played: by their members, else by their policy. Others are not asked. */
-export async function withMembers(snapshot: Snapshot, scenario: Scenario, door: MemberTransport): Promise<Snapshot> {
+export async function withMembers(
+  snapshot: Snapshot,
+  scenario: Scenario,
+  transport: MemberTransport,
+): Promise<Snapshot> {
   const found = new Map<string, PolicyStatus>();
   const notes = [...snapshot.notes];
   for (const set of snapshot.sets) {
@@ -46,7 +56,7 @@ export async function withMembers(snapshot: Snapshot, scenario: Scenario, door: 
     const policy: DataPolicy | undefined = snapshot.policies.find((each) => setKey(each) === key);
     if (policy === undefined && !speaksOfData(scenario, set)) continue;
     const status = policy?.status ?? {};
-    const answers = await answersOf(set, snapshot, door);
+    const answers = await answersOf(set, snapshot, transport);
     const isFresh = leaderAmong(answers) !== undefined;
     // A lag in the status may be long over, unless the policy is looking.
     const stored = (status.members ?? []).map((member) =>
@@ -55,14 +65,14 @@ export async function withMembers(snapshot: Snapshot, scenario: Scenario, door: 
     const members = isFresh ? answers : stored;
     const leader = leaderAmong(members) ?? status.leader;
     found.set(key, { ...status, members, ...(leader && { leader }) });
-    const source = isFresh ? 'as its members say' : 'as its DataPolicy last saw';
+    const source = isFresh ? 'as its members report' : 'as its DataPolicy last recorded';
     notes.push(
       leader === undefined
-        ? `${key}: nothing tells who leads; the first member is taken to`
+        ? `${key}: the leader is unknown; assuming the first member`
         : `${key}: ${leader.member} leads, ${source}`,
     );
     const behind = members.filter(({ lagReceived = 0 }) => lagReceived > 0).map(({ name }) => name);
-    if (behind.length > 0) notes.push(`${key}: found behind, and lagging until a step catch-up: ${listed(behind)}`);
+    if (behind.length > 0) notes.push(`${key}: currently behind, and lagging until a catch-up step: ${listed(behind)}`);
   }
   return { ...snapshot, found, notes };
 }

@@ -82,8 +82,9 @@ export async function readSnapshot(client: Client, namespace: string | null, tak
       if (!(error instanceof StatusError)) throw error;
       // Few clusters have our own kinds.
       if (target.group === DATA_POLICIES.group && error.status.code === 404) return [];
-      if (needed) throw new WhatIfError(`cannot list ${what}: ${error.message}. Ask with a user who may.`);
-      notes.push(`${what} could not be read and are left out: ${error.message}`);
+      if (needed)
+        throw new WhatIfError(`cannot list ${what}: ${error.message}. Use credentials with permission to list them.`);
+      notes.push(`${what} could not be read and were skipped: ${error.message}`);
       return [];
     }
   };
@@ -91,7 +92,7 @@ export async function readSnapshot(client: Client, namespace: string | null, tak
     listAll(client, target).catch((error: unknown) => {
       if (!isStatus(error, 'Forbidden')) throw error;
       const inferred = infer();
-      if (inferred.length > 0) notes.push(`you may not list ${target.resource}, so ${assumption}`);
+      if (inferred.length > 0) notes.push(`you have no permission to list ${target.resource}, so ${assumption}`);
       return inferred;
     });
   const [sets, here, claims, revisions, budgets, services] = await Promise.all([
@@ -124,7 +125,7 @@ export async function readSnapshot(client: Client, namespace: string | null, tak
   );
   if (sets.length === 0)
     throw new WhatIfError(
-      `there is no StatefulSet ${namespace === null ? 'in this cluster' : `in namespace ${namespace}; name another with -n, or -A for all`}.`,
+      `no StatefulSet found ${namespace === null ? 'in this cluster' : `in namespace ${namespace}. Select another with -n, or all with -A`}.`,
     );
   if (nodes.length === 0)
     throw new WhatIfError(
@@ -134,8 +135,7 @@ export async function readSnapshot(client: Client, namespace: string | null, tak
   const played = here.filter(isPlayed);
   const uids = new Set(played.map(({ metadata }) => metadata.uid));
   const others = everywhere.filter(({ metadata }) => !uids.has(metadata.uid)).filter(takesRoom);
-  if (others.length > 0)
-    notes.push(`${others.length} pods that are not of these StatefulSets stay where they are and count as used room`);
+  if (others.length > 0) notes.push(`${others.length} other pods stay on their nodes and count towards resource usage`);
   const bound = new Set(claims.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
   return {
     takenMs,

@@ -162,7 +162,7 @@ it('simulates for a user who can read one namespace only', async () => {
           : client.list(target, options),
     }) as Client;
   const snapshot = await snapshotThrough(namespaced, [CLASS, set('web', { claims: 'disks' })]);
-  expect(snapshot.notes.join()).toContain('you may not list nodes');
+  expect(snapshot.notes.join()).toContain('you have no permission to list nodes');
   const scenario = scenarioOfWords('roll web:3 then scale 4')!;
   expect((await whatIf({ ...DEFAULTS, stage: stageOfSnapshot(snapshot), scenario })).outcome).toBe('as wanted');
 });

@@ -77,7 +77,7 @@ class Restoration {
     } catch (error) {
       const { namespace, name } = object.metadata;
       const where = namespace === undefined ? '' : `${namespace}/`;
-      throw new WhatIfError(`${object.kind} ${where}${name} could not be taken over: ${(error as Error).message}`);
+      throw new WhatIfError(`${object.kind} ${where}${name} could not be imported: ${(error as Error).message}`);
     }
   }
 

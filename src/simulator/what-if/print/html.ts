@@ -4,10 +4,10 @@ import { isWrong, type Report, type StepReport } from '../report.ts';
 import type { Stuck } from '../sets.ts';
 import { condensed } from './chain-lines.ts';
 import { escaped } from './escaped.ts';
-import { durationText, endOf, endText, lossText, panelsOf } from './panels.ts';
+import { durationText, endOf, endText, lossText, OUTCOME_TEXT, panelsOf } from './panels.ts';
 import { STYLE } from './style.ts';
 import { legendSvg, timelineSvg } from './svg.ts';
-import { isBadNews, writesText } from './writes.ts';
+import { isProblem, writesText } from './writes.ts';
 
 /** The report as one HTML page that needs nothing else; every text of the user is escaped. */
 export function printHtml(report: Report): string {
@@ -33,7 +33,7 @@ export function printHtml(report: Report): string {
 <body>
 <header>
 <h1>What if: ${escaped(scenario)}</h1>
-<p><span class="badge ${outcome === 'as wanted' ? 'good' : 'bad'}">${outcome} at the end</span> after ${durationText(endOf(report))} of virtual time, seed ${seed}</p>
+<p><span class="badge ${outcome === 'as wanted' ? 'good' : 'bad'}">${OUTCOME_TEXT[outcome]}</span> after ${durationText(endOf(report))} of virtual time, seed ${seed}</p>
 <p class="dim">${nodes.length} nodes: ${machines}</p>
 ${notes.map((note) => `<p class="note">${escaped(note)}</p>`).join('\n')}
 </header>
@@ -48,12 +48,12 @@ ${steps.map(stepHtml).join('\n')}
 }
 
 const writesHtml = (data: DataReport, endMs: number): string =>
-  `<p${data.lostWrites > 0 ? ' class="bad"' : ''}>Played ${escaped(writesText(data, endMs))}.</p><p class="dim">Assumed: ${escaped(data.assumed)}.</p>`;
+  `<p${data.lostWrites > 0 ? ' class="bad"' : ''}>Simulated ${escaped(writesText(data, endMs))}.</p><p class="dim">Assumed: ${escaped(data.assumed)}.</p>`;
 
 function eventsHtml(events: readonly DataEvent[]): string {
   const items = events.map(
     (event) =>
-      `<li${isBadNews(event) ? ' class="bad"' : ''}><span class="dim">${durationText(event.atMs)} ${escaped(event.set)}</span> ${escaped(event.says)}</li>`,
+      `<li${isProblem(event) ? ' class="bad"' : ''}><span class="dim">${durationText(event.atMs)} ${escaped(event.set)}</span> ${escaped(event.says)}</li>`,
   );
   return items.length === 0 ? '' : `<ul>${items.join('')}</ul>`;
 }
@@ -61,14 +61,14 @@ function eventsHtml(events: readonly DataEvent[]): string {
 function quorumHtml(report: Report, set: string): string {
   const losses = report.quorumLosses.filter((loss) => loss.set === set);
   if (losses.length === 0)
-    return `<p class="dim">Quorum (a majority of the replicas ready, once it was): ${report.neverQuorate.includes(set) ? 'never had one' : 'never lost'}.</p>`;
+    return `<p class="dim">Quorum (a majority of the replicas is ready): ${report.neverQuorate.includes(set) ? 'never reached' : 'never lost'}.</p>`;
   const items = losses.map((loss) => `<li>${escaped(lossText(loss, endOf(report)))}</li>`);
-  return `<p class="bad">Fewer than a majority ready:</p><ul>${items.join('')}</ul>`;
+  return `<p class="bad">Quorum lost:</p><ul>${items.join('')}</ul>`;
 }
 
 function stepHtml(step: StepReport): string {
   const wrong = isWrong(step);
-  const badge = `<span class="badge ${wrong ? 'bad' : 'good'}">${wrong ? 'not as wanted' : 'as wanted'}</span>`;
+  const badge = `<span class="badge ${wrong ? 'bad' : 'good'}">${OUTCOME_TEXT[wrong ? 'stuck' : 'as wanted']}</span>`;
   const notes = step.notes.map((note) => `<p class="note">${escaped(note)}</p>`).join('');
   return `<li><p><strong>${escaped(step.step)}</strong> ${badge}</p>
 <p class="dim">at ${durationText(step.fromMs)}: ${escaped(endText(step))}</p>${eventsHtml(step.events ?? [])}${notes}${step.stuck.map(stuckHtml).join('')}</li>`;
@@ -84,6 +84,6 @@ function stuckHtml({ subject, chain }: Stuck): string {
   const out =
     way === null
       ? ''
-      : `<p>Fix out: ${escaped(way.does)} <em>[${escaped(dataText(way.data))}]</em></p><pre>${escaped(way.commands.join('\n'))}</pre>`;
+      : `<p>Fix: ${escaped(way.does)} <em>[${escaped(dataText(way.data))}]</em></p><pre>${escaped(way.commands.join('\n'))}</pre>`;
   return `<div class="stuck"><p><strong>${escaped(subject)}</strong>: ${escaped(chain.headline)}</p>${links.join('')}${because}${out}</div>`;
 }

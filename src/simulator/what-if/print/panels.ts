@@ -14,7 +14,7 @@ const LEAST_MS = 1_000;
 const MARGIN = 0.12;
 const SHORT_MS = 100;
 
-/** One panel a step; the silence after which a world counts as at rest is left out. */
+/** One panel a step; the idle time that shows that the cluster has settled is omitted. */
 export function panelsOf({ steps }: Report): readonly Panel[] {
   return steps.map(({ step, fromMs, toMs, changedMs, ended }, index) => {
     const activeMs = Math.max(changedMs - fromMs, LEAST_MS);
@@ -30,15 +30,20 @@ export function within({ intervals }: MemberLine, fromMs: number, toMs: number):
     .filter((one) => one.toMs > one.fromMs);
 }
 
-/** States as people say them. */
+export const OUTCOME_TEXT: Readonly<Record<Report['outcome'], string>> = {
+  'as wanted': 'desired state reached',
+  stuck: 'desired state not reached',
+  'writes lost': 'acknowledged writes lost',
+};
+
 export const STATE_TEXT: Readonly<Record<MemberState, string>> = {
-  absent: 'not there',
+  absent: 'absent',
   pending: 'pending',
   starting: 'starting',
   'not-ready': 'not ready',
   crashing: 'crashing',
   ready: 'ready',
-  leaving: 'leaving',
+  leaving: 'terminating',
   lost: 'lost',
 };
 
@@ -53,21 +58,21 @@ export function durationText(ms: number): string {
   return `${Math.floor(whole / 3600)}h${two(Math.floor((whole % 3600) / 60))}m`;
 }
 
-/** How a step ended: `at rest after 21s`, `still changing after 15m00s`. */
+/** How a step ended: `settled after 21s`, `still changing after 15m00s`. */
 export function endText({ fromMs, toMs, changedMs, ended }: Report['steps'][number]): string {
   if (ended === 'at rest') {
     const took = changedMs - fromMs;
     if (took <= 0) return 'nothing changed';
-    return took < SHORT_MS ? 'at rest at once' : `at rest after ${durationText(took)}`;
+    return took < SHORT_MS ? 'settled at once' : `settled after ${durationText(took)}`;
   }
-  return `${ended === 'limit' ? 'still changing after' : 'looked at for'} ${durationText(toMs - fromMs)}`;
+  return `${ended === 'limit' ? 'still changing after' : 'waited for'} ${durationText(toMs - fromMs)}`;
 }
 
-/** `from 3m05s for 4m12s: 1 of the 2 ready that make a majority`, and whether it lasts. */
+/** `from 3m05s for 4m12s: as few as 1 ready, and the quorum is 2`. */
 export function lossText(loss: Report['quorumLosses'][number], endMs: number): string {
   const forMs = durationText(loss.toMs - loss.fromMs);
-  const howLong = loss.toMs >= endMs ? `for ${forMs}, to the end` : `for ${forMs}`;
-  return `from ${durationText(loss.fromMs)} ${howLong}: at worst ${loss.ready} ready, ${loss.quorum} make a majority`;
+  const howLong = loss.toMs >= endMs ? `for ${forMs}, until the end` : `for ${forMs}`;
+  return `from ${durationText(loss.fromMs)} ${howLong}: as few as ${loss.ready} ready, and the quorum is ${loss.quorum}`;
 }
 
 /** When the last step ended. */

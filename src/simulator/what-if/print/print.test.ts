@@ -26,7 +26,7 @@ describe('the text', () => {
     expect(first).toMatch(/^web-0 {2}░+▒+█+ {2}█+$/);
     expect(second).toMatch(/^web-1 +░+▒+█+ {2}░+▒+$/);
     expect(new Set([first, second].map(({ length }) => length))).toEqual(new Set([lines[head]!.length]));
-    expect(lines.find((line) => line.startsWith('At the end ('))).toMatch(/: stuck$/);
+    expect(lines.find((line) => line.startsWith('At the end ('))).toMatch(/: desired state not reached$/);
     expect(lines.find((line) => line.startsWith('  web-1'))).toMatch(/^ {2}web-1 {2}not ready on node-\d, web:2$/);
   });
 
@@ -85,7 +85,7 @@ it('shows of a step what happened, not the silence after it', () => {
   const panel = (ended: StepReport['ended']) =>
     panelsOf({ steps: [{ ...step, ended }] } as unknown as Report).map(({ fromMs, toMs }) => toMs - fromMs);
   expect([panel('at rest'), panel('limit'), panel('waited')]).toEqual([[11_200], [129_000], [129_000]]);
-  expect(endText({ ...step, ended: 'at rest' })).toBe('at rest after 10s');
+  expect(endText({ ...step, ended: 'at rest' })).toBe('settled after 10s');
   expect(endText({ ...step, ended: 'at rest', changedMs: 1_000 })).toBe('nothing changed');
   expect(endText({ ...step, ended: 'limit' })).toBe('still changing after 2m09s');
 });

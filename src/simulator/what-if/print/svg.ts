@@ -63,7 +63,7 @@ export function timelineSvg(
     (place) =>
       panelSvg(place, lines, losses, rows.length) + (writes ? writesSvg(place, writes, HEAD + lines.length * ROW) : ''),
   );
-  const label = `What became of ${lines.length} members`;
+  const label = `Timeline of ${lines.length} members`;
   return `<svg role="img" aria-label="${label}" width="${number(width)}" height="${height}" viewBox="0 0 ${number(width)} ${height}">${names.join('')}${body.join('')}</svg>`;
 }
 
@@ -105,7 +105,7 @@ function panelSvg(
   return parts.join('');
 }
 
-/** Who takes writes, where nobody does, and below that a mark for each hold, refusal and loss. */
+/** Who accepts writes, where nobody does, and below that a mark for each hold, refusal and loss. */
 function writesSvg({ panel, x, width }: Placed, { leaders, outages, events }: Writes, y: number): string {
   const perMs = width / (panel.toMs - panel.fromMs);
   const at = (ms: number): number => x + (ms - panel.fromMs) * perMs;
@@ -123,7 +123,7 @@ function writesSvg({ panel, x, width }: Placed, { leaders, outages, events }: Wr
     ({ kind, atMs }) => ['held', 'refused', 'lost'].includes(kind) && atMs >= panel.fromMs && atMs < panel.toMs,
   );
   return [
-    ...leaders.map((span) => bar(span, 's-ready', `${span.member} takes writes`, span.member)),
+    ...leaders.map((span) => bar(span, 's-ready', `${span.member} accepts writes`, span.member)),
     ...outages.map((span) => bar(span, 'loss', `no writes for ${durationText(span.toMs - span.fromMs)}: ${span.why}`)),
     ...marked.map(({ atMs, says }) =>
       rect(at(atMs), y + BAR + 1, 6, 6, 'class="s-not-ready"', `<title>${escaped(says)}</title>`),
@@ -139,6 +139,6 @@ export function legendSvg(): string {
     x += 36 + STATE_TEXT[state].length * CHARACTER;
     return part;
   });
-  parts.push(rect(x, 8, 14, 5, 'class="loss"'), text(x + 20, 15, 'no majority ready'));
+  parts.push(rect(x, 8, 14, 5, 'class="loss"'), text(x + 20, 15, 'quorum lost'));
   return `<svg width="${number(x + 150)}" height="24">${parts.join('')}</svg>`;
 }

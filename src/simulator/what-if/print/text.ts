@@ -11,13 +11,14 @@ import {
   endText,
   lastText,
   lossText,
+  OUTCOME_TEXT,
   type Panel,
   panelsOf,
   STATE_TEXT,
   stateAt,
   within,
 } from './panels.ts';
-import { isBadNews, writesText } from './writes.ts';
+import { isProblem, writesText } from './writes.ts';
 
 export interface TextOptions {
   /** Columns; at least 60. */
@@ -58,7 +59,7 @@ export function printReport(report: Report, options: TextOptions): string {
   const zones = new Set(nodes.map(({ zone }) => zone).filter((zone) => zone !== ''));
   const where = `${nodes.length} node${nodes.length === 1 ? '' : 's'}${zones.size === 0 ? '' : ` in zones ${[...zones].join(', ')}`}`;
   const blocks = [
-    `${wrapped(scenario, options.width, `${paint.bold('What if')}: `, '  ')}\n${paint.dim(`${where}, seed ${seed}; all times are virtual, from the beginning`)}`,
+    `${wrapped(scenario, options.width, `${paint.bold('What if')}: `, '  ')}\n${paint.dim(`${where}, seed ${seed}; all times are virtual`)}`,
     ...report.notes.map((note) => wrapped(note, options.width, `${paint.warn('!')} `, '  ')),
     barsOf(report, options),
     ...report.steps.map((step, index) => stepText(step, index + 1, report.steps[index - 1], options)),
@@ -83,7 +84,7 @@ function barsOf(report: Report, { width, paint }: TextOptions): string {
     bands.push(band(report, panels.slice(from, from + each), label, width, paint));
   }
   const more = report.data?.length
-    ? `\n${' '.repeat(label)}${WRITES}: 0── taken by this ordinal   ${paint.bad('×')} stopped`
+    ? `\n${' '.repeat(label)}${WRITES}: 0── accepted by this ordinal   ${paint.bad('×')} stopped`
     : '';
   return [...bands, legend(label, width, paint) + more].join('\n\n');
 }
@@ -166,7 +167,7 @@ function writesBar({ leaders, outages }: DataReport, { fromMs, toMs }: Panel, ce
 function eventLines(events: readonly DataEvent[], { width, paint }: TextOptions): readonly string[] {
   const several = new Set(events.map(({ set }) => set)).size > 1;
   return events.map((event) => {
-    const time = (isBadNews(event) ? paint.warn : paint.dim)(durationText(event.atMs).padStart(6));
+    const time = (isProblem(event) ? paint.warn : paint.dim)(durationText(event.atMs).padStart(6));
     return wrapped(several ? `${event.set}: ${event.says}` : event.says, width, `   ${time}  `, ' '.repeat(11));
   });
 }
@@ -196,10 +197,13 @@ function stepText(
   { width, paint }: TextOptions,
 ): string {
   const wrong = isWrong(step);
+  const at = `at ${durationText(step.fromMs)}: `;
   const end = endText(step);
+  const outcome = OUTCOME_TEXT[wrong ? 'stuck' : 'as wanted'];
+  const fits = `   ${at}${end}; ${outcome}`.length <= width;
   const lines = [
     wrapped(step.step, width, `${paint.bold(`${number}`)}  `, '   '),
-    `   ${paint.dim(`at ${durationText(step.fromMs)}: `)}${end}; ${wrong ? paint.bad('not as wanted') : paint.good('as wanted')}`,
+    `   ${paint.dim(at)}${end};${fits ? ' ' : '\n   '}${(wrong ? paint.bad : paint.good)(outcome)}`,
     ...eventLines(step.events ?? [], { width, paint }),
     ...step.notes.map((note) => wrapped(note, width, '   · ', '     ')),
     ...step.stuck.map((one) => stuckText(one, before, width, paint)),
@@ -207,7 +211,7 @@ function stepText(
   return lines.join('\n');
 }
 
-/** Rule and way out are not said again while the story is the same. */
+/** The rule and the fix are not repeated while the causes stay the same. */
 function stuckText({ subject, chain }: Stuck, before: StepReport | undefined, width: number, paint: Paint): string {
   const { causes, lines, rule, way } = condensed(chain);
   const earlier = before?.stuck.find((one) => one.subject === subject);
@@ -220,7 +224,7 @@ function stuckText({ subject, chain }: Stuck, before: StepReport | undefined, wi
   if (earlier !== undefined && condensed(earlier.chain).causes === causes) return texts.join('\n');
   if (rule !== null) texts.push(wrapped(rule, width, '     · ', '       '));
   if (way !== null) {
-    texts.push(wrapped(`way out: ${way.does} [${dataText(way.data)}]`, width, '     · ', '       '));
+    texts.push(wrapped(`fix: ${way.does} [${dataText(way.data)}]`, width, '     · ', '       '));
     texts.push(...way.commands.map((command) => `         ${paint.dim('$')} ${command}`));
   }
   return texts.join('\n');
@@ -232,13 +236,11 @@ function quorumText(report: Report, { width, paint }: TextOptions): string {
   const sets = [...new Set([...members.map(({ set }) => set), ...neverQuorate])];
   const lines = sets.flatMap((set) => {
     const losses = quorumLosses.filter((loss) => loss.set === set);
-    if (neverQuorate.includes(set)) return [`  ${set}: ${paint.bad('never had one')}`];
+    if (neverQuorate.includes(set)) return [`  ${set}: ${paint.bad('never reached')}`];
     if (losses.length === 0) return [`  ${set}: ${paint.good('never lost')}`];
     return losses.map((loss) => wrapped(`${set}: ${lossText(loss, endMs)}`, width, '  ', '    '));
   });
-  return lines.length === 0
-    ? ''
-    : [paint.bold('Quorum (a majority of the replicas ready, once it was)'), ...lines].join('\n');
+  return lines.length === 0 ? '' : [paint.bold('Quorum (a majority of the replicas is ready)'), ...lines].join('\n');
 }
 
 function verdict(report: Report, { paint }: TextOptions): string {
@@ -247,11 +249,11 @@ function verdict(report: Report, { paint }: TextOptions): string {
   const sets = [...new Set(report.members.map(({ set }) => set))];
   const last = sets.flatMap((set) => {
     const members = report.members.filter((line) => line.set === set);
-    const told = members.length <= MANY ? members : members.filter((line) => stateAt(line, endMs) !== 'ready');
-    const texts = told.map((line) => `  ${memberName(line).padEnd(label)}${lastText(line, endMs)}`);
-    const rest = members.length - told.length;
-    return rest === 0 ? texts : [...texts, `  ${set}: ${rest}${told.length === 0 ? '' : ' others'} ready`];
+    const shown = members.length <= MANY ? members : members.filter((line) => stateAt(line, endMs) !== 'ready');
+    const texts = shown.map((line) => `  ${memberName(line).padEnd(label)}${lastText(line, endMs)}`);
+    const rest = members.length - shown.length;
+    return rest === 0 ? texts : [...texts, `  ${set}: ${rest}${shown.length === 0 ? '' : ' others'} ready`];
   });
-  const word = (report.outcome === 'as wanted' ? paint.good : paint.bad)(report.outcome);
+  const word = (report.outcome === 'as wanted' ? paint.good : paint.bad)(OUTCOME_TEXT[report.outcome]);
   return [`${paint.bold(`At the end (${durationText(endMs)})`)}: ${word}`, ...last].join('\n');
 }

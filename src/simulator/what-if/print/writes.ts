@@ -2,20 +2,20 @@ import { counted } from '../../../operations/base/text.ts';
 import type { DataEvent, DataReport } from '../data/report.ts';
 import { durationText } from './panels.ts';
 
-export const isBadNews = ({ kind }: DataEvent): boolean => kind !== 'policy' && kind !== 'database';
+export const isProblem = ({ kind }: DataEvent): boolean => kind !== 'policy' && kind !== 'database';
 
-/** `with its DataPolicy: writes stopped for 2s (2 times, at most 1s); no acknowledged write lost`. */
+/** `with its DataPolicy: writes stopped for 2s (2 times, the longest 1s); no acknowledged write lost`. */
 export function writesText(
   { policy, outages, stoppedMs, lostWrites, strandedWrites }: DataReport,
   endMs: number,
 ): string {
   const longest = durationText(Math.max(0, ...outages.map(({ fromMs, toMs }) => toMs - fromMs)));
-  const often = outages.length > 1 ? ` (${outages.length} times, at most ${longest})` : '';
+  const often = outages.length > 1 ? ` (${outages.length} times, the longest ${longest})` : '';
   const still = (outages.at(-1)?.toMs ?? -1) >= endMs ? ', and have not resumed' : '';
   const parts = [
     outages.length === 0 ? 'writes never stopped' : `writes stopped for ${durationText(stoppedMs)}${often}${still}`,
     lostWrites === 0 ? 'no acknowledged write lost' : `${counted(lostWrites, 'acknowledged write')} lost`,
-    ...(strandedWrites === 0 ? [] : [`${strandedWrites} are only on members that do not run`]),
+    ...(strandedWrites === 0 ? [] : [`${strandedWrites} are only on members that are not running`]),
   ];
   return `${policy ? 'with its' : 'without a'} DataPolicy: ${parts.join('; ')}`;
 }

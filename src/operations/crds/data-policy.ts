@@ -1,0 +1,118 @@
+import { crd, flag, freeForm, integer, listOf, number, object, strings, text, time } from './schema.ts';
+
+const service = (description: string) => text(description, { maxLength: 63, format: 'k8s-short-name' });
+
+const spec = object('How the StatefulSet is rolled out, drained and scaled down.', {
+  paused: flag(
+    'Start no new step and do not modify the StatefulSet. Unsafe evictions and deletions are still rejected.',
+  ),
+  labelRoles: flag(
+    'Label pods with perdure.dev/role=leader or follower, for Services to select. Members are then queried continuously.',
+  ),
+  services: object('Services to create for each role. Implies labelRoles.', {
+    leader: service('The name of the Service that selects the leader.'),
+    follower: service('The name of the Service that selects the followers.'),
+  }),
+  observeSeconds: integer(
+    'How often to query the members during a rollout or disruption, or while roles are labelled. Default 5.',
+    { minimum: 1 },
+  ),
+  rollout: object('The gates that a member must pass before it is disrupted.', {
+    maxLag: integer("How far a member may be behind the leader, in the profile's unit (bytes or entries). Default 0.", {
+      format: 'int64',
+      minimum: 0,
+    }),
+    soakSeconds: integer('How long a member must stay healthy before the next one is disrupted. Default 10.', {
+      minimum: 0,
+    }),
+    pauseBeforeLeader: flag('Hold the rollout before the leader is switched over or updated.'),
+    allowDowntime: flag(
+      'Continue even if writes must stop for a while, because the quorum is lost or no switchover is possible.',
+    ),
+    allowDataLoss: flag('Allow the restart of a leader that would come back without its data, as suits a cache.'),
+  }),
+});
+
+const reason = {
+  reason: text('The message as a stable CamelCase code, such as MemberLagging.'),
+  subject: text('The name of the pod or StatefulSet that the message is about.'),
+  params: freeForm('The names and figures in the message.'),
+  override: text('The command that overrides the hold once.'),
+};
+
+const status = object('What the policy is doing.', {
+  phase: text('Settled, Updating, Waiting, Held or Paused.'),
+  message: text('Why the policy is in this phase. The wording may change; programs should use reason and params.'),
+  ...reason,
+  revision: text('The revision that the members run, or are being updated to.'),
+  permit: object('The one member that may be disrupted.', {
+    member: text('The name of the pod.'),
+    uid: text('The UID of the pod that may be deleted.'),
+    reason: text('Update (a rollout), Leave (a scale-down), Stop (an eviction or deletion) or LetGo (an override).'),
+    since: time('When the permit was granted.'),
+    beside: strings(
+      'Members that were already down when the gates were overridden. The permit lasts until they are back too.',
+    ),
+    voters: integer('The number of voters before this member was removed from the membership.'),
+    wellSince: time('When the member became healthy again.'),
+  }),
+  handOvers: integer('Switchovers requested since a member was last disrupted.'),
+  members: listOf('What each member last reported. Unknown values are omitted.', {
+    name: text('The name of the pod.'),
+    role: text('leader or follower.'),
+    term: number('Increases with each change of leader: the Raft term, or the PostgreSQL timeline.'),
+    lagReceived: number("How much of the leader's log it has not received."),
+    lagApplied: number('How much it must still apply before it can take over.'),
+    version: text('The version of the database.'),
+    format: text('The version of its on-disk data format.'),
+    voters: number('How many voters it counts.'),
+    mayStop: flag('Whether it could stop without losing data or the quorum.'),
+    silent: text('The error, if the query failed.'),
+    observedAt: time('When it was queried.'),
+  }),
+  leader: object('The last known leader. Set while roles are labelled.', {
+    member: text('The name of the pod.'),
+    term: integer('Its term.', { format: 'int64' }),
+  }),
+  formats: listOf('The data formats that each image was observed with. They block unsafe downgrades.', {
+    image: text('The database image.'),
+    formats: strings('The formats that it has run on.'),
+  }),
+  timeline: listOf('The last 30 actions and holds, oldest first.', {
+    time: time('When it happened.'),
+    says: text('The message.'),
+    ...reason,
+  }),
+  conditions: {
+    ...listOf(
+      'Settled is true when nothing is left to do. ServicesKept is true when the role Services exist.',
+      {
+        type: text('Settled or ServicesKept.'),
+        status: text('True or False.'),
+        reason: text('For Settled, the phase. For ServicesKept, Kept or Failed.'),
+        message: text('Details for people.'),
+        lastTransitionTime: time('When the status last changed.'),
+      },
+      ['type', 'status'],
+    ),
+    'x-kubernetes-list-type': 'map',
+    'x-kubernetes-list-map-keys': ['type'],
+  },
+});
+
+export const DATA_POLICY_CRD = crd({
+  kind: 'DataPolicy',
+  plural: 'datapolicies',
+  scope: 'Namespaced',
+  statusSubresource: true,
+  columns: [
+    { name: 'Phase', type: 'string', jsonPath: '.status.phase' },
+    { name: 'Away', type: 'string', jsonPath: '.status.permit.member' },
+    { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
+    { name: 'Message', type: 'string', jsonPath: '.status.message', priority: 1 },
+  ],
+  schema: object('Makes rollouts, drains and scale-downs of the StatefulSet with the same name replication-aware.', {
+    spec,
+    status,
+  }),
+});

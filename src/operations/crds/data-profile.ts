@@ -1,0 +1,153 @@
+import { ANY_FIELDS, crd, flag, freeForm, integer, listOf, mapOf, object, STRING, strings, text } from './schema.ts';
+
+const request = {
+  http: object(
+    'An HTTP request through pods/proxy. The response must be JSON.',
+    {
+      port: integer('The port of the pod.', { minimum: 1, maximum: 65535 }),
+      path: text('The path of the URL.'),
+      post: freeForm('Sends a POST with this JSON body instead of a GET.'),
+    },
+    { required: ['port', 'path'] },
+  ),
+  exec: object(
+    'A command to run in the database container. Its output is read as text.',
+    { command: strings('The command and its arguments. No shell is involved.', { minItems: 1 }) },
+    { required: ['command'] },
+  ),
+  sql: text('A statement to run with psql. A query must return one row with one JSON value.'),
+};
+
+const action = (description: string) =>
+  object(`${description} Set one of http, exec and sql.`, {
+    ...request,
+    otherwise: object('The request to send instead if http fails with a 4xx status.', request),
+  });
+
+const extraction = {
+  type: 'object',
+  properties: {
+    json: {
+      description: 'A path such as .a.b, or a list of paths of which the first that exists is used.',
+      ...ANY_FIELDS,
+    },
+    match: text(
+      'A regular expression whose first group is the value. It is applied to the output, or to the value that json found.',
+    ),
+    same: strings('Two paths. The value is true if they hold the same value, and false otherwise.', {
+      minItems: 2,
+      maxItems: 2,
+    }),
+    count: text('The path of a list. The value is its length.'),
+    except: text('With count, a path within each item. Items where it is true are not counted.'),
+    unless: text('A path. If its value is true, the fact is unknown.'),
+    map: mapOf("Translates the database's values. A value that is not listed is unknown.", STRING),
+  },
+};
+
+const backup = object(
+  'The commands that perdure backup and perdure restore run in the database container. See docs/backup-profiles.md.',
+  {
+    save: strings('Writes the data to standard output.'),
+    load: strings('Reads the output of save into an empty volume, while no server is running.'),
+    read: strings('Prints all data that the running database can read.'),
+    survey: strings('Prints where the running database stores its data, and what save does not include.'),
+    count: strings(
+      'Prints one line for each table or keyspace: its name, its count, and the count that a restore must have.',
+    ),
+    finish: strings('Runs in the restored member, and removes what only its first start needed.'),
+    query: strings('Prints the result of {query} in {database}, for restore --query.'),
+    checks: listOf(
+      "The database's own verifiers. A restore fails if one exits with a status other than 0.",
+      {
+        name: text('The name shown in the report.'),
+        stage: text('files runs right after load; server runs in the restored member.', { enum: ['files', 'server'] }),
+        command: strings('The command and its arguments.'),
+      },
+      ['name', 'stage', 'command'],
+    ),
+    keepsPosition: flag('False if a restored database does not report the log position of its source.'),
+    recover: strings(
+      'Replays the loaded log along timeline {term} up to {at}, before any member starts. Prints time, position and notes as JSON.',
+    ),
+    log: object(
+      'Commands for point-in-time recovery. Requires recover.',
+      {
+        mark: strings('Writes the current time into the log, and prints its position as JSON.'),
+        save: strings('Prints the log from position {from} of term {fromTerm} to position {to} of term {term}.'),
+        load: strings('Reads the output of save, one segment at a time.'),
+        keptBy: text('The name of the setting that controls how much log a member retains.'),
+      },
+      { required: ['mark', 'save', 'load'] },
+    ),
+    rewrite: listOf(
+      'Replacements in the commands, environment and configuration of a restored StatefulSet.',
+      { match: text('A regular expression.'), to: text('Its replacement.') },
+      ['match', 'to'],
+    ),
+    shares: listOf(
+      'Patterns that show that a restored StatefulSet would share something with its source.',
+      { match: text('A regular expression.'), says: text('What would be shared, for the error message.') },
+      ['match', 'says'],
+    ),
+    namespaceVariable: text('An environment variable to set to the namespace of a restored member.'),
+    stateAnnotations: strings(
+      "ConfigMaps and Endpoints that have the members' labels and one of these annotations are deleted before a restore.",
+    ),
+  },
+  {
+    required: ['save', 'load', 'read'],
+    'x-kubernetes-validations': [{ rule: '!has(self.log) || has(self.recover)', message: 'log requires recover' }],
+  },
+);
+
+const spec = object(
+  'The queries and actions for one kind of database.',
+  {
+    images: strings('The image names that this profile matches, without registry and tag.'),
+    unit: text('The unit of log positions, such as bytes.'),
+    votes: flag(
+      'True if a quorum of members commits writes; false if one leader writes and the others replicate from it.',
+    ),
+    discover: mapOf(
+      "Environment variables for the profile's commands. Each is the first group of a regular expression on the container's command line.",
+      STRING,
+    ),
+    observe: {
+      ...listOf(
+        'Read-only queries for each member. Each sets one of http, exec and sql.',
+        {
+          ...request,
+          facts: mapOf(
+            'How to extract facts from the response. The keys are role (leader or follower), term, received, applied, version, format, voters, id, learner and persistent (true or false), and directory.',
+            extraction,
+          ),
+        },
+        ['facts'],
+      ),
+      minItems: 1,
+    },
+    handOver: action(
+      "Requests a switchover from the leader. {leader} and {candidate} are pod names, and {id} is the candidate's id fact.",
+    ),
+    leave: action(
+      'Makes a remaining member remove another from the membership. {leaving} is its pod name, and {id} its id fact.',
+    ),
+    forget: action(
+      'Makes each remaining member in turn forget the deleted pod {leaving}, until it reports fewer voters.',
+    ),
+    backup,
+  },
+  { required: ['observe'] },
+);
+
+export const DATA_PROFILE_CRD = crd({
+  kind: 'DataProfile',
+  plural: 'dataprofiles',
+  scope: 'Cluster',
+  schema: object(
+    "Tells Perdure how to query, switch over and back up a database. Its commands run in pods with the caller's permissions, so only cluster administrators should be able to write one.",
+    { spec },
+    { required: ['spec'] },
+  ),
+});

@@ -1,0 +1,55 @@
+import type { Reason } from '../base/reason.ts';
+import { imageName } from '../databases/image-name.ts';
+import { gate } from './reasons.ts';
+import { dataImage, imageOf, type PolicySnapshot, reportOf } from './snapshot.ts';
+
+/** The format of a member's data: what it reports, else the newest observed with its image, or without a pod with any image. */
+function formatOf(name: string, snapshot: PolicySnapshot): string | null {
+  const reported = reportOf(name, snapshot)?.format ?? null;
+  const member = snapshot.facts.members.find((each) => each.name === name);
+  if (reported !== null || member === undefined) return reported;
+  const image = imageOf(member, snapshot);
+  if (image === undefined) {
+    const all = (snapshot.status.formats ?? []).flatMap(({ formats }) => formats);
+    return all.sort((a, b) => a.localeCompare(b, undefined, { numeric: true })).at(-1) ?? null;
+  }
+  return snapshot.status.formats?.find((each) => each.image === image)?.formats.at(-1) ?? null;
+}
+
+/** The version in a tag; null for `latest` and the like. */
+const versionOf = (image: string): string | null => /^v?(\d.*)$/.exec(imageName(image).tag)?.[1] ?? null;
+
+/** Negative if the first image is older. Null if a tag has no version. */
+function compareVersions(one: string, other: string): number | null {
+  const [a, b] = [versionOf(one), versionOf(other)];
+  return a === null || b === null ? null : a.localeCompare(b, undefined, { numeric: true });
+}
+
+/**
+ * Why an image must not start on these members' data. An image is assumed to read the formats that it or an older image was observed
+ * with. It is not assumed to read a format seen only with newer images or, once it has been observed itself, with unversioned ones.
+ */
+export function formatBarrier(
+  names: readonly string[],
+  snapshot: PolicySnapshot,
+  image = dataImage(snapshot.facts.set, snapshot),
+): Reason | null {
+  const { formats = [] } = snapshot.status;
+  const known = formats.find((each) => each.image === image)?.formats;
+  const reads = (format: string): boolean => {
+    if (known?.includes(format)) return true;
+    const ages = formats
+      .filter((each) => each.formats.includes(format))
+      .map((each) => compareVersions(each.image, image));
+    return ages.some((age) => age !== null && age <= 0) || (known === undefined && !ages.some((age) => age !== null));
+  };
+  const members = names.filter((name) => {
+    const format = formatOf(name, snapshot);
+    return format !== null && !reads(format);
+  });
+  if (members.length === 0) return null;
+  const params = { members, format: formatOf(members[0]!, snapshot) ?? '', image };
+  return known === undefined
+    ? gate.ImageOlderThanData(params)
+    : gate.ImageFormatMismatch({ ...params, imageFormats: known });
+}

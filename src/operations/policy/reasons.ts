@@ -1,0 +1,148 @@
+// Everything a DataPolicy reports. The codes are part of the API: docs/reference/policy-reasons.md lists them.
+import { type Reason, reason, reasons } from '../base/reason.ts';
+import { counted, listed } from '../base/text.ts';
+
+/** A reason for the status or the timeline. */
+export interface Statement extends Reason {
+  /** The name of the pod or StatefulSet that it is about. */
+  readonly subject: string;
+  /** The command that overrides the hold once. */
+  readonly override?: string;
+}
+
+export const about = (subject: string, why: Reason, override?: string): Statement => ({
+  ...why,
+  subject,
+  ...(override === undefined ? {} : { override }),
+});
+
+type None = Record<string, never>;
+type Member = { member: string };
+type Revision = { revision: string };
+type Switchover = { from: string; to: string };
+type Formats = { members: readonly string[]; format: string; image: string };
+type Restart = { hasFollowers: boolean };
+
+const detail = (error: string | undefined): string => (error === undefined ? '' : `: ${error}`);
+const hasFormat = ({ members, format }: Formats): string =>
+  `${listed(members)} ${members.length === 1 ? 'has' : 'have'} data in format ${format}`;
+const FORMAT_FIX = 'Use an image that can read it, or restore an earlier backup';
+const restartsEmpty = (why: string, { hasFollowers }: Restart): string =>
+  `it is the leader and ${why}, so it may restart empty${hasFollowers ? ' and its followers would replicate that' : ''}. Persist its data on a volume, or set rollout.allowDataLoss`;
+
+/** Why a member does not count as healthy. */
+export const health = reasons({
+  PodMissing: (p: Member) => `${p.member} has no pod`,
+  MemberTerminating: (p: Member) => `${p.member} is terminating`,
+  MemberNotReady: (p: Member) => `${p.member} is not Ready`,
+  MemberNotQueried: (p: Member) => `${p.member} has not been queried yet`,
+  MemberStateUnknown: (p: Member & { error?: string }) =>
+    `${p.member} does not report its state${p.error === undefined ? '' : ` (${p.error})`}`,
+  MemberTermOutdated: (p: Member & { term: number; latestTerm: number }) =>
+    `${p.member} is in term ${p.term}, but the latest term is ${p.latestTerm}`,
+  MemberLagging: (p: Member & { lag: number; unit: string }) => `${p.member} is ${p.lag} ${p.unit} behind the leader`,
+});
+
+/** Why a member may not be updated, removed or stopped now. "It" is that member. */
+export const gate = reasons({
+  NoProfile: (_: None) => 'no DataProfile matches the StatefulSet. Name one in its annotation perdure.dev/data-profile',
+  NoLeader: (_: None) => 'there is no leader',
+  MultipleLeaders: (p: { leaders: readonly string[] }) => `${listed(p.leaders)} each report being the leader`,
+  PausedBeforeLeader: (_: None) => 'it is the leader, and rollout.pauseBeforeLeader is set',
+  PausedBeforePossibleLeader: (_: None) =>
+    'it does not report its state and may be the leader, and rollout.pauseBeforeLeader is set',
+  PossibleLeaderMayRestartEmpty: (_: None) =>
+    'it does not report its state and may be the leader; whether it persists its data is unknown',
+  LeaderNotPersistent: (p: Restart) => restartsEmpty('persistence is turned off', p),
+  LeaderPersistenceUnknown: (p: Restart) => restartsEmpty('whether it persists its data is unknown', p),
+  LeaderDataNotOnVolume: (p: Restart & { directory: string }) =>
+    restartsEmpty(`its data directory ${p.directory} is not on a persistent volume`, p),
+  SwitchoverUnsupported: (p: { outdated: readonly string[]; profile: string }) =>
+    `it is the leader and would be updated before ${listed(p.outdated)}, and profile ${p.profile} cannot request a switchover here. Make ${p.outdated[0]} the leader, or set rollout.allowDowntime`,
+  SwitchoverLimitReached: (p: { attempts: number; candidate: string }) =>
+    `it is still the leader after ${counted(p.attempts, 'switchover request')}. Make ${p.candidate} the leader`,
+  NoSwitchoverCandidate: (p: { candidates: readonly string[] }) =>
+    `it is the leader, and no follower is ready to take over: ${listed(p.candidates)} must first apply the received log`,
+  SwitchoverPending: (p: Switchover) =>
+    `it is the leader; a switchover to ${p.to} has been requested. Try again in a few seconds`,
+  LeaderCannotLeave: (p: { candidate: string }) => `it is the leader. Make ${p.candidate} the leader first`,
+  ImageOlderThanData: (p: Formats) =>
+    `${hasFormat(p)}, and ${p.image} is older than every image observed with that format. ${FORMAT_FIX}`,
+  ImageFormatMismatch: (p: Formats & { imageFormats: readonly string[] }) =>
+    `${hasFormat(p)}, and ${p.image} was only observed with format ${listed(p.imageFormats)}. ${FORMAT_FIX}`,
+  VotersUnknown: (_: None) => 'none of the remaining members reports the number of voters',
+  MemberIdUnknown: (_: None) => 'it does not report its member ID',
+  QuorumLostByRemoval: (p: { responding: number; voters: number; quorum: number }) =>
+    `without it only ${p.responding} of ${p.voters} voters respond, and the quorum is ${p.quorum}`,
+  StillVoter: (p: { automatic: boolean }) =>
+    `it is still a voter and would count towards the quorum for good. ${p.automatic ? 'The policy removes it from the membership in its turn' : 'Remove it from the membership first'}`,
+  VoterRejoined: (_: None) => 'it has rejoined the membership as a voter',
+  AwaitingTurn: (p: { policyStatus?: string }) =>
+    `its DataPolicy has not approved this yet${p.policyStatus === undefined ? '' : ` (${p.policyStatus})`}`,
+  PermitInUse: (p: Member) => `only one member may be disrupted at a time, and ${p.member} holds the permit`,
+  StillResponding: (_: None) =>
+    'it still responds, and could keep writing alongside its replacement. Delete it without --force',
+  ReadyButStateUnknown: (_: None) => 'it is Ready but does not report its state',
+  ChangingTooFast: (_: None) => 'the pod or its StatefulSet kept changing while the members were queried. Try again',
+  ScaleToZeroDeletesVolumes: (_: None) =>
+    'scaling to 0 would delete the volumes of all members (persistentVolumeClaimRetentionPolicy.whenScaled is Delete)',
+});
+
+/** What the policy is doing or waiting for. */
+export const progress = reasons({
+  StatefulSetNotFound: (p: { name: string; namespace: string }) =>
+    `StatefulSet ${p.name} not found in namespace ${p.namespace}. A DataPolicy must have the name of its StatefulSet`,
+  StatefulSetNotObserved: (_: None) => 'waiting for the StatefulSet controller',
+  OnDeleteStrategy: (_: None) => 'the update strategy is OnDelete, so the policy cannot order updates',
+  Paused: (_: None) => 'paused; no member is updated, and the StatefulSet is not modified',
+  QueryingMembers: (_: None) => 'querying the members',
+  UpToDate: (p: Revision & { replicas: number }) => `${counted(p.replicas, 'member')} at revision ${p.revision}`,
+  RolloutStarted: (p: Revision) => `started the rollout to ${p.revision}`,
+  RolloutResumed: (_: None) => 'resuming the rollout',
+  RolloutUndone: (_: None) => 'the rollout was undone',
+  RolloutFinishing: (_: None) => 'waiting for the StatefulSet controller to finish the rollout',
+  RolloutComplete: (p: Revision) => `completed the rollout to ${p.revision}`,
+  UpdatingMember: (p: Member) => `updating ${p.member}`,
+  UpdateOverridden: (p: Member) => `updating ${p.member} by override`,
+  RemovingMember: (p: Member) => `scaling down: removing ${p.member}`,
+  RemovalOverridden: (p: Member) => `scaling down: removing ${p.member} by override`,
+  MemberRemoved: (p: Member) => `removed ${p.member}`,
+  RemovingVoter: (p: Member) => `removing ${p.member} from the membership; its volume cannot be reused afterwards`,
+  VoterRemovalFailed: (p: Member & { by: string; error: string }) =>
+    `${p.by} could not remove ${p.member} from the membership: ${p.error}`,
+  MemberStillCounted: (p: Member) => `${p.member} is gone, but the other members still count it`,
+  ForgettingMember: (p: Member & { by: string }) => `${p.member} is gone; waiting for ${p.by} to forget it`,
+  RediscoveringPeers: (p: Member & { by: string }) =>
+    `${p.member} is gone; waiting for ${p.by} to rediscover the remaining members`,
+  ForgetFailed: (p: Member & { by: string; error: string }) => `${p.by} could not forget ${p.member}: ${p.error}`,
+  ForgetOverridden: (p: Member) => `removed ${p.member} by override; the other members may still count it`,
+  SwitchoverRequested: (p: Switchover) => `requested a switchover from ${p.from} to ${p.to}`,
+  SwitchoverFailed: (p: Switchover & { error?: string }) =>
+    `the switchover from ${p.from} to ${p.to} failed${detail(p.error)}`,
+  DisruptionAllowed: (p: Member & { action: 'Evict' | 'Delete'; user: string; overridden: boolean }) =>
+    `${p.user} ${p.action === 'Evict' ? 'evicted' : 'deleted'} ${p.member}${p.overridden ? ' by override' : ''}`,
+  AwaitingDisruption: (p: Member) => `waiting for ${p.member} to stop`,
+  Soaking: (p: Member & { soakMs: number }) => `${p.member} is back and must stay healthy for ${p.soakMs / 1000} s`,
+  MemberRecovered: (p: Member) => `${p.member} is healthy again`,
+});
+
+/** Keeps the code of a reason, and adds context to its text. */
+const inContext = (why: Reason, params: Reason['params'], text: string): Reason =>
+  reason(why.reason, { ...why.params, ...params }, () => text);
+
+export type Action = 'Update' | 'Remove';
+const VERBS: Readonly<Record<Action, string>> = { Update: 'update', Remove: 'remove' };
+
+/** A closed gate holds the next member. */
+export const holding = (member: string, action: Action, why: Reason): Reason =>
+  inContext(why, { action }, `cannot ${VERBS[action]} ${member}: ${why.message}`);
+
+/** The next member waits for the one that holds the permit. */
+export const queued = (member: string, action: Action, why: Reason): Reason =>
+  inContext(why, { action }, `waiting to ${VERBS[action]} ${member}: ${why.message}`);
+
+export const oneAtATime = (why: Reason): Reason =>
+  inContext(why, {}, `only one member may be disrupted at a time, and ${why.message}`);
+
+export const unlessDowntimeAllowed = (why: Reason): Reason =>
+  inContext(why, {}, `${why.message}. Set rollout.allowDowntime to continue anyway`);

@@ -1,0 +1,35 @@
+import { forbidden, StatusError } from '../../schema/status.ts';
+import { withOverrideHint } from '../base/data-policy.ts';
+import type { SetFacts } from '../base/facts/set-facts.ts';
+import type { Reason } from '../base/reason.ts';
+import { overrideCommand } from './decision.ts';
+import type { GuardedWrite } from './guard.ts';
+
+const POD = { group: '', resource: 'pods' };
+const SET = { group: 'apps', resource: 'statefulsets' };
+const CAUSE = 'DataPolicy';
+
+/**
+ * An eviction gets 429, so `kubectl drain` retries until it is safe. There is no Retry-After: with one, clients would retry without
+ * printing the reason.
+ */
+function errorFor(kind: GuardedWrite['kind'], name: string, text: string): StatusError {
+  if (kind === 'evict') return new StatusError(429, 'TooManyRequests', `Cannot evict pod ${name}: ${text}`);
+  return forbidden(kind === 'delete' ? POD : SET, name, text);
+}
+
+/** The guard's rejection of a write. Its status has two causes: `DataPolicy`, then the reason's code. */
+export class Refusal extends StatusError {
+  constructor({ kind, object }: GuardedWrite, { reason, message }: Reason, facts: SetFacts) {
+    const { name = '' } = object.metadata;
+    const { status } = errorFor(kind, name, withOverrideHint(message, overrideCommand(facts, name)));
+    const causes = [CAUSE, reason].map((code) => ({ reason: code, message }));
+    super(status.code ?? 403, status.reason ?? '', status.message ?? '', { ...status.details, causes });
+  }
+}
+
+/** Why a DataPolicy rejected a request. Undefined for any other error. */
+export function refusalReason(error: unknown): Pick<Reason, 'reason' | 'message'> | undefined {
+  const [first, second] = (error instanceof StatusError && error.status.details?.causes) || [];
+  return first?.reason === CAUSE ? { reason: second?.reason ?? CAUSE, message: first.message ?? '' } : undefined;
+}

@@ -1,0 +1,139 @@
+import { isTerminating } from '../base/facts/pod-facts.ts';
+import type { Pod } from '../base/observed.ts';
+import {
+  type Decision,
+  type DecisionBase,
+  type GateResult,
+  held,
+  isSwitchover,
+  lapsed,
+  overdue,
+  permitFor,
+  switchingOver,
+} from './decision.ts';
+import { canSwitchOver, singleLeaderGate, switchoverTo, whyNeeded } from './gates.ts';
+import type { PermitState } from './permit.ts';
+import { about, gate, progress, queued } from './reasons.ts';
+import { leadersOf, type PolicySnapshot, reportOf, whyUnhealthy } from './snapshot.ts';
+
+/**
+ * The next step of a scale-down: the highest ordinal is removed once the remaining members have all its data. Null if there is
+ * nothing to remove, or if the set is scaled to 0, which only stops it and keeps its volumes.
+ */
+export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: DecisionBase): Decision | null {
+  const { facts, override } = snapshot;
+  const { permit } = state;
+  // A member that is already down is removed out of turn; otherwise two would be down.
+  const pod = facts.condemned.find(({ metadata }) => metadata.name === permit?.member) ?? facts.condemned[0];
+  if (pod === undefined || facts.replicas === 0) return null;
+  const name = pod.metadata.name ?? '';
+  if (state.permit !== undefined && state.permit.member !== name)
+    return { ...given, phase: 'Updating', why: about(name, queued(name, 'Remove', state.waitingFor)) };
+  const why = about(name, progress.RemovingMember({ member: name }));
+  const removing: Decision = { ...given, phase: 'Updating', why };
+  if (isTerminating(pod)) return { ...removing, permit: permit ?? permitFor(name, pod, 'Leave', snapshot) };
+  // A permit for a restart does not cover a removal.
+  const isPermitted = permit !== undefined && permit.uid === pod.metadata.uid && permit.reason !== 'Stop';
+  const pending = isPermitted ? overdue(permit, snapshot, () => recheckRemoval(pod, snapshot)) : null;
+  if (pending !== null) return { ...removing, ...pending };
+  const base = isPermitted ? { ...given, permit: lapsed(permit, pod) } : given;
+  const unapproved = { ...removing, ...base };
+  const voters = base.permit?.voters;
+  const approved = {
+    ...unapproved,
+    permit: { ...permitFor(name, pod, 'Leave', snapshot), ...(voters && { voters }) },
+    events: [...base.events, why],
+  };
+  if (override === name)
+    return {
+      ...approved,
+      permit: permitFor(name, pod, 'LetGo', snapshot),
+      overrideUsed: true,
+      events: [...base.events, about(name, progress.RemovalOverridden({ member: name }))],
+    };
+  const closed = removalGate(pod, snapshot);
+  if (closed === null) return removeVoter(name, snapshot, unapproved) ?? approved;
+  return isSwitchover(closed) ? switchingOver(closed, base) : held(name, 'Remove', closed, snapshot, base);
+}
+
+/**
+ * The number of voters that the remaining members report, and how many pods other than this one can account for them: all that
+ * remain, and those being removed that still respond. One that does not respond may already be out of the membership.
+ */
+function votersOf(name: string, snapshot: PolicySnapshot) {
+  const { facts, data, profile } = snapshot;
+  if (profile?.leave === undefined || data?.votes !== true) return null;
+  const remaining = new Set(facts.members.map((member) => member.name));
+  const counts = data.members.filter((member) => remaining.has(member.name)).map((member) => member.voters ?? 0);
+  const surplus = facts.condemned.map(({ metadata }) => metadata.name ?? '').filter((other) => other !== name);
+  const responding = surplus.filter((other) => (reportOf(other, snapshot)?.role ?? null) !== null);
+  return { voters: Math.max(0, ...counts), others: remaining.size + responding.length };
+}
+
+/** Whether a member that is being scaled away may still be in the membership. */
+export function isVoter(name: string, snapshot: PolicySnapshot): boolean {
+  const found = votersOf(name, snapshot);
+  return found !== null && (found.voters === 0 || found.voters > found.others);
+}
+
+/**
+ * Removes a voter from the membership before its pod is deleted; otherwise it would count towards the quorum for good. Until then
+ * the permit names no pod, so nothing can delete it. Null once that is done, or if the members do not vote.
+ */
+function removeVoter(name: string, snapshot: PolicySnapshot, removing: Decision): Decision | null {
+  const found = votersOf(name, snapshot);
+  if (found === null) return null;
+  const { voters, others } = found;
+  // The membership may hold voters that were deleted earlier, so any decrease is enough.
+  const before = removing.permit?.voters ?? voters;
+  // A learner is not among the voters, but stays in the member list until it is removed.
+  const isLearner = reportOf(name, snapshot)?.learner === true;
+  if (!isLearner && (voters <= others || voters < before)) return null;
+  const id = reportOf(name, snapshot)?.id ?? null;
+  if (id === null) return held(name, 'Remove', gate.MemberIdUnknown({}), snapshot, removing);
+  const quorum = Math.floor((voters - 1) / 2) + 1;
+  if (!isLearner && others < quorum) {
+    const closed = gate.QuorumLostByRemoval({ responding: others, voters: voters - 1, quorum });
+    return held(name, 'Remove', closed, snapshot, removing);
+  }
+  const isRetry = removing.permit?.voters !== undefined;
+  return {
+    ...removing,
+    permit: { ...(removing.permit ?? permitFor(name, null, 'Leave', snapshot)), voters: before },
+    removeVoter: { member: name, id, by: snapshot.facts.members[0]!.name },
+    events: isRetry ? removing.events : [...removing.events, about(name, progress.RemovingVoter({ member: name }))],
+  };
+}
+
+/**
+ * The gate for a removal that was approved earlier. A pod that is out of the membership may go whatever the state of the others,
+ * unless it has restarted and its start script has added it again.
+ */
+export function recheckRemoval(pod: Pod, snapshot: PolicySnapshot): GateResult {
+  if (snapshot.profile?.leave === undefined) return removalGate(pod, snapshot);
+  const { voters = 0, others = 0 } = votersOf(pod.metadata.name ?? '', snapshot) ?? {};
+  return voters > others && voters >= (snapshot.status.permit?.voters ?? 0) ? gate.VoterRejoined({}) : null;
+}
+
+/** Whether a member may be removed for good, apart from its place in the membership. */
+export function removalGate(pod: Pod, snapshot: PolicySnapshot): GateResult {
+  const { facts, data, profile } = snapshot;
+  const name = pod.metadata.name ?? '';
+  if (profile === undefined) return null;
+  for (const member of facts.members) {
+    const why = whyUnhealthy(member, snapshot);
+    if (why !== null) return why;
+  }
+  const leaderless = singleLeaderGate(snapshot);
+  if (leaderless !== null) return leaderless;
+  if (votersOf(name, snapshot)?.voters === 0) return gate.VotersUnknown({});
+  if (leadersOf(snapshot).includes(name)) {
+    const switchover = canSwitchOver(name, snapshot) ? switchoverTo(name, facts.members, snapshot) : undefined;
+    if (switchover !== undefined) return switchover;
+    // Voters elect a new leader themselves.
+    if (data?.votes !== true) return gate.LeaderCannotLeave({ candidate: facts.members[0]?.name ?? '' });
+  }
+  // It leaves the membership first, which lowers the quorum.
+  if (profile.leave !== undefined) return null;
+  return whyNeeded(pod, data!, snapshot.spec.maxLag);
+}

@@ -1,0 +1,22 @@
+import { type Reason, reason, reasons } from '../../../operations/base/reason.ts';
+import { counted } from '../../../operations/base/text.ts';
+
+/** What a simulated database does. */
+export const databaseEvent = reasons({
+  LeaderChanged: (p: { leader: string }) => `${p.leader} is the leader`,
+  FormatUpgraded: (p: { format: string }) => `the data is now in format ${p.format}`,
+  FormatUnreadable: (p: { member: string; image: string; format: string }) =>
+    `${p.member} crashes: ${p.image} cannot read data in format ${p.format}`,
+  WritesLost: (p: { count: number }) => `${counted(p.count, 'acknowledged write')} lost`,
+  WritesResumed: (_: Record<string, never>) => 'writes resume',
+});
+
+/** Keeps the code of the outage's reason. */
+export const writesStopped = (why: Reason, isNew: boolean): Reason =>
+  reason(why.reason, why.params, () => `writes ${isNew ? 'stop' : 'remain stopped'}: ${why.message}`);
+
+export type Request = 'evict' | 'delete' | 'update';
+
+/** Keeps the code of the policy's reason. */
+export const requestRefused = (request: Request, name: string, why: Pick<Reason, 'reason' | 'message'>): Reason =>
+  reason(why.reason, { request }, (p) => `refused to ${p.request} ${name}: ${why.message}`);

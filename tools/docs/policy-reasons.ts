@@ -1,0 +1,44 @@
+import type { Param, Reason } from '../../src/operations/base/reason.ts';
+import { needed } from '../../src/operations/members/may-stop.ts';
+import { gate, health, progress } from '../../src/operations/policy/reasons.ts';
+import { code, page, plain, table } from './markdown.ts';
+
+/** An example value for every parameter. */
+const EXAMPLES: Readonly<Record<string, Param>> = {
+  ...{ member: 'db-1', by: 'db-0', from: 'db-0', to: 'db-1', candidate: 'db-1', name: 'db', namespace: 'shop' },
+  ...{ leaders: ['db-0', 'db-1'], outdated: ['db-0'], candidates: ['db-1'], behind: ['db-1'], unknown: ['db-2'] },
+  ...{ term: 4, latestTerm: 5, lag: 8192, amount: 8192, unit: 'bytes', attempts: 3, soakMs: 10_000 },
+  ...{ responding: 2, current: 2, voters: 4, quorum: 3, hasFollowers: true, automatic: true, overridden: false },
+  ...{ image: 'postgres:16', format: '17', imageFormats: ['16'], members: ['db-0'], replicas: 3, directory: '/data' },
+  ...{ profile: 'postgresql', revision: 'db-6f7d9c', user: 'admin', action: 'Evict' },
+  ...{ error: 'no response within 5 s', policyStatus: 'updating db-2' },
+};
+
+/** Renders each reason with the examples, and records which parameters its template reads. */
+function tableOf(...catalogs: readonly Readonly<Record<string, (params: never) => Reason>>[]): string {
+  const rows = catalogs.flatMap(Object.values).map((build) => {
+    const read = new Set<string>();
+    const params = new Proxy(EXAMPLES, {
+      get(examples, name: string) {
+        if (!(name in examples)) throw new Error(`add an example for the parameter ${name}`);
+        read.add(name);
+        return examples[name];
+      },
+    });
+    const { reason, message } = build(params);
+    return [code(reason), [...read].map(code).join(', '), plain(message)];
+  });
+  return table(['Reason', 'Parameters', 'Example'], rows);
+}
+
+export const policyReasonsPage = (): string =>
+  page('DataPolicy reasons', 'src/operations/policy/reasons.ts', [
+    "A [DataPolicy](../data-policies.md)'s status and timeline entries have a `reason` and its `params`. Both are stable across releases; the message is not.",
+    '`subject` names the pod or StatefulSet concerned. When a member is held or waits for its turn, `params.action` is `Update` or `Remove`.',
+    'A denied request has two entries in `details.causes` of its error: `DataPolicy`, and one of these reasons.',
+    '## Holds and denials',
+    'In these messages, "it" is the subject.',
+    tableOf(health, needed, gate),
+    '## Progress',
+    tableOf(progress),
+  ]);

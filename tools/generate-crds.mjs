@@ -1,0 +1,19 @@
+// `npm run generate:crds`: writes the CRDs of src/operations/crds to the examples and the chart.
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { prepare, root } from './prepare.mjs';
+
+const COPIES = {
+  'examples/data-policy/definition.yaml': ['datapolicies'],
+  'examples/data-profile/definition.yaml': ['dataprofiles'],
+  'examples/backups/definitions.yaml': ['backups', 'restores'],
+  'charts/perdure-operator/definitions/data-policy.yaml': ['datapolicies'],
+  'charts/perdure-operator/definitions/data-profile.yaml': ['dataprofiles'],
+};
+
+prepare();
+for (const [path, names] of Object.entries(COPIES)) {
+  const yaml = execFileSync(process.execPath, [join(root, 'bin', 'perdure'), 'crds', ...names], { encoding: 'utf8' });
+  writeFileSync(join(root, path), `# The output of "perdure crds ${names.join(' ')}". Do not edit.\n${yaml}`);
+}
