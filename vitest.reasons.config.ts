@@ -9,7 +9,7 @@ export default defineConfig({
   },
   test: {
     include: [
-      'src/operations/{members,operator,policy}/**/*.test.ts',
+      'src/operations/{check,databases,members,operator,policy}/**/*.test.ts',
       'src/simulator/what-if/data/*.test.ts',
       'src/simulator/run/run-seed.test.ts',
       'tests/{data,fixes,scenarios}/*.test.ts',

@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import type { Manifest } from '../client/manifests/index.ts';
 import type { CheckResult, CheckSeverity, Place, Report } from '../operations/check/index.ts';
+import { repositoryPlace } from './check-places.ts';
 import { isDataDirNamed, withCommon } from './common.ts';
 import { readManifests } from './manifests.ts';
 import { screenOf, UserError } from './output.ts';
@@ -14,48 +15,53 @@ interface CheckOptions extends Omit<ReachOptions, 'output'> {
   readonly filename?: readonly string[];
   readonly namespace?: string;
   readonly failOn: CheckSeverity | 'none';
-  readonly queryMembers?: boolean;
+  readonly askMembers?: boolean;
   readonly baseline?: string;
   readonly writeBaseline?: string;
+  readonly sarifLocation?: string;
 }
 
-/** Findings of the severity asked for. */
+/** The exit status when a finding reaches the --fail-on severity. */
 const FOUND = 2;
 
-const several = (value: string, before: readonly string[] = []): readonly string[] => [...before, value];
+const repeated = (value: string, before: readonly string[] = []): readonly string[] => [...before, value];
 
 export function registerCheck(program: Command): void {
   const command = withCommon(
     program
       .command('check')
-      .description('ask the questions of production about the StatefulSets in manifests or in a cluster')
-      .argument('[sts/name...]', 'only these; default: all'),
+      .description('check StatefulSets in manifests or in a cluster for production readiness')
+      .argument('[sts/name...]', 'StatefulSets to check; default: all'),
   );
   command.options.find(({ long }) => long === '--output')?.choices(FORMATS);
   command
     .option(
       '-f, --filename <path>',
-      'manifests: a file, a directory, or - for standard input; may be repeated',
-      several,
+      'check manifests in a file, a directory, or - for standard input; can be repeated',
+      repeated,
     )
-    .option('-n, --namespace <namespace>', 'only this one; for manifests: where objects go that name none')
-    .addOption(new Option('-A, --all-namespaces', 'all namespaces, which is the default').conflicts('namespace'))
-    .option('--context <context>', 'check the cluster of this context of your kubeconfig')
+    .option(
+      '-n, --namespace <namespace>',
+      'check only this namespace; with -f, the namespace of objects that have none',
+    )
+    .addOption(new Option('-A, --all-namespaces', 'check all namespaces (the default)').conflicts('namespace'))
+    .option('--context <context>', 'kubeconfig context to use')
     .option(
       '--kubeconfig <file>',
-      'take the cluster from this kubeconfig; default: KUBECONFIG, else the Perdure on --data-dir',
+      "kubeconfig file to use; default: $KUBECONFIG, then the local cluster, then kubectl's current context",
     )
-    .option(
-      '--ask-members',
-      'in a cluster, also ask the databases who leads and who lags (over pods/proxy and pods/exec)',
-    )
+    .option('--ask-members', 'also query the databases for roles and replication lag; needs pods/proxy and pods/exec')
     .addOption(
-      new Option('--fail-on <severity>', 'end with status 2 when there is a finding of this severity, or a worse one')
+      new Option('--fail-on <severity>', 'exit with status 2 if a finding has this severity or a higher one')
         .choices(['warning', 'risk', 'note', 'none'])
         .default('warning'),
     )
-    .option('--baseline <file>', 'leave out the findings that stand in this file')
-    .option('--write-baseline <file>', 'write the findings there are into this file, and end with status 0')
+    .option('--baseline <file>', 'do not report the findings listed in this file')
+    .option('--write-baseline <file>', 'write the current findings to this file and exit with status 0')
+    .option(
+      '--sarif-location <file>',
+      'with -o sarif, the repository file to attach findings to when they come from standard input or a cluster',
+    )
     .action(check);
 }
 
@@ -68,16 +74,18 @@ async function check(names: readonly string[], options: CheckOptions, command: C
   const operations = await import('../operations/check/index.ts');
   const accepted = options.baseline === undefined ? new Set<string>() : await baseline(options.baseline);
   if (options.filename !== undefined && (options.context ?? options.kubeconfig) !== undefined)
-    throw new UserError('-f checks manifests, --context and --kubeconfig a cluster: name one of them.');
-  if (options.filename !== undefined && options.queryMembers)
-    throw new UserError('--ask-members needs a cluster: manifests have no members to ask.');
+    throw new UserError('-f cannot be combined with --context or --kubeconfig. Check either manifests or a cluster.');
+  if (options.filename !== undefined && options.askMembers)
+    throw new UserError('--ask-members cannot be combined with -f. Remove -f to check a running cluster.');
   const { sets, findings, ignored, unseen, placeOf, kubectl } =
     options.filename === undefined
       ? await inCluster(names, options, isDataDirNamed(command))
       : await inFiles(options.filename, names, options.namespace);
   if (options.writeBaseline !== undefined) {
     writeFileSync(options.writeBaseline, operations.baselineText(findings));
-    process.stdout.write(`${findings.length} findings written to ${options.writeBaseline}.\n`);
+    process.stdout.write(
+      `Wrote ${findings.length} finding${findings.length === 1 ? '' : 's'} to ${options.writeBaseline}.\n`,
+    );
     return;
   }
   const fresh = findings.filter((finding) => !accepted.has(operations.keyOf(finding)));
@@ -87,7 +95,11 @@ async function check(names: readonly string[], options: CheckOptions, command: C
   const print = {
     text: () => operations.textReport(report, { ...screenOf(), ...(kubectl === undefined ? {} : { kubectl }) }),
     json: () => operations.jsonReport(report),
-    sarif: () => operations.sarifReport(report, program(command).version() ?? ''),
+    sarif: () =>
+      operations.sarifReport(
+        { ...report, placeOf: (subject) => repositoryPlace(placeOf(subject), options.sarifLocation) },
+        program(command).version() ?? '',
+      ),
     junit: () => operations.junitReport(report, fails),
   }[options.output];
   process.stdout.write(print());

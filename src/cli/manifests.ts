@@ -5,7 +5,7 @@ import { type Manifest, ManifestError, readObjects, readText, TextError } from '
 import { UserError } from './output.ts';
 
 const MANIFEST = /\.(ya?ml|json)$/i;
-const KUSTOMIZATIONS = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
+export const KUSTOMIZATIONS = ['kustomization.yaml', 'kustomization.yml', 'Kustomization'];
 const STANDARD_INPUT = 0;
 const MAX_BYTES = 512 * 1024 * 1024;
 

@@ -67,6 +67,8 @@ export type ObjectList = keyof Objects;
 
 /** What was seen, and which lists could not be (with the reason): nothing is concluded from the absence of what was not seen. */
 export interface Observed extends Objects {
+  /** In manifests: the paths of the fields that the API does not have, by the UID of their StatefulSet. */
+  readonly unknownFields?: Readonly<Record<string, readonly string[]>>;
   /** Read from manifests: there is no cluster yet, and its pods are those that would be if all went well. */
   readonly written?: boolean;
   /** What the members of a set say of their data, where they were asked. */

@@ -7,7 +7,7 @@ function amount(value: number | string | undefined, total: number): number {
   return value ?? 0;
 }
 
-/** What the disruption controller would write while all pods are healthy. */
+/** The status that the disruption controller would compute with every pod healthy. */
 export function budgetStatus(
   { metadata, spec }: PodDisruptionBudget,
   pods: readonly Pod[],

@@ -1,6 +1,6 @@
 import type { Rule } from '../base/finding.ts';
+import type { CheckSeverity } from './rule.ts';
 import { CHECKS } from './rules/index.ts';
-import type { CheckSeverity } from './survey.ts';
 
 interface CatalogEntry {
   readonly id: string;

@@ -1,5 +1,4 @@
 import type { Manifest } from '../../client/manifests/index.ts';
-import type { KubeObject } from '../../schema/object.ts';
 import {
   type Context,
   contextOf,
@@ -11,20 +10,20 @@ import {
 import type { SetDataFacts } from '../members/index.ts';
 import { querySet } from '../members/query-set.ts';
 import { type Observed, observeAll, parseSubject, type Subject } from '../why/index.ts';
+import { decodeManifests, observedInManifests } from './manifests.ts';
 import { invalidFields, misspelling } from './refusals.ts';
 import type { Report } from './report.ts';
 import { survey } from './survey.ts';
-import { observedInManifests } from './written.ts';
 
 export interface CheckOptions {
   /** StatefulSets, as `NAME` or `sts/NAME`. Default: all. */
   readonly names?: readonly string[] | undefined;
-  /** In a cluster: only this one. In manifests: also where objects without a namespace go. */
+  /** In a cluster, check only this namespace. For manifests, also the namespace of objects that have none. */
   readonly namespace?: string | undefined;
 }
 
 export interface CheckResult extends Pick<Report, 'sets' | 'findings' | 'ignored'> {
-  /** What could not be read; findings that depend on it may be missing. */
+  /** What could not be read. Findings that depend on it may be missing. */
   readonly unseen: readonly string[];
 }
 
@@ -34,31 +33,34 @@ function subjectsOf(names: readonly string[], observed: Observed, namespace: str
     const found = observed.statefulSets.filter(
       ({ metadata }) => metadata.name === name && (namespace === undefined || metadata.namespace === namespace),
     );
-    if (kind !== 'StatefulSet' || found.length === 0)
+    if (kind !== 'StatefulSet' || found.length === 0) {
+      const known = observed.statefulSets.map(({ metadata }) => `sts/${metadata.name}`);
+      const problem = kind === 'StatefulSet' ? `${text} not found` : `${text} is not a StatefulSet`;
       throw new OperationError(
-        `there is no ${text} here. There ${observed.statefulSets.length === 0 ? 'is no StatefulSet at all' : `are ${observed.statefulSets.map(({ metadata }) => `sts/${metadata.name}`).join(', ')}`}.`,
+        `${problem}. ${known.length === 0 ? 'There are no StatefulSets' : `Choose from: ${known.join(', ')}`}.`,
       );
+    }
     return found.map(({ metadata }) => ({ kind, name, namespace: metadata.namespace ?? '' }));
   });
 }
 
-async function answersOf(context: Context, observed: Observed, { names = [], namespace }: CheckOptions) {
-  const asked = names.length > 0 ? names : observed.statefulSets.map(({ metadata }) => metadata.name ?? '');
-  const answers: SetDataFacts[] = [];
-  for (const subject of subjectsOf([...new Set(asked)], observed, namespace)) {
+async function memberReports(context: Context, observed: Observed, { names = [], namespace }: CheckOptions) {
+  const wanted = names.length > 0 ? names : observed.statefulSets.map(({ metadata }) => metadata.name ?? '');
+  const reports: SetDataFacts[] = [];
+  for (const subject of subjectsOf([...new Set(wanted)], observed, namespace)) {
     const data = await unlessCancelled(context.signal, querySet(subject, observed, context));
-    if (data !== undefined) answers.push(data);
+    if (data !== undefined) reports.push(data);
   }
-  return answers;
+  return reports;
 }
 
 /**
- * Checks the StatefulSets of a cluster for production readiness. Only reads. `queryMembers` also queries the databases for roles and lag.
+ * Checks the StatefulSets of a cluster for production readiness. Only reads. `askMembers` also queries the databases for roles and lag.
  * @example const { findings } = await check({ namespace: 'shop' }, { client });
  * @throws OperationError
  */
 export async function check(
-  options: CheckOptions & { readonly queryMembers?: boolean | undefined },
+  options: CheckOptions & { readonly askMembers?: boolean | undefined },
   given: OperationContext,
 ): Promise<CheckResult> {
   const context = contextOf(given);
@@ -68,20 +70,19 @@ export async function check(
   );
   const denied = observed.unseen.statefulSets;
   if (denied !== undefined)
-    throw new OperationError(`cannot list the StatefulSets: ${denied}. Name a namespace you may read with -n.`);
-  const answers = options.queryMembers ? await answersOf(context, observed, options) : [];
-  const { sets, findings, ignored } = survey(
-    observed,
-    context.clock.now(),
-    subjectsOf(names, observed, namespace),
-    answers,
-  );
-  return { sets, findings, ignored, unseen: Object.entries(observed.unseen).map(([list, why]) => `${list}: ${why}`) };
+    throw new OperationError(
+      `cannot list StatefulSets: ${denied}. Use -n to name a namespace that you have permission to read.`,
+    );
+  const reports = options.askMembers ? await memberReports(context, observed, options) : [];
+  return {
+    ...survey(observed, context.clock.now(), subjectsOf(names, observed, namespace), reports),
+    unseen: Object.entries(observed.unseen).map(([list, why]) => `${list}: ${why}`),
+  };
 }
 
 /**
- * The same for manifests, which `readManifests` parses. `now` is in milliseconds since the epoch.
- * @throws OperationError, or ManifestError for an object that cannot be read
+ * Checks the StatefulSets in manifests, as parsed by `readManifests`. `now` is in milliseconds since the epoch.
+ * @throws OperationError, or ManifestError for an object that cannot be decoded
  */
 export function checkManifests(
   manifests: readonly Manifest[],
@@ -90,18 +91,21 @@ export function checkManifests(
 ): CheckResult {
   if (manifests.length === 0)
     throw new OperationError('the input has no objects. Did the command that prints them fail?');
-  const observed = observedInManifests(manifests, namespace ?? 'default');
+  const decoded = decodeManifests(manifests, namespace ?? 'default');
   for (const manifest of manifests) {
-    const wrong = misspelling(manifest);
-    if (wrong !== null) throw new OperationError(`${manifest.source}: ${wrong}.`);
+    const error = misspelling(manifest);
+    if (error !== null) throw new OperationError(`${manifest.source}: ${error}.`);
   }
-  for (const set of observed.statefulSets) {
-    const invalid = invalidFields(set as unknown as KubeObject);
-    if (invalid.length > 0)
+  for (const { source, object } of decoded) {
+    const errors = invalidFields(object);
+    if (errors.length > 0)
       throw new OperationError(
-        `the API server would refuse StatefulSet ${set.metadata.name}:\n  ${invalid.join('\n  ')}`,
+        `${source}: the API server would reject ${object.kind} ${object.metadata.name}:\n  ${errors.join('\n  ')}`,
       );
   }
-  const { sets, findings, ignored } = survey(observed, now, subjectsOf(names, observed, namespace));
-  return { sets, findings, ignored, unseen: [] };
+  const observed = observedInManifests(manifests, namespace ?? 'default');
+  const unseen = manifests
+    .filter(({ object }) => object.kind === 'StatefulSet' && object.apiVersion !== 'apps/v1')
+    .map(({ object }) => `StatefulSet ${object.metadata.name}: ${object.apiVersion} is not supported`);
+  return { ...survey(observed, now, subjectsOf(names, observed, namespace)), unseen };
 }

@@ -13,7 +13,7 @@ export function findingsAbout(subject: Subject, world: World): readonly Finding[
   return [...findingsOf(subject, world), ...checksOf(subject, world)].sort(bySeverity);
 }
 
-const MOST_RISKS = 3;
+const MAX_RISKS = 3;
 
 /**
  * `why`'s answer plus the worst failed checks. It shows at most three risks in all, and none while the set is stuck.
@@ -21,9 +21,9 @@ const MOST_RISKS = 3;
  */
 export function explainWithChecks(subject: Subject, observed: Observed, now: number): Chain {
   const chain = explain(subject, observed, now);
-  const open = checksOf(subject, new World(observed, now)).filter(({ severity }) => severity !== 'note');
-  if (open.length === 0) return chain;
+  const failed = checksOf(subject, new World(observed, now)).filter(({ severity }) => severity !== 'note');
+  if (failed.length === 0) return chain;
   const shown = chain.findings.filter(({ severity }) => severity === 'risk').length;
-  const room = chain.findings.some(isUnsolved) ? 0 : Math.max(0, MOST_RISKS - shown);
-  return { ...chain, production: { worst: open.slice(0, room), more: Math.max(0, open.length - room) } };
+  const room = chain.findings.some(isUnsolved) ? 0 : Math.max(0, MAX_RISKS - shown);
+  return { ...chain, production: { worst: failed.slice(0, room), more: Math.max(0, failed.length - room) } };
 }

@@ -5,5 +5,5 @@ export { junitReport } from './print/junit.ts';
 export { sarifReport } from './print/sarif.ts';
 export { textReport } from './print/text.ts';
 export type { Place, Report } from './report.ts';
-export { CHECK_SEVERITIES, type CheckSeverity, survey } from './survey.ts';
-export { observedInManifests } from './written.ts';
+export type { CheckSeverity } from './rule.ts';
+export { CHECK_SEVERITIES } from './survey.ts';

@@ -3,29 +3,38 @@ import { KINDS } from '../../api/index.ts';
 import type { Manifest } from '../../client/manifests/index.ts';
 import { kindOf } from '../../client/target-of.ts';
 import { FieldErrors, fieldErrorText } from '../../schema/field-errors.ts';
-import type { StrategyContext } from '../../schema/kind.ts';
+import type { Draft, StrategyContext } from '../../schema/kind.ts';
+import { validateMetadata } from '../../schema/metadata.ts';
 import { groupVersion, type KubeObject } from '../../schema/object.ts';
 
-/** No CRD can have these groups, so a kind that they lack is a typo. */
+/** A CRD cannot use these groups, so an unknown kind in them is a typo. */
 const BUILT_IN_GROUP = /^((apps|batch|policy|autoscaling)\/)?[^/]*$/;
 
-/** Why the API server would not know an object that is spelled almost like a built-in kind; null if it is none. */
+/** The error for an object whose kind or apiVersion is a misspelling of a built-in one, or null. */
 export function misspelling({ object }: Manifest): string | null {
   if (kindOf(object) !== undefined || !BUILT_IN_GROUP.test(object.apiVersion)) return null;
-  const meant = KINDS.find(({ kind }) => kind.toLowerCase() === object.kind.toLowerCase());
-  const written = `there is no kind ${object.kind} in ${object.apiVersion}`;
-  if (meant === undefined) return object.apiVersion === 'apps/v1' ? written : null;
-  // Another version of the right group may be served by an older cluster.
+  const intended = KINDS.find(({ kind }) => kind.toLowerCase() === object.kind.toLowerCase());
+  const unknown = `there is no kind ${object.kind} in ${object.apiVersion}`;
+  if (intended === undefined) return object.apiVersion === 'apps/v1' ? unknown : null;
+  // An older cluster may serve another version of the right group.
   const isOtherVersion =
-    meant.kind === object.kind && meant.group !== '' && object.apiVersion.startsWith(`${meant.group}/`);
-  if (isOtherVersion && meant !== statefulSet) return null;
-  return `${written}; write ${meant.kind} in ${groupVersion(meant.group, meant.version)}`;
+    intended.kind === object.kind && intended.group !== '' && object.apiVersion.startsWith(`${intended.group}/`);
+  if (isOtherVersion && intended !== statefulSet) return null;
+  return `${unknown}. Use ${intended.kind} in ${groupVersion(intended.group, intended.version)}`;
 }
 
-/** Why the API server would refuse to create a StatefulSet that has its defaults; empty if it would not. */
-export function invalidFields(set: KubeObject): readonly string[] {
+/** The others are validated against state that manifests do not have, such as a Job's UID. */
+const VALIDATED = /^(StatefulSet|Service|PodDisruptionBudget|NetworkPolicy|ConfigMap|StorageClass|CronJob)$/;
+
+/** The validation errors with which the API server would reject a new, defaulted object. */
+export function invalidFields(object: KubeObject): readonly string[] {
+  const kind = kindOf(object);
+  if (kind === undefined || !VALIDATED.test(object.kind)) return [];
   const errors = new FieldErrors();
-  // A StatefulSet is validated without looking at its surroundings.
-  statefulSet.create?.validate?.(set, errors, { gates: {} } as StrategyContext);
+  const context = { gates: {} } as StrategyContext;
+  const draft = structuredClone(object) as Draft;
+  kind.create?.prepare?.(draft, context);
+  if (object.metadata.name) validateMetadata(draft as KubeObject, kind, errors);
+  kind.create?.validate?.(draft as KubeObject, errors, context);
   return errors.list.map(fieldErrorText);
 }

@@ -1,23 +1,24 @@
 import type { Subject } from '../base/subject.ts';
-import type { CheckFinding, CheckSeverity } from './survey.ts';
+import type { CheckSeverity } from './rule.ts';
+import type { CheckFinding } from './survey.ts';
 
-/** Where an object stands in files. */
+/** Where an object is defined in the input. */
 export interface Place {
   readonly file: string;
   readonly line: number;
 }
 
-/** What is printed, in whatever form. */
+/** The input of every output format. */
 export interface Report {
   readonly sets: readonly Subject[];
   readonly findings: readonly CheckFinding[];
-  /** Left out because a set asks for it. */
+  /** The number of findings that annotations suppress. */
   readonly ignored: number;
-  /** Left out because the baseline has them. */
+  /** The number of findings that the baseline suppresses. */
   readonly accepted: number;
-  /** What could not be looked at. */
+  /** What could not be checked, each with the reason. */
   readonly unseen: readonly string[];
-  /** Undefined for objects of a cluster. */
+  /** Undefined for objects in a cluster. */
   readonly placeOf: (subject: Subject) => Place | undefined;
 }
 

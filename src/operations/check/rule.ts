@@ -1,122 +1,111 @@
 import { type Cause, cause } from '../base/cause.ts';
-import { kubectl } from '../base/commands.ts';
-import { type DataEffect, type Fix, keepsData, type Rule, type Severity } from '../base/finding.ts';
-import type { Container, StatefulSet } from '../base/observed.ts';
-import type { Reason } from '../base/reason.ts';
-import type { World } from '../base/world.ts';
-import { databaseOf } from '../databases/identify.ts';
-import { type DatabaseRole, roleOf } from '../databases/roles.ts';
+import { type Caveat, caveatText } from '../base/caveat.ts';
+import { withPodSpec } from '../base/facts/lasting.ts';
+import { isReady, revisionLabel } from '../base/facts/pod-facts.ts';
+import { setFacts } from '../base/facts/set-facts.ts';
+import type { Fix, Rule, Severity } from '../base/finding.ts';
+import type { Pod } from '../base/observed.ts';
+import { type Reason, reason } from '../base/reason.ts';
+import { autoscalerCaveat } from './autoscalers.ts';
+import { type Target, targetOf } from './target.ts';
 
-export type PodSpec = StatefulSet['spec']['template']['spec'];
+export type CheckSeverity = Extract<Severity, 'warning' | 'risk' | 'note'>;
 
-/** A set as checks look at it. */
-export interface Asked {
-  readonly set: StatefulSet;
-  readonly name: string;
-  readonly namespace: string;
-  readonly replicas: number;
-  readonly spec: PodSpec;
-  /** What keeps its data; null when that is not known by its image. */
-  readonly database: DatabaseRole | null;
-  /** The container of the database, else the first. */
-  readonly main: Container;
-  readonly world: World;
-}
-
-export interface Answer {
-  readonly says: Reason | string;
-  readonly severity?: Severity;
+interface Result {
+  readonly says: Reason;
+  /** Overrides the check's default. */
+  readonly severity?: CheckSeverity;
+  /** Why the result may be wrong. It lowers the severity by one level. */
+  readonly caveat?: Caveat | undefined;
   readonly ways?: readonly Fix[];
 }
 
-export interface Check extends Cause {
-  readonly severity: 'warning' | 'risk' | 'note';
-  readonly summary: string;
-  readonly rule: Rule;
-}
-
-const known = new WeakMap<StatefulSet, Asked>();
-
-/** Worked out once for all checks; null for a set without containers. */
-function askedOf(set: StatefulSet, world: World): Asked | null {
-  const before = known.get(set);
-  if (before?.world === world) return before;
-  const { spec } = set.spec.template;
-  const main = databaseOf(set)?.container ?? spec.containers?.[0];
-  if (main === undefined) return null;
-  const { name = '', namespace = '' } = set.metadata;
-  const asked = {
-    set,
-    name,
-    namespace,
-    replicas: set.spec.replicas ?? 1,
-    spec,
-    database: roleOf(set, world),
-    main,
-    world,
-  };
-  known.set(set, asked);
-  return asked;
-}
-
-/**
- * Declares a question of production about a StatefulSet: a cause that never blocks. `perdure check` asks them all, `why`
- * tells the worst that are risks or warnings.
- */
-export function check(declared: {
+interface Metadata {
   readonly id: string;
-  readonly severity: Extract<Severity, 'warning' | 'risk' | 'note'>;
+  readonly severity: CheckSeverity;
+  /** One line for the list of checks, without a full stop. */
   readonly summary: string;
   readonly rule: Rule;
-  finds(asked: Asked): Answer | string | null;
-}): Check {
-  const { severity, summary, rule } = declared;
-  const applied = cause({
-    id: declared.id,
+}
+
+export type Check = Cause & Metadata;
+
+interface Declaration extends Metadata {
+  /** What else may set the fields that the check reads. If it is present, the result gets a caveat. */
+  readonly overriddenBy?: readonly (keyof typeof OVERRIDES)[];
+  /** The check predicts that pods do not start, so a Ready pod of the current template disproves it. */
+  readonly predictsStartFailure?: true;
+  find(target: Target): Result | null;
+}
+
+/** The pods that were created from the current template. Manifests have none. */
+function currentPods({ set, world }: Target): readonly Pod[] {
+  const { members, updateRevision } = setFacts(set, world);
+  if (world.observed.written || (set.status?.observedGeneration ?? 0) < (set.metadata.generation ?? 0)) return [];
+  return members.flatMap(({ pod }) => (pod !== null && revisionLabel(pod) === updateRevision ? pod : []));
+}
+
+/** Annotations and labels that request injection. Service meshes add a proxy and leave the other containers alone. */
+const INJECTOR = /^(?!.*(istio|linkerd|kuma|consul)).*(inject|vault\.security\.banzaicloud\.io)/;
+
+const OVERRIDES = {
+  autoscaler: ({ set, world }: Target) => autoscalerCaveat(set, world.observed.beside),
+
+  operator({ set }: Target): Caveat | undefined {
+    const owner = set.metadata.ownerReferences?.find(({ controller }) => controller);
+    return owner && { kind: 'Operator', name: `${owner.kind} ${owner.name}` };
+  },
+
+  /** A running pod shows what admission did to the template. Without one, only an annotation can hint at it. */
+  admission(target: Target, { find }: Pick<Declaration, 'find'>): Caveat | undefined {
+    const [pod] = currentPods(target);
+    if (pod !== undefined) {
+      const admitted = targetOf(withPodSpec(target.set, pod), target.world);
+      return admitted && find(admitted) ? undefined : { kind: 'Admission', name: pod.metadata.name ?? '' };
+    }
+    const { labels, annotations } = target.set.spec.template.metadata ?? {};
+    const [name] =
+      Object.entries({ ...labels, ...annotations }).find(
+        ([key, value]) => INJECTOR.test(key) && !/^(false|disabled)$/.test(value),
+      ) ?? [];
+    return name === undefined ? undefined : { kind: 'Injector', name };
+  },
+};
+
+/** Adds a caveat to a finding and lowers its severity, so that what is not proven does not fail a build by default. */
+export function withCaveat(
+  severity: CheckSeverity,
+  says: Reason,
+  caveat: Caveat | undefined,
+): { readonly severity: CheckSeverity; readonly says: Reason } {
+  if (caveat === undefined) return { severity, says };
+  return {
+    severity: severity === 'warning' ? 'risk' : 'note',
+    says: reason(
+      says.reason,
+      { ...says.params, caveat },
+      (p) => `${says.message} (not confirmed: ${caveatText(p.caveat)})`,
+    ),
+  };
+}
+
+/** Declares a production-readiness check of a StatefulSet. `perdure check` runs them all, and `perdure why` shows the worst results. */
+export function check(declared: Declaration): Check {
+  const { id, severity, summary, rule, overriddenBy = [] } = declared;
+  const asCause = cause({
+    id,
     kind: 'StatefulSet',
     applies(set, world) {
-      const asked = askedOf(set, world);
-      const found = asked === null ? null : declared.finds(asked);
-      if (found === null) return null;
-      const answer = typeof found === 'string' ? { says: found } : found;
-      return { severity: declared.severity, rule: declared.rule, ...answer };
+      const target = targetOf(set, world);
+      const result = target && declared.find(target);
+      if (target === null || result === null) return null;
+      if (declared.predictsStartFailure && currentPods(target).some(isReady)) return null;
+      const caveat = overriddenBy.reduce(
+        (found, source) => found ?? OVERRIDES[source](target, declared),
+        result.caveat,
+      );
+      return { ...withCaveat(result.severity ?? severity, result.says, caveat), rule, ways: result.ways ?? [] };
     },
   });
-  return { ...applied, severity, summary, rule };
+  return { ...asCause, severity, summary, rule };
 }
-
-interface Named {
-  readonly name: string;
-  readonly namespace: string;
-}
-
-/** Mends a field of the set that can be changed; a change of the template restarts the pods one by one. */
-export function patched({ name, namespace }: Named, does: string, patch: object, data: DataEffect = keepsData): Fix {
-  const commands = [kubectl(namespace, 'patch', 'sts', name, '-p', JSON.stringify(patch))];
-  return { does, commands, data, patch: { kind: 'StatefulSet', name, patch } };
-}
-
-export const inTemplate = (asked: Named, does: string, spec: object, data?: DataEffect): Fix =>
-  patched(asked, does, { spec: { template: { spec } } }, data);
-
-/** Mends a field that stands for good: the set is made anew around its running pods. */
-export function remade({ name, namespace }: Named, does: string, patch: object, data: DataEffect = keepsData): Fix {
-  const text = kubectl('', 'patch', '--local', '-f', '-', '-p', JSON.stringify(patch), '-o', 'yaml');
-  return {
-    does,
-    commands: [
-      `${kubectl(namespace, 'get', 'sts', name, '-o', 'yaml')} | ${text} > set.yaml`,
-      kubectl(namespace, 'delete', 'sts', name, '--cascade=orphan'),
-      kubectl(namespace, 'apply', '-f', 'set.yaml'),
-    ],
-    data,
-    patch: { kind: 'StatefulSet', name, patch },
-  };
-}
-
-/** Only its author can mend it. */
-export const edited = ({ name, namespace }: Named, does: string): Fix => ({
-  does,
-  commands: [kubectl(namespace, 'edit', 'sts', name)],
-  data: keepsData,
-});

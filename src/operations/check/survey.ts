@@ -1,44 +1,50 @@
 import { isForPod } from '../base/facts/budget-facts.ts';
 import { claimsOfMember, setFacts } from '../base/facts/set-facts.ts';
-import { bySeverity, type Fix, type Rule, type Severity } from '../base/finding.ts';
+import { bySeverity, type Finding, type Fix, type Rule, type Severity } from '../base/finding.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
-import type { Observed } from '../base/observed.ts';
+import type { Observed, StatefulSet } from '../base/observed.ts';
+import type { Params } from '../base/reason.ts';
 import { type Subject, sameSubject, subjectOf } from '../base/subject.ts';
 import { World } from '../base/world.ts';
+import { autoscalerCaveat } from './autoscalers.ts';
 import { findingsAbout } from './findings.ts';
-
-export type CheckSeverity = Extract<Severity, 'warning' | 'risk' | 'note'>;
+import { type CheckSeverity, withCaveat } from './rule.ts';
 
 /** Worst first. */
 export const CHECK_SEVERITIES: readonly CheckSeverity[] = ['warning', 'risk', 'note'];
 
-/** One answer that production would not like. */
 export interface CheckFinding {
+  /** The check's ID. */
   readonly check: string;
   readonly severity: CheckSeverity;
-  /** The set it is about. */
+  /** The StatefulSet that was checked. */
   readonly set: Subject;
-  /** The object that has to be mended: the set, its budget … */
+  /** The object to fix: the StatefulSet, its PodDisruptionBudget, one of its claims, and so on. */
   readonly subject: Subject;
+  /** CamelCase, and stable across releases. One check may have several. */
+  readonly reason: string;
+  /** The facts in `says`. If `caveat` is among them, the finding is not confirmed and its severity was lowered. */
+  readonly params: Params;
+  /** The message. Its wording may change. */
   readonly says: string;
   readonly rule?: Rule;
   readonly ways: readonly Fix[];
 }
 
-export interface Survey {
+interface Survey {
   readonly sets: readonly Subject[];
   readonly findings: readonly CheckFinding[];
-  /** Findings that the sets themselves ask to leave out. */
+  /** The number of findings that annotations suppress. */
   readonly ignored: number;
 }
 
-/** Checks that a set does without, by their names: `no-budget,class-unnamed`. */
+/** Lists the IDs of checks to skip for a StatefulSet, such as `no-budget,class-unnamed`. */
 export const IGNORE = 'perdure.dev/ignore-checks';
 
-/** Causes of pods that follow from the template alone: one pod speaks for all. */
+/** Pod causes that follow from the template alone, so that one pod represents all. */
 export const TEMPLATE_CAUSES: ReadonlySet<string> = new Set(['prestop-overruns']);
 
-/** Causes of claims and nodes that a member runs on with, until its next restart. */
+/** Claim and node causes that do not affect a running pod until it restarts. */
 export const INFRASTRUCTURE_CAUSES: ReadonlySet<string> = new Set([
   'claim-terminating',
   'claim-lost',
@@ -46,60 +52,87 @@ export const INFRASTRUCTURE_CAUSES: ReadonlySet<string> = new Set([
   'node-pressure',
 ]);
 
-const KEPT: Readonly<Record<Severity, CheckSeverity | null>> = {
+/** Causes that hold only for the current number of replicas. */
+const SCALE_CAUSES: ReadonlySet<string> = new Set(['budget-zero']);
+
+/** CoreDNS resolves pod names under any Service, although Kubernetes guarantees that only for a headless one. */
+const USUALLY_HARMLESS: ReadonlySet<string> = new Set(['GoverningServiceNotHeadless']);
+
+/** A wait resolves by itself, so it is not reported. */
+const AS_CHECK_SEVERITY: Readonly<Record<Severity, CheckSeverity | null>> = {
   blocks: 'warning',
-  // Goes on by itself.
   waits: null,
   warning: 'warning',
   risk: 'risk',
   note: 'note',
 };
 
-/** Asks all questions about all sets, or about those named. Worst first, set by set. `answers`: of members that were asked. */
+/** The findings about a StatefulSet, its budgets, pods, claims and nodes. */
+function findingsFor(set: StatefulSet, world: World): readonly Finding[] {
+  const facts = setFacts(set, world);
+  const pods = facts.members.flatMap(({ pod }) => pod ?? []);
+  const budgets = world.observed.budgets.filter((budget) => pods.some((pod) => isForPod(budget, pod)));
+  const claims = facts.members.flatMap(({ name }) => claimsOfMember(facts, name, world));
+  const nodes = new Set(pods.flatMap(({ spec }) => world.node(spec.nodeName) ?? []));
+  const infrastructure = [
+    ...claims.map((claim) => subjectOf('PersistentVolumeClaim', claim)),
+    ...[...nodes].map((node) => subjectOf('Node', node)),
+  ];
+  const about = (subjects: readonly Subject[], only?: ReadonlySet<string>): readonly Finding[] =>
+    subjects.flatMap((subject) => findingsAbout(subject, world)).filter(({ cause }) => only?.has(cause) ?? true);
+  return [
+    ...about([subjectOf('StatefulSet', set), ...budgets.map((budget) => subjectOf('PodDisruptionBudget', budget))]),
+    ...about(
+      pods.slice(0, 1).map((pod) => subjectOf('Pod', pod)),
+      TEMPLATE_CAUSES,
+    ),
+    ...about(world.observed.written ? [] : infrastructure, INFRASTRUCTURE_CAUSES),
+  ];
+}
+
+function asCheckFinding(finding: Finding, set: StatefulSet, { observed }: World): CheckFinding | null {
+  const { cause, subject, reason, params, says: message, rule, ways } = finding;
+  const found = AS_CHECK_SEVERITY[finding.severity];
+  if (found === null) return null;
+  const caveat = SCALE_CAUSES.has(cause) ? autoscalerCaveat(set, observed.beside) : undefined;
+  const { severity, says } = withCaveat(
+    found === 'warning' && USUALLY_HARMLESS.has(reason) ? 'risk' : found,
+    { reason, params, message },
+    caveat,
+  );
+  return {
+    check: cause,
+    severity,
+    set: subjectOf('StatefulSet', set),
+    subject,
+    reason,
+    params: says.params,
+    says: says.message,
+    ...(rule && { rule }),
+    ways,
+  };
+}
+
+/** Checks every StatefulSet, or `only` some. `reports` is what their members reported, if they were queried. */
 export function survey(
   observed: Observed,
   now: number,
   only: readonly Subject[] = [],
-  answers: readonly SetDataFacts[] = [],
+  reports: readonly SetDataFacts[] = [],
 ): Survey {
-  const unasked = new World(observed, now);
+  const withoutReports = new World(observed, now);
   const sets = observed.statefulSets
     .map((set) => ({ set, subject: subjectOf('StatefulSet', set) }))
     .filter(({ subject }) => only.length === 0 || only.some((each) => sameSubject(each, subject)));
   let ignored = 0;
   const findings = sets.flatMap(({ set, subject }) => {
-    const data = answers.find((each) => each.set === subject.name && each.namespace === subject.namespace);
-    const world = data === undefined ? unasked : new World({ ...observed, data }, now);
-    const facts = setFacts(set, world);
-    const { members } = facts;
-    const pods = members.flatMap(({ pod }) => pod ?? []);
-    const budgets = observed.budgets.filter((budget) => pods.some((pod) => isForPod(budget, pod)));
-    const [first] = pods;
-    const claims = members.flatMap(({ name }) => claimsOfMember(facts, name, world));
-    const nodes = new Set(pods.flatMap(({ spec }) => world.node(spec.nodeName) ?? []));
-    const beneath = [
-      ...claims.map((claim) => subjectOf('PersistentVolumeClaim', claim)),
-      ...[...nodes].map((node) => subjectOf('Node', node)),
-    ];
-    const found = [
-      ...findingsAbout(subject, world),
-      ...budgets.flatMap((budget) => findingsAbout(subjectOf('PodDisruptionBudget', budget), world)),
-      ...(first === undefined ? [] : findingsAbout(subjectOf('Pod', first), world)).filter(({ cause }) =>
-        TEMPLATE_CAUSES.has(cause),
-      ),
-      ...(observed.written ? [] : beneath)
-        .flatMap((each) => findingsAbout(each, world))
-        .filter(({ cause }) => INFRASTRUCTURE_CAUSES.has(cause)),
-    ].sort(bySeverity);
-    const ignore = new Set((set.metadata.annotations?.[IGNORE] ?? '').split(/[\s,]+/));
-    const mine = found.flatMap(({ cause, severity, subject: of, says, rule, ways }): CheckFinding[] => {
-      const kept = KEPT[severity];
-      if (kept === null) return [];
-      return [{ check: cause, severity: kept, set: subject, subject: of, says, ...(rule && { rule }), ways }];
-    });
-    const heeded = mine.filter(({ check }) => !ignore.has(check));
-    ignored += mine.length - heeded.length;
-    return heeded;
+    const data = reports.find((each) => each.set === subject.name && each.namespace === subject.namespace);
+    const world = data === undefined ? withoutReports : new World({ ...observed, data }, now);
+    const found = findingsFor(set, world).flatMap((finding) => asCheckFinding(finding, set, world) ?? []);
+    const skipped = new Set((set.metadata.annotations?.[IGNORE] ?? '').split(/[\s,]+/));
+    const reported = found.filter(({ check }) => !skipped.has(check));
+    ignored += found.length - reported.length;
+    return reported.sort(bySeverity);
   });
   return { sets: sets.map(({ subject }) => subject), findings, ignored };
 }

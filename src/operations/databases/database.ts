@@ -67,18 +67,23 @@ interface Storage {
   readonly rejectsLostAndFound?: true;
   /** It is often deployed as a cache, with no volume on purpose. */
   readonly oftenEphemeral?: true;
+  /** A variable or file can give a member a role without data. */
+  readonly optional?: true;
 }
 
 /** How a directory is configured. In each expression, group 1 is the path or a comma-separated list of paths. */
-interface DirectorySettings {
+export interface DirectorySettings {
   /** Matches the command line, which takes precedence. */
   readonly option?: RegExp;
   /** Environment variables, in order of precedence. */
   readonly variables?: readonly string[];
   /** Matches a configuration file. */
   readonly file?: RegExp;
-  /** By default, variables take precedence over files. */
-  readonly fileOverridesVariables?: true;
+  /**
+   * By default, variables take precedence over files. `file-only`: the image writes its variables and defaults into a
+   * configuration file, unless one is mounted.
+   */
+  readonly precedence?: 'file-first' | 'file-only';
 }
 
 /** Facts from an image's Dockerfile and entrypoint. */

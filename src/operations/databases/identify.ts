@@ -15,7 +15,7 @@ export function databaseOf(set: StatefulSet): { readonly database: Database; rea
   return null;
 }
 
-interface ImageMatch extends KnownImage {
+export interface ImageMatch extends KnownImage {
   /** False if only the name matches, as in `registry.example/team/postgres`: a mirror, or a build with other defaults. */
   readonly exact: boolean;
 }

@@ -1,6 +1,8 @@
-import { settingsOf } from '../base/facts/settings.ts';
+import type { Caveat } from '../base/caveat.ts';
+import { settingsOf, unreadEnvFrom } from '../base/facts/settings.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { World } from '../base/world.ts';
+import { configFilesOf } from './config-files.ts';
 import type { Database, Role } from './database.ts';
 import { databaseOf } from './identify.ts';
 
@@ -47,3 +49,11 @@ export const votingSets = (set: StatefulSet, world: World): readonly StatefulSet
 
 export const totalReplicas = (sets: readonly StatefulSet[]): number =>
   sets.reduce((count, { spec }) => count + (spec.replicas ?? 1), 0);
+
+/** A caveat if the StatefulSet's role depends on settings, and some of those were not read. */
+export function roleCaveat(set: StatefulSet, world: World): Caveat | undefined {
+  const known = databaseOf(set);
+  if (known?.database.role === undefined) return undefined;
+  const { database, container } = known;
+  return unreadEnvFrom(container, set, world) ?? configFilesOf(database, container, set, world).caveat;
+}

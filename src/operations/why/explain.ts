@@ -6,6 +6,7 @@ import { type Subject, type SubjectKind, sameSubject } from '../base/subject.ts'
 import { World } from '../base/world.ts';
 import { CAUSES } from './causes/index.ts';
 import { headline } from './headline.ts';
+import { withRestartEffect } from './restart-effect.ts';
 
 /** Deeper than set ← pod ← claim ← node ← budget nothing leads. */
 const MAX_DEPTH = 6;
@@ -92,7 +93,7 @@ function toFinding(
       : { reason: found.says.reason, params: found.says.params, says: found.says.message }),
     ...(found.override === undefined ? {} : { override: found.override }),
     ...(found.rule === undefined ? {} : { rule: found.rule }),
-    ways: found.ways ?? [],
+    ways: withRestartEffect(found.ways ?? [], world),
     because: deeper,
   };
 }

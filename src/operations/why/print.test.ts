@@ -78,10 +78,10 @@ describe('why, printed', () => {
     });
     expect(text.match(/^(warning|risk|note): .*/gm)).toEqual([
       'risk: no container has a readiness probe: a member counts as Ready as',
-      'warning: PostgreSQL of container db keeps its data in the file system of',
-      'warning: nothing tells the 3 members of PostgreSQL of each other: they',
+      "risk: PostgreSQL's data directory /var/lib/postgresql/data is not on a",
+      'risk: nothing in the pod template configures replication; the 3',
     ]);
-    expect(text).toContain('5 more risks for production:\n  $ perdure check sts/web -n shop --context prod\n');
+    expect(text).toContain('3 more risks for production:\n  $ perdure check sts/web -n shop --context prod\n');
   });
 
   it('says when there is nothing, and what could not be seen', () => {

@@ -1,9 +1,45 @@
-import type { StatefulSet } from '../observed.ts';
+import { posix } from 'node:path';
+import type { Container, Pod, StatefulSet } from '../observed.ts';
 
-/** Whether what a member writes to the volume of this name is there for its next pod. */
+export type Mount = NonNullable<Container['volumeMounts']>[number];
+
+/** Whether what a pod writes to this volume is still there for its replacement. */
 export function outlivesPod(name: string, { spec }: StatefulSet): boolean {
   if (spec.volumeClaimTemplates?.some(({ metadata }) => metadata.name === name)) return true;
   const volume = spec.template.spec.volumes?.find((each) => each.name === name);
   const { emptyDir, ephemeral, configMap, secret, projected, downwardAPI } = volume ?? {};
   return (emptyDir ?? ephemeral ?? configMap ?? secret ?? projected ?? downwardAPI) === undefined;
+}
+
+/** Absolute and without a trailing slash. In Linux images, /var/run is a link to /run. */
+const canonical = (path: string): string => posix.resolve('/', path).replace(/^\/var(?=\/run(\/|$))/, '');
+
+/** Whether a path is the directory or lies below it. */
+export const isWithin = (path: string, directory: string): boolean =>
+  `${canonical(path)}/`.startsWith(`${canonical(directory)}/`.replace('//', '/'));
+
+export const isSamePath = (a: string, b: string): boolean => canonical(a) === canonical(b);
+
+export const overlaps = (a: string, b: string): boolean => isWithin(a, b) || isWithin(b, a);
+
+/** The mount that holds a path: the deepest one above it. */
+export const mountHolding = (path: string, { volumeMounts = [] }: Container): Mount | undefined =>
+  volumeMounts
+    .filter(({ mountPath }) => isWithin(path, mountPath))
+    .toSorted((a, b) => canonical(b.mountPath).length - canonical(a.mountPath).length)[0];
+
+/** Whether a mount's subPathExpr contains the pod's UID or IP address, so that every new pod gets an empty directory. */
+export const changesWithPod = ({ subPathExpr = '' }: Mount, { env = [] }: Container): boolean =>
+  env.some(
+    ({ name, valueFrom }) =>
+      subPathExpr.includes(`$(${name})`) &&
+      /^(metadata\.uid|status\.podIPs?)$/.test(valueFrom?.fieldRef?.fieldPath ?? ''),
+  );
+
+/** A StatefulSet whose template is one of its pods, which may be of an older revision or changed by admission. */
+export function withPodSpec(set: StatefulSet, { spec }: Pod): StatefulSet {
+  const volumeClaimTemplates = (set.spec.volumeClaimTemplates ?? []).filter(({ metadata }) =>
+    spec.volumes?.some(({ name, persistentVolumeClaim }) => name === metadata.name && persistentVolumeClaim),
+  );
+  return { ...set, spec: { ...set.spec, volumeClaimTemplates, template: { ...set.spec.template, spec } } };
 }

@@ -1,7 +1,7 @@
-/** More than half. */
+/** The smallest number that is more than half. */
 export const majorityOf = (members: number): number => Math.floor(members / 2) + 1;
 
-/** The group with the most members, and all groups. Null without any. */
+/** The largest group of items with the same key, and the number of groups. Null if no item has a key. */
 export function largestGroup<T>(items: readonly T[], keyOf: (item: T) => string | undefined) {
   const groups = new Map<string, T[]>();
   for (const item of items) {

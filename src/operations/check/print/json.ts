@@ -1,6 +1,6 @@
 import type { Report } from '../report.ts';
 
-/** One document for programs; fields are only ever added. */
+/** One JSON document. Fields may be added in later releases, but not removed. */
 export function jsonReport({ sets, findings, ignored, accepted, unseen, placeOf }: Report): string {
   const placed = findings.map((finding) => ({ ...finding, ...placeOf(finding.subject) }));
   return `${JSON.stringify({ sets, findings: placed, ignored, accepted, unseen }, null, 2)}\n`;

@@ -1,7 +1,7 @@
 import { sameSubject } from '../../base/subject.ts';
 import { countOf, type Report } from '../report.ts';
-import type { CheckSeverity } from '../survey.ts';
-import { messageOf } from './sarif.ts';
+import type { CheckSeverity } from '../rule.ts';
+import { messageOf } from './message.ts';
 
 const ENTITIES: Readonly<Record<string, string>> = {
   '&': '&amp;',
@@ -11,22 +11,22 @@ const ENTITIES: Readonly<Record<string, string>> = {
   '\n': '&#10;',
 };
 
-/** XML 1.0 has no place for most control characters, nor for half of a pair. */
-const fits = (char: string): boolean =>
+/** XML 1.0 forbids most control characters and unpaired surrogates. */
+const isAllowed = (char: string): boolean =>
   /[\t\n\r]/.test(char) || (char >= ' ' && !/[\ud800-\udfff\ufffe\uffff]/u.test(char));
 
 const xml = (text: string): string =>
   [...text]
-    .filter(fits)
+    .filter(isAllowed)
     .map((char) => ENTITIES[char] ?? char)
     .join('');
 
-/** A suite for each set, as CI servers read it; findings of a severity in `fails` are failures, others are told in passing. */
+/** One test suite per StatefulSet. Findings with a severity in `fails` are failures; the others go to system-out. */
 export function junitReport(report: Report, fails: readonly CheckSeverity[]): string {
   const suites = report.sets.map((set) => {
-    const mine = report.findings.filter((finding) => sameSubject(finding.set, set));
+    const findings = report.findings.filter((finding) => sameSubject(finding.set, set));
     const name = xml(`${set.namespace}/${set.name}`);
-    const cases = mine.map((finding) => {
+    const cases = findings.map((finding) => {
       const { check, severity, says } = finding;
       const text = xml(messageOf(finding));
       const inner = fails.includes(severity)
@@ -35,7 +35,7 @@ export function junitReport(report: Report, fails: readonly CheckSeverity[]): st
       return `    <testcase classname="${name}" name="${xml(check)}">${inner}</testcase>`;
     });
     if (cases.length === 0) cases.push(`    <testcase classname="${name}" name="production"/>`);
-    const failed = mine.filter(({ severity }) => fails.includes(severity)).length;
+    const failed = findings.filter(({ severity }) => fails.includes(severity)).length;
     return `  <testsuite name="${name}" tests="${cases.length}" failures="${failed}">\n${cases.join('\n')}\n  </testsuite>`;
   });
   const failures = fails.reduce((sum, severity) => sum + countOf(report, severity), 0);

@@ -1,12 +1,18 @@
-import { dataText } from '../../base/finding.ts';
+import { createHash } from 'node:crypto';
 import { shortName } from '../../base/subject.ts';
 import { keyOf } from '../baseline.ts';
+import { CHECK_CATALOG } from '../catalog.ts';
 import type { Report } from '../report.ts';
-import type { CheckFinding, CheckSeverity } from '../survey.ts';
+import type { CheckSeverity } from '../rule.ts';
+import type { CheckFinding } from '../survey.ts';
+import { messageOf } from './message.ts';
 
 const LEVEL: Readonly<Record<CheckSeverity, string>> = { warning: 'error', risk: 'warning', note: 'note' };
 
-/** SARIF 2.1.0 (OASIS), as code hosts show it beside the lines of a change. */
+/**
+ * SARIF 2.1.0, with every property that GitHub code scanning requires. `placeOf` must return real files only. Other findings
+ * get the path `NAMESPACE/KIND/NAME`, because GitHub rejects a result without a physical location.
+ */
 export function sarifReport(report: Report, version: string): string {
   const rules = [...new Map(report.findings.map((finding) => [finding.check, finding])).values()];
   const log = {
@@ -21,7 +27,11 @@ export function sarifReport(report: Report, version: string): string {
           level: LEVEL[finding.severity],
           message: { text: messageOf(finding) },
           locations: [locationOf(finding, report)],
-          partialFingerprints: { 'perdure/v1': keyOf(finding) },
+          partialFingerprints: {
+            'perdure/v1': keyOf(finding),
+            // The only fingerprint that GitHub reads. It cannot compute one for a file that does not exist.
+            primaryLocationLineHash: `${createHash('sha256').update(keyOf(finding)).digest('hex').slice(0, 16)}:1`,
+          },
         })),
       },
     ],
@@ -29,31 +39,28 @@ export function sarifReport(report: Report, version: string): string {
   return `${JSON.stringify(log, null, 2)}\n`;
 }
 
-const ruleOf = ({ check, rule, severity }: CheckFinding) => ({
-  id: check,
-  ...(rule === undefined
-    ? {}
-    : { shortDescription: { text: rule.text }, fullDescription: { text: `${rule.text} [${rule.source}]` } }),
-  defaultConfiguration: { level: LEVEL[severity] },
-});
-
-/** What was found, and what mends it. */
-export function messageOf({ subject, says, ways }: CheckFinding): string {
-  const mends = ways.map(({ does, data, commands }) => {
-    const effect = data.kind === 'keeps' ? '' : ` [${dataText(data)}]`;
-    return `- ${does}${effect}:\n${commands.map((command) => `  ${command}`).join('\n')}`;
-  });
-  return [`${shortName(subject)}: ${says}`, ...mends].join('\n');
+function ruleOf({ check, rule, severity }: CheckFinding): object {
+  const entry = CHECK_CATALOG.find(({ id }) => id === check);
+  const summary = entry?.summary ?? check;
+  const description = rule === undefined ? summary : `${rule.text} [${rule.source}]`;
+  return {
+    id: check,
+    shortDescription: { text: summary },
+    fullDescription: { text: description },
+    help: { text: description },
+    defaultConfiguration: { level: LEVEL[entry?.severity ?? severity] },
+  };
 }
 
 function locationOf({ subject, set }: CheckFinding, { placeOf }: Report): object {
-  const place = placeOf(subject) ?? placeOf(set);
-  const logicalLocations = [{ fullyQualifiedName: `${subject.namespace}/${shortName(subject)}`, kind: 'object' }];
-  if (place === undefined) return { logicalLocations };
-  const path = place.file.split('/').map(encodeURIComponent).join('/');
-  const uri = path.startsWith('/') ? `file://${path}` : path;
+  const name = `${subject.namespace}/${shortName(subject)}`;
+  const { file, line } = placeOf(subject) ?? placeOf(set) ?? { file: name.replace(/^\//, ''), line: 1 };
+  const path = file.split('/').map(encodeURIComponent).join('/');
   return {
-    physicalLocation: { artifactLocation: { uri }, region: { startLine: place.line } },
-    logicalLocations,
+    physicalLocation: {
+      artifactLocation: { uri: path.startsWith('/') ? `file://${path}` : path },
+      region: { startLine: line, startColumn: 1, endLine: line, endColumn: 1 },
+    },
+    logicalLocations: [{ fullyQualifiedName: name, kind: 'object' }],
   };
 }

@@ -1,51 +1,61 @@
 import { parseTime } from '../../../base/time.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import type { Caveat } from '../../base/caveat.ts';
 import { kubectl } from '../../base/commands.ts';
 import { commandLine } from '../../base/facts/settings.ts';
 import { fix } from '../../base/finding.ts';
-import type { StatefulSet } from '../../base/observed.ts';
+import type { Container, StatefulSet } from '../../base/observed.ts';
+import { reason } from '../../base/reason.ts';
 import { ageText } from '../../base/text.ts';
 import { partnersOf } from '../../databases/roles.ts';
-import { type Asked, check } from '../rule.ts';
+import { check } from '../rule.ts';
+import { neighbors, type Target } from '../target.ts';
 
-const DUMPS =
+const BACKS_UP =
   /perdure\W+backup|pg_dump(all)?|pg_basebackup|wal-g|pgbackrest|barman|mysqldump|mariadb-dump|mariabackup|xtrabackup|mongodump|--rdb|bgsave|snapshot save|etcdutl|restic|kopia|velero|nodetool snapshot|_snapshot/i;
 const RESTORES = /pg_restore|restore|\bpsql\b[^|]*<|mongorestore/i;
-const SIGNS = /backup|snapshot|velero|wal-?[ge]\b|wal[ge]_|pgbackrest|barman|restic|kopia|litestream/i;
+const BACKUP_TOOL = /backup|snapshot|velero|wal-?[ge]\b|wal[ge]_|pgbackrest|barman|restic|kopia|litestream/i;
+/** Commands that store a backup outside the job's pod. */
+const UPLOADS =
+  /\baws\b|\baz\b|s3|gsutil|gcloud|azcopy|rclone|restic|kopia|curl|scp|ssh|sftp|rsync|mc |wal-g|pgbackrest|barman|velero|bgsave|nodetool|gs:\/\/|\| *(psql|mysql|mongorestore)\b/i;
 
-/** CronJobs that copy the data of the set: they name it, or its service, and a program that copies. */
-function jobsOf({ world, set }: Pick<Asked, 'world' | 'set'>, what: RegExp): readonly KubeObject[] {
-  const { name = '', namespace } = set.metadata;
-  const names = [name, set.spec.serviceName || name].map((each) => new RegExp(`(^|[^\\w-])${each}(-\\d+)?([^\\w-]|$)`));
-  return (world.observed.beside ?? []).filter((object) => {
-    if (object.kind !== 'CronJob' || object.metadata.namespace !== namespace) return false;
-    const text = JSON.stringify(object.spec);
-    return what.test(text) && names.some((each) => each.test(text));
+/** The CronJobs that name the StatefulSet or its Service and match a pattern. */
+function cronJobsOf({ world, set }: Pick<Target, 'world' | 'set'>, pattern: RegExp): readonly KubeObject[] {
+  const { name = '', namespace = '' } = set.metadata;
+  const names = [name, set.spec.serviceName || name].map(
+    (each) => new RegExp(`(^|[^\\w-])${each.replace(/[^\w-]/g, '\\$&')}(-\\d+)?([^\\w-]|$)`),
+  );
+  return neighbors({ world, namespace }, 'CronJob').filter(({ spec = {} }) => {
+    const text = JSON.stringify(spec);
+    return pattern.test(text) && names.some((each) => each.test(text));
   });
 }
 
-const scriptsOf = (job: KubeObject): readonly string[] => {
-  const spec = job.spec.jobTemplate?.spec?.template?.spec;
-  const containers: readonly { command?: string[]; args?: string[] }[] = spec?.containers ?? [];
-  return containers.map(({ command = [], args = [] }) => [...command, ...args].join(' '));
-};
+const podSpecOf = (job: KubeObject): Partial<Target['spec']> => job.spec.jobTemplate?.spec?.template?.spec ?? {};
+const containersOf = (job: KubeObject): readonly Container[] => podSpecOf(job).containers ?? [];
+const scriptsOf = (job: KubeObject): readonly string[] => containersOf(job).map(commandLine);
 
-/** Marks for a tool, a sidecar, an archive, or a variable that switches backups on or says where to. That a script knows the word is none. */
+const editJob = ({ namespace }: Target, job: KubeObject, does: string) =>
+  fix(does, kubectl(namespace, 'edit', 'cronjob', job.metadata.name ?? ''));
+
+/** Labels or annotations of a backup tool, a backup sidecar, WAL archiving, or a variable that enables backups. */
 function showsBackup({ metadata, spec }: StatefulSet): boolean {
-  const marks = [metadata, spec.template.metadata, ...(spec.volumeClaimTemplates ?? []).map((each) => each.metadata)];
+  const marked = [metadata, spec.template.metadata, ...(spec.volumeClaimTemplates ?? []).map((each) => each.metadata)];
   return (
-    marks.some((each) => SIGNS.test(Object.keys({ ...each?.labels, ...each?.annotations }).join())) ||
+    marked.some((each) => BACKUP_TOOL.test(Object.keys({ ...each?.labels, ...each?.annotations }).join())) ||
     spec.template.spec.containers.some(
       (container) =>
-        SIGNS.test(`${container.name} ${container.image}`) ||
+        BACKUP_TOOL.test(`${container.name} ${container.image}`) ||
         /archive_command *=/.test(commandLine(container)) ||
-        container.env?.some(({ name, value = '' }) => SIGNS.test(name) && /^(true|yes|on)$|:\/\/|\* /i.test(value)),
+        container.env?.some(
+          ({ name, value = '' }) => BACKUP_TOOL.test(name) && /^(true|yes|on)$|:\/\/|\* /i.test(value),
+        ),
     )
   );
 }
 
-/** A copy of the log alone restores nothing. */
-const isWhole = (job: KubeObject): boolean =>
+/** A backup of the log alone cannot be restored. */
+const isFullBackup = (job: KubeObject): boolean =>
   !scriptsOf(job).every((text) => /perdure\W+backup.* --log(\s|$)/.test(text));
 
 export const noBackup = check({
@@ -53,15 +63,22 @@ export const noBackup = check({
   severity: 'note',
   summary: 'No backup of the database was found',
   rule: {
-    text: 'Replicas copy a mistake as quickly as anything else, and snapshots beside the volume go with it. Only a copy elsewhere, from which data was read again, is a backup.',
+    text: 'Replicas copy a mistake immediately, and snapshots on the same storage fail with it. A backup is a copy in another place that has been restored at least once.',
     source: 'docs/backups.md',
   },
-  finds(asked) {
-    const { database, set, world } = asked;
-    if (database?.storesData !== true || world.observed.beside === undefined) return null;
+  overriddenBy: ['operator'],
+  find({ database, set, world }) {
+    if (!database?.storesData || world.observed.beside === undefined) return null;
     const sets = [set, ...partnersOf(set, world)];
-    if (sets.some((each) => showsBackup(each) || jobsOf({ set: each, world }, DUMPS).some(isWhole))) return null;
-    return `nothing here makes a backup of ${database.name}, as far as can be seen`;
+    if (sets.some((each) => showsBackup(each) || cronJobsOf({ set: each, world }, BACKS_UP).some(isFullBackup)))
+      return null;
+    return {
+      says: reason(
+        'NoBackupFound',
+        { database: database.name },
+        (p) => `no backup of ${p.database} was found among the objects that were checked`,
+      ),
+    };
   },
 });
 
@@ -70,54 +87,63 @@ export const backupHidesFailure = check({
   severity: 'warning',
   summary: 'A backup job pipes its dump without pipefail',
   rule: {
-    text: 'The status of a pipe is that of its last program: a dump that fails leaves an empty file and a job that succeeded.',
+    text: 'A pipeline has the exit status of its last command. If the dump fails, the job writes an empty file and succeeds.',
     source: 'POSIX sh, pipelines; bash, set -o pipefail',
   },
-  finds(asked) {
-    const job = jobsOf(asked, DUMPS).find((each) =>
-      scriptsOf(each).some((text) => /(dump(all)?|basebackup)\b[^|;&\n]*\|(?!\|)/.test(text) && !/pipefail/.test(text)),
+  find(target) {
+    const job = cronJobsOf(target, BACKS_UP).find((each) =>
+      scriptsOf(each).some(
+        (text) => /(dump(all)?|basebackup)\b[^|;&\n]*\|(?!\|)/.test(text) && !/pipefail|PIPESTATUS/.test(text),
+      ),
     );
     if (job === undefined) return null;
     return {
-      says: `CronJob ${job.metadata.name} pipes its dump on, and succeeds when the dump fails`,
-      ways: [
-        fix(
-          'begin its script with: set -euo pipefail (in bash)',
-          kubectl(asked.namespace, 'edit', 'cronjob', job.metadata.name ?? ''),
-        ),
-      ],
+      says: reason(
+        'BackupPipeHidesFailure',
+        { cronJob: job.metadata.name },
+        (p) => `CronJob ${p.cronJob} pipes its dump without pipefail, so it succeeds even if the dump fails`,
+      ),
+      ways: [editJob(target, job, 'run the script in bash, and start it with: set -euo pipefail')],
     };
   },
 });
 
-/** Programs that send a copy away. */
-const SENDS = /\baws\b|s3|gsutil|gcloud|azcopy|rclone|restic|kopia|curl|scp|rsync|mc |wal-g|pgbackrest|barman|velero/i;
+/** Another container or a called script may upload what the job writes. */
+function uploadCaveat(job: KubeObject): Caveat | undefined {
+  const container = containersOf(job).find(
+    (each) => !BACKS_UP.test(commandLine(each)) || /\.(sh|py)\b/.test(commandLine(each)),
+  );
+  return container && { kind: 'Script', name: container.name };
+}
 
 export const backupNotKept = check({
   id: 'backup-not-kept',
   severity: 'warning',
   summary: 'A backup job writes to storage that is deleted with its pod',
   rule: {
-    text: 'What a job writes into its own container, or an emptyDir, ends with its pod.',
+    text: "What a job writes to its container's file system or to an emptyDir is deleted with its pod.",
     source: 'CronJob spec.jobTemplate.spec.template.spec.volumes',
   },
-  finds(asked) {
-    const job = jobsOf(asked, DUMPS).find((each) => {
-      const volumes: readonly Record<string, unknown>[] = each.spec.jobTemplate?.spec?.template?.spec?.volumes ?? [];
-      const lasting = volumes.some(
+  find(target) {
+    const job = cronJobsOf(target, BACKS_UP).find((each) => {
+      const hasPersistentVolume = podSpecOf(each).volumes?.some(
         ({ emptyDir, configMap, secret, projected }) => (emptyDir ?? configMap ?? secret ?? projected) === undefined,
       );
-      return !lasting && scriptsOf(each).some((text) => DUMPS.test(text)) && !SENDS.test(JSON.stringify(each.spec));
+      return (
+        !hasPersistentVolume &&
+        scriptsOf(each).some((text) => BACKS_UP.test(text)) &&
+        !UPLOADS.test(JSON.stringify(each.spec))
+      );
     });
     if (job === undefined) return null;
     return {
-      says: `CronJob ${job.metadata.name} writes its copy to a place that ends with its pod`,
-      ways: [
-        fix(
-          'send it to a store elsewhere, or mount a claim',
-          kubectl(asked.namespace, 'edit', 'cronjob', job.metadata.name ?? ''),
-        ),
-      ],
+      says: reason(
+        'BackupOnEphemeralStorage',
+        { cronJob: job.metadata.name },
+        (p) => `CronJob ${p.cronJob} writes its backup to storage that is deleted with its pod`,
+      ),
+      caveat: uploadCaveat(job),
+      ways: [editJob(target, job, 'upload the backup to an object store, or mount a claim')],
     };
   },
 });
@@ -127,28 +153,29 @@ export const backupBesideData = check({
   severity: 'risk',
   summary: "A backup job writes to the database's own volume",
   rule: {
-    text: 'A copy on the volume of the data goes with that volume, and fills it.',
+    text: "A backup on the database's volume is lost with that volume, and can fill it.",
     source: 'CronJob spec.jobTemplate.spec.template.spec.volumes',
   },
-  finds(asked) {
-    const own = (asked.set.spec.volumeClaimTemplates ?? []).map(({ metadata }) => `${metadata.name}-${asked.name}-`);
-    const job = jobsOf(asked, DUMPS).find((each) => {
-      const volumes: readonly { persistentVolumeClaim?: { claimName: string } }[] =
-        each.spec.jobTemplate?.spec?.template?.spec?.volumes ?? [];
-      const claims = volumes.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
-      // With another place to write to, it has the volume of a member to read it.
-      if (claims.length === 0 || SENDS.test(JSON.stringify(each.spec))) return false;
-      return claims.every((claim) => own.some((prefix) => claim.startsWith(prefix)));
+  find(target) {
+    const prefixes = (target.set.spec.volumeClaimTemplates ?? []).map(
+      ({ metadata }) => `${metadata.name}-${target.name}-`,
+    );
+    const job = cronJobsOf(target, BACKS_UP).find((each) => {
+      const claims = (podSpecOf(each).volumes ?? []).flatMap(
+        ({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? [],
+      );
+      // A job that uploads mounts the member's volume only to read it.
+      if (claims.length === 0 || UPLOADS.test(JSON.stringify(each.spec))) return false;
+      return claims.every((claim) => prefixes.some((prefix) => claim.startsWith(prefix)));
     });
     if (job === undefined) return null;
     return {
-      says: `CronJob ${job.metadata.name} keeps its copy on the volume of a member`,
-      ways: [
-        fix(
-          'give it a claim or a store of its own',
-          kubectl(asked.namespace, 'edit', 'cronjob', job.metadata.name ?? ''),
-        ),
-      ],
+      says: reason(
+        'BackupOnDataVolume',
+        { cronJob: job.metadata.name },
+        (p) => `CronJob ${p.cronJob} stores its backup on a volume of the database itself`,
+      ),
+      ways: [editJob(target, job, 'give the job its own claim, or upload to an object store')],
     };
   },
 });
@@ -158,20 +185,26 @@ export const restoreUntested = check({
   severity: 'note',
   summary: 'Backups are taken, but no job tests a restore',
   rule: {
-    text: 'That a copy was written does not say that it can be read. Only a restore does, and how long it takes.',
+    text: 'Only a restore proves that a backup is usable, and shows how long recovery takes.',
     source: 'postgresql.org/docs/current/backup.html',
   },
-  finds(asked) {
-    const [job] = jobsOf(asked, DUMPS);
-    if (job === undefined || jobsOf(asked, RESTORES).length > 0) return null;
-    return `CronJob ${job.metadata.name} makes backups, and nothing here ever restores one`;
+  find(target) {
+    const [job] = cronJobsOf(target, BACKS_UP);
+    if (job === undefined || cronJobsOf(target, RESTORES).length > 0) return null;
+    return {
+      says: reason(
+        'RestoreNeverTested',
+        { cronJob: job.metadata.name },
+        (p) => `CronJob ${p.cronJob} takes backups, but no CronJob tests a restore`,
+      ),
+    };
   },
 });
 
 const DAY_MS = 24 * 3_600_000;
 
-/** A day more than the longest pause that a schedule of this form can have. */
-function lateMs(schedule = ''): number {
+/** One day more than the longest interval that a schedule of this form can have. */
+function overdueAfterMs(schedule = ''): number {
   const [, , day, month, weekday] = schedule
     .trim()
     .split(/\s+/)
@@ -186,29 +219,35 @@ export const backupLate = check({
   severity: 'warning',
   summary: 'A backup CronJob is suspended or has not succeeded recently',
   rule: {
-    text: 'A backup that no longer succeeds is noticed when it is needed.',
+    text: 'A backup job that has stopped succeeding often goes unnoticed until a restore is needed.',
     source: 'CronJob status.lastSuccessfulTime, spec.suspend',
   },
-  finds(asked) {
-    const { world, namespace } = asked;
-    for (const { metadata, spec, status } of jobsOf(asked, DUMPS)) {
-      const name = metadata.name ?? '';
-      if (spec.suspend === true) {
-        const patch = '{"spec":{"suspend":false}}';
+  find(target) {
+    const { world, namespace } = target;
+    for (const { metadata, spec, status } of cronJobsOf(target, BACKS_UP)) {
+      const cronJob = metadata.name ?? '';
+      if (spec.suspend === true)
         return {
-          says: `CronJob ${name}, which makes its backups, is suspended`,
-          ways: [fix('let it run', kubectl(namespace, 'patch', 'cronjob', name, '-p', patch))],
+          says: reason('BackupSuspended', { cronJob }, (p) => `backup CronJob ${p.cronJob} is suspended`),
+          ways: [fix('resume it', kubectl(namespace, 'patch', 'cronjob', cronJob, '-p', '{"spec":{"suspend":false}}'))],
         };
-      }
-      if (world.observed.written === true) continue;
+      if (world.observed.written) continue;
       const last = parseTime(status?.lastSuccessfulTime);
-      const since = world.now - (Number.isNaN(last) ? parseTime(metadata.creationTimestamp) : last);
-      if (!(since > lateMs(spec.schedule))) continue;
+      const sinceMs = world.now - (Number.isNaN(last) ? parseTime(metadata.creationTimestamp) : last);
+      if (!(sinceMs > overdueAfterMs(spec.schedule))) continue;
       return {
         says: Number.isNaN(last)
-          ? `CronJob ${name}, which makes its backups, has not succeeded once in ${ageText(since)}`
-          : `CronJob ${name}, which makes its backups, last succeeded ${ageText(since)} ago`,
-        ways: [fix('see what its jobs say', kubectl(namespace, 'get', 'jobs,pods'))],
+          ? reason(
+              'BackupNeverSucceeded',
+              { cronJob, sinceMs },
+              (p) => `backup CronJob ${p.cronJob} has not succeeded since it was created ${ageText(p.sinceMs)} ago`,
+            )
+          : reason(
+              'BackupOverdue',
+              { cronJob, sinceMs },
+              (p) => `backup CronJob ${p.cronJob} last succeeded ${ageText(p.sinceMs)} ago`,
+            ),
+        ways: [fix('inspect its Jobs', kubectl(namespace, 'get', 'jobs,pods'))],
       };
     }
     return null;

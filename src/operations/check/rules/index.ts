@@ -7,27 +7,28 @@ import {
   noBackup,
   restoreUntested,
 } from './backup.ts';
-import { memberLags, memberSilent, noLeader, policyIdle, votersLeft } from './data.ts';
+import { budgetShared, budgetsApart, budgetTooWide } from './budgets.ts';
 import {
-  claimsDiffer,
+  classBindsEarly,
+  classDriverRemoved,
+  classFixedSize,
   classGone,
-  clusterOneZone,
-  imagesDiffer,
-  noWayBack,
-  restartsOften,
-  volumeOnNode,
-} from './live.ts';
+  classUnnamed,
+  reclaimDelete,
+} from './classes.ts';
+import { unknownField } from './fields.ts';
+import { claimsDiffer, clusterOneZone, imagesDiffer, noNodeToReturnTo, restartsOften, volumeOnNode } from './live.ts';
 import {
-  envOrder,
   membersApart,
+  membersUnnamed,
   oneMember,
   parallelLeader,
   roleUnlabelled,
   twoVoters,
-  unnamedMembers,
   waitsForItself,
 } from './members.ts';
-import { configUnread, dataBesideMount, setupSkipped } from './postgres.ts';
+import { networkPolicyBlocks } from './network.ts';
+import { configUnread, setupSkipped } from './postgres.ts';
 import {
   livenessHasty,
   livenessOfCluster,
@@ -37,43 +38,45 @@ import {
   probeTimeout,
   readinessNeedsPeers,
 } from './probes.ts';
+import { memberLags, memberSilent, noLeader, policyCannotWork, votersLeft } from './reported.ts';
+import { heapTooLarge, noMemoryRequest, quantityUnit } from './resources.ts';
+import { configFixed, durabilityOff, envOrder, openToAll, passwordWritten, startScriptSkipped } from './settings.ts';
+import { noSpread, onePlace, spreadOfOthers } from './spread.ts';
 import {
-  argumentRemoved,
-  configFixed,
-  durabilityOff,
-  heapTooLarge,
-  imageMoves,
-  noMemory,
-  noUndo,
-  openToAll,
-  passwordWritten,
-  probeProgramRemoved,
-  rolloutTooWide,
-  startScriptSkipped,
-  updatesByHand,
-} from './running.ts';
-import { budgetShared, budgetsApart, budgetTooWide, noSpread, onePlace, spreadOfOthers } from './spread.ts';
+  configKeyMissing,
+  nameTooLong,
+  passwordMissing,
+  readOnlyRoot,
+  startsAsRoot,
+  volumeNotWritable,
+} from './startup.ts';
 import { graceShort, graceZero, signalLost } from './stopping.ts';
 import {
-  bindsTooEarly,
   claimsGoWithSet,
   claimUnmounted,
-  classDriverRemoved,
-  classFixedSize,
-  classUnnamed,
+  dataBesideMount,
   dataNotKept,
   dataOnMountPoint,
   hostPathData,
-  reclaimDelete,
   sharedClaim,
 } from './storage.ts';
+import { argumentRemoved, imageMoves, noUndo, rolloutTooWide, shellRemoved, updatesByHand } from './updates.ts';
 
-/** Questions of production about a set, beside the causes; of equal weight the first is told first. */
+/** All checks. Findings of equal severity are reported in this order. */
 export const CHECKS: readonly Check[] = [
   noLeader,
   dataNotKept,
   dataBesideMount,
   sharedClaim,
+  readOnlyRoot,
+  quantityUnit,
+  passwordMissing,
+  nameTooLong,
+  unknownField,
+  networkPolicyBlocks,
+  volumeNotWritable,
+  startsAsRoot,
+  configKeyMissing,
   twoVoters,
   membersApart,
   waitsForItself,
@@ -85,7 +88,7 @@ export const CHECKS: readonly Check[] = [
   heapTooLarge,
   argumentRemoved,
   startScriptSkipped,
-  probeProgramRemoved,
+  shellRemoved,
   graceZero,
   spreadOfOthers,
   backupHidesFailure,
@@ -96,20 +99,20 @@ export const CHECKS: readonly Check[] = [
   configUnread,
   votersLeft,
   durabilityOff,
-  policyIdle,
+  policyCannotWork,
   roleUnlabelled,
   dataOnMountPoint,
   hostPathData,
   claimUnmounted,
   reclaimDelete,
-  bindsTooEarly,
+  classBindsEarly,
   classDriverRemoved,
   claimsGoWithSet,
   parallelLeader,
-  unnamedMembers,
+  membersUnnamed,
   livenessHasty,
   probeTimeout,
-  noMemory,
+  noMemoryRequest,
   rolloutTooWide,
   noUndo,
   passwordWritten,
@@ -125,7 +128,7 @@ export const CHECKS: readonly Check[] = [
   budgetsApart,
   livenessOfLeader,
   memberLags,
-  noWayBack,
+  noNodeToReturnTo,
   claimsDiffer,
   classGone,
   memberSilent,

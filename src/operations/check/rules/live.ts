@@ -1,74 +1,70 @@
+// Checks that need a running cluster.
 import { quantityValue } from '../../../base/quantity.ts';
 import { parseTime } from '../../../base/time.ts';
 import { kubectl, logsOf } from '../../base/commands.ts';
 import { isCordoned, nodesOfVolume, unusable, ZONE_LABEL } from '../../base/facts/node-facts.ts';
 import { claimsOfMember, setFacts } from '../../base/facts/set-facts.ts';
 import { fix } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
 import { ageText, counted, listed } from '../../base/text.ts';
 import { check } from '../rule.ts';
 
-/** What only running members tell. */
 export const imagesDiffer = check({
   id: 'images-differ',
   severity: 'warning',
   summary: 'Members run different images under the same tag',
   rule: {
-    text: 'A tag that was moved gives members that started at different times different programs.',
+    text: 'If a tag is moved, pods that started at different times run different images.',
     source: 'Pod status.containerStatuses[].imageID',
   },
-  finds({ set, world, main, namespace }) {
-    const ids = new Map<string, string[]>();
-    for (const { pod, name } of setFacts(set, world).members) {
+  find({ set, world, main, name, namespace }) {
+    const podsByImage = new Map<string, string[]>();
+    for (const { pod, name: member } of setFacts(set, world).members) {
       const status = pod?.status.containerStatuses?.find((each) => each.name === main.name);
       if (!status?.imageID || pod?.spec.containers.find((each) => each.name === main.name)?.image !== main.image)
         continue;
-      // Nodes may write one image in two ways; the digest is the same.
+      // Nodes may spell the same image differently, so compare digests.
       const id = /sha256:[0-9a-f]+/.exec(status.imageID)?.[0] ?? status.imageID;
-      ids.set(id, [...(ids.get(id) ?? []), name]);
+      podsByImage.set(id, [...(podsByImage.get(id) ?? []), member]);
     }
-    if (ids.size < 2) return null;
-    const [, ...others] = [...ids.values()].sort((a, b) => b.length - a.length);
-    const names = others.flat();
+    if (podsByImage.size < 2) return null;
+    const [, ...minorities] = [...podsByImage.values()].sort((a, b) => b.length - a.length);
+    const pinned = `${main.name}=${main.image?.split('@')[0]}@sha256:DIGEST`;
     return {
-      says: `${listed(names)} ${names.length === 1 ? 'runs' : 'run'} another program than the other members, under the same name ${main.image}`,
-      ways: [
-        fix(
-          // Merely started anew, a member gets whatever its node or the registry has by then: perhaps an older one.
-          'name the newer of them by its digest',
-          kubectl(
-            namespace,
-            'set',
-            'image',
-            `sts/${set.metadata.name}`,
-            `${main.name}=${main.image?.split('@')[0]}@sha256:DIGEST`,
-          ),
-        ),
-      ],
+      says: reason(
+        'ImageDigestsDiffer',
+        { pods: minorities.flat(), image: main.image },
+        (p) => `${p.image} has a different digest in ${listed(p.pods)} than in the other pods`,
+      ),
+      // A plain restart would get whatever the node or registry has, which may be the older image.
+      ways: [fix('pin the newer image by its digest', kubectl(namespace, 'set', 'image', `sts/${name}`, pinned))],
     };
   },
 });
 
 const RECENT_MS = 24 * 3_600_000;
-const OFTEN = 3;
+const MIN_RESTARTS = 3;
 
 export const restartsOften = check({
   id: 'restarts-often',
   severity: 'risk',
   summary: 'A container has restarted repeatedly, most recently within the last day',
   rule: {
-    text: 'A member that ends again and again is away for its recovery each time, and one loss nearer to the end of the majority.',
+    text: 'After every crash, a member is unavailable while it recovers, and the database tolerates one failure fewer.',
     source: 'Pod status.containerStatuses[].restartCount',
   },
-  finds({ set, world, namespace }) {
+  find({ set, world, namespace }) {
     for (const { pod, name } of setFacts(set, world).members)
-      for (const { name: container, restartCount = 0, lastState } of pod?.status.containerStatuses ?? []) {
-        const ended = lastState?.terminated;
-        const ago = world.now - parseTime(ended?.finishedAt);
-        if (restartCount < OFTEN || !(ago < RECENT_MS)) continue;
-        const memory = ended?.reason === 'OOMKilled' ? ' for want of memory' : ` with status ${ended?.exitCode}`;
+      for (const { name: container, restartCount: restarts = 0, lastState } of pod?.status.containerStatuses ?? []) {
+        const { finishedAt, exitCode, reason: exitReason } = lastState?.terminated ?? {};
+        const agoMs = world.now - parseTime(finishedAt);
+        if (restarts < MIN_RESTARTS || !(agoMs < RECENT_MS)) continue;
         return {
-          says: `${container} of ${name} was restarted ${counted(restartCount, 'time')}, last ${ageText(ago)} ago: it ended${memory}`,
-          ways: [fix('see what it said last', logsOf(namespace, name, container, true))],
+          says: reason('FrequentRestarts', { pod: name, container, restarts, agoMs, exitCode, exitReason }, (p) => {
+            const exit = p.exitReason === 'OOMKilled' ? p.exitReason : `exit code ${p.exitCode}`;
+            return `container ${p.container} of ${p.pod} has restarted ${counted(p.restarts, 'time')}, most recently ${ageText(p.agoMs)} ago (${exit})`;
+          }),
+          ways: [fix("read the previous container's log", logsOf(namespace, name, container, true))],
         };
       }
     return null;
@@ -80,16 +76,22 @@ export const clusterOneZone = check({
   severity: 'note',
   summary: 'All schedulable nodes are in one zone',
   rule: {
-    text: 'Members cannot be spread over zones that are not there.',
+    text: 'Replicas can be spread only across zones that have schedulable nodes.',
     source: 'Node label topology.kubernetes.io/zone',
   },
-  finds({ world, replicas, database }) {
+  find({ world, replicas, database }) {
     const nodes = world.observed.nodes.filter((node) => unusable(node) === null);
     const zones = new Set(nodes.map(({ metadata }) => metadata.labels?.[ZONE_LABEL]));
     const [zone] = zones;
     if (!world.sees('nodes') || nodes.length < 2 || replicas < 2 || database === null) return null;
     if (zones.size !== 1 || zone === undefined) return null;
-    return `all ${nodes.length} nodes that take pods are in zone ${zone}: its loss is the loss of all members`;
+    return {
+      says: reason(
+        'ClusterHasOneZone',
+        { nodes: nodes.length, zone },
+        (p) => `all ${p.nodes} schedulable nodes are in zone ${p.zone}; a zone outage takes down every replica`,
+      ),
+    };
   },
 });
 
@@ -98,22 +100,27 @@ export const volumeOnNode = check({
   severity: 'note',
   summary: 'A volume is local to one node',
   rule: {
-    text: 'A volume that only one node can use is lost with it; the member starts elsewhere on an empty one.',
+    text: 'A local volume is lost with its node. The replica can start elsewhere only on a new, empty volume.',
     source: 'PersistentVolume spec.nodeAffinity',
   },
-  finds({ set, world, database }) {
-    const facts = setFacts(set, world);
+  find({ set, world, database }) {
     if (database === null) return null;
-    const bound = facts.members.filter(({ name }) =>
-      claimsOfMember(facts, name, world).some(({ spec }) => {
-        const terms = world.volume(spec.volumeName)?.spec.nodeAffinity?.required?.nodeSelectorTerms ?? [];
-        return terms.some(({ matchExpressions = [] }) =>
-          matchExpressions.some(({ key, values = [] }) => key === 'kubernetes.io/hostname' && values.length === 1),
-        );
-      }),
-    );
-    if (bound.length === 0) return null;
-    return `the data of ${listed(bound.map(({ name }) => name))} can be used on one node only: a node that is lost takes its copy with it`;
+    const facts = setFacts(set, world);
+    const isLocal = (volume: string | undefined): boolean =>
+      (world.volume(volume)?.spec.nodeAffinity?.required?.nodeSelectorTerms ?? []).some(({ matchExpressions = [] }) =>
+        matchExpressions.some(({ key, values = [] }) => key === 'kubernetes.io/hostname' && values.length === 1),
+      );
+    const pods = facts.members
+      .map(({ name }) => name)
+      .filter((name) => claimsOfMember(facts, name, world).some(({ spec }) => isLocal(spec.volumeName)));
+    if (pods.length === 0) return null;
+    return {
+      says: reason(
+        'LocalVolume',
+        { pods },
+        (p) => `the data of ${listed(p.pods)} is on local volumes; losing a node loses that copy`,
+      ),
+    };
   },
 });
 
@@ -122,33 +129,34 @@ export const claimsDiffer = check({
   severity: 'risk',
   summary: "The members' claims differ in size",
   rule: {
-    text: 'Claims are grown one by one, and a new one gets the size of the template. Every copy needs room for the same data.',
+    text: 'Claims are expanded individually, and a new claim gets the size in the template. Every replica needs room for the same data.',
     source: 'PersistentVolumeClaim spec.resources.requests.storage',
   },
-  finds({ set, world, database, namespace }) {
-    if (database?.hasLeader !== true) return null;
-    const facts = setFacts(set, world);
+  find({ set, world, database, namespace }) {
+    if (!database?.hasLeader) return null;
+    const { members } = setFacts(set, world);
     for (const template of set.spec.volumeClaimTemplates ?? []) {
-      const sizes = facts.members
-        .flatMap(({ name }) =>
-          claimsOfMember(facts, name, world).filter(
-            ({ metadata }) => metadata.name === `${template.metadata.name}-${name}`,
-          ),
-        )
+      const claims = members
+        .flatMap(({ name }) => world.claim(namespace, `${template.metadata.name}-${name}`) ?? [])
         .map(({ metadata, spec }) => ({
           name: metadata.name ?? '',
           size: String(spec.resources?.requests?.storage ?? 0),
         }));
-      const [largest] = sizes.toSorted((a, b) => quantityValue(b.size) - quantityValue(a.size));
-      const small = sizes.filter(({ size }) => quantityValue(size) < quantityValue(largest!.size));
-      if (largest === undefined || small.length === 0) continue;
+      const [largest] = claims.toSorted((a, b) => quantityValue(b.size) - quantityValue(a.size));
+      const smaller = claims.filter(({ size }) => quantityValue(size) < quantityValue(largest!.size));
+      if (largest === undefined || smaller.length === 0) continue;
       const patch = JSON.stringify({ spec: { resources: { requests: { storage: largest.size } } } });
       return {
-        says: `${largest.name} has ${largest.size}, ${listed(small.map(({ name, size }) => `${name} ${size}`))}: the same data fills the smaller first`,
+        says: reason(
+          'ClaimSizesDiffer',
+          { largest, smaller },
+          (p) =>
+            `claim ${p.largest.name} requests ${p.largest.size}, but ${listed(p.smaller.map(({ name, size }) => `${name} requests ${size}`))}; the smaller volumes fill up first`,
+        ),
         ways: [
           fix(
-            'grow them too',
-            small.map(({ name }) => kubectl(namespace, 'patch', 'pvc', name, '-p', patch)),
+            'expand the smaller claims',
+            smaller.map(({ name }) => kubectl(namespace, 'patch', 'pvc', name, '-p', patch)),
           ),
         ],
       };
@@ -157,44 +165,15 @@ export const claimsDiffer = check({
   },
 });
 
-export const classGone = check({
-  id: 'class-gone',
-  severity: 'risk',
-  summary: 'The StorageClass that provisioned the volumes no longer exists',
-  rule: {
-    text: 'Bound claims work without their class; a new one gets no volume.',
-    source: 'spec.volumeClaimTemplates[].spec.storageClassName',
-  },
-  finds({ set, world }) {
-    const { classes, volumes, written } = world.observed;
-    if (written || !world.sees('classes')) return null;
-    const gone = (set.spec.volumeClaimTemplates ?? [])
-      .flatMap(({ spec }) => spec?.storageClassName || [])
-      .filter((name) => !classes.some(({ metadata }) => metadata.name === name))
-      // Volumes that are made by hand need no class.
-      .find((name) =>
-        volumes.some(
-          ({ metadata, spec }) =>
-            spec.storageClassName === name && metadata.annotations?.['pv.kubernetes.io/provisioned-by'],
-        ),
-      );
-    if (gone === undefined) return null;
-    return {
-      says: `class ${gone}, which made its volumes, no longer exists: a member that is added or loses its claim stays Pending`,
-      ways: [fix('make it anew, after one that is there', kubectl(undefined, 'get', 'sc', '-o', 'yaml'))],
-    };
-  },
-});
-
-export const noWayBack = check({
+export const noNodeToReturnTo = check({
   id: 'no-node-to-return-to',
   severity: 'risk',
   summary: 'A pod runs on a cordoned node, and no other node can use its volume',
   rule: {
-    text: 'A cordon leaves running pods alone and takes no new ones, not even the successor of one whose volume is there.',
+    text: 'A cordoned node keeps its running pods but accepts no new ones, not even the replacement of a pod whose volume is there.',
     source: 'Node spec.unschedulable, PersistentVolume spec.nodeAffinity',
   },
-  finds({ set, world }) {
+  find({ set, world }) {
     const facts = setFacts(set, world);
     for (const { name, pod } of facts.members) {
       const node = world.node(pod?.spec.nodeName);
@@ -202,8 +181,13 @@ export const noWayBack = check({
       const volumes = claimsOfMember(facts, name, world).flatMap(({ spec }) => world.volume(spec.volumeName) ?? []);
       if (!volumes.some((volume) => nodesOfVolume(volume, world).every((each) => unusable(each) !== null))) continue;
       return {
-        says: `${name} runs on ${node.metadata.name}, which is cordoned, and no other node can take it with its volume: after an update or eviction it stays Pending`,
-        ways: [fix('let the node take pods again', kubectl(undefined, 'uncordon', node.metadata.name ?? ''))],
+        says: reason(
+          'NoNodeForReplacement',
+          { pod: name, node: node.metadata.name },
+          (p) =>
+            `${p.pod} runs on cordoned node ${p.node}, and no other node can use its volume; after an update or eviction it stays Pending`,
+        ),
+        ways: [fix('uncordon the node', kubectl(undefined, 'uncordon', node.metadata.name ?? ''))],
       };
     }
     return null;

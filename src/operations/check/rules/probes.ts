@@ -1,116 +1,153 @@
+import { labelSetMatcher } from '../../../schema/selectors.ts';
 import { kubectl } from '../../base/commands.ts';
 import { filesOf } from '../../base/facts/settings.ts';
-import type { Container, Probe } from '../../base/observed.ts';
+import { fix } from '../../base/finding.ts';
+import type { Probe } from '../../base/observed.ts';
+import { reason } from '../../base/reason.ts';
 import { shortened } from '../../base/text.ts';
+import { DATABASES } from '../../databases/index.ts';
+import { scriptCaveat } from '../../databases/launch.ts';
 import { runsPatroni } from '../../databases/patroni/index.ts';
-import { type Asked, check, edited, inTemplate, remade } from '../rule.ts';
+import { partnersOf, roleCaveat, totalReplicas } from '../../databases/roles.ts';
+import { editSet, patchContainer, recreateWith } from '../fixes.ts';
+import { check } from '../rule.ts';
+import type { Target } from '../target.ts';
 
 const PROBES = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;
 
-/** What a probe asks, as text. */
-const asks = ({ exec, httpGet }: Probe): string => [...(exec?.command ?? []), httpGet?.path ?? ''].join(' ');
+/** A probe's command or HTTP path. */
+const actionOf = ({ exec, httpGet }: Probe): string => [...(exec?.command ?? []), httpGet?.path ?? ''].join(' ').trim();
 
-/** Questions that a member can answer only while most others are there. */
-const OF_CLUSTER =
-  /_cluster\/health(?!\S*local=true)|endpoint health|cluster[-_]health|\brs\.status|cluster_status|node-is-quorum-critical|wsrep_cluster_status/;
+function needsQuorum({ database }: Target, probe: Probe): boolean {
+  // Commands identify their database in any image. A bare path such as /health does not.
+  const candidates = database !== null ? [database] : /^\/\w+$/.test(actionOf(probe)) ? [] : DATABASES;
+  return candidates.some(({ quorumProbes }) => quorumProbes?.test(actionOf(probe)));
+}
 
-const asksCluster = ({ database }: Asked, probe: Probe): boolean =>
-  OF_CLUSTER.test(asks(probe)) || (database?.name === 'etcd' && /^\/health$/.test(probe.httpGet?.path ?? ''));
-
-/** When the cluster has no quorum every member is restarted. */
 export const livenessOfCluster = check({
   id: 'liveness-of-cluster',
   severity: 'warning',
   summary: 'The liveness probe fails when the cluster loses quorum',
   rule: {
-    text: 'A failing liveness probe restarts the container. What asks for the state of the cluster fails in all members at once, and the restarts keep them from coming together again.',
+    text: 'A failed liveness probe restarts the container. A cluster health probe fails on all members at once, and the restarts keep them from regaining quorum.',
     source: 'spec.template.spec.containers[].livenessProbe',
   },
-  finds(asked) {
-    const { main } = asked;
-    if (main.livenessProbe === undefined || !asksCluster(asked, main.livenessProbe)) return null;
+  find(target) {
+    const { main, set, world } = target;
+    const probe = main.livenessProbe;
+    if (probe === undefined || !needsQuorum(target, probe) || totalReplicas([set, ...partnersOf(set, world)]) < 2)
+      return null;
     return {
-      says: `its liveness asks for the state of the whole cluster (${shortened(asks(main.livenessProbe))}): without a quorum all members are restarted`,
-      ways: [edited(asked, 'ask only whether the process itself answers (tcpSocket), or leave liveness out')],
+      says: reason(
+        'LivenessNeedsQuorum',
+        { probe: actionOf(probe) },
+        (p) =>
+          `the liveness probe (${shortened(p.probe)}) checks the whole cluster; if quorum is lost, every member is restarted`,
+      ),
+      ways: [editSet(target, 'probe only the local process, for example with tcpSocket, or remove the liveness probe')],
     };
   },
 });
 
-/** What a probe runs, with the scripts in sight that it calls, and those that they call. */
-function scriptsOf(probe: Probe, { set, world }: Asked): string {
+/** A probe's command, with the ConfigMap scripts that it calls directly or indirectly. */
+function scriptsOf(probe: Probe, { set, world }: Target): string {
   const files = filesOf(set, world);
-  const reached = new Set([asks(probe)]);
+  const reached = new Set([actionOf(probe)]);
   for (const caller of reached) for (const [name, text] of files) if (caller.includes(`/${name}`)) reached.add(text);
   return [...reached].join('\n');
 }
+
+const LEADER_HOST = /(?:-h|--host)[ =]"?\$[{(]?(\w*(?:MASTER|PRIMARY|LEADER)_HOST)/;
 
 export const livenessOfLeader = check({
   id: 'liveness-of-leader',
   severity: 'risk',
   summary: 'The liveness probe depends on the leader',
   rule: {
-    text: 'A failing liveness probe restarts the container, which does not bring another member back.',
+    text: 'A failed liveness probe restarts the container, which does not help when another member is down.',
     source: 'spec.template.spec.containers[].livenessProbe',
   },
-  finds(asked) {
-    const probe = asked.main.livenessProbe;
-    const host =
-      probe && /(?:-h|--host)[ =]"?\$[{(]?(\w*(?:MASTER|PRIMARY|LEADER)_HOST)/.exec(scriptsOf(probe, asked))?.[1];
-    if (host === undefined) return null;
+  find(target) {
+    const probe = target.main.livenessProbe;
+    const variable = probe && LEADER_HOST.exec(scriptsOf(probe, target))?.[1];
+    if (variable === undefined) return null;
     return {
-      says: `its liveness asks the leader (${host}): while that is away, the copies that are left are restarted too`,
-      ways: [edited(asked, 'ask only the member itself')],
+      says: reason(
+        'LivenessNeedsLeader',
+        { variable },
+        (p) =>
+          `the liveness probe connects to the leader (${p.variable}); while the leader is down, the replicas can be restarted too`,
+      ),
+      ways: [editSet(target, 'probe only the local member')],
     };
   },
 });
 
-/** The first member waits for others that are not created before it is Ready. */
 export const readinessNeedsPeers = check({
   id: 'readiness-needs-peers',
   severity: 'warning',
   summary: 'The readiness probe needs a quorum that OrderedReady never starts',
   rule: {
-    text: 'With OrderedReady the second member is created when the first is Ready; a first member that is Ready only in a quorum waits for ever.',
+    text: 'With OrderedReady, the second pod is created only when the first is Ready. A first pod that needs a quorum waits forever.',
     source: 'spec.podManagementPolicy',
   },
-  finds(asked) {
-    const { main, set, replicas, database } = asked;
+  overriddenBy: ['operator'],
+  find(target) {
+    const { main, set, replicas, database, world } = target;
     const probe = main.readinessProbe;
-    if (set.spec.podManagementPolicy === 'Parallel' || replicas < 3 || database?.votes !== true) return null;
-    if (probe === undefined || !asksCluster(asked, probe)) return null;
+    if (set.spec.podManagementPolicy === 'Parallel' || replicas < 3 || !database?.votes) return null;
+    if (probe === undefined || !needsQuorum(target, probe)) return null;
     return {
-      says: `no member is Ready without a quorum (${shortened(asks(probe))}), and OrderedReady starts the second only when the first is: a new ${database.name} never starts`,
-      ways: [remade(asked, 'start all at once', { spec: { podManagementPolicy: 'Parallel' } })],
+      says: reason(
+        'ReadinessNeedsQuorum',
+        { database: database.name, probe: actionOf(probe) },
+        (p) =>
+          `the readiness probe (${shortened(p.probe)}) needs a quorum, but OrderedReady starts one pod at a time; a new ${p.database} cluster never becomes Ready`,
+      ),
+      // A script may bootstrap the first member alone and add the others.
+      caveat: scriptCaveat(database, main) ?? roleCaveat(set, world),
+      ways: [recreateWith(target, 'start all pods at once', { spec: { podManagementPolicy: 'Parallel' } })],
     };
   },
 });
 
-/** Members that have to find each other before they are Ready. */
 export const peersNeedNames = check({
   id: 'peers-need-names',
   severity: 'warning',
   summary: 'Members must find each other before they are Ready, but DNS lists only Ready pods',
   rule: {
-    text: 'DNS has the names of members that are Ready; of the others only when the service says so.',
+    text: 'A headless Service publishes DNS records only for Ready pods, unless publishNotReadyAddresses is set.',
     source: 'Service spec.publishNotReadyAddresses',
   },
-  finds(asked) {
-    const { main, set, world, namespace, replicas } = asked;
-    const service = world.observed.services.find(
-      ({ metadata }) => metadata.namespace === namespace && metadata.name === set.spec.serviceName,
-    );
+  find(target) {
+    const { main, set, world, namespace, replicas, database } = target;
+    const services = world.observed.services.filter(({ metadata }) => metadata.namespace === namespace);
+    const name = set.spec.serviceName ?? '';
     const probe = main.readinessProbe;
-    if (service === undefined || service.spec.publishNotReadyAddresses === true || replicas < 2) return null;
-    if (probe === undefined || !asksCluster(asked, probe) || asked.database?.votes === false) return null;
-    const name = service.metadata.name ?? '';
+    if (!services.some(({ metadata }) => metadata.name === name) || replicas < 2) return null;
+    // Peers may use any Service that publishes them, such as a separate one for discovery.
+    const isPublished = services.some(
+      ({ metadata, spec }) =>
+        spec.publishNotReadyAddresses &&
+        (metadata.name === name ||
+          (spec.selector && labelSetMatcher(spec.selector).matches(set.spec.template.metadata?.labels))),
+    );
+    if (isPublished || probe === undefined || !needsQuorum(target, probe) || database?.votes === false) return null;
     const patch = { spec: { publishNotReadyAddresses: true } };
     return {
-      says: `its members are Ready only together, and service ${name} tells their names only when they are Ready: they never find each other`,
+      says: reason(
+        'PeersNotPublished',
+        { service: name },
+        (p) =>
+          `the pods become Ready only with a quorum, but Service ${p.service} publishes only Ready pods; the members cannot find each other`,
+      ),
+      caveat: database === null ? { kind: 'Image', name: main.image ?? '' } : scriptCaveat(database, main),
       ways: [
         {
-          does: 'tell them before',
-          commands: [kubectl(namespace, 'patch', 'svc', name, '-p', JSON.stringify(patch))],
-          data: { kind: 'keeps' },
+          ...fix(
+            'publish pods before they are Ready',
+            kubectl(namespace, 'patch', 'svc', name, '-p', JSON.stringify(patch)),
+          ),
           patch: { kind: 'Service', name, patch },
         },
       ],
@@ -118,96 +155,119 @@ export const peersNeedNames = check({
   },
 });
 
-const PATIENCE_SECONDS = 60;
+const MIN_RECOVERY_SECONDS = 60;
 
-/** How long a container may be silent from its start. */
-const patienceOf = ({ initialDelaySeconds = 0, periodSeconds = 10, failureThreshold = 3 }: Probe): number =>
-  initialDelaySeconds + periodSeconds * failureThreshold;
-
-/** Recovery after a crash takes longer than the probe waits. */
 export const livenessHasty = check({
   id: 'liveness-hasty',
   severity: 'risk',
   summary: 'The liveness probe does not allow time for crash recovery',
   rule: {
-    text: 'After a crash a database replays its log before it answers. A liveness probe that does not wait for that restarts it, and it begins anew; a startup probe holds liveness back.',
+    text: 'After a crash, a database replays its log before it responds. A liveness probe that fails meanwhile restarts the recovery. A startup probe delays the liveness probe.',
     source: 'spec.template.spec.containers[].startupProbe',
   },
-  finds(asked) {
-    const { main, database } = asked;
+  find(target) {
+    const { main, database, set } = target;
     const probe = main.livenessProbe;
-    if (database === null || probe === undefined || main.startupProbe !== undefined) return null;
-    // That a process exists, and that Patroni lives, is true during recovery too.
-    const isOfProcess =
-      /\b(pgrep|pidof)\b/.test(asks(probe)) || (runsPatroni(asked.set) && probe.httpGet !== undefined);
-    if (!database.storesData || database.respondsDuringRecovery || isOfProcess) return null;
-    const seconds = patienceOf(probe);
-    if (seconds >= PATIENCE_SECONDS) return null;
+    if (
+      !database?.storesData ||
+      database.respondsDuringRecovery ||
+      probe === undefined ||
+      main.startupProbe !== undefined
+    )
+      return null;
+    // These succeed during recovery too.
+    if (/\b(pgrep|pidof)\b/.test(actionOf(probe)) || (runsPatroni(set) && probe.httpGet !== undefined)) return null;
+    const { initialDelaySeconds = 0, periodSeconds = 10, failureThreshold = 3 } = probe;
+    const seconds = initialDelaySeconds + periodSeconds * failureThreshold;
+    if (seconds >= MIN_RECOVERY_SECONDS) return null;
     const { exec, httpGet, tcpSocket, grpc, timeoutSeconds } = probe;
-    const action = JSON.parse(JSON.stringify({ exec, httpGet, tcpSocket, grpc, timeoutSeconds })) as object;
-    const startupProbe = { ...action, periodSeconds: 10, failureThreshold: 90 };
+    const action = Object.entries({ exec, httpGet, tcpSocket, grpc, timeoutSeconds }).filter(
+      ([, value]) => value !== undefined,
+    );
+    const startupProbe = { ...Object.fromEntries(action), periodSeconds: 10, failureThreshold: 90 };
     return {
-      says: `${database.name} is restarted when it does not answer within ${seconds} s of its start: after a crash it may need longer`,
-      ways: [
-        inTemplate(asked, 'give it a quarter of an hour to start', { containers: [{ name: main.name, startupProbe }] }),
-      ],
+      says: reason(
+        'LivenessInterruptsRecovery',
+        { database: database.name, allowedMs: seconds * 1000 },
+        (p) =>
+          `the liveness probe restarts ${p.database} if it does not respond within ${p.allowedMs / 1000}s of starting; crash recovery can take longer`,
+      ),
+      ways: [patchContainer(target, main, 'add a startup probe that allows 15 minutes', { startupProbe })],
     };
   },
 });
 
-/** Programs that need a good part of a second to start, on an idle machine. */
-const HEAVY =
-  /(^|[\s/])(mongo|mongosh|rabbitmq-diagnostics|rabbitmqctl|nodetool|cqlsh|kafka-[\w-]+(\.sh)?|mysqladmin|mysql|zkCli\.sh)(\s|$)/;
+const slowClientIn = ({ exec }: Probe): string | undefined =>
+  (exec?.command ?? [])
+    .flatMap((argument) => argument.split(/\s+/))
+    .map((word) => word.slice(word.lastIndexOf('/') + 1))
+    .find((program) => DATABASES.some(({ slowClients }) => slowClients?.test(program)));
 
 export const probeTimeout = check({
   id: 'probe-timeout',
   severity: 'risk',
   summary: "A probe's timeout is too short for the client that it runs",
   rule: {
-    text: 'A probe that takes longer than timeoutSeconds (1 when unsaid) has failed. A client that has to start, connect and log in needs longer on a busy node.',
+    text: 'A probe fails if it takes longer than timeoutSeconds (1 by default). On a busy node, a client needs longer than that to start, connect and log in.',
     source: 'spec.template.spec.containers[].livenessProbe.timeoutSeconds',
   },
-  finds(asked) {
-    for (const container of asked.spec.containers) {
-      const hasty = PROBES.filter((field) => {
+  find(target) {
+    for (const container of target.spec.containers) {
+      const fields = PROBES.filter((field) => {
         const probe = container[field];
-        return probe !== undefined && HEAVY.test(asks(probe)) && (probe.timeoutSeconds ?? 1) < 3;
+        return probe !== undefined && slowClientIn(probe) !== undefined && (probe.timeoutSeconds ?? 1) < 3;
       });
-      const [first] = hasty;
+      const [first] = fields;
       if (first === undefined) continue;
-      const program = HEAVY.exec(asks(container[first]!))![2];
-      const longer = Object.fromEntries(hasty.map((field) => [field, { timeoutSeconds: 10 }]));
-      const then = first === 'livenessProbe' ? 'the database is restarted' : 'the member is not Ready';
+      const probe = container[first]!;
       return {
-        says: `${first} of container ${container.name} gives ${program} ${container[first]!.timeoutSeconds ?? 1} s to start and answer: on a busy node it may fail, and ${then}`,
-        ways: [inTemplate(asked, 'wait longer', { containers: [{ name: container.name, ...longer }] })],
+        says: reason(
+          'ProbeTimeoutShort',
+          {
+            probe: first,
+            container: container.name,
+            client: slowClientIn(probe),
+            timeoutMs: (probe.timeoutSeconds ?? 1) * 1000,
+          },
+          (p) =>
+            `${p.probe} of container ${p.container} gives ${p.client} ${p.timeoutMs / 1000}s to start and respond; on a busy node it can time out and ${p.probe === 'readinessProbe' ? 'mark the pod unready' : 'restart the container'}`,
+        ),
+        ways: [
+          patchContainer(
+            target,
+            container,
+            'raise the timeout',
+            Object.fromEntries(fields.map((field) => [field, { timeoutSeconds: 10 }])),
+          ),
+        ],
       };
     }
     return null;
   },
 });
 
-const portOf = ({ httpGet, tcpSocket }: Probe): string | number | undefined => (httpGet ?? tcpSocket)?.port;
-const lacks = ({ ports = [] }: Container, port: string | number | undefined): boolean =>
-  typeof port === 'string' && !/^\d+$/.test(port) && !ports.some(({ name }) => name === port);
-
 export const probePort = check({
   id: 'probe-port',
   severity: 'warning',
   summary: 'A probe uses a port name that the container does not declare',
   rule: {
-    text: 'A port by name is looked up among those that the container declares; a probe of an unknown one always fails.',
+    text: 'A named probe port must be one that the same container declares. Otherwise the probe never succeeds.',
     source: 'spec.template.spec.containers[].ports[].name',
   },
-  finds(asked) {
-    for (const container of asked.spec.containers)
-      for (const field of PROBES) {
-        const probe = container[field];
-        const port = probe && portOf(probe);
-        if (!lacks(container, port)) continue;
+  overriddenBy: ['admission'],
+  find(target) {
+    for (const container of target.spec.containers)
+      for (const probe of PROBES) {
+        const port = (container[probe]?.httpGet ?? container[probe]?.tcpSocket)?.port;
+        if (typeof port !== 'string' || /^\d+$/.test(port) || container.ports?.some(({ name }) => name === port))
+          continue;
         return {
-          says: `${field} of container ${container.name} asks port ${port}, which the container does not declare`,
-          ways: [edited(asked, `declare ${port} among its ports, or ask the number`)],
+          says: reason(
+            'ProbePortUndeclared',
+            { probe, container: container.name, port },
+            (p) => `${p.probe} of container ${p.container} uses port "${p.port}", which the container does not declare`,
+          ),
+          ways: [editSet(target, `declare a port named ${port}, or use the port number`)],
         };
       }
     return null;

@@ -1,28 +1,30 @@
-import type { Container } from '../../base/observed.ts';
-import { check, edited, inTemplate } from '../rule.ts';
+import { inlineScript } from '../../base/facts/settings.ts';
+import { reason } from '../../base/reason.ts';
+import { editSet, patchPodSpec } from '../fixes.ts';
+import { check } from '../rule.ts';
 
-const GRACE_SOURCE = 'spec.template.spec.terminationGracePeriodSeconds';
+const DEFAULT_GRACE_SECONDS = 30;
 
-/** Less than this no database needs; most images say so where they describe how to stop them. */
-const ENOUGH_SECONDS = 60;
-const DEFAULT_SECONDS = 30;
-
-/** A database gets as much time to stop as a web server. */
 export const graceShort = check({
   id: 'grace-short',
   severity: 'risk',
   summary: 'The termination grace period is too short for a clean shutdown',
   rule: {
-    text: 'After the grace the process is killed. A database that was killed has to recover before it serves again; a leader had no time to hand over. 30 s is what pods get that say nothing.',
-    source: GRACE_SOURCE,
+    text: 'When the grace period (30s by default) ends, the process is killed. The database then needs crash recovery, and a leader has no time to switch over.',
+    source: 'spec.template.spec.terminationGracePeriodSeconds',
   },
-  finds(asked) {
-    const grace = asked.spec.terminationGracePeriodSeconds ?? DEFAULT_SECONDS;
-    if (asked.database?.storesData !== true || asked.database.stopsQuickly || grace > DEFAULT_SECONDS || grace === 0)
-      return null;
+  find(target) {
+    const { database, spec } = target;
+    const seconds = spec.terminationGracePeriodSeconds ?? DEFAULT_GRACE_SECONDS;
+    if (!database?.storesData || database.stopsQuickly || seconds > DEFAULT_GRACE_SECONDS || seconds === 0) return null;
     return {
-      says: `${asked.database.name} gets ${grace} s to stop: with much to write it may be killed before it is done`,
-      ways: [inTemplate(asked, 'give it time', { terminationGracePeriodSeconds: ENOUGH_SECONDS * 2 })],
+      says: reason(
+        'GracePeriodShort',
+        { database: database.name, graceMs: seconds * 1000 },
+        (p) =>
+          `${p.database} has ${p.graceMs / 1000}s to shut down; under load it may be killed before it has flushed its data`,
+      ),
+      ways: [patchPodSpec(target, 'raise the grace period', { terminationGracePeriodSeconds: 120 })],
     };
   },
 });
@@ -32,52 +34,49 @@ export const graceZero = check({
   severity: 'warning',
   summary: 'terminationGracePeriodSeconds is 0',
   rule: {
-    text: 'With a grace of 0 the name of a pod is free before its process has surely ended: two members of one identity may run at once.',
+    text: 'With a grace period of 0, a pod is replaced without waiting for its processes to end. Two pods with the same identity may run at once.',
     source: 'kubernetes.io/docs/tasks/run-application/force-delete-stateful-set-pod',
   },
-  finds(asked) {
-    if (asked.spec.terminationGracePeriodSeconds !== 0) return null;
+  find(target) {
+    if (target.spec.terminationGracePeriodSeconds !== 0) return null;
     return {
-      says: 'its pods are killed without any grace, and replaced before they have surely ended',
-      ways: [inTemplate(asked, 'let them end', { terminationGracePeriodSeconds: ENOUGH_SECONDS })],
+      says: reason(
+        'GracePeriodZero',
+        {},
+        () => 'terminationGracePeriodSeconds is 0; a new pod can start while the old one is still running',
+      ),
+      ways: [patchPodSpec(target, 'set a grace period', { terminationGracePeriodSeconds: 60 })],
     };
   },
 });
 
-const SHELL = /(^|\/)(ba|da|a|z|k)?sh$/;
+const SEPARATOR = /[\n;]|&&/;
 
-/** The script a container runs in a shell; null when it runs a program. */
-export function scriptOf({ command = [], args = [] }: Container): string | null {
-  const words = [...command, ...args];
-  const at = words.findIndex((word) => /^-\w*c$/.test(word));
-  return SHELL.test(words[0] ?? '') && at > 0 ? (words[at + 1] ?? null) : null;
-}
-
-/** A shell as first process does not pass SIGTERM on. */
 export const signalLost = check({
   id: 'signal-lost',
   severity: 'risk',
   summary: 'A shell runs as process 1 and does not forward SIGTERM',
   rule: {
-    text: 'The first process of a container gets SIGTERM. A shell does not pass it on to what it has started: that is killed when the grace is over. `exec` puts the program in the place of the shell.',
+    text: 'Only process 1 of a container receives SIGTERM. A shell does not forward it, so its children are killed when the grace period ends. `exec` replaces the shell with the server.',
     source: 'POSIX sh, exec; spec.template.spec.containers[].command',
   },
-  finds(asked) {
-    const { main } = asked;
-    const script = scriptOf(main)?.trim() ?? '';
-    // A single command takes the place of the shell by itself, and a hook may stop the program in its own way.
-    if (!/[\n;]|&&/.test(script) || /\b(exec|trap)\s/.test(script)) return null;
-    // So does the last one in bash since 5.1, when it is a plain command.
-    const last =
-      script
-        .split(/[\n;]|&&/)
-        .at(-1)
-        ?.trim() ?? '';
+  find(target) {
+    const { main } = target;
+    const script = inlineScript(main)?.trim() ?? '';
+    // A shell execs a single command by itself.
+    if (!SEPARATOR.test(script) || /\b(exec|trap)\s/.test(script)) return null;
+    // Since 5.1, bash also execs the last command if it is a simple one.
+    const last = script.split(SEPARATOR).at(-1)?.trim() ?? '';
     if (/bash$/.test(main.command?.[0] ?? '') && !/[|<>&]|^(fi|done|esac|wait|tail|sleep)\b/.test(last)) return null;
     if (/kill|stop|shutdown|drain|quit/i.test(main.lifecycle?.preStop?.exec?.command?.join(' ') ?? '')) return null;
     return {
-      says: `container ${main.name} starts its program from a script without exec: a shell that stays above it does not tell it to stop`,
-      ways: [edited(asked, 'write exec before the last command of the script')],
+      says: reason(
+        'SignalNotForwarded',
+        { container: main.name },
+        (p) =>
+          `container ${p.container} starts its server from a shell script without exec, so the server may never receive SIGTERM`,
+      ),
+      ways: [editSet(target, "put exec before the script's last command")],
     };
   },
 });

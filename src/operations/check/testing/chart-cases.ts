@@ -6,18 +6,16 @@ import {
   budget,
   type CheckCase,
   container,
+  env,
+  type FALSE_ALARMS,
   inTemplate,
   mount,
   object,
   other,
-  type SOUND_CASES,
 } from './cases.ts';
 
-// Sets as charts write them: one database in several sets, settings in files, helpers beside it.
+// Patterns from Helm charts: one database in several StatefulSets, settings in files, and sidecars.
 
-const env = (values: Readonly<Record<string, string>>) => ({
-  env: Object.entries(values).map(([name, value]) => ({ name, value })),
-});
 const running = (replicas: number, part: object): object => over(asContainer(part), { spec: { replicas } });
 const labelled = (app: string): object => ({
   spec: { selector: { matchLabels: { app } }, template: { metadata: { labels: { app } } } },
@@ -25,7 +23,7 @@ const labelled = (app: string): object => ({
 const withFiles = (part: object): object =>
   over(asContainer(part), inTemplate({ volumes: [{ name: 'files', configMap: { name: 'files' } }] }));
 const files = (data: object): KubeObject => object('v1', 'ConfigMap', 'files', { data });
-const fence = (rule: object): KubeObject =>
+const networkPolicy = (rule: object): KubeObject =>
   object('networking.k8s.io/v1', 'NetworkPolicy', 'db', { spec: { podSelector: {}, ingress: [rule] } });
 const init = (part: object): object =>
   inTemplate({ initContainers: [{ name: 'first', image: 'postgres:17.2', ...part }] });
@@ -42,16 +40,52 @@ const forLeader = object('v1', 'Service', 'writes', { spec: { selector: { app: '
 const trusting = asContainer(env({ POSTGRES_HOST_AUTH_METHOD: 'trust' }));
 const configured = mount('files', '/etc/postgresql/postgresql.conf');
 
-export const SOUND_IN_CHARTS: typeof SOUND_CASES = [
+const search = (roles: string) => ({
+  image: 'bitnami/elasticsearch:9.1.2',
+  volumeMounts: [],
+  ...env({ ELASTICSEARCH_NODE_ROLES: roles }),
+});
+const etcdHealth = { image: 'quay.io/coreos/etcd:v3.6.1', livenessProbe: { httpGet: { path: '/health', port: 2381 } } };
+const yellow = { httpGet: { path: '/_cluster/health?wait_for_status=yellow', port: 9200 } };
+
+export const CHART_FALSE_ALARMS: typeof FALSE_ALARMS = [
+  ['data-not-kept', 'a prefixed variable makes it a coordinating node', running(2, search(''))],
+  ['two-voters', 'a prefixed variable makes it a data node', running(2, search('data'))],
+  ['liveness-of-cluster', 'the only member is its own quorum', running(1, etcdHealth)],
+  ['liveness-of-cluster', 'an unknown image has a /health path', running(3, { ...etcdHealth, image: 'shop:1.0.0' })],
+  [
+    'heap-too-large',
+    'another setting has a smaller heap',
+    asContainer(env({ ZOO_HEAP_SIZE: '8192', JVMFLAGS: '-Xmx1g' })),
+  ],
+  [
+    'peers-need-names',
+    'a discovery Service publishes the pods',
+    asContainer({ image: 'elasticsearch:8.17.0', readinessProbe: yellow }),
+    [object('v1', 'Service', 'discovery', { spec: { selector: { app: 'db' }, publishNotReadyAddresses: true } })],
+  ],
+  [
+    'shell-removed',
+    'the probe picks the client that exists',
+    asContainer({
+      image: 'mongo:7.0',
+      readinessProbe: { exec: { command: ['sh', '-c', 'mongosh --eval 1 || mongo --eval 1'] } },
+    }),
+  ],
+  [
+    'env-order',
+    'envFrom defines the variable too',
+    asContainer(env({ URL: '$(POSTGRES_PASSWORD)', POSTGRES_PASSWORD: '$(OTHER)' })),
+  ],
   ['data-not-kept', 'it is an arbiter', arbiter],
   [
     'data-not-kept',
-    'one variable names the folder by another',
+    'the variable refers to another variable',
     asContainer({ ...env({ ROOT: '/pg', PGDATA: '$(ROOT)/data' }), ...mount('data', '/pg') }),
   ],
   [
     'data-not-kept',
-    'the image is of Bitnami',
+    'it is a Bitnami image',
     asContainer({ image: 'bitnami/influxdb:2.7.1', env: [], ...mount('data', '/bitnami/influxdb') }),
   ],
   [
@@ -59,8 +93,8 @@ export const SOUND_IN_CHARTS: typeof SOUND_CASES = [
     'brokers have no vote',
     running(2, { image: 'kafka:4.0.0', ...env({ KAFKA_PROCESS_ROLES: 'broker' }) }),
   ],
-  ['one-member', 'another set copies it', { spec: { replicas: 1 } }, [reader]],
-  ['no-backup', 'the set that it copies has one', {}, [over(reader, { spec: { serviceName: 'reader' } })]],
+  ['one-member', 'another set replicates it', { spec: { replicas: 1 } }, [reader]],
+  ['no-backup', 'the set that it replicates has one', {}, [over(reader, { spec: { serviceName: 'reader' } })]],
   ['budget-shared', 'both sets are one database', {}, [reader]],
   [
     'password-written',
@@ -69,17 +103,13 @@ export const SOUND_IN_CHARTS: typeof SOUND_CASES = [
   ],
   [
     'grace-short',
-    'there is nothing to write out',
+    'the database has nothing to flush',
     over(asContainer({ image: 'etcd:3.6.1' }), inTemplate({ terminationGracePeriodSeconds: 30 })),
   ],
+  ['signal-lost', 'bash execs its last command', asContainer({ command: ['bash', '-c', 'prepare\npostgres\n'] })],
   [
     'signal-lost',
-    'bash gives way to its last command',
-    asContainer({ command: ['bash', '-c', 'prepare\npostgres\n'] }),
-  ],
-  [
-    'signal-lost',
-    'a hook stops the program',
+    'a preStop hook stops the server',
     asContainer({
       command: ['sh', '-c', 'a; postgres'],
       lifecycle: { preStop: { exec: { command: ['pg_ctl', 'stop'] } } },
@@ -87,19 +117,19 @@ export const SOUND_IN_CHARTS: typeof SOUND_CASES = [
   ],
   [
     'liveness-hasty',
-    'it only looks for the process',
+    'the probe only looks for the process',
     asContainer({ livenessProbe: { exec: { command: ['pgrep', 'postgres'] } } }),
   ],
   [
     'liveness-of-cluster',
-    'the member answers for itself',
+    'the probe is local',
     asContainer({ livenessProbe: { httpGet: { port: 1, path: '/_cluster/health?local=true' } } }),
   ],
   ['parallel-leader', 'any member may lead', over(patroni, { spec: { podManagementPolicy: 'Parallel' } })],
   ['role-unlabelled', 'Patroni labels its pods', patroni, [forLeader]],
   [
     'members-apart',
-    'a script from a file may copy the primary',
+    'a mounted script may clone the primary',
     over(asContainer({ args: [] }), init({ command: ['/scripts/join'] })),
   ],
   [
@@ -107,17 +137,17 @@ export const SOUND_IN_CHARTS: typeof SOUND_CASES = [
     'an argument names the file',
     withFiles({ ...configured, args: ['-cconfig_file=/etc/postgresql/postgresql.conf'] }),
   ],
-  ['open-to-all', 'a NetworkPolicy names who may come', trusting, [fence({ from: [{ podSelector: {} }] })]],
+  ['open-to-all', 'a NetworkPolicy restricts the sources', trusting, [networkPolicy({ from: [{ podSelector: {} }] })]],
   ['durability-off', 'the setting is a comment', withFiles({}), [files({ 'db.conf': '# fsync = off' })]],
   [
     'policy-cannot-work',
-    'a profile of its own is there',
+    'a custom profile matches',
     asContainer({ image: 'own:1' }),
     [policy, object('perdure.dev/v1alpha1', 'DataProfile', 'own', { spec: { images: ['own'], observe: [] } })],
   ],
   [
     'backup-beside-data',
-    'the job reads the volume and sends it away',
+    'the job only reads the volume and uploads it',
     {},
     [
       backup('restic backup --host db /data', {
@@ -128,102 +158,130 @@ export const SOUND_IN_CHARTS: typeof SOUND_CASES = [
 ];
 
 export const CHART_CASES: readonly CheckCase[] = [
+  { check: 'liveness-of-cluster', severity: 'warning', reason: 'LivenessNeedsQuorum', set: running(3, etcdHealth) },
+  {
+    check: 'spread-of-others',
+    severity: 'risk',
+    reason: 'AntiAffinitySelectsOtherPods',
+    set: inTemplate({
+      topologySpreadConstraints: [],
+      affinity: {
+        podAntiAffinity: {
+          requiredDuringSchedulingIgnoredDuringExecution: [
+            { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app: 'router' } } },
+          ],
+        },
+      },
+    }),
+  },
   {
     check: 'data-not-kept',
     severity: 'warning',
-    says: 'etcd of container db keeps its data in no volume that lasts: it is gone when the pod is replaced',
+    reason: 'DataNotOnVolume',
+    params: { database: 'etcd' },
     set: asContainer({ image: 'etcd:3.6.1', env: [], volumeMounts: [] }),
   },
   {
     check: 'two-voters',
     severity: 'warning',
-    says: 'two members of Kafka vote: when either is away, both stand still',
+    reason: 'TwoVoters',
+    params: { database: 'Kafka' },
     set: over(withFiles({ image: 'kafka:4.0.0' }), { spec: { replicas: 2 } }),
     others: [files({ server: 'process.roles=broker,controller' })],
   },
   {
     check: 'budgets-apart',
     severity: 'risk',
-    says: 'budgets db and judge together let drains take 2 of 3 voters at once: MongoDB then has no majority',
+    reason: 'BudgetsAllowQuorumLoss',
+    params: { budgets: ['arbiter', 'db'], evictions: 2, voters: 3 },
     set: running(2, { image: 'mongo:8.0.4' }),
     others: [
-      over(other('judge'), arbiter, labelled('judge')),
-      over(budget({ maxUnavailable: 1, selector: { matchLabels: { app: 'judge' } } }), { metadata: { name: 'judge' } }),
+      over(other('arbiter'), arbiter, labelled('arbiter')),
+      over(budget({ maxUnavailable: 1, selector: { matchLabels: { app: 'arbiter' } } }), {
+        metadata: { name: 'arbiter' },
+      }),
     ],
   },
   {
     check: 'members-apart',
     severity: 'warning',
-    says: 'nothing tells the 3 members of PostgreSQL of each other: they are 3 separate databases, and a client of the service gets now one, now another',
+    reason: 'NoReplication',
+    params: { replicas: 3 },
     set: withFiles({ ...configured, args: [] }),
   },
   {
     check: 'config-unread',
     severity: 'warning',
-    says: 'nothing tells PostgreSQL to read /etc/postgresql/postgresql.conf: it runs with its defaults',
+    reason: 'ConfigFileNotRead',
     set: withFiles(configured),
   },
   {
     check: 'setup-skipped',
     severity: 'warning',
-    says: 'init container first runs initdb, so the image skips its own setup: it ignores POSTGRES_DB, and lets no other host in',
+    reason: 'ImageSetupSkipped',
+    params: { variables: ['POSTGRES_DB'] },
     set: over(asContainer(env({ POSTGRES_DB: 'shop' })), init({ command: ['initdb', '-k'] })),
   },
   {
     check: 'data-beside-mount',
     severity: 'warning',
-    says: 'its volume is mounted at /var/lib/postgresql/data, and the image of PostgreSQL 18 wants it at /var/lib/postgresql: the data may not be on it',
+    reason: 'MountMissesDataDirectory',
+    params: { path: '/var/lib/postgresql/18/docker' },
     set: asContainer({ image: 'postgres:18.1', env: [] }),
   },
   {
     check: 'role-unlabelled',
     severity: 'risk',
-    says: 'service writes selects role=primary, and nothing in sight gives a member that label: it leads to nobody',
+    reason: 'RoleLabelNeverSet',
+    params: { service: 'writes' },
     others: [forLeader],
   },
   {
     check: 'liveness-of-leader',
     severity: 'risk',
-    says: 'its liveness asks the leader (PRIMARY_HOST): while that is away, the copies that are left are restarted too',
+    reason: 'LivenessNeedsLeader',
+    params: { variable: 'PRIMARY_HOST' },
     set: withFiles({ livenessProbe: { exec: { command: ['/files/live.sh'] } } }),
     others: [files({ 'live.sh': './far.sh', 'far.sh': 'pg_isready -h $PRIMARY_HOST' })],
   },
   {
     check: 'durability-off',
     severity: 'risk',
-    says: 'with fsync = off PostgreSQL may lose acknowledged writes when a node fails',
+    reason: 'UnsafeDurabilitySetting',
+    params: { setting: 'fsync = off' },
     set: withFiles({}),
     others: [files({ 'db.conf': 'fsync = off' })],
   },
   {
     check: 'heap-too-large',
     severity: 'warning',
-    says: 'container db may fill a heap of 8192m within a limit of 4Gi: it is killed before the heap is full',
+    reason: 'HeapExceedsLimit',
+    params: { heap: '8192m' },
     set: asContainer(env({ ZOO_HEAP_SIZE: '8192' })),
   },
   {
     check: 'password-written',
     severity: 'risk',
-    says: 'PGPASSWORD of container first stands in the manifest in plain text',
+    reason: 'PlainTextPassword',
+    params: { container: 'first' },
     set: init(env({ PGPASSWORD: 'example' })),
   },
   {
     check: 'open-to-all',
     severity: 'risk',
-    says: 'POSTGRES_HOST_AUTH_METHOD=trust lets everybody in the cluster read and write its data',
+    reason: 'AuthenticationDisabled',
     set: trusting,
-    others: [fence({ ports: [{ port: 5432 }] })],
+    others: [networkPolicy({ ports: [{ port: 5432 }] })],
   },
   {
     check: 'floating-image',
     severity: 'note',
-    says: 'busybox may be another version tomorrow: a member that starts anew would then depend on a helper that nobody has tried',
     set: inTemplate({ containers: [container(), { name: 'tail', image: 'busybox' }] }),
   },
   {
     check: 'no-backup',
     severity: 'note',
-    says: 'nothing here makes a backup of PostgreSQL, as far as can be seen',
+    reason: 'NoBackupFound',
     set: asContainer(env({ BACKUP_ENABLED: 'false' })),
     without: ['CronJob'],
     others: [backup('perdure backup sts/db --log --to s3://backups')],
@@ -231,7 +289,7 @@ export const CHART_CASES: readonly CheckCase[] = [
   {
     check: 'policy-cannot-work',
     severity: 'risk',
-    says: 'it has a DataPolicy, and no profile in sight says how its members are asked: without one every rollout is held',
+    reason: 'PolicyWithoutProfile',
     set: asContainer({ image: 'own:1' }),
     others: [policy],
   },

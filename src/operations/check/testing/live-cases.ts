@@ -5,6 +5,7 @@ import {
   ago,
   changed,
   claim,
+  container,
   healthy,
   node,
   pod,
@@ -16,14 +17,14 @@ import {
 } from '../../base/testing/objects.ts';
 import type { CheckCase } from './cases.ts';
 
-interface LiveCase extends Pick<CheckCase, 'check' | 'severity' | 'says'> {
+interface LiveCase extends Pick<CheckCase, 'check' | 'severity' | 'reason' | 'params'> {
   readonly world: Observed;
-  readonly answers?: readonly SetDataFacts[];
+  readonly reports?: readonly SetDataFacts[];
 }
 
 const running = (part: object): object => ({ status: { containerStatuses: [status({ ready: true, ...part })] } });
 const HOUR = 3600;
-export const copy = (part: object): readonly KubeObject[] => [
+export const backupJob = (part: object): readonly KubeObject[] => [
   {
     apiVersion: 'batch/v1',
     kind: 'CronJob',
@@ -33,7 +34,7 @@ export const copy = (part: object): readonly KubeObject[] => [
   },
 ];
 
-const FOLLOWS = {
+const FOLLOWER = {
   role: 'follower',
   term: 1,
   received: 90,
@@ -43,51 +44,71 @@ const FOLLOWS = {
   voters: null,
   at: 0,
 } as const;
-const LEADS = { role: 'leader' } as const;
-export function answering(votes: boolean, ...said: readonly Partial<MemberFacts>[]) {
-  const members = said.map((part, ordinal) => ({ ...FOLLOWS, name: `web-${ordinal}`, ...part }));
+const LEADER = { role: 'leader' } as const;
+export function reporting(votes: boolean, ...reported: readonly Partial<MemberFacts>[]) {
+  const members = reported.map((part, ordinal) => ({ ...FOLLOWER, name: `web-${ordinal}`, ...part }));
   return {
     world: healthy(),
-    answers: [{ set: 'web', namespace: 'shop', profile: 'any', unit: 'bytes', votes, members }],
+    reports: [{ set: 'web', namespace: 'shop', profile: 'any', unit: 'bytes', votes, members }],
   };
 }
 
-/** What only a cluster tells. */
+/** Findings that need a running cluster. */
 export const LIVE_CASES: readonly LiveCase[] = [
+  {
+    check: 'no-memory-request',
+    severity: 'note',
+    params: { caveat: { kind: 'Admission', name: 'web-0' } },
+    world: changed(healthy(), {
+      statefulSets: [set({ spec: { template: { spec: { containers: [{ ...container(), resources: {} }] } } } })],
+    }),
+  },
+  {
+    check: 'data-not-kept',
+    severity: 'warning',
+    reason: 'DataNotOnVolume',
+    params: { path: '/srv/db' },
+    ...reporting(false, { ...LEADER, directory: '/srv/db' }, {}, {}),
+  },
   {
     check: 'no-leader',
     severity: 'warning',
-    says: 'every member says that it follows: unless their leader is elsewhere, nothing can be written',
-    ...answering(false, {}, {}, {}),
+    reason: 'NoLeader',
+    ...reporting(false, {}, {}, {}),
   },
   {
     check: 'member-lags',
     severity: 'risk',
-    says: 'web-2 lacks the last 50 bytes',
-    ...answering(false, LEADS, {}, { received: 40 }),
+    reason: 'MemberBehind',
+    params: { members: [{ name: 'web-2', lag: 50 }] },
+    ...reporting(false, LEADER, {}, { received: 40 }),
   },
   {
     check: 'member-silent',
     severity: 'note',
-    says: 'nothing is known of the data of web-1: refused',
-    ...answering(false, LEADS, { role: null, silent: 'refused' }, {}),
+    reason: 'MemberStateUnknown',
+    params: { members: ['web-1'], error: 'refused' },
+    ...reporting(false, LEADER, { role: null, silent: 'refused' }, {}),
   },
   {
     check: 'voters-left',
     severity: 'risk',
-    says: 'the database counts 5 voters, and there are 3 members: unless the others run elsewhere, strike them off',
-    ...answering(true, LEADS, { voters: 5 }, {}),
+    reason: 'StaleVoters',
+    params: { voters: 5, members: 3 },
+    ...reporting(true, LEADER, { voters: 5 }, {}),
   },
   {
     check: 'claims-differ',
     severity: 'risk',
-    says: 'data-web-1 has 1Ti, data-web-0 10Gi and data-web-2 10Gi: the same data fills the smaller first',
+    reason: 'ClaimSizesDiffer',
+    params: { largest: { name: 'data-web-1', size: '1Ti' } },
     world: changed(healthy(), { claims: [claim(1, { spec: { resources: { requests: { storage: '1Ti' } } } })] }),
   },
   {
     check: 'class-gone',
     severity: 'risk',
-    says: 'class old, which made its volumes, no longer exists: a member that is added or loses its claim stays Pending',
+    reason: 'StorageClassDeleted',
+    params: { storageClass: 'old' },
     world: changed(healthy(), {
       statefulSets: [
         set({ spec: { volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: { storageClassName: 'old' } }] } }),
@@ -103,7 +124,8 @@ export const LIVE_CASES: readonly LiveCase[] = [
   {
     check: 'no-node-to-return-to',
     severity: 'risk',
-    says: 'web-1 runs on n1, which is cordoned, and no other node can take it with its volume: after an update or eviction it stays Pending',
+    reason: 'NoNodeForReplacement',
+    params: { pod: 'web-1', node: 'n1' },
     world: changed(healthy(), {
       volumes: [zoned(1, 'far')],
       nodes: [
@@ -114,13 +136,15 @@ export const LIVE_CASES: readonly LiveCase[] = [
   {
     check: 'images-differ',
     severity: 'warning',
-    says: 'web-1 runs another program than the other members, under the same name postgres:17',
+    reason: 'ImageDigestsDiffer',
+    params: { pods: ['web-1'] },
     world: changed(healthy(), { pods: [pod(1, running({ imageID: 'sha256:2' }))] }),
   },
   {
     check: 'restarts-often',
     severity: 'risk',
-    says: 'db of web-1 was restarted 4 times, last 60m ago: it ended for want of memory',
+    reason: 'FrequentRestarts',
+    params: { restarts: 4, exitReason: 'OOMKilled' },
     world: changed(healthy(), {
       pods: [
         pod(
@@ -136,7 +160,8 @@ export const LIVE_CASES: readonly LiveCase[] = [
   {
     check: 'cluster-one-zone',
     severity: 'note',
-    says: 'all 3 nodes that take pods are in zone a: its loss is the loss of all members',
+    reason: 'ClusterHasOneZone',
+    params: { zone: 'a' },
     world: {
       ...healthy(),
       nodes: ['n0', 'n1', 'n2'].map((name) =>
@@ -147,7 +172,8 @@ export const LIVE_CASES: readonly LiveCase[] = [
   {
     check: 'volume-on-node',
     severity: 'note',
-    says: 'the data of web-1 can be used on one node only: a node that is lost takes its copy with it',
+    reason: 'LocalVolume',
+    params: { pods: ['web-1'] },
     world: changed(healthy(), {
       volumes: [
         volume(1, {
@@ -167,25 +193,26 @@ export const LIVE_CASES: readonly LiveCase[] = [
   {
     check: 'reclaim-delete',
     severity: 'risk',
-    says: 'whoever deletes a claim of it (or the namespace) deletes the data: pv-0, pv-1 and pv-2 have the reclaim policy Delete',
+    reason: 'VolumesReclaimDelete',
+    params: { volumes: ['pv-0', 'pv-1', 'pv-2'] },
     world: healthy(),
   },
   {
     check: 'backup-late',
     severity: 'warning',
-    says: 'CronJob copy, which makes its backups, last succeeded 3d ago',
-    world: { ...healthy(), beside: copy({ status: { lastSuccessfulTime: ago(72 * HOUR) } }) },
+    reason: 'BackupOverdue',
+    params: { sinceMs: 72 * HOUR * 1000 },
+    world: { ...healthy(), beside: backupJob({ status: { lastSuccessfulTime: ago(72 * HOUR) } }) },
   },
   {
     check: 'backup-late',
     severity: 'warning',
-    says: 'CronJob copy, which makes its backups, has not succeeded once in 10d',
-    world: { ...healthy(), beside: copy({}) },
+    reason: 'BackupNeverSucceeded',
+    world: { ...healthy(), beside: backupJob({}) },
   },
   {
     check: 'blocked-at-ordinal',
     severity: 'warning',
-    says: 'it waits at ordinal 2: web-2 has not been Ready for 4m',
     world: changed(healthy(), { pods: [pod(2, unready(240))] }),
   },
 ];

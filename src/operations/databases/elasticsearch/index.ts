@@ -8,7 +8,7 @@ export const ELASTICSEARCH: Database = {
   hasLeader: false,
   votes: true,
   role(_container, settings) {
-    const roles = /^node[._]roles(?:=|: *\[)(.*)/im.exec(settings)?.[1];
+    const roles = /(?:^|_)node[._]roles(?:=|: *\[)(.*)/im.exec(settings)?.[1];
     if (roles === undefined) return { votes: !/^node[._]master\W+false/im.test(settings) };
     return { votes: /master|cluster_manager/.test(roles), storesData: /master|cluster_manager|data/.test(roles) };
   },
@@ -20,6 +20,7 @@ export const ELASTICSEARCH: Database = {
     },
     usualPaths: ['/usr/share/elasticsearch/data'],
     configPaths: ['/usr/share/elasticsearch/config/elasticsearch.yml'],
+    optional: true,
   },
   knownImage: ({ registry }) => ({
     repository: registry === '' ? 'elasticsearch' : 'elasticsearch/elasticsearch',

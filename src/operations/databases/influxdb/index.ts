@@ -13,6 +13,7 @@ export const INFLUXDB: Database = {
     data: { option: option('--engine-path|--data-dir'), variables: ['INFLUXD_ENGINE_PATH', 'INFLUXDB_DATA_DIR'] },
     usualPaths: ['/var/lib/influxdb', '/var/lib/influxdb2', '/var/lib/influxdb3'],
     configPaths: ['/etc/influxdb', '/etc/influxdb2'],
+    optional: true,
   },
   knownImage({ tag }) {
     // Enterprise images have `data` or `meta` in their tags.

@@ -24,10 +24,15 @@ export const KAFKA: Database = {
     configPaths: ['/mnt/shared/config'],
     rejectsLostAndFound: true,
   },
-  knownImage: ({ name }) =>
+  knownImage: ({ name }, settings) =>
     name === 'cp-kafka'
       ? { repository: 'confluentinc/cp-kafka', data: '/var/lib/kafka/data', volumes: ['/var/lib/kafka/data'] }
-      : undefined,
+      : {
+          repository: 'apache/kafka',
+          // Any setting replaces the image's default configuration file.
+          data: /process[._]roles/i.test(settings) ? '/tmp/kafka-logs' : '/tmp/kraft-combined-logs',
+          user: 'non-root',
+        },
   slowClients: /^kafka-[\w-]+(\.sh)?$/,
   unsafeSettings: /unclean[._]leader[._]election[._]enable *= *true\b/i,
 };

@@ -10,6 +10,7 @@ export const OPENSEARCH: Database = {
     data: ELASTICSEARCH.storage.data,
     usualPaths: ['/usr/share/opensearch/data'],
     configPaths: ['/usr/share/opensearch/config/opensearch.yml'],
+    optional: true,
   },
   knownImage: () => ({
     repository: 'opensearchproject/opensearch',

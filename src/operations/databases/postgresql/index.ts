@@ -54,7 +54,7 @@ export const POSTGRESQL: Database = {
       option: option('-D|(?:-c ?|--)data[_-]directory'),
       variables: ['PGDATA', 'POSTGRESQL_DATA_DIR'],
       file: fileKey('data_directory'),
-      fileOverridesVariables: true,
+      precedence: 'file-first',
     },
     log: { variables: ['POSTGRES_INITDB_WALDIR'] },
     usualPaths: ['/var/lib/postgresql', '/var/lib/pgsql', '/home/postgres'],

@@ -1,12 +1,23 @@
 import type { Pod } from '../../base/observed.ts';
-import { ago, changed, creating, event, healthy, pod, set, silent, unready } from '../../base/testing/objects.ts';
+import {
+  ago,
+  changed,
+  container,
+  creating,
+  event,
+  healthy,
+  pod,
+  set,
+  silent,
+  unready,
+} from '../../base/testing/objects.ts';
 import { at, type Case } from './cases.ts';
 
 const it = at('pod/web-2');
 const withPod = (made: Pod, ...events: readonly ReturnType<typeof event>[]) =>
   changed(healthy(), { pods: [made], events });
 const about = (reason: string, message: string) => event('Pod', 'web-2', reason, message);
-const db = (part: object) => ({ spec: { containers: [{ name: 'db', image: 'postgres:17', resources: {}, ...part }] } });
+const db = (part: object) => ({ spec: { containers: [container(part)] } });
 const merge = (...parts: readonly object[]): object => Object.assign({}, ...parts);
 const deleted = (seconds: number) => ({
   metadata: { deletionTimestamp: ago(seconds), deletionGracePeriodSeconds: 30 },

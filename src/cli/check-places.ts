@@ -1,0 +1,22 @@
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { join, relative, resolve } from 'node:path';
+import type { Place } from '../operations/check/index.ts';
+import { KUSTOMIZATIONS } from './manifests.ts';
+
+/** Relative to the working directory if it is below it, and otherwise absolute. Code scanning does not follow symbolic links. */
+function repositoryPath(file: string): string {
+  const absolute = existsSync(file) ? realpathSync(file) : resolve(file);
+  const path = relative(process.cwd(), absolute);
+  return path.startsWith('../') ? absolute : path;
+}
+
+/** The file that a code scanning alert can point to. `fallback` is used for objects from a pipe or a cluster. */
+export function repositoryPlace(place: Place | undefined, fallback: string | undefined): Place | undefined {
+  const stats = place && statSync(place.file, { throwIfNoEntry: false });
+  if (place && stats?.isFile()) return { ...place, file: repositoryPath(place.file) };
+  // The objects of a directory were built by kustomize, so their line numbers are in no file.
+  const kustomization =
+    place && stats?.isDirectory() ? KUSTOMIZATIONS.map((name) => join(place.file, name)).find(existsSync) : undefined;
+  const file = kustomization ?? fallback;
+  return file === undefined ? undefined : { file: repositoryPath(file), line: 1 };
+}

@@ -1,0 +1,52 @@
+import type { KubeObject } from '../../schema/object.ts';
+import { settingsOf } from '../base/facts/settings.ts';
+import type { Container, StatefulSet } from '../base/observed.ts';
+import type { World } from '../base/world.ts';
+import { databaseOf, type ImageMatch, knownImageOf } from '../databases/identify.ts';
+import { type DatabaseRole, roleOf } from '../databases/roles.ts';
+
+/** A StatefulSet, with the facts that most checks need. */
+export interface Target {
+  readonly set: StatefulSet;
+  readonly name: string;
+  readonly namespace: string;
+  readonly replicas: number;
+  readonly spec: StatefulSet['spec']['template']['spec'];
+  /** Null if no image is a known database. */
+  readonly database: DatabaseRole | null;
+  /** The database's container, or else the first one. */
+  readonly main: Container;
+  /** What is known about the main container's image. */
+  readonly image: ImageMatch | undefined;
+  readonly world: World;
+}
+
+const cache = new WeakMap<StatefulSet, Target>();
+
+/** Null for a StatefulSet without containers. */
+export function targetOf(set: StatefulSet, world: World): Target | null {
+  const cached = cache.get(set);
+  if (cached?.world === world) return cached;
+  const { spec } = set.spec.template;
+  const main = databaseOf(set)?.container ?? spec.containers?.[0];
+  if (main === undefined) return null;
+  const { name = '', namespace = '' } = set.metadata;
+  const database = roleOf(set, world);
+  const image = database === null ? undefined : knownImageOf(database, main, settingsOf(main, set, world));
+  const target = { set, name, namespace, replicas: set.spec.replicas ?? 1, spec, database, main, image, world };
+  cache.set(set, target);
+  return target;
+}
+
+/** Init containers first. */
+export const allContainers = ({ spec }: Target): readonly Container[] => [
+  ...(spec.initContainers ?? []),
+  ...spec.containers,
+];
+
+/** The objects of one kind in the StatefulSet's namespace, among those that only checks read. */
+export const neighbors = (
+  { world, namespace }: Pick<Target, 'world' | 'namespace'>,
+  kind: string,
+): readonly KubeObject[] =>
+  (world.observed.beside ?? []).filter((object) => object.kind === kind && object.metadata.namespace === namespace);

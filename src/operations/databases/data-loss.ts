@@ -1,0 +1,129 @@
+import type { Caveat } from '../base/caveat.ts';
+import { changesWithPod, isWithin, type Mount, mountHolding, outlivesPod, overlaps } from '../base/facts/lasting.ts';
+import { commandLine, filesOf, settingsOf } from '../base/facts/settings.ts';
+import type { Container, StatefulSet } from '../base/observed.ts';
+import type { World } from '../base/world.ts';
+import type { Database } from './database.ts';
+import { type Directory, directoriesOf } from './directories.ts';
+import { databaseOf, knownImageOf } from './identify.ts';
+import { mentionsServer, scriptCaveat } from './launch.ts';
+import { roleCaveat, roleOf } from './roles.ts';
+
+/** Data that does not survive the replacement of its pod. Certain unless it has a caveat. */
+export interface DataLoss extends Directory {
+  /**
+   * Where the directory is. `image-volume`: on the anonymous volume that the runtime mounts for a VOLUME instruction.
+   * `per-pod-path`: on a persistent volume, under a subPathExpr that changes with every pod. `unknown`: it may be safe.
+   */
+  readonly storage: 'container' | 'ephemeral-volume' | 'image-volume' | 'per-pod-path' | 'unknown';
+  /** The mount above the directory. */
+  readonly mount?: Mount | undefined;
+  readonly imageVolume?: string | undefined;
+  /** A persistent volume that was evidently meant to hold the directory. */
+  readonly misplaced?: Mount | undefined;
+}
+
+/** Bitnami's images keep the data of every database here. */
+const BITNAMI = '/bitnami';
+
+/** The directory that the members report, where they were queried, takes the place of what the manifest implies. */
+function directoriesIn(database: Database, container: Container, set: StatefulSet, world: World): readonly Directory[] {
+  const derived = directoriesOf(database, container, set, world);
+  const { data } = world.observed;
+  const isOwn = data?.set === set.metadata.name && data?.namespace === set.metadata.namespace;
+  const path = isOwn ? data?.members.find(({ directory }) => directory?.startsWith('/'))?.directory : undefined;
+  if (path === undefined) return derived;
+  return [{ holds: 'data', path, caveat: undefined }, ...derived.filter(({ holds }) => holds !== 'data')];
+}
+
+const atUsualPaths = ({ storage }: Database, { volumeMounts = [] }: Container): readonly Mount[] =>
+  volumeMounts.filter(({ mountPath }) => [...storage.usualPaths, BITNAMI].some((path) => overlaps(path, mountPath)));
+
+/** The mounts that hold the database's directories, or that are at its usual paths if those are not known. */
+export function dataMountsOf(set: StatefulSet, world: World): readonly Mount[] {
+  const known = databaseOf(set);
+  if (known === null || roleOf(set, world)?.storesData !== true) return [];
+  const { database, container } = known;
+  const paths = directoriesIn(database, container, set, world).flatMap(({ path }) => path ?? []);
+  return paths.length === 0
+    ? atUsualPaths(database, container)
+    : paths.flatMap((path) => mountHolding(path, container) ?? []);
+}
+
+const persistentMounts = ({ volumeMounts = [] }: Container, set: StatefulSet): readonly Mount[] =>
+  volumeMounts.filter(({ name }) => outlivesPod(name, set));
+
+function lossOf(
+  directory: Directory,
+  database: Database,
+  container: Container,
+  set: StatefulSet,
+  world: World,
+): DataLoss | null {
+  const { path } = directory;
+  if (path === undefined) return { ...directory, storage: 'unknown' };
+  const mount = mountHolding(path, container);
+  const persistent = persistentMounts(container, set);
+  const image = knownImageOf(database, container, settingsOf(container, set, world));
+  const imageVolume = image?.volumes?.find((volume) => isWithin(path, volume));
+
+  if (mount !== undefined && persistent.includes(mount)) {
+    if (changesWithPod(mount, container)) return { ...directory, storage: 'per-pod-path', mount };
+    // The runtime omits an image's volume only if the container has a mount at that very path.
+    if (imageVolume === undefined || isWithin(mount.mountPath, imageVolume)) return null;
+    const caveat = directory.caveat ?? (image?.exact ? undefined : { kind: 'Image', name: container.image ?? '' });
+    return { ...directory, caveat, storage: 'image-volume', mount, imageVolume, misplaced: mount };
+  }
+  const [prefix = path, ...unresolved] = path.split(/[^/]*\$/);
+  if (unresolved.length > 0 && persistent.some(({ mountPath }) => isWithin(mountPath, prefix)))
+    return { ...directory, storage: 'unknown', caveat: { kind: 'Variable', name: path } };
+  if (mount !== undefined) return { ...directory, storage: 'ephemeral-volume', mount };
+  const misplaced = persistent.find(({ mountPath }) => isWithin(mountPath, imageVolume ?? path));
+  return { ...directory, storage: 'container', misplaced };
+}
+
+/** For an image whose data directory is not known. A persistent volume counts if it is at a usual path, or if a setting names it. */
+function lossAtUsualPaths(database: Database, container: Container, set: StatefulSet, world: World): DataLoss | null {
+  const usual = atUsualPaths(database, container);
+  const settings = settingsOf(container, set, world);
+  const persistent = persistentMounts(container, set);
+  if (persistent.some((mount) => usual.includes(mount) || settings.includes(mount.mountPath))) return null;
+  if (persistent.length > 0 && database.storage.usualPaths.length === 0) return null;
+  const [mount] = usual;
+  const caveat: Caveat = { kind: 'Image', name: container.image ?? '' };
+  return {
+    holds: 'data',
+    path: undefined,
+    caveat,
+    storage: mount === undefined ? 'container' : 'ephemeral-volume',
+    mount,
+  };
+}
+
+/** What the StatefulSet's database loses when a pod is replaced. Null if nothing, or if it runs no known database. */
+export function dataLossOf(set: StatefulSet, world: World): DataLoss | null {
+  const known = databaseOf(set);
+  if (known === null || roleOf(set, world)?.storesData !== true) return null;
+  const { database, container } = known;
+  const directories = directoriesIn(database, container, set, world);
+  const losses = [
+    ...(directories.some(({ holds }) => holds === 'data') ? [] : [lossAtUsualPaths(database, container, set, world)]),
+    ...directories.map((directory) => lossOf(directory, database, container, set, world)),
+  ].filter((loss) => loss !== null);
+  const loss =
+    losses.find(({ caveat }) => caveat === undefined) ??
+    losses.find(({ storage }) => storage !== 'unknown') ??
+    losses[0];
+  if (loss === undefined) return null;
+  if (persistentMounts(container, set).length > 0) return loss;
+
+  // Without any persistent volume the path does not matter, only whether the container stores data at all.
+  const scripts = [commandLine(container), ...filesOf(set, world).map(([, text]) => text)].join('\n');
+  const caveat = mentionsServer(database, scripts) ? undefined : scriptCaveat(database, container);
+  return {
+    ...loss,
+    ...(loss.storage === 'unknown' && { storage: 'container' }),
+    ...(loss.caveat !== undefined && { path: undefined }),
+    caveat: caveat ?? (database.storage.optional ? roleCaveat(set, world) : undefined),
+  };
+}

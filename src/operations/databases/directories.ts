@@ -1,0 +1,106 @@
+import { posix } from 'node:path';
+import type { Caveat } from '../base/caveat.ts';
+import {
+  commandLine,
+  inlineScript,
+  settingsOf,
+  unreadEnvFrom,
+  variableNames,
+  variablesOf,
+} from '../base/facts/settings.ts';
+import type { Container, StatefulSet } from '../base/observed.ts';
+import type { World } from '../base/world.ts';
+import { configFilesOf } from './config-files.ts';
+import type { Database, DirectorySettings } from './database.ts';
+import { knownImageOf } from './identify.ts';
+import { scriptCaveat } from './launch.ts';
+import { option } from './patterns.ts';
+
+/** A directory in which a database stores something that it cannot do without. */
+export interface Directory {
+  readonly holds: 'data' | 'log';
+  /** Absolute, though later segments may contain `$` references. Undefined if a setting's value is not known. */
+  readonly path: string | undefined;
+  /** What may put it elsewhere. */
+  readonly caveat: Caveat | undefined;
+}
+
+/** What one source of configuration says about a directory. */
+interface Setting {
+  readonly value: string | undefined;
+  readonly caveat?: Caveat | undefined;
+}
+
+/** `$(NAME)`, `${NAME}`, `${NAME:-default}` or `$NAME`. */
+const REFERENCE = /\$(?:\(([\w.-]+)\)|\{(\w+)(?::?-"?([^}"]*)"?)?\}|(\w+))/g;
+
+const expand = (text: string, lookUp: (name: string) => string | undefined): string =>
+  text.replace(REFERENCE, (whole, a, b, fallback, c) => lookUp(a ?? b ?? c) ?? fallback ?? whole);
+
+const lastMatch = (pattern: RegExp | undefined, text: string): string | undefined =>
+  pattern && [...text.matchAll(pattern)].at(-1)?.[1];
+
+/** A variable as the server sees it. The container's inline script may assign it. */
+function variable(name: string, container: Container, set: StatefulSet, world: World): Setting {
+  const assigned = lastMatch(option(`${name.replace(/\W/g, '\\$&')}(?==)`), inlineScript(container) ?? '');
+  const values = variablesOf(container, set, world);
+  const value = assigned === undefined ? values.get(name) : expand(assigned, (other) => values.get(other));
+  if (value === undefined && variableNames(container, set, world).includes(name)) return { value: `$(${name})` };
+  const isOwn = assigned !== undefined || container.env?.some((each) => each.name === name);
+  return { value: value || undefined, caveat: isOwn ? undefined : unreadEnvFrom(container, set, world) };
+}
+
+/** The sources that can set a directory, in order of precedence. */
+function settingsFor(
+  how: DirectorySettings,
+  database: Database,
+  container: Container,
+  set: StatefulSet,
+  world: World,
+): readonly Setting[] {
+  const variables = (how.variables ?? []).map((name) => variable(name, container, set, world));
+  const { text, caveat } = configFilesOf(database, container, set, world);
+  const files = how.file === undefined ? [] : [{ value: lastMatch(how.file, text), caveat }];
+  const line = { value: lastMatch(how.option, commandLine(container)), caveat: scriptCaveat(database, container) };
+  if (how.precedence === undefined) return [line, ...variables, ...files];
+  // The empty value ends the search, so that the image's default does not apply either.
+  if (how.precedence === 'file-only' && text !== '') return [line, ...files, { value: '' }];
+  return [line, ...files, ...variables];
+}
+
+/**
+ * Where the database of a container writes, according to its command line, variables, configuration files and image.
+ * A directory is omitted if nothing sets it and the image's default is not known.
+ */
+export function directoriesOf(
+  database: Database,
+  container: Container,
+  set: StatefulSet,
+  world: World,
+): readonly Directory[] {
+  const image = knownImageOf(database, container, settingsOf(container, set, world));
+  const imageCaveat: Caveat | undefined = image?.exact ? undefined : { kind: 'Image', name: container.image ?? '' };
+  const workingDir = container.workingDir || image?.workingDir;
+
+  const resolve = (holds: Directory['holds'], written: string, caveat: Caveat | undefined): Directory => {
+    const path = expand(written, (name) => variable(name, container, set, world).value);
+    if (path.startsWith('/')) return { holds, path: posix.resolve(path), caveat };
+    if (path.startsWith('$')) return { holds, path: undefined, caveat: { kind: 'Variable', name: path } };
+    return { holds, path: workingDir && posix.resolve('/', workingDir, path), caveat: caveat ?? imageCaveat };
+  };
+
+  return (['data', 'log'] as const).flatMap((holds) => {
+    const how = database.storage[holds];
+    if (how === undefined) return [];
+    let caveat: Caveat | undefined;
+    for (const setting of settingsFor(how, database, container, set, world)) {
+      caveat ??= setting.caveat;
+      if (setting.value !== undefined)
+        return setting.value
+          .split(',')
+          .flatMap((path) => (path.trim() === '' ? [] : resolve(holds, path.trim(), caveat)));
+    }
+    const fallback = image?.[holds];
+    return fallback === undefined ? [] : resolve(holds, fallback, caveat ?? imageCaveat);
+  });
+}
