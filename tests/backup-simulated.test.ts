@@ -352,3 +352,59 @@ describe('server-side apply after a restore', () => {
     await upgrade('copy');
   });
 });
+
+describe.each([
+  ['an emptyDir', { emptyDir: {} }],
+  ['a claim', { persistentVolumeClaim: { claimName: 'data' } }],
+])('a Deployment with its data on %s', (_, volume) => {
+  const deployments = (namespace: string) => ({ ...resources.DEPLOYMENTS, namespace });
+  const list = async (resource, namespace: string) => (await cluster.client.list({ ...resource, namespace })).items;
+  beforeEach(async () => {
+    const [service, { metadata, spec }] = manifests({ pod: { volumes: [{ name: 'data', ...volume }] } });
+    const { selector, template, volumeClaimTemplates } = spec;
+    await cluster.apply([
+      service,
+      { apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...volumeClaimTemplates[0] },
+      { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { replicas: 1, selector, template } },
+    ]);
+    await cluster.waitFor(deployments('default'), 'db', ({ status }) => status.readyReplicas === 1);
+    const [pod] = await list(resources.PODS, 'default');
+    (await cluster.pod(pod.metadata.name).rows()).push(...ROWS);
+  });
+
+  it('is restored as a Deployment whose only pod has the data', async () => {
+    await save({ kind: 'Deployment' });
+    expect(await load({ namespace: 'copy' })).toMatchObject({ verified: true });
+    const { metadata } = await cluster.waitFor(
+      deployments('copy'),
+      'db',
+      ({ status }) => status.updatedReplicas === 1 && status.readyReplicas === 1,
+    );
+    await cluster.advance(600_000);
+    expect(await list(resources.REPLICA_SETS, 'copy')).toMatchObject([
+      { metadata: { ownerReferences: [{ uid: metadata.uid }] } },
+    ]);
+    expect(await list(resources.PODS, 'copy')).toMatchObject([{ metadata: { name: 'db-0' } }]);
+    expect(await cluster.pod('db-0', 'copy').rows()).toEqual(ROWS);
+    await expect(load({ namespace: 'copy' })).rejects.toThrow('deployment db');
+    expect(await save({ kind: 'Deployment', namespace: 'copy' })).toMatchObject({ spec: { member: 'db-0' } });
+  });
+
+  it('leaves nothing behind after a test', async () => {
+    await save({ kind: 'Deployment' });
+    const labels = { 'perdure.dev/restore-test': 'true' };
+    await cluster.apply([{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'tests', labels } }]);
+    expect(await load({ testIn: 'tests' })).toMatchObject({ verified: true });
+    const left = [
+      await objectsIn('tests'),
+      await list(resources.REPLICA_SETS, 'tests'),
+      await list(resources.DEPLOYMENTS, 'tests'),
+    ];
+    expect(left.flat()).toEqual([]);
+  });
+
+  it('is refused with more than one replica', async () => {
+    await cluster.client.patch(deployments('default'), 'db', 'merge', { spec: { replicas: 2 } });
+    await expect(save({ kind: 'Deployment' })).rejects.toThrow('2 replicas');
+  });
+});

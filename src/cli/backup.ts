@@ -16,11 +16,13 @@ export function registerBackup(program: Command): void {
   withCommon(
     program
       .command('backup')
-      .description('back up the data and manifests of a StatefulSet, or list the backups in a store')
-      .argument('<sts/name>', 'for example sts/db; or "list"')
+      .description(
+        'back up the data and manifests of a StatefulSet or single-replica Deployment, or list the backups in a store',
+      )
+      .argument('<sts/name>', 'sts/NAME or deploy/NAME; or "list"')
       .argument('<store>', 'a directory, or s3://BUCKET/PREFIX'),
   )
-    .option('-n, --namespace <namespace>', "the StatefulSet's namespace; default: that of the context")
+    .option('-n, --namespace <namespace>', "the workload's namespace; default: that of the context")
     .option('--log', 'copy only the log (WAL) written since the last run, for point-in-time recovery')
     .option('--with-secrets', 'also save the Secrets that its pods use; anyone who can read the backup can read them')
     .option('--key-file <file>', 'encrypt for the age keys in this file (see age-keygen)')
@@ -48,12 +50,17 @@ async function run(subject: string, store: string, options: Options, command: Co
     );
     return printResult(options, { backups }, listLines(store, backups));
   }
-  const name = /^(?:sts|statefulsets?)\/([a-z0-9.-]+)$/.exec(subject)?.[1];
-  if (name === undefined) throw new UserError(`${subject} is not a StatefulSet: use sts/NAME, or "list".`);
+  const [, deployment, name] = /^(?:sts|statefulsets?|(deploy|deployments?))\/([a-z0-9.-]+)$/.exec(subject) ?? [];
+  const kind = deployment === undefined ? 'StatefulSet' : 'Deployment';
+  if (name === undefined)
+    throw new UserError(`${subject} is not a StatefulSet or Deployment. Use sts/NAME, deploy/NAME or "list".`);
   if (options.log && (options.keep !== undefined || options.withSecrets))
     throw new UserError('--keep and --with-secrets apply only to full backups and cannot be combined with --log.');
   const result = await operate(options, command, (context, namespace) =>
-    (options.log ? backupLog : backup)({ ...options, namespace: options.namespace ?? namespace, name, store }, context),
+    (options.log ? backupLog : backup)(
+      { ...options, namespace: options.namespace ?? namespace, kind, name, store },
+      context,
+    ),
   );
   printResult(options, result, backupLines(result));
 }

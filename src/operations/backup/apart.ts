@@ -2,6 +2,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
 import { containerFor, type DataProfile } from '../members/index.ts';
+import { isWorkload } from './workload.ts';
 
 interface Move {
   /** Namespaces. */
@@ -13,13 +14,13 @@ interface Move {
 
 interface Apart {
   readonly objects: readonly KubeObject[];
-  /** Where something was rewritten; never what, which may be secret. */
+  /** Where something was rewritten. The values are not listed, because they may be secret. */
   readonly changed: readonly string[];
-  /** Why it would meet its source all the same. */
+  /** What the copy would still share with its source. */
   readonly shares: readonly string[];
 }
 
-/** The objects of a backup as a copy needs them that neither joins nor disturbs its source. */
+/** Rewrites a backup's objects so that the copy neither joins nor disturbs its source. */
 export function setApart(saved: readonly KubeObject[], { from, to, profile, test }: Move): Apart {
   const { rewrite = [], shares: signs = [], namespaceVariable } = profile.backup ?? {};
   const rules = [...rewrite, ...addressRules(saved, from, to)];
@@ -38,8 +39,8 @@ export function setApart(saved: readonly KubeObject[], { from, to, profile, test
     .map((object) => withTexts(object, edit))
     .map((object) => {
       if (object.kind === 'Service' && test) return unpublished(object);
-      const isTold = object.kind === 'StatefulSet' && namespaceVariable !== undefined && shares.size === 0;
-      return isTold ? withNamespaceIn(namespaceVariable, object, profile) : object;
+      const needsVariable = isWorkload(object) && namespaceVariable !== undefined && shares.size === 0;
+      return needsVariable ? withNamespaceIn(namespaceVariable, object, profile) : object;
     });
   return { objects, changed: [...changed], shares: [...shares] };
 }
@@ -50,7 +51,7 @@ function addressRules(
   from: string,
   to: string,
 ): readonly { match: string; to: string }[] {
-  // Names of Services and namespaces have no character that means something in an expression.
+  // Names of Services and namespaces contain no regular expression syntax.
   const services = saved.filter(({ kind }) => kind === 'Service').map(({ metadata }) => `(?<![\\w-])${metadata.name}`);
   return [
     { match: `(?<=(?:[)}]|\\$\\w+)\\.)${from}(?=\\.svc\\b)`, to },
@@ -60,10 +61,10 @@ function addressRules(
 
 type Edit = (text: string, key: string, where: string) => string;
 
-/** Goes through all that configures a member. */
+/** Edits every string that configures a member. */
 function withTexts(object: KubeObject, edit: Edit): KubeObject {
   const { kind, metadata } = object;
-  if (kind === 'StatefulSet')
+  if (isWorkload(object))
     return withContainers(object, (container) => {
       const { name, command, args, env } = container;
       const word = (text: string): string => edit(text, '', `the command of container ${name}`);
@@ -122,7 +123,7 @@ function unpublished(service: KubeObject): KubeObject {
   };
 }
 
-/** Whether members of such a set noted in this object who leads. A restored one would wait for that leader, or follow it. */
+/** Whether members of such a set recorded their leader in this object. A restored one would wait for that leader, or follow it. */
 export function isStateOf(set: StatefulSet, profile: DataProfile, { metadata }: KubeObject): boolean {
   const { labels = {}, annotations = {} } = metadata;
   return (

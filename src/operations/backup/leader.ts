@@ -2,8 +2,9 @@ import { PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError, pause, unlessCancelled } from '../base/context.ts';
 import type { Pod, StatefulSet } from '../base/observed.ts';
-import { type DataProfile, type MemberFacts, memberTransport, queryMembers, runningOf } from '../members/index.ts';
+import { type DataProfile, type MemberFacts, memberTransport, queryMembers } from '../members/index.ts';
 import { chooseSource } from './choose-source.ts';
+import { referenceTo, runningPods } from './workload.ts';
 
 export interface Leader {
   readonly facts: MemberFacts;
@@ -25,10 +26,10 @@ export async function findLeader(
   attempts = 1,
 ): Promise<Leader> {
   const { client, clock, signal } = context;
-  const { namespace = '', name } = set.metadata;
+  const { namespace = '' } = set.metadata;
   for (let attempt = 1; ; attempt++) {
     const { items } = await client.list<KubeObject>({ ...PODS, namespace });
-    const pods = runningOf(set, items as unknown as readonly Pod[]);
+    const pods = runningPods(set, items as unknown as readonly Pod[]);
     const asked = queryMembers(set, pods, profile, memberTransport(client, clock, ANSWER_MS), () => clock.now());
     const choice = chooseSource((await unlessCancelled(signal, asked)).members);
     if ('leader' in choice) {
@@ -36,7 +37,7 @@ export async function findLeader(
       return { facts: choice.leader, pod, pods, warning: choice.warning };
     }
     if (!choice.mayPass || attempt >= attempts)
-      throw new OperationError(`${choice.refusal}. See: perdure why sts/${name} -n ${namespace}`);
+      throw new OperationError(`${choice.refusal}. See: perdure why ${referenceTo(set)} -n ${namespace}`);
     await pause(context, RETRY_MS);
   }
 }

@@ -19,17 +19,26 @@ import type { Container, Pod, StatefulSet } from '../base/observed.ts';
 import { DATA_PROFILES } from '../databases/profile.ts';
 import { claimSizesOf, namedClaimsOf, RESTORE_ANNOTATION } from './claims.ts';
 import { withManagersOf } from './field-managers.ts';
+import { isDeployment } from './workload.ts';
 
 const ROLES = { ...CLUSTER_ROLES, resource: 'roles' };
 const ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'rolebindings' };
 const PRIORITY_CLASSES = { group: 'scheduling.k8s.io', version: 'v1', resource: 'priorityclasses' };
+
+/** These describe the state of one cluster. */
+const LOCAL_ANNOTATIONS = [
+  OVERRIDE_ANNOTATION,
+  RESTORE_ANNOTATION,
+  PARTITION_ANNOTATION,
+  'deployment.kubernetes.io/revision',
+];
 
 interface Names {
   readonly configMaps: ReadonlySet<string>;
   readonly secrets: ReadonlySet<string>;
 }
 
-/** The ConfigMaps and Secrets that the pods of a set use. `optional: false`: only those without which they do not start. */
+/** The ConfigMaps and Secrets that a workload's pods use. With `optional: false`, only those that they need to start. */
 export function namesNeeded({ spec }: StatefulSet, { optional = true } = {}): Names {
   const configMaps = new Set<string | undefined>();
   const secrets = new Set<string | undefined>();
@@ -74,8 +83,8 @@ interface Wanted {
 }
 
 /**
- * A set with all it needs to run elsewhere; Secrets only where they are asked for. What a restore can do without, and may not be read,
- * is named in `unread`: a backup without it is better than none.
+ * A workload and everything it needs to run elsewhere; Secrets only on request. Kinds that a restore can do without and that we have
+ * no permission to read are listed in `unread`: a backup without them is better than none.
  */
 export async function manifestsFor(client: Client, { set, pods, profile, withSecrets }: Wanted): Promise<Manifests> {
   const { namespace = '', name = '' } = set.metadata;
@@ -113,7 +122,7 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
     (imagePullSecrets as Reference[]).map((each) => each.name),
   );
   const { configMaps, secrets } = namesNeeded(typed);
-  const policies = await tryRead(here(DATA_POLICIES), [name]);
+  const policies = await tryRead(here(DATA_POLICIES), isDeployment(set) ? [] : [name]);
   const claims = await tryRead(here(PERSISTENT_VOLUME_CLAIMS));
   const namedClaims = namedClaimsOf(typed, claims);
   const objects = [
@@ -131,19 +140,19 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
     ...(await read(here(SECRETS), withSecrets ? [...secrets, ...pulls] : [])),
     ...(await read(here(SERVICES))).filter((service) => isServiceOf(typed, pods, service)),
     ...(await read(here(POD_DISRUPTION_BUDGETS))).filter(selectsBy('selector')),
-    // Those for all pods are the namespace's, and would shut in whatever else runs where the set is restored.
+    // A policy for all pods belongs to the namespace, and would isolate whatever else runs in the target.
     ...(await tryRead(here(NETWORK_POLICIES)))
       .filter(selectsBy('podSelector'))
       .filter(({ spec }) => !labelSelectorMatcher(spec.podSelector).matches({})),
     ...namedClaims,
-    ownPartitionLeftOut(set, policies.length > 0),
+    withoutPolicyPartition(set, policies.length > 0),
     ...policies,
   ];
-  const manifests = objects.map((object) => withManagersOf(object, placeless(asWritten(object))));
+  const manifests = objects.map((object) => withManagersOf(object, portable(asWritten(object))));
   return { manifests, unread, claimSizes: claimSizesOf(typed, claims) };
 }
 
-/** Also where its whole kind is: that is answered without a reason. */
+/** Also true if the whole kind is missing, which is a 404 without a reason. */
 export const isMissing = (error: unknown): boolean => error instanceof StatusError && error.code === 404;
 
 export const nullIfMissing = (error: unknown): null => {
@@ -157,7 +166,7 @@ interface Reference {
   readonly namespace?: string;
 }
 
-/** For this account alone. Without a namespace it is that of the binding, so the source gets no rights where its copy runs. */
+/** The binding for this account alone. A subject without a namespace means the binding's, so the source gains no permissions in the target. */
 function bindingFor(account: string, binding: KubeObject): readonly KubeObject[] {
   const own = binding.metadata.namespace;
   const isBound = ((binding.subjects ?? []) as Reference[]).some(
@@ -167,7 +176,7 @@ function bindingFor(account: string, binding: KubeObject): readonly KubeObject[]
 }
 
 function isServiceOf(set: StatefulSet, pods: readonly Pod[], { metadata, spec }: KubeObject): boolean {
-  // Its policy makes it again.
+  // Its policy recreates it.
   if (metadata.ownerReferences?.some(({ kind }) => kind === 'DataPolicy')) return false;
   if (metadata.name === set.spec.serviceName) return true;
   const labels = set.spec.template.metadata?.labels ?? {};
@@ -175,28 +184,26 @@ function isServiceOf(set: StatefulSet, pods: readonly Pod[], { metadata, spec }:
   // The database writes its endpoints.
   if (selector.length === 0)
     return metadata.name === set.metadata.name || labelSelectorMatcher(set.spec.selector).matches(metadata.labels);
-  const worn = pods.map((pod) => pod.metadata.labels ?? {});
-  if (worn.some((each) => selector.every(([key, value]) => each[key] === value))) return true;
-  // For a role that no member has just now.
+  const podLabels = pods.map((pod) => pod.metadata.labels ?? {});
+  if (podLabels.some((each) => selector.every(([key, value]) => each[key] === value))) return true;
+  // It may select a role that no member has at the moment.
   return (
     selector.some(([key]) => key in labels) &&
-    selector.every(([key, value]) => (key in labels ? labels[key] === value : worn.some((each) => key in each)))
+    selector.every(([key, value]) => (key in labels ? labels[key] === value : podLabels.some((each) => key in each)))
   );
 }
 
-/** A DataPolicy of the other cluster writes its own. */
-function ownPartitionLeftOut(set: KubeObject, hasPolicy: boolean): KubeObject {
+/** The DataPolicy in the target sets the partition itself. */
+function withoutPolicyPartition(set: KubeObject, hasPolicy: boolean): KubeObject {
   const { updateStrategy = {}, ...spec } = set.spec ?? {};
   const { partition, ...rollingUpdate } = updateStrategy.rollingUpdate ?? {};
   if (partition === undefined || (partition !== IDLE_PARTITION && !hasPolicy)) return set;
   return { ...set, spec: { ...spec, updateStrategy: { ...updateStrategy, rollingUpdate } } };
 }
 
-/** The namespace is chosen when it is restored. There an owner that is missing would get it deleted, and nobody ends a finalizer. */
-function placeless(object: KubeObject): KubeObject {
+/** The namespace is chosen at restore time. In the target, a missing owner would get the object deleted, and no controller would remove a finalizer. */
+function portable(object: KubeObject): KubeObject {
   const { namespace: _, ownerReferences: __, finalizers: ___, annotations, ...metadata } = object.metadata;
-  const kept = Object.entries(annotations ?? {}).filter(
-    ([key]) => key !== OVERRIDE_ANNOTATION && key !== RESTORE_ANNOTATION && key !== PARTITION_ANNOTATION,
-  );
+  const kept = Object.entries(annotations ?? {}).filter(([key]) => !LOCAL_ANNOTATIONS.includes(key));
   return { ...object, metadata: { ...metadata, ...(kept.length > 0 && { annotations: Object.fromEntries(kept) }) } };
 }

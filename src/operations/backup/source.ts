@@ -1,6 +1,5 @@
 import { isRecord } from '../../base/json.ts';
 import { parseTime } from '../../base/time.ts';
-import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
@@ -12,11 +11,14 @@ import { findLeader, type Leader } from './leader.ts';
 import type { Mark } from './log.ts';
 import { type BackupStore, openStore } from './stores/index.ts';
 import { type Member, memberOf } from './transfer/member.ts';
+import { isDeployment, resourceOf, type WorkloadKind } from './workload.ts';
 
 export interface SourceOptions {
   readonly namespace: string;
-  /** Of the StatefulSet. */
+  /** Of the StatefulSet or Deployment. */
   readonly name: string;
+  /** Default: StatefulSet. A Deployment must have one replica. */
+  readonly kind?: WorkloadKind | undefined;
   /** A directory, `s3://BUCKET/PREFIX`, or a store of your own. */
   readonly store: string | BackupStore;
   /** Encrypts for the age keys in this file. */
@@ -39,11 +41,15 @@ const LEADER_ATTEMPTS = 3;
 
 export async function openSource(context: Context, options: SourceOptions): Promise<Source> {
   const { client } = context;
-  const { namespace, name, keyFile } = options;
+  const { namespace, name, kind, keyFile } = options;
   const recipients = keyFile === undefined ? null : readKeys(keyFile).recipients;
   const store = typeof options.store === 'string' ? await openStore(options.store) : options.store;
   context.report({ kind: 'step', step: 'find-leader', description: `find the leader of ${namespace}/${name}` });
-  const set = (await client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name)) as unknown as StatefulSet;
+  const set = (await client.get<KubeObject>({ ...resourceOf({ kind }), namespace }, name)) as unknown as StatefulSet;
+  if (isDeployment(set) && set.spec.replicas !== 1)
+    throw new OperationError(
+      `the Deployment has ${set.spec.replicas} replicas. Only one with exactly 1 can be backed up, because its pods do not replicate each other`,
+    );
   const profile = profileFor(set, await profilesIn(client));
   if (profile?.backup === undefined)
     throw new OperationError(

@@ -2,7 +2,7 @@ import type { KubeObject } from '../../schema/object.ts';
 
 const command = (name: string): readonly string[] => ['simulated', name];
 
-/** The profile of a database that is a list of rows on its container's first volume. The member with ordinal 0 leads. */
+/** The profile of a database that is a list of rows on its container's first volume. Members with an ordinal above 0 are followers. */
 export const SIMULATED_PROFILE: KubeObject = {
   apiVersion: 'perdure.dev/v1alpha1',
   kind: 'DataProfile',
@@ -23,7 +23,7 @@ export interface RowsMember {
 export function runCommand({ pod, mountPath, rows }: RowsMember, name: string | undefined, input: string): string {
   switch (name) {
     case 'role':
-      return pod.endsWith('-0') ? 'leader' : 'follower';
+      return /-[1-9]\d*$/.test(pod) ? 'follower' : 'leader';
     case 'survey':
       return `data\tdata\t${mountPath}\n`;
     case 'count':

@@ -3,6 +3,7 @@ import type { Container, StatefulSet } from '../../base/observed.ts';
 import { containerFor } from '../../members/index.ts';
 import { isWithin } from '../proof/survey.ts';
 import { volumesOf } from '../proof/volumes.ts';
+import { isDeployment, TEMPLATE_HASH } from '../workload.ts';
 import { firstMember } from './storage.ts';
 import type { Target } from './target.ts';
 
@@ -17,11 +18,18 @@ type Loading = Pick<Target, 'set' | 'profile' | 'storage'>;
 export const loaderPodName = ({ set, storage }: Pick<Target, 'set' | 'storage'>): string =>
   storage.loadsInMember ? firstMember(set) : `${set.metadata.name}-restore`;
 
-/** The labels that the StatefulSet controller gives the first member, except for its revision. */
+/** The `pod-template-hash` of a restored Deployment's first ReplicaSet. */
+export const RESTORED_HASH = 'restored';
+
+/** The labels that its controller gives the first member, except for a StatefulSet's revision. */
 export const memberLabels = (set: StatefulSet): Readonly<Record<string, string>> => ({
   ...set.spec.template.metadata?.labels,
-  'statefulset.kubernetes.io/pod-name': firstMember(set),
-  'apps.kubernetes.io/pod-index': String(set.spec.ordinals?.start ?? 0),
+  ...(isDeployment(set)
+    ? { [TEMPLATE_HASH]: RESTORED_HASH }
+    : {
+        'statefulset.kubernetes.io/pod-name': firstMember(set),
+        'apps.kubernetes.io/pod-index': String(set.spec.ordinals?.start ?? 0),
+      }),
 });
 
 /** With the member's name and labels in its variables: the loader's own would put it behind the set's Services. */
@@ -53,8 +61,8 @@ function loaderContainer({ set, profile, storage }: Loading): object {
 }
 
 /**
- * A pod that has the first member's volumes, user and variables, and has run its init containers, but starts no database. If the data
- * is on an emptyDir, it is the member's own pod, held at one more init container; the StatefulSet adopts it later.
+ * A pod that has the first member's volumes, user and variables, and has run its init containers, but starts no database. With
+ * `loadsInMember` it is the member's own pod, held at one more init container; its controller adopts it later.
  */
 export function loaderPod(target: Loading): KubeObject {
   const { set, storage } = target;
@@ -68,11 +76,19 @@ export function loaderPod(target: Loading): KubeObject {
   const pod = {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name: loaderPodName(target), annotations: metadata?.annotations },
+    metadata: {
+      name: loaderPodName(target),
+      annotations: metadata?.annotations,
+      // From the start, so that the ReplicaSet controller has them in its cache before it counts pods.
+      ...(isDeployment(set) && { labels: memberLabels(set) }),
+    },
   };
   if (storage.loadsInMember) {
     const initContainers = [...inits, loaderContainer(target)];
-    return { ...pod, spec: { ...common, subdomain: set.spec.serviceName, initContainers } } as KubeObject;
+    return {
+      ...pod,
+      spec: { ...common, subdomain: set.spec.serviceName ?? spec.subdomain, initContainers },
+    } as KubeObject;
   }
   // A sidecar is needed only if an init container comes after it.
   const initContainers = inits.slice(0, inits.findLastIndex(({ restartPolicy }) => restartPolicy !== 'Always') + 1);

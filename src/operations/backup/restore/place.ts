@@ -7,7 +7,6 @@ import {
   PODS,
   SECRETS,
   SERVICE_ACCOUNTS,
-  STATEFUL_SETS,
 } from '../../../client/resources.ts';
 import { targetOf } from '../../../client/target-of.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
@@ -20,6 +19,7 @@ import { isStateOf } from '../apart.ts';
 import { isClaimOf } from '../claims.ts';
 import { isMissing, namesNeeded, nullIfMissing } from '../manifests.ts';
 import { kindOf, sourceOf, templateNames, volumesOf } from '../proof/volumes.ts';
+import { resourceOf } from '../workload.ts';
 import { loaderPodName } from './loader.ts';
 import { announce, marked, type Run } from './run.ts';
 import { firstMember } from './storage.ts';
@@ -72,8 +72,8 @@ export async function checkPlace(
     (await client.list<KubeObject>({ ...resource, namespace })).items.filter((each) => !isLeftOver(each));
   const find = (resource: ResourceId, name: string): Promise<KubeObject | null> =>
     client.get<KubeObject>({ ...resource, namespace }, name).catch(nullIfMissing);
-  const other = await find(STATEFUL_SETS, set.metadata.name ?? '');
-  const taken = other === null || isLeftOver(other) ? [] : [`statefulset ${set.metadata.name}`];
+  const other = await find(resourceOf(set), set.metadata.name ?? '');
+  const taken = other === null || isLeftOver(other) ? [] : [`${set.kind?.toLowerCase()} ${set.metadata.name}`];
   for (const { name = '' } of (await all(PERSISTENT_VOLUME_CLAIMS)).map(({ metadata }) => metadata))
     if (
       templateNames(set).some((template) => isClaimOf(set, template, name)) ||

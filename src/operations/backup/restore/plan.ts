@@ -1,6 +1,6 @@
 import { nameSuffix } from '../../../base/random.ts';
 import { rfc3339Micro } from '../../../base/time.ts';
-import { PODS, STATEFUL_SETS } from '../../../client/resources.ts';
+import { PODS } from '../../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { shellQuote } from '../../base/text.ts';
@@ -10,6 +10,7 @@ import { nullIfMissing } from '../manifests.ts';
 import { openBackup, type StoredBackup } from '../stored.ts';
 import { logAfter } from '../stored-log.ts';
 import { type BackupStore, storeOf } from '../stores/index.ts';
+import { resourceOf } from '../workload.ts';
 import { abandonedJournal, type FoundJournal, journalName, type RestoreState } from './journal.ts';
 import { loaderPodName } from './loader.ts';
 import { momentOf } from './moment.ts';
@@ -83,7 +84,7 @@ async function decide(context: Context, target: Target, journal: FoundJournal, i
   const { state } = journal;
   const get = (resource: ResourceId, name = ''): Promise<KubeObject | null> =>
     context.client.get<KubeObject>({ ...resource, namespace }, name).catch(nullIfMissing);
-  const found = await get(STATEFUL_SETS, set.metadata.name);
+  const found = await get(resourceOf(set), set.metadata.name);
   const volumes = await Promise.all([
     ...storage.newClaims.map(({ metadata }) => claimIn(context, namespace, metadata.name)),
     ...(storage.loadsInMember ? [get(PODS, loaderPodName(target))] : []),
@@ -97,7 +98,7 @@ async function decide(context: Context, target: Target, journal: FoundJournal, i
   const decision = decideOnLeftovers(leftovers, id, test);
   if (decision !== 'unfinished') return { journal, decision };
   throw new OperationError(
-    `${namespace}/${set.metadata.name} is an unfinished restore of ${state.path}. Finish it with: perdure restore ${shellQuote(state.path)} -n ${namespace} (and its --at, if any), or delete the StatefulSet, its claims and ConfigMap ${journalName(set.metadata.name ?? '')}.`,
+    `${namespace}/${set.metadata.name} is an unfinished restore of ${state.path}. Finish it with: perdure restore ${shellQuote(state.path)} -n ${namespace} (and its --at, if any), or delete the ${set.kind}, its claims and ConfigMap ${journalName(set.metadata.name ?? '')}.`,
   );
 }
 

@@ -1,9 +1,10 @@
 import { rfc3339 } from '../../../base/time.ts';
-import { NAMESPACES, STATEFUL_SETS } from '../../../client/resources.ts';
+import { NAMESPACES } from '../../../client/resources.ts';
 import { type Context, contextOf, type OperationContext } from '../../base/context.ts';
 import type { Omission } from '../format.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { Records } from '../records.ts';
+import { resourceOf } from '../workload.ts';
 import { Journal } from './journal.ts';
 import { type Plan, planOf, type RestoreOptions, requestOf } from './plan.ts';
 import { omissionsOf, type RestoreResult, resultOf } from './result.ts';
@@ -99,7 +100,7 @@ async function runSteps(run: Run, steps: readonly Step[]): Promise<void> {
 async function mayHaveClients({ context, target, journal }: Run): Promise<boolean> {
   if (target.test) return false;
   if (journal.state.reached !== 'loaded') return journal.state.reached === 'started';
-  const sets = { ...STATEFUL_SETS, namespace: target.namespace };
+  const sets = { ...resourceOf(target.set), namespace: target.namespace };
   const found = context.client.get(sets, target.set.metadata.name ?? '').catch(nullIfMissing);
   return found.then(
     (set) => set !== null,

@@ -11,8 +11,9 @@ import type { Target } from './target.ts';
 import { untilGone } from './wait.ts';
 
 const GONE_MS = 2 * 60_000;
+const CONTROLLERS = ['statefulsets', 'deployments', 'replicasets'];
 /** These go first, and are waited for: a member needs its permissions until it has stopped, and a new restore needs their names. */
-const WORKLOAD = ['statefulsets', 'pods', 'persistentvolumeclaims'];
+const WORKLOAD = [...CONTROLLERS, 'pods', 'persistentvolumeclaims'];
 
 /** A class that retains volumes would keep a copy of the database for each test. */
 async function releaseVolume({ client, warn }: Context, { metadata, spec }: KubeObject, retaining: readonly string[]) {
@@ -54,7 +55,7 @@ export async function rollBack(context: Context, target: Target, { token, create
   for (const resource of WORKLOAD)
     for (const each of created.filter(({ target: where }) => where.resource === resource))
       if (await remove(each).catch(failed(each))) removed.push(each);
-  const hadMember = removed.some(({ target: where }) => where.resource === 'statefulsets');
+  const hadMember = removed.some(({ target: where }) => CONTROLLERS.includes(where.resource));
   if (hadMember) {
     const member = { target: { ...PODS, namespace }, name: firstMember(set) };
     // Its data is being deleted, so an orderly shutdown is not worth the wait.

@@ -29,7 +29,7 @@ export interface Run {
   readonly patienceMs: number;
   readonly journal: Journal;
   /** Filled in by the steps. */
-  readonly found: { checks: Check[]; received?: number | null; bytesRead?: number };
+  readonly found: { checks: Check[]; member?: string; received?: number | null; bytesRead?: number };
 }
 
 export const isMarked = (object: Pick<KubeObject, 'metadata'> | null, token: string): boolean =>

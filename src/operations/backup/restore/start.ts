@@ -1,14 +1,16 @@
 import { isReady } from '../../../api/shared/pod-state.ts';
 import { parseTime } from '../../../base/time.ts';
-import { PERSISTENT_VOLUME_CLAIMS, PODS, STATEFUL_SETS } from '../../../client/resources.ts';
+import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import { labelSelectorMatcher } from '../../../schema/selectors.ts';
 import { failedTo } from '../../base/context.ts';
-import type { StatefulSet } from '../../base/observed.ts';
+import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { findLeader } from '../leader.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { type Member, memberOf } from '../transfer/member.ts';
-import { loaderOf, locationsOf, stopLoader } from './load.ts';
-import { LOADED_FILE, LOADER, memberLabels } from './loader.ts';
+import { isDeployment, podsOfDeployment, resourceOf } from '../workload.ts';
+import { joinReplicaSet, joinStatefulSet, releaseLoader } from './adopt.ts';
+import { locationsOf, stopLoader } from './load.ts';
 import { applyPolicy } from './place.ts';
 import { releaseFields } from './release-fields.ts';
 import { create, type Run } from './run.ts';
@@ -23,36 +25,25 @@ const ANSWER_MS = 45_000;
 /** What a member without a readiness probe answers while it is still starting. */
 const STARTING = /starting up|not yet accepting|LOADING|recovery/;
 
-export const restoredMember = ({ context, target }: Run): Member =>
-  memberOf(context, target.set, target.profile, firstMember(target.set));
+export const restoredMember = ({ context, target, found }: Run): Member =>
+  memberOf(context, target.set, target.profile, found.member ?? firstMember(target.set));
 
-/** Hands the pod that was loaded to the StatefulSet, and lets it start. */
-async function adopt(run: Run): Promise<void> {
-  const { context, target } = run;
-  const { client } = context;
+/** The restored pod. If a Deployment's was replaced since an earlier run of this restore, the new one has a generated name. */
+async function currentMember({ context, target }: Run): Promise<string> {
   const { namespace, set } = target;
-  const [pods, name] = [{ ...PODS, namespace }, firstMember(set)];
-  let revision: string | undefined;
-  await until(context, 'the StatefulSet has a revision', async () => {
-    revision = (await client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, set.metadata.name ?? '')).status
-      ?.updateRevision;
-    return revision !== undefined;
-  });
-  const labels = { ...memberLabels(set), 'controller-revision-hash': revision };
-  await client.patch(pods, name, 'merge', { metadata: { labels } });
-  await until(context, 'the loader has ended', async () => {
-    const { status } = await client.get<KubeObject>(pods, name);
-    const loader = status.initContainerStatuses?.find((each: { name: string }) => each.name === LOADER);
-    if (loader?.state?.running === undefined) return true;
-    await loaderOf(run).run(['sh', '-c', `: >${LOADED_FILE}`]);
-    return true;
-  });
+  if (!isDeployment(set)) return firstMember(set);
+  const labelSelector = labelSelectorMatcher(set.spec.selector).toString();
+  const { items } = await context.client.list<KubeObject>({ ...PODS, namespace }, { labelSelector });
+  const pod = podsOfDeployment(set, items as unknown as readonly Pod[]).find(
+    ({ metadata }) => !metadata.deletionTimestamp,
+  );
+  return pod?.metadata.name ?? firstMember(set);
 }
 
 async function untilAnswer({ context, target, stored, found }: Run): Promise<void> {
   const { namespace, profile } = target;
   // Its pods are found by its UID.
-  const live = await context.client.get({ ...STATEFUL_SETS, namespace }, target.set.metadata.name ?? '');
+  const live = await context.client.get({ ...resourceOf(target.set), namespace }, target.set.metadata.name ?? '');
   const set = live as unknown as StatefulSet;
   context.report({ kind: 'waiting', reason: 'waiting for its first answer' });
   const began = context.clock.monotonic();
@@ -75,16 +66,25 @@ async function untilAnswer({ context, target, stored, found }: Run): Promise<voi
 export async function startMember(run: Run): Promise<void> {
   const { context, target, journal, patienceMs } = run;
   const { namespace, set, storage, commands } = target;
-  const sets = { ...STATEFUL_SETS, namespace };
+  const sets = { ...resourceOf(set), namespace };
   if ((await context.client.get(sets, set.metadata.name ?? '').catch(nullIfMissing)) === null) {
     await stopLoader(run);
+    if (isDeployment(set)) await joinReplicaSet(run);
     context.signal.throwIfAborted();
     await create(run, sets, { ...set, spec: { ...set.spec, replicas: 1 } } as unknown as KubeObject);
   }
   await journal.save({ reached: 'started' });
-  if (storage.loadsInMember) await adopt(run);
+  if (storage.loadsInMember && !isDeployment(set)) await joinStatefulSet(run);
+  if (storage.loadsInMember) await releaseLoader(run);
+  run.found.member = await currentMember(run);
   await untilPod(context, {
-    ...{ namespace, name: firstMember(set), owner: set.metadata.name, withinMs: READY_MS, patienceMs },
+    ...{
+      namespace,
+      name: run.found.member,
+      owner: isDeployment(set) ? undefined : set.metadata.name,
+      withinMs: READY_MS,
+      patienceMs,
+    },
     holds: (pod) => isReady(pod as unknown as KubeObject),
   });
   await untilAnswer(run);
@@ -104,7 +104,7 @@ export async function startOthers(run: Run): Promise<void> {
   for (const claim of storage.laterClaims)
     if ((await claimIn(context, namespace, claim.metadata.name)) === null)
       await client.create({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim);
-  const [sets, name] = [{ ...STATEFUL_SETS, namespace }, set.metadata.name ?? ''];
+  const [sets, name] = [{ ...resourceOf(set), namespace }, set.metadata.name ?? ''];
   const { replicas = 1 } = set.spec;
   // A user may have scaled it since an earlier run of this restore.
   if (replicas > 1 && (await client.get<KubeObject>(sets, name)).spec.replicas === 1)

@@ -4,6 +4,7 @@ import { containerFor, type DataProfile } from '../../members/index.ts';
 import { largest } from '../claims.ts';
 import type { Backup } from '../format.ts';
 import { kindOf, volumesOf } from '../proof/volumes.ts';
+import { isDeployment } from '../workload.ts';
 
 /** The volumes of a restore. */
 export interface Storage {
@@ -17,7 +18,7 @@ export interface Storage {
   readonly writable: readonly string[];
   /** Where the loader writes, if the backup says. */
   readonly dataPaths: readonly string[];
-  /** Data is on a volume that ends with its pod, so it is loaded in the first member's own pod. */
+  /** The data is loaded in the first member's own pod: it is on a volume that ends with the pod, or the workload is a Deployment. */
   readonly loadsInMember: boolean;
   /** Claims that the backup does not describe. */
   readonly guessed: readonly string[];
@@ -98,7 +99,7 @@ export function storageOf(
       })
       .map(({ name }) => name),
     dataPaths: backup.status.inventory?.locations?.map(({ path }) => path) ?? [],
-    loadsInMember: data.some(isScratch),
+    loadsInMember: data.some(isScratch) || isDeployment(set),
     guessed: [...dataClaims, ...otherClaims].filter((name) => find(name) === undefined),
   };
 }

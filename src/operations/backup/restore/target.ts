@@ -9,6 +9,7 @@ import { setApart } from '../apart.ts';
 import { type FieldManagers, recordedManagers, withoutManagers } from '../field-managers.ts';
 import { nullIfMissing } from '../manifests.ts';
 import type { StoredBackup } from '../stored.ts';
+import { isWorkload } from '../workload.ts';
 import { type Storage, storageOf } from './storage.ts';
 
 /** Marks a namespace in which a test may overwrite and delete. */
@@ -79,8 +80,9 @@ export async function targetOf(
     throw new OperationError(
       `a copy of ${metadata.namespace}/${spec.statefulSet} could join or disturb it: ${shares.join('; ')}. Nothing was changed. If the source and its state are gone or unreachable, pass --source-is-gone`,
     );
-  const found = objects.find(({ kind }) => kind === 'StatefulSet');
-  if (found === undefined) throw new OperationError(`${stored.address}: its manifests have no StatefulSet`);
+  const found = objects.find(isWorkload);
+  if (found === undefined)
+    throw new OperationError(`${stored.address}: its manifests contain no StatefulSet or Deployment`);
   const set = { ...found, metadata: { ...found.metadata, namespace } } as unknown as StatefulSet;
   const isClaim = ({ kind }: KubeObject): boolean => kind === 'PersistentVolumeClaim';
   const storage = storageOf(set, profile, stored.backup, objects.filter(isClaim), storageClass);

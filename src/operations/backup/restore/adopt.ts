@@ -1,0 +1,68 @@
+// Hands a pod that was loaded to its controller, and lets the database start.
+import { controllerOf } from '../../../client/meta.ts';
+import { PODS, REPLICA_SETS, STATEFUL_SETS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { nullIfMissing } from '../manifests.ts';
+import { TEMPLATE_HASH } from '../workload.ts';
+import { loaderOf } from './load.ts';
+import { LOADED_FILE, LOADER, memberLabels, RESTORED_HASH } from './loader.ts';
+import { create, type Run } from './run.ts';
+import { firstMember } from './storage.ts';
+import { until } from './wait.ts';
+
+/** After the StatefulSet is created: it adopts the pod once that has its labels and revision. */
+export async function joinStatefulSet({ context, target }: Run): Promise<void> {
+  const { client } = context;
+  const { namespace, set } = target;
+  let revision: string | undefined;
+  await until(context, 'the StatefulSet has a revision', async () => {
+    revision = (await client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, set.metadata.name ?? '')).status
+      ?.updateRevision;
+    return revision !== undefined;
+  });
+  const labels = { ...memberLabels(set), 'controller-revision-hash': revision };
+  await client.patch({ ...PODS, namespace }, firstMember(set), 'merge', { metadata: { labels } });
+}
+
+/**
+ * Before the Deployment is created: a ReplicaSet with its template adopts the pod, and the Deployment then adopts that ReplicaSet.
+ * A ReplicaSet of the Deployment's own making would start a second, empty pod.
+ */
+export async function joinReplicaSet(run: Run): Promise<void> {
+  const { context, target } = run;
+  const { client } = context;
+  const { namespace, set } = target;
+  const { selector, template, minReadySeconds } = set.spec;
+  const labels = memberLabels(set);
+  const replicaSet = {
+    apiVersion: 'apps/v1',
+    kind: 'ReplicaSet',
+    metadata: { name: `${set.metadata.name}-${RESTORED_HASH}`, labels },
+    spec: {
+      replicas: 1,
+      minReadySeconds,
+      selector: { ...selector, matchLabels: { ...selector?.matchLabels, [TEMPLATE_HASH]: RESTORED_HASH } },
+      template: { ...template, metadata: { ...template.metadata, labels } },
+    },
+  };
+  const replicaSets = { ...REPLICA_SETS, namespace };
+  if ((await client.get(replicaSets, replicaSet.metadata.name).catch(nullIfMissing)) === null)
+    await create(run, replicaSets, replicaSet);
+  await until(context, 'the ReplicaSet has adopted the pod', async () => {
+    const pod = await client.get<KubeObject>({ ...PODS, namespace }, firstMember(set));
+    return controllerOf(pod)?.name === replicaSet.metadata.name;
+  });
+}
+
+/** Ends the init container that holds the pod, unless an earlier run did. */
+export async function releaseLoader(run: Run): Promise<void> {
+  const { context, target } = run;
+  await until(context, 'the loader has ended', async () => {
+    const pod = await context.client
+      .get<KubeObject>({ ...PODS, namespace: target.namespace }, firstMember(target.set))
+      .catch(nullIfMissing);
+    const loader = pod?.status.initContainerStatuses?.find((each: { name: string }) => each.name === LOADER);
+    if (loader?.state?.running !== undefined) await loaderOf(run).run(['sh', '-c', `: >${LOADED_FILE}`]);
+    return true;
+  });
+}

@@ -1,0 +1,40 @@
+// A Deployment with one replica is backed up and restored as a StatefulSet with one member and no claim templates.
+import { controllerOf } from '../../client/meta.ts';
+import { DEPLOYMENTS, STATEFUL_SETS } from '../../client/resources.ts';
+import type { KubeObject, ResourceId } from '../../schema/object.ts';
+import { labelSelectorMatcher } from '../../schema/selectors.ts';
+import type { Pod, StatefulSet } from '../base/observed.ts';
+import { runningOf } from '../members/index.ts';
+
+export type WorkloadKind = 'StatefulSet' | 'Deployment';
+
+export const TEMPLATE_HASH = 'pod-template-hash';
+
+interface Kinded {
+  readonly kind?: string | undefined;
+}
+
+export const isDeployment = ({ kind }: Kinded): boolean => kind === 'Deployment';
+export const isWorkload = (object: Kinded): boolean => object.kind === 'StatefulSet' || isDeployment(object);
+export const resourceOf = (workload: Kinded): ResourceId => (isDeployment(workload) ? DEPLOYMENTS : STATEFUL_SETS);
+
+/** As kubectl abbreviates it: `sts/db`. */
+export const referenceTo = (workload: StatefulSet): string =>
+  `${isDeployment(workload) ? 'deploy' : 'sts'}/${workload.metadata.name}`;
+
+/** A Deployment's pods belong to ReplicaSets that are named after it and the hash of their template. */
+export function podsOfDeployment(workload: StatefulSet, pods: readonly Pod[]): readonly Pod[] {
+  const selector = labelSelectorMatcher(workload.spec.selector);
+  return pods.filter((pod) => {
+    const { labels } = pod.metadata;
+    const owner = controllerOf(pod as unknown as KubeObject);
+    const isOwned =
+      owner?.kind === 'ReplicaSet' && owner.name === `${workload.metadata.name}-${labels?.[TEMPLATE_HASH]}`;
+    return isOwned && selector.matches(labels);
+  });
+}
+
+export const runningPods = (workload: StatefulSet, pods: readonly Pod[]): readonly Pod[] =>
+  isDeployment(workload)
+    ? podsOfDeployment(workload, pods).filter(({ status }) => status.phase === 'Running')
+    : runningOf(workload, pods);
