@@ -357,10 +357,12 @@ describe.each([
   ['an emptyDir', { emptyDir: {} }],
   ['a claim', { persistentVolumeClaim: { claimName: 'data' } }],
 ])('a Deployment with its data on %s', (_, volume) => {
+  // A simulated init container ends by itself, so the loader needs enough time.
+  const annotations = { 'simulate.perdure.dev/init-duration': '30s' };
   const deployments = (namespace: string) => ({ ...resources.DEPLOYMENTS, namespace });
   const list = async (resource, namespace: string) => (await cluster.client.list({ ...resource, namespace })).items;
   beforeEach(async () => {
-    const [service, { metadata, spec }] = manifests({ pod: { volumes: [{ name: 'data', ...volume }] } });
+    const [service, { metadata, spec }] = manifests({ annotations, pod: { volumes: [{ name: 'data', ...volume }] } });
     const { selector, template, volumeClaimTemplates } = spec;
     await cluster.apply([
       service,

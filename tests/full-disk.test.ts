@@ -29,7 +29,7 @@ describe.skipIf(!possible)('a data directory where nothing can be written', () =
       'size=300k',
       `${fill}\n${up('"$1/d"')}\n${up('"$1/d" --detach')}\nls -s "$1/letters"; ls -A "$1/d"`,
     );
-    const refused = `perdure: ${folder}/d is on a file system that is full. Make room there, or give another --data-dir.`;
+    const refused = `perdure: ${folder}/d is on a full file system. Free some space, or choose another --data-dir.`;
     expect(stdout.split('\n').filter((line) => line === refused)).toHaveLength(2);
     expect(stdout.trim().split('\n').at(-1)).toBe(`300 ${folder}/letters`);
   });
@@ -42,7 +42,7 @@ describe.skipIf(!possible)('a data directory where nothing can be written', () =
       `(${start}) >/dev/null\nls "$1/d"\n${fill}\necho\n${up('"$1/d"')}\nls "$1/d"`,
     );
     const [before, after] = stdout.split('\n\n');
-    const refused = `perdure: ${folder}/d is on a file system that is full. Make room there, or give another --data-dir.`;
+    const refused = `perdure: ${folder}/d is on a full file system. Free some space, or choose another --data-dir.`;
     expect(after.trim().split('\n')).toEqual([refused, ...before.split('\n')]);
   });
 
@@ -50,6 +50,6 @@ describe.skipIf(!possible)('a data directory where nothing can be written', () =
     const { stdout } = mounted('ro', `${up('"$1"')}\n${up('"$1" --detach')}`);
     const lines = stdout.trim().split('\n');
     expect(lines).toHaveLength(2);
-    for (const line of lines) expect(line).toMatch(/^perdure: .* read-only.*\. Give another --data-dir\.$/);
+    for (const line of lines) expect(line).toMatch(/^perdure: .* read-only.*\. Choose another --data-dir\.$/);
   });
 });

@@ -98,7 +98,7 @@ describe.skipIf(!able)('layers', () => {
     await expect(unpackLayer(once(archive), fresh(), helper, { files: 100, bytes: 1500 })).rejects.toThrow(
       'more than 1500 bytes',
     );
-    await expect(unpackLayer(once(archive.subarray(0, 700)), fresh(), helper)).rejects.toThrow('ends too early');
+    await expect(unpackLayer(once(archive.subarray(0, 700)), fresh(), helper)).rejects.toThrow('is truncated');
   });
 
   const runs = Number(process.env.HOSTILE_LAYERS ?? 200);
@@ -250,7 +250,7 @@ describe.skipIf(!able)('a registry', () => {
     registry.damage(wrong.layers[1]!);
     const { directory, store, puller } = open();
     await expect(puller.pull(named('wrong:1'), undefined)).rejects.toThrow(
-      /sent something else|sends more|no tar archive/,
+      /sent different content|sent more|not a tar archive/,
     );
     expect(store.list()).toEqual([]);
     expect(existsSync(store.layerPath(sha256(wrong.layers[1]!)))).toBe(false);
@@ -325,6 +325,6 @@ describe.skipIf(!able)('a registry', () => {
     );
     await expect(puller.pull(named('foreign:1'), undefined)).rejects.toThrow('is for linux/s390x');
     const tls = parseImageReference(`localhost:${registry.host.split(':')[1]}/x:1`);
-    await expect(puller.pull(tls, undefined)).rejects.toThrow('does not speak TLS');
+    await expect(puller.pull(tls, undefined)).rejects.toThrow('does not support TLS');
   });
 });

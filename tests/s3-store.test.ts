@@ -210,7 +210,7 @@ it('asks a metadata service only when a variable says so', async () => {
   vi.stubEnv('AWS_ENDPOINT_URL', await serve(listener));
   vi.stubEnv('AWS_EC2_METADATA_SERVICE_ENDPOINT', metadata);
   await expect(use({ AWS_EC2_METADATA_DISABLED: undefined, AWS_DEFAULTS_MODE: 'auto' })).rejects.toThrow(
-    'there are no credentials',
+    'no credentials found',
   );
   writeFileSync(join(home, 'keys'), '[shop]\naws_access_key_id = profile\naws_secret_access_key = a=/+\n');
   await use({ AWS_SHARED_CREDENTIALS_FILE: join(home, 'keys'), AWS_PROFILE: 'shop' });

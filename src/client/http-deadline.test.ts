@@ -95,7 +95,7 @@ it('gives up on a TLS handshake that is never answered, and turns on TCP keep-al
   onTestFinished(() => keepAlive.mockRestore());
   const server = createTcpServer((socket) => socket.resume().on('error', () => undefined));
   const { client, clock } = await clientOf(server, 'https');
-  const call = expect(client.get(PODS, 'a')).rejects.toThrow('no answer within 70 s');
+  const call = expect(client.get(PODS, 'a')).rejects.toThrow('no response within 70 s');
   await once(server, 'connection');
   const exec = expect(client.exec({ namespace: 'a', pod: 'b', container: 'c', command: [] })).rejects.toThrow('45 s');
   await once(server, 'connection');

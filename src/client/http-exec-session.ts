@@ -99,7 +99,9 @@ export class ExecSession {
     const ended = (): void => {
       if (this.#socket.protocol === V5) this.#socket.send(Buffer.of(CLOSE, STDIN));
       else if (this.#status.length === 0)
-        this.#fail(new Error(`cannot close the command's stdin: the server lacks ${V5} (Kubernetes 1.30 or later)`));
+        this.#fail(
+          new Error(`cannot close the command's stdin: the server does not support ${V5} (Kubernetes 1.30 or later)`),
+        );
     };
     const closed = (): void => {
       if (!input.readableEnded) this.#fail(input.errored ?? new Error("the command's input was closed before its end"));
@@ -173,7 +175,7 @@ function parseStatus(bytes: Buffer): { readonly status?: string; readonly messag
 
 function refusal(code: number, text: string): StatusError {
   // A success that is no upgrade comes from a proxy that drops the Upgrade header.
-  if (code < 300) return new StatusError(code, '', `the server answered ${code} instead of opening a WebSocket`);
+  if (code < 300) return new StatusError(code, '', `the server responded with ${code} instead of opening a WebSocket`);
   const error = toError(code, text);
   if (code !== 403 || error.message.includes('pods/exec')) return error;
   return new StatusError(code, 'Forbidden', `no permission for pods/exec: ${error.message}`);

@@ -19,5 +19,5 @@ export function toError(code: number, text: string): StatusError {
   } catch {
     // Not JSON: a proxy in between answered.
   }
-  return new StatusError(code, '', text === '' ? `the server answered ${code}` : text.slice(0, 500));
+  return new StatusError(code, '', text === '' ? `the server responded with ${code}` : text.slice(0, 500));
 }

@@ -23,7 +23,7 @@ export function proxyHeaders({ username, password }: URL): Record<string, string
 
 /** Turns a socket to a proxy into one to `host`, whose name the proxy resolves. Destroys the socket if that fails. */
 export async function openTunnel(socket: Socket, proxy: URL, host: string, port: number): Promise<void> {
-  const late = (): void => void socket.destroy(new Error(`no answer within ${HANDSHAKE_MS / 1000} s`));
+  const late = (): void => void socket.destroy(new Error(`no response within ${HANDSHAKE_MS / 1000} s`));
   const timer = setTimeout(late, HANDSHAKE_MS).unref();
   const failed = new Promise<never>((_, reject) => {
     socket.on('error', reject).on('close', () => reject(new Error('the connection was closed')));
@@ -46,7 +46,7 @@ async function askHttp(socket: Socket, proxy: URL, host: string, port: number): 
   const headers = { host: path, connection: 'keep-alive', ...proxyHeaders(proxy) };
   const outgoing = request({ method: 'CONNECT', path, headers, createConnection: () => socket }).end();
   const [{ statusCode, statusMessage }] = (await once(outgoing, 'connect')) as [IncomingMessage];
-  if (statusCode !== 200) throw new Error(`it answered ${statusCode} ${statusMessage}`);
+  if (statusCode !== 200) throw new Error(`it responded with ${statusCode} ${statusMessage}`);
 }
 
 async function askSocks(socket: Socket, proxy: URL, host: string, port: number): Promise<void> {

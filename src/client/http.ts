@@ -179,7 +179,7 @@ export class HttpClient implements Client, PodExec, PodLogs {
       const stop = new AbortController();
       const deadline = new Deadline(this.#clock, SILENCE_MS, () => {
         this.#transport.closeIdle();
-        stop.abort(timedOut(`no answer within ${SILENCE_MS / 1000} s`));
+        stop.abort(timedOut(`no response within ${SILENCE_MS / 1000} s`));
       });
       try {
         const response = await this.#transport.request(call, identity, stop.signal);

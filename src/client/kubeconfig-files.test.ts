@@ -49,7 +49,7 @@ it('merges files: the first entry of a name wins, and paths are relative to its 
     certificateAuthority: 'PEM',
     namespace: 'default',
   });
-  await expect(loadKubeconfig({ env: { HOME: home } })).rejects.toThrow(`no kubeconfig at ${home}/.kube/config`);
+  await expect(loadKubeconfig({ env: { HOME: home } })).rejects.toThrow(`no kubeconfig found at ${home}/.kube/config`);
 });
 
 it('does not quote a broken file, which holds secrets', async () => {
@@ -101,7 +101,7 @@ it.each<[object, object, string]>([
   [{ exec: { command: 'true', apiVersion: 'client.authentication.k8s.io/v1alpha1' } }, {}, 'apiVersion must be'],
   [printing({ status: {} }), {}, 'neither a token nor a certificate'],
   [printing({ status: { clientKeyData: 'k' } }), {}, 'only one of'],
-  [printing({ apiVersion: 'v0', status: { token: 't' } }), {}, 'answered with v0'],
+  [printing({ apiVersion: 'v0', status: { token: 't' } }), {}, 'returned v0'],
   [{ 'auth-provider': { name: 'gcp' } }, {}, '"gcp" is not supported'],
   [oidc(jwt(1)), {}, 'has expired'],
   [{ token: 't', username: 'u' }, {}, 'both set'],

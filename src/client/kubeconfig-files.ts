@@ -50,7 +50,7 @@ export function kubeconfigPaths(env: Environment = process.env): readonly string
 /** The first file that has an entry of a name provides all of that entry. Missing files are skipped. */
 async function merged(paths: readonly string[]): Promise<Fields> {
   const present = paths.filter((path) => existsSync(path));
-  if (present.length === 0) throw new Error(`there is no kubeconfig at ${paths.join(' or ')}`);
+  if (present.length === 0) throw new Error(`no kubeconfig found at ${paths.join(' or ')}`);
   const lists = { clusters: [] as Fields[], users: [] as Fields[], contexts: [] as Fields[] };
   let current: string | undefined;
   for (const path of present) {

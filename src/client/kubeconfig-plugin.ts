@@ -55,7 +55,7 @@ async function credentialIn(
   const answer: unknown = document.errors.length === 0 ? document.toJS() : null;
   if (!isRecord(answer) || !isRecord(answer.status)) throw failure('printed no ExecCredential');
   if ((answer.apiVersion ?? apiVersion) !== apiVersion)
-    throw failure(`answered with ${answer.apiVersion}, but the kubeconfig asks for ${apiVersion}`);
+    throw failure(`returned ${answer.apiVersion}, but the kubeconfig specifies ${apiVersion}`);
   const status: PluginCredential = answer.status;
   if (!status.clientCertificateData !== !status.clientKeyData)
     throw failure('returned only one of certificate and key');

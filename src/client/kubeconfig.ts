@@ -84,7 +84,7 @@ export async function connectionOf(fields: Fields, options: KubeconfigOptions): 
     return found;
   };
   const contextName = options.context || config.text('current-context');
-  if (contextName === undefined) throw config.error('no current-context is set and no context was named');
+  if (contextName === undefined) throw config.error('no current-context is set and no context was given');
   const context = required('contexts', 'context', contextName);
   const cluster = required('clusters', 'cluster', context.text('cluster') ?? '');
   const user = config.entry('users', 'user', context.text('user') ?? '') ?? new Section('user', {});

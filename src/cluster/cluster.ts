@@ -71,7 +71,7 @@ function usualPorts(directory: DataDirectory): number[] {
 async function apiPort({ host, port: asked }: ClusterOptions, directory: DataDirectory): Promise<number> {
   const port = await choosePort(host, asked > 0 ? [asked] : usualPorts(directory));
   if (asked > 0 && port !== asked)
-    throw new Error(`port ${asked} of ${host} is taken. Give another --port, or leave it out.`);
+    throw new Error(`port ${asked} on ${host} is already in use. Choose another --port, or omit it.`);
   return port;
 }
 
@@ -156,9 +156,9 @@ export async function startCluster(
         mayLinger: () => planes !== null && isBehind() && !api.isWriteAwaited,
       }),
       onTrouble: (error) =>
-        warn(error === null ? 'writes are taken again' : `no writes are taken for now, reads go on: ${error.message}`),
+        warn(error === null ? 'the store accepts writes again' : `the store is read-only for now: ${error.message}`),
       onFailure: (error) => {
-        warn(`the store failed and takes no more writes: ${error.message}`);
+        warn(`the store failed and accepts no more writes: ${error.message}`);
         api.reportStoreFailure();
         // The other one starts the same members, on the same volumes.
         if (error.cause instanceof TakenOver) void planes?.stop(0).finally(() => report.onTakenOver?.());

@@ -9,6 +9,6 @@ export async function connect(directory: DataDirectory): Promise<Client & { clos
   ]);
   const text = directory.read('kubeconfig');
   if (text === null)
-    throw new Error(`${directory.kubeconfig} is missing: "perdure down" and "perdure up" make it anew.`);
+    throw new Error(`${directory.kubeconfig} is missing. Run "perdure down" and "perdure up" to recreate it.`);
   return new HttpClient(await parseKubeconfig(text));
 }

@@ -54,7 +54,7 @@ function read(directory: DataDirectory): Credentials | null {
   if (found?.authority !== undefined && found.serving !== undefined && found.serviceAccounts !== undefined)
     return found as Credentials;
   throw new Error(
-    `${directory.file(FILE)} is damaged: it holds the keys of this cluster. Put it back from a backup. Or delete it: "perdure up" makes new keys then; objects and volumes stay, but kubeconfigs and tokens that were copied from here stop working.`,
+    `${directory.file(FILE)} is corrupt. It holds the keys of this cluster: restore it from a backup, or delete it so that "perdure up" generates new keys. Objects and volumes are kept, but copied kubeconfigs and tokens stop working.`,
   );
 }
 

@@ -16,7 +16,7 @@ describe('data directory', () => {
   it('is taken once at a time, and free again when its holder is gone', async () => {
     const directory = new DataDirectory(path);
     const store = await directory.lock();
-    await expect(new DataDirectory(path).lock()).rejects.toThrow(/already runs/);
+    await expect(new DataDirectory(path).lock()).rejects.toThrow(/already running/);
     await store.close();
     directory.write('lock', '999999999 1');
     await (await directory.lock()).close();
@@ -24,7 +24,7 @@ describe('data directory', () => {
 
   it('is blamed for its own files, not for what else a start needs', () => {
     const missing = (at: string) => Object.assign(new Error(`open ${at}`), { code: 'ENOENT', path: at });
-    expect(explained(missing(join(path, 'x')), path).message).toContain('Give another --data-dir');
+    expect(explained(missing(join(path, 'x')), path).message).toContain('Choose another --data-dir');
     expect(explained(missing(`${path}.yaml`), path).message).toBe(`open ${path}.yaml`);
   });
 

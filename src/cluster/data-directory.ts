@@ -209,15 +209,15 @@ const isThere = (pid: number, ticks: number): boolean =>
   pid > 0 && isAlive(pid) && (ticks === 0 || startTicks(pid) === ticks);
 
 const REASONS: Readonly<Record<string, string>> = {
-  EACCES: 'or a part of it may not be used by this user',
-  EPERM: 'or a part of it may not be used by this user',
+  EACCES: 'or a file in it is not accessible to this user',
+  EPERM: 'or a file in it is not accessible to this user',
   EROFS: 'is on a read-only file system',
-  ENOSPC: 'is on a file system that is full',
-  EDQUOT: 'is on a file system where your quota is used up',
-  ENOTDIR: 'is no directory',
-  EEXIST: 'is no directory',
-  ENOENT: 'cannot be made: what it would stand in is read-only, or a link that leads nowhere',
-  ELOOP: 'is a link to itself',
+  ENOSPC: 'is on a full file system',
+  EDQUOT: 'is on a file system where your quota is exceeded',
+  ENOTDIR: 'is not a directory',
+  EEXIST: 'is not a directory',
+  ENOENT: 'cannot be created: its parent is read-only or a broken symlink',
+  ELOOP: 'is a symlink loop',
 };
 
 /** Says what to do about an error of the file system below a data directory; others stay as they are. */
@@ -227,16 +227,16 @@ export function explained(error: Error, path: string): Error {
   // A file that the user named, or one of the machine's.
   if (!`${at}/`.startsWith(`${path}/`) && !`${path}/`.startsWith(`${at}/`)) return error;
   if (reason === undefined || ['bind', 'connect', 'listen', 'spawn'].includes(syscall.split(' ')[0]!)) return error;
-  const room = ['ENOSPC', 'EDQUOT'].includes(code) ? 'Make room there, or give' : 'Give';
+  const room = ['ENOSPC', 'EDQUOT'].includes(code) ? 'Free some space, or choose' : 'Choose';
   return new Error(`${path} ${reason}. ${room} another --data-dir.`, { cause: error });
 }
 
 const leftBy = (path: string, machine: string): string =>
-  `${path} is on a network file system and was last used on ${machine}, which has not said that it stopped. Stop Perdure there. If that machine is gone, delete ${join(path, 'lock')} and start again.`;
+  `${path} is on a network file system and was last used on ${machine}, which has not recorded a shutdown. Stop Perdure there. If that host is gone, delete ${join(path, 'lock')} and start again.`;
 
 const inUseElsewhere = (path: string): string =>
-  `a Perdure already runs on ${path}, in another container: its process cannot be seen from here. Stop it where it runs, or give another --data-dir.`;
+  `Perdure is already running in ${path}, in another container. Stop it there, or choose another --data-dir.`;
 
 function inUse(path: string, pid: number): string {
-  return `a Perdure with pid ${pid} already runs on ${path}. Use it, stop it with "perdure down --data-dir ${shellQuote(path)}", or give another --data-dir.`;
+  return `Perdure is already running in ${path} (pid ${pid}). Use it, stop it with "perdure down --data-dir ${shellQuote(path)}", or choose another --data-dir.`;
 }

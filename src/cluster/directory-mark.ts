@@ -15,7 +15,7 @@ interface Mark extends Partial<Place> {
   readonly objects?: boolean;
 }
 
-const ABOUT = 'Perdure keeps a cluster in this directory. "perdure reset" removes what it put here.';
+const ABOUT = 'This is a Perdure data directory. "perdure reset" removes the files that Perdure created here.';
 
 export type Finding = 'ours' | 'free' | 'foreign';
 
@@ -30,7 +30,7 @@ export function inspectDirectory(path: string): Finding {
   const format = parsedObject<Mark>(text)?.format;
   if (typeof format === 'number' && format > FORMAT)
     throw new Error(
-      `${path} was made by a newer Perdure (format ${format}; this one knows formats up to ${FORMAT}): nothing was changed. Use that release, or give another --data-dir.`,
+      `${path} was created by a newer Perdure (format ${format}; this release supports up to ${FORMAT}); nothing was changed. Use that release, or choose another --data-dir.`,
     );
   // A mark that a power cut emptied is made again.
   return typeof format === 'number' || isFirstRelease(path, names) ? 'ours' : 'foreign';
@@ -42,7 +42,7 @@ export function admitDirectory(path: string): void {
   const names = foreignIn(entriesOf(path) ?? []);
   const some = names.length === 0 ? '' : ` (${names.slice(0, 3).join(', ')}${names.length > 3 ? ', …' : ''})`;
   throw new Error(
-    `${path} holds files that are not Perdure's${some}: nothing was written. Give --data-dir a directory that is empty or not there yet, such as ${join(path, 'perdure-data')}.`,
+    `${path} contains files that Perdure did not create${some}; nothing was written. Set --data-dir to an empty or new directory, such as ${join(path, 'perdure-data')}.`,
   );
 }
 
@@ -66,7 +66,7 @@ export function checkObjects(path: string, empty: boolean): void {
   const mark = parsedObject<Mark>(readIfThere(join(path, MARK)));
   if (empty && mark?.objects === true)
     throw new Error(
-      `the objects of the cluster in ${path} are gone: ${join(path, 'store', 'data.mdb')} is new or empty. Put it back from a backup (is a disk not mounted?), or begin anew with "perdure reset".`,
+      `the objects of the cluster in ${path} are gone: ${join(path, 'store', 'data.mdb')} is missing or empty. Check that its disk is mounted, restore it from a backup, or start over with "perdure reset".`,
     );
   // Not before there are some: a first start may be cut short.
   if (!empty && mark?.objects !== true)

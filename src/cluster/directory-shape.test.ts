@@ -51,7 +51,7 @@ describe('whose a directory is', () => {
     const directory = new DataDirectory(root);
     expect(inspectDirectory(root)).toBe('foreign');
     await expect(directory.lock()).rejects.toThrow(
-      /holds files that are not Perdure's \(\.git\): nothing was written.*--data-dir/,
+      /contains files that Perdure did not create \(\.git\); nothing was written.*--data-dir/,
     );
     expect(directory.running()).toBe(null);
     expect(readdirSync(root)).toEqual(before);
@@ -68,8 +68,8 @@ describe('whose a directory is', () => {
 
   it('is none where a file is', async () => {
     const directory = new DataDirectory(put('file'));
-    await expect(directory.lock()).rejects.toThrow(/is no directory\. Give another --data-dir/);
-    expect(() => directory.isOurs()).toThrow(/is no directory/);
+    await expect(directory.lock()).rejects.toThrow(/is not a directory\. Choose another --data-dir/);
+    expect(() => directory.isOurs()).toThrow(/is not a directory/);
   });
 
   it('is nobody’s here when a later release made it', async () => {

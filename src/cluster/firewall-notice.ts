@@ -33,8 +33,8 @@ export function tellOfFirewall(
           node,
           'Warning',
           'FirewallDropsPods',
-          `pods do not reach this machine, and with it names, Services and the API: its firewall drops them. Let in what comes by the link ${link}, ` +
-            `as with "ufw allow in on ${link}", "firewall-cmd --zone=trusted --add-interface=${link}" or a rule of nft: iifname "${link}" accept`,
+          `the host's firewall drops traffic from pods, so they cannot reach DNS, Services or the API server. Allow incoming traffic on interface ${link}, ` +
+            `for example with "ufw allow in on ${link}", "firewall-cmd --zone=trusted --add-interface=${link}" or the nftables rule iifname "${link}" accept`,
         );
     });
   });

@@ -14,7 +14,7 @@ function anyFree(host: string): Promise<number> {
     server.once('error', (error: NodeJS.ErrnoException) =>
       reject(
         error.code === 'EADDRNOTAVAIL' || error.code === 'ENOTFOUND'
-          ? new Error(`${host} is no address of this machine. Give another --host, or leave it out.`, { cause: error })
+          ? new Error(`${host} is not an address of this host. Choose another --host, or omit it.`, { cause: error })
           : error,
       ),
     );

@@ -62,5 +62,5 @@ export function takeLockFile(path: string, ticks: number, isThere: Viewpoint['is
       rmSync(path, { force: true });
     }
   }
-  throw new Error(`could not take ${path}: another start is under way. Wait for it, then run the command again.`);
+  throw new Error(`cannot lock ${path}: another Perdure is starting. Wait for it, then run the command again.`);
 }

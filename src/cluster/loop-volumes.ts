@@ -86,7 +86,7 @@ export class LoopVolumes {
     return this.#alone(path, async () => {
       await this.#mount(imageOf(path), path);
       const device = await this.#deviceOf(path);
-      if (device === '') throw new Error(`no loop device has ${imageOf(path)}`);
+      if (device === '') throw new Error(`no loop device is attached to ${imageOf(path)}`);
       await this.#tool('losetup', ['--set-capacity', device]);
       await this.#tool('resize2fs', [device]).catch((error: Error) => {
         if (!error.message.includes('Permission denied')) throw error;

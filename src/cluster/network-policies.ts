@@ -10,7 +10,7 @@ import type { ClusterNetwork } from './pod-network.ts';
 export function heededKinds(network: ClusterNetwork | null): readonly KindDefinition[] {
   const why = network === null ? 'pods are simulated' : network.pods.withoutRules;
   if (why === null) return KINDS;
-  const unheeded = `every connection is let through, because ${why}`;
+  const unheeded = `all connections are allowed, because ${why}`;
   return KINDS.map((each) => (each.kind === 'NetworkPolicy' ? defineKind({ ...each, unheeded }) : each));
 }
 

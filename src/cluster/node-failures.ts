@@ -17,9 +17,9 @@ interface NodeFailuresOptions {
 type State = 'on' | NodeFailure;
 
 const SAYS: Readonly<Record<State, string>> = {
-  'power-off': 'the node has no power',
-  'cut-off': 'the node cannot reach the API server; what runs on it runs on',
-  on: 'the node is on again, and reaches the API server',
+  'power-off': 'the node is powered off',
+  'cut-off': 'the node cannot reach the API server; its pods keep running',
+  on: 'the node is powered on and connected to the API server',
 };
 
 /**
@@ -96,7 +96,7 @@ export class NodeFailures {
     const node = this.#o.informers.informer(NODES).get(undefined, name);
     if (node === undefined) return;
     const reason = state === 'on' ? 'FailureEnded' : 'FailurePlayed';
-    const why = state === 'on' ? `${NODE_FAILURE} was taken off` : `${NODE_FAILURE} is ${state}`;
+    const why = state === 'on' ? `${NODE_FAILURE} was removed` : `${NODE_FAILURE} is ${state}`;
     this.#o.recorder.event(node, state === 'on' ? 'Normal' : 'Warning', reason, `${why}: ${SAYS[state]}`);
   }
 }

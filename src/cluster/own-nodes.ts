@@ -32,8 +32,8 @@ export function tellOfLeftNodes(nodes: readonly KubeObject[], count: number): st
   if (left.length === 0) return null;
   const one = left.length === 1;
   return (
-    `${left.join(', ')} of an earlier start ${one ? 'does' : 'do'} not run now: what is on ${one ? 'it' : 'them'} waits. ` +
-    `Start with --nodes ${indexOf(left.at(-1)!)} to have ${one ? 'it' : 'them'} back, or give ${one ? 'it' : 'them'} up for good: ` +
+    `${left.join(', ')} from an earlier start ${one ? 'is' : 'are'} not running, so pods on ${one ? 'it' : 'them'} cannot start. ` +
+    `Start with --nodes ${indexOf(left.at(-1)!)} to bring ${one ? 'it' : 'them'} back, or remove ${one ? 'it' : 'them'} permanently: ` +
     `kubectl delete node ${left.join(' ')}`
   );
 }

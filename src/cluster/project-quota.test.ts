@@ -66,6 +66,8 @@ it('says of each volume what limits it, and makes none that must have a quota an
   ]);
   works = false;
   expect((await volumes.create(volume)).limit).toBe('none');
-  await expect(volumes.create({ ...volume, name: 'w', enforce: 'quota' })).rejects.toThrow('has no project quotas');
+  await expect(volumes.create({ ...volume, name: 'w', enforce: 'quota' })).rejects.toThrow(
+    'does not support project quotas',
+  );
   rmSync(root, { recursive: true });
 });

@@ -42,7 +42,7 @@ class Directories implements VolumeDirectories {
 
   readonly create: VolumeDirectories['create'] = async (volume) => {
     const path = this.#pathOf(volume.name);
-    if (volume.block === true) throw new VolumeFault('infeasible', 'volumes of volumeMode Block are not offered here');
+    if (volume.block === true) throw new VolumeFault('infeasible', 'volumeMode Block is not supported');
     if (volume.copyOf !== null) await this.stage(volume.copyOf);
     if (volume.enforce === 'loop') {
       const { copyOf, sizeBytes } = volume;
@@ -55,7 +55,7 @@ class Directories implements VolumeDirectories {
     await removeTree(path);
     throw new VolumeFault(
       'infeasible',
-      'parameter enforce is quota, but the file system of the data directory has no project quotas that can be set',
+      'parameter enforce is quota, but the file system of the data directory does not support project quotas',
     );
   };
 

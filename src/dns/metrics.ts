@@ -38,15 +38,15 @@ export class DnsMetrics {
   }
 
   write(text: MetricsText): void {
-    text.family('coredns_dns_requests_total', 'counter', 'Questions to cluster DNS.');
+    text.family('coredns_dns_requests_total', 'counter', 'Queries to cluster DNS.');
     for (const { labels, count } of this.#requests.values()) text.sample({ ...SERVER, ...labels }, count);
-    text.family('coredns_dns_request_duration_seconds', 'histogram', 'Seconds from question to answer.');
+    text.family('coredns_dns_request_duration_seconds', 'histogram', 'Query duration in seconds.');
     text.histogram(SERVER, this.#seconds);
     for (const side of ['request', 'response'] as const) {
       text.family(`coredns_dns_${side}_size_bytes`, 'histogram', `Size of a ${side}.`);
       for (const [proto, sizes] of this.#sizes) text.histogram({ ...SERVER, proto }, sizes[side]);
     }
-    text.family('coredns_dns_responses_total', 'counter', 'Answers of cluster DNS, by code.');
+    text.family('coredns_dns_responses_total', 'counter', 'Responses of cluster DNS, by code.');
     for (const [rcode, count] of this.#responses) text.sample({ ...SERVER, rcode, plugin: 'kubernetes' }, count);
   }
 }

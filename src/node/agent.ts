@@ -64,7 +64,7 @@ export function createNodeAgent(options: NodeAgentOptions): NodeAgent {
 /** Why members are not started again on a node that was given up. */
 const GIVEN_UP: PodVerdict = {
   reason: 'NodeGivenUp',
-  message: 'The node did not renew its lease in time, and its members were given up.',
+  message: 'The node did not renew its Lease in time, and its StatefulSet pods were fenced.',
 };
 
 class Agent implements NodeAgent {

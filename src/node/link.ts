@@ -73,7 +73,7 @@ export class Link {
 
   #over(client: Client): Client {
     const reach = async <T>(call: () => Promise<T>): Promise<T> => {
-      if (this.#cut) throw new Error(`node ${this.#node} is cut off: no route to the API server`);
+      if (this.#cut) throw new Error(`node ${this.#node} is partitioned: no route to the API server`);
       return call();
     };
     return {

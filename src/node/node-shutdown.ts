@@ -37,7 +37,7 @@ export function shutdownOf(node: KubeObject): ShutdownGrace | null {
   const [total = '', critical = '0s', ...more] = text.split(',');
   const grace = { totalMs: parseGoDuration(total), criticalMs: parseGoDuration(critical) };
   if (more.length > 0 || grace.criticalMs < 0 || grace.totalMs < grace.criticalMs)
-    throw new RangeError(`not a grace period and the part of it for critical pods: "${text}"`);
+    throw new RangeError(`expected a grace period, optionally followed by its share for critical pods, not "${text}"`);
   return grace;
 }
 

@@ -171,7 +171,7 @@ describe('the Service proxy', () => {
     expect(events).toEqual([]);
     await clock.advance(10_000);
     expect(events).toEqual([
-      'FailedToListen: cannot listen on 10.96.0.7:80/TCP: another program of this machine has the port; it is tried again',
+      'FailedToListen: cannot listen on 10.96.0.7:80/TCP: another process on this host is using the port; retrying',
     ]);
     sockets.taken.clear();
     await clock.advance(60_000);

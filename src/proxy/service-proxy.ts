@@ -157,7 +157,7 @@ class UserspaceProxy implements ServiceProxy {
       error.code === 'EACCES'
         ? 'ports below 1024 need root, or the sysctl net.ipv4.ip_unprivileged_port_start=0'
         : error.code === 'EADDRINUSE'
-          ? 'another program of this machine has the port; it is tried again'
+          ? 'another process on this host is using the port; retrying'
           : error.message;
     const message = `cannot listen on ${address}:${port}/${protocol}: ${why}`;
     this.#options.recorder.event(subject, 'Warning', 'FailedToListen', message);

@@ -59,7 +59,7 @@ it('brings a StatefulSet up in order over zones, rolls it, and keeps its claims 
 it('says what it waited for in vain', async () => {
   cluster = await startCluster();
   await expect(cluster.waitFor(SETS, 'none', () => true, 20)).rejects.toThrow(
-    'statefulsets "none" not as wanted within 20 ms; it does not exist',
+    'statefulsets "none" did not meet the condition within 20 ms; it does not exist',
   );
 });
 
@@ -136,7 +136,7 @@ metadata: { name: db }
   await cluster.apply({ ...stuck, metadata: { name: 'web', ownerReferences } });
   const databases = { group: 'example.com', version: 'v1', resource: 'databases', namespace: 'default' };
   await expect(cluster.waitFor(databases, 'db', ({ status }) => status?.ready === true)).rejects.toThrow(
-    /databases "db" not as wanted.*StatefulSet default\/web: blocked at ordinal 0/s,
+    /databases "db" did not meet the condition.*StatefulSet default\/web: blocked at ordinal 0/s,
   );
 });
 

@@ -58,7 +58,7 @@ export async function waitFor<T extends KubeObject>(
     };
     const timer = clock.setTimer(timeoutMs, () => {
       const state = last === undefined ? 'it does not exist' : `last seen: ${JSON.stringify(last.status ?? last)}`;
-      const message = `${target.resource} "${name}" not as wanted within ${timeoutMs} ms; ${state}`;
+      const message = `${target.resource} "${name}" did not meet the condition within ${timeoutMs} ms; ${state}`;
       end(() => void causeOf(client, clock, target, name, last).then((cause) => reject(new Error(message + cause))));
     });
     const stop = client.watch<T>(

@@ -69,7 +69,7 @@ function timeOf({ clock = 'virtual', listen = false, speed = SPEED }: TestCluste
   if (clock === 'fast') return passing(speed, listen);
   if (listen) {
     throw new Error(
-      "startCluster: listen needs clock: 'fast' or 'real': with 'virtual' time stands still for clients outside of this process",
+      "startCluster: listen needs clock: 'fast' or 'real': with 'virtual', time does not advance for clients outside this process",
     );
   }
   return still();
@@ -137,7 +137,7 @@ export async function startWorldCluster(options: TestClusterOptions): Promise<Te
     node: (name) => {
       const machine = world.machines.get(name);
       if (machine === undefined) {
-        throw new Error(`no node "${name}"; there are ${[...world.machines.keys()].join(', ')}`);
+        throw new Error(`node "${name}" not found. Available: ${[...world.machines.keys()].join(', ')}`);
       }
       return {
         name,

@@ -114,14 +114,15 @@ it.for([
   const pod = operators[replica];
   const survivor = Object.values(operators).find((other) => other !== pod);
   const [before, leaders] = [await forEach(uids), await forEach((db) => db.leader())];
+  // One request at a time: while a dial to the dead replica hangs, Go's HTTP client takes any connection that another request frees.
   async function forceDeleteLeaders() {
-    await closeWebhookConnections(survivor);
-    const attempts = databases.flatMap((db, index) =>
-      Array.from({ length: 20 }, () => client.delete(db.in(PODS), leaders[index], { gracePeriodSeconds: 0 })),
-    );
-    for (const { reason } of await Promise.allSettled(attempts))
-      expect(reason?.message ?? 'admitted').toMatch(/denied the request|failed calling webhook/);
-    return attempts.length;
+    for (const [index, db] of databases.entries()) {
+      await closeWebhookConnections(survivor);
+      await expect(client.delete(db.in(PODS), leaders[index], { gracePeriodSeconds: 0 })).rejects.toThrow(
+        /denied the request|failed calling webhook/,
+      );
+    }
+    return databases.length;
   }
   const failedBefore = failedWebhookCalls();
   onTestFinished(await powerOff(pod));

@@ -86,7 +86,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
   });
 
   it('saves the log only after a backup', async () => {
-    await expect(saveLog()).rejects.toThrow('has no backup of this set that it could follow');
+    await expect(saveLog()).rejects.toThrow('has no base backup of this set');
     await write(10);
     base = await save(store);
     for (const count of [100, 100, 1]) {
@@ -153,7 +153,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
     const sum = createHash('sha256').update(readFileSync(data)).digest('hex');
     writeFileSync(description, readFileSync(description, 'utf8').replace(/sha256: .*/, `sha256: ${sum}`));
     for (const [at, says] of [
-      [[], 'could be replayed only until'],
+      [[], 'could only be replayed to'],
       [['--at', await committed(200)], 'recovery ended before configured recovery target'],
     ] as const) {
       await expect(restore(within('damaged'), `${store}/db`, ...at)).rejects.toThrow(says);

@@ -190,7 +190,7 @@ describe.skipIf(skipped !== null).each(USERS)('images, as %s', (_user, enter) =>
     );
     const events = await kube.ok(['get', 'events', '--field-selector', 'involvedObject.name=on-machine']);
     expect(events).toMatch(
-      /ProgramOfMachine.*Image "busybox" is not here: the container runs this machine's own shell of /,
+      /ProgramOfMachine.*Image "busybox" is not available, so the container runs the host's shell of /,
     );
   });
 
@@ -220,7 +220,7 @@ describe.skipIf(skipped !== null).each(USERS)('images, as %s', (_user, enter) =>
     expect(await waiting('foreign', 'ImagePullBackOff')).toContain('is for linux/s390x');
     expect(await waiting('nothing', 'ImagePullBackOff')).toMatch(/perdure image load FILE.*perdure up --pull/);
     expect(await waiting('pinned', 'ImagePullBackOff')).toContain(
-      '"docker.io/library/loaded:1" is here, but not by the digest',
+      '"docker.io/library/loaded:1" is in the local store, but not with the requested digest',
     );
     expect(await waiting('never', 'ErrImageNeverPull')).toContain('is not present with pull policy of Never');
     await apply(

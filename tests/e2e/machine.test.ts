@@ -103,7 +103,7 @@ describe.skipIf(!canMakeMachines)(
       await perdure.command(['down']);
       await perdure.up('--network', 'namespace');
       const events = () => kubectl('get', 'events', '-A', '-o', 'jsonpath={.items[*].message}');
-      await until('the event', async () => /Let in what comes by the link perdure-/.test(await events()));
+      await until('the event', async () => /Allow incoming traffic on interface perdure-/.test(await events()));
     });
   },
 );

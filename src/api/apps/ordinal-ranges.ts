@@ -27,9 +27,9 @@ export function parseOrdinalRanges(text: string): readonly OrdinalRange[] {
 
 function parseRange(part: string): OrdinalRange {
   const match = /^\s*([0-9]{1,10})\s*(?:-\s*([0-9]{1,10})\s*)?$/.exec(part);
-  if (match === null) throw new Error(`${JSON.stringify(part.trim())} is no ordinal; ${ADVICE}`);
+  if (match === null) throw new Error(`${JSON.stringify(part.trim())} is not an ordinal; ${ADVICE}`);
   const first = Number(match[1]);
   const last = match[2] === undefined ? first : Number(match[2]);
-  if (last < first || last > MAX_ORDINAL) throw new Error(`${JSON.stringify(part.trim())} is no range; ${ADVICE}`);
+  if (last < first || last > MAX_ORDINAL) throw new Error(`${JSON.stringify(part.trim())} is not a range; ${ADVICE}`);
   return { first, last };
 }

@@ -126,7 +126,7 @@ function backoffRange(text: string): BackoffRange {
     try {
       return parseGoDuration(part.trim());
     } catch {
-      throw new Error(`${JSON.stringify(part)} is no duration; ${advice}`);
+      throw new Error(`${JSON.stringify(part)} is not a duration; ${advice}`);
     }
   }) as [number, number];
   if (initialMs <= 0 || maxMs < initialMs) {
@@ -156,6 +156,6 @@ function compareSizes(size: string, from: string, advice: string): number {
   try {
     return compareQuantity(size, from);
   } catch {
-    throw new Error(`${JSON.stringify(size)} is no quantity; ${advice}`);
+    throw new Error(`${JSON.stringify(size)} is not a quantity; ${advice}`);
   }
 }

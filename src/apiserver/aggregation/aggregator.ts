@@ -161,7 +161,10 @@ export class Aggregator implements RemoteGroups {
     } catch (error) {
       if (error instanceof OnlySimulated) {
         if (this.#core.kinds.hasVersion(group, version)) return STAND_IN;
-        return failed(STAND_IN.reason, `the pods of service/${name} in "${namespace}" are simulated: nobody answers`);
+        return failed(
+          STAND_IN.reason,
+          `the pods of service/${name} in "${namespace}" are simulated and cannot respond`,
+        );
       }
       const why = error instanceof Error ? error.message : String(error);
       if (/no endpoints available/.test(why)) {

@@ -33,16 +33,16 @@ metadata: {name: harbour}
   expect(made.map(({ kind }) => kind)).toEqual(['Boat', 'ConfigMap', 'Namespace', 'CustomResourceDefinition']);
   expect(made[1]!.metadata.name).toMatch(/^log-.+/);
   await expect(cluster.apply('apiVersion: apps/v1beta1\nkind: StatefulSet\nmetadata: {name: a}')).rejects.toThrow(
-    'apply: StatefulSet of apps/v1beta1 went with Kubernetes 1.16; write apps/v1 instead.',
+    'apply: StatefulSet in apps/v1beta1 was removed in Kubernetes 1.16; use apps/v1 instead.',
   );
   await expect(cluster.apply('apiVersion: example.com/v1\nkind: Ship\nmetadata: {name: a}')).rejects.toThrow(
-    'there is no kind Ship in example.com/v1 here',
+    'kind Ship is not served in example.com/v1',
   );
   await cluster.stop();
 });
 
 it('knows which versions are gone', () => {
-  expect(removedVersion('policy/v1beta1', 'PodSecurityPolicy')).toContain('nothing takes its place');
+  expect(removedVersion('policy/v1beta1', 'PodSecurityPolicy')).toContain('it has no replacement');
   expect(removedVersion('apps/v1', 'StatefulSet')).toBeNull();
 });
 

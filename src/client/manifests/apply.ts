@@ -53,7 +53,7 @@ async function applyOne({ source, object }: Manifest, targets: Targets, options:
     return { target, object: await made };
   } catch (error) {
     throw new ManifestError(
-      `${source}: ${object.kind} ${name ?? generateName} was refused: ${(error as Error).message}`,
+      `${source}: ${object.kind} ${name ?? generateName} was rejected: ${(error as Error).message}`,
     );
   }
 }
@@ -61,7 +61,7 @@ async function applyOne({ source, object }: Manifest, targets: Targets, options:
 function unknownKind({ apiVersion, kind }: KubeObject): string {
   return (
     removedVersion(apiVersion, kind) ??
-    `there is no kind ${kind} in ${apiVersion} here; a CustomResourceDefinition for it has to be applied first, or with it`
+    `kind ${kind} is not served in ${apiVersion}. Apply its CustomResourceDefinition first, or together with it`
   ).concat('.');
 }
 

@@ -32,16 +32,16 @@ describe('manifests are read as kubectl reads them', () => {
 
   it('names place, field and way out of a text that YAML reads as something else', async () => {
     await expect(read(`${map('')}\n---\n${map('  a: x\n  version: 1.10\n')}`)).rejects.toThrow(
-      'a.yaml, document 2 (line 7): line 12: data.version of ConfigMap a has to be a text, and 1.10 is a number; write "1.10".',
+      'a.yaml, document 2 (line 7): line 12: data.version of ConfigMap a must be a string, but 1.10 is a number; write "1.10".',
     );
     await expect(read(map('  debug: yes\n'))).rejects.toThrow(
-      'a.yaml: line 5: data.debug of ConfigMap a has to be a text, and yes is the truth value true; write "yes".',
+      'a.yaml: line 5: data.debug of ConfigMap a must be a string, but yes is the boolean true; write "yes".',
     );
   });
 
   it.each([
     ['a: [', 'a.yaml: line 1: did not find expected node content.'],
-    ['- 1', 'a.yaml: this is no Kubernetes object but a list.'],
+    ['- 1', 'a.yaml: expected a Kubernetes object, found a list.'],
     ['kind: Pod', 'a.yaml: an object needs apiVersion and metadata.name.'],
     ['apiVersion: v1\nkind: Pod\nmetadata: {}', 'a.yaml: an object needs metadata.name.'],
   ])('says what is wrong with %j', async (text, message) => {
@@ -51,7 +51,7 @@ describe('manifests are read as kubectl reads them', () => {
   it('lets the last of two equal keys hold, and says so', async () => {
     const [manifest] = await readObjects(map('  a: x\n  a: z\n'), 'a.yaml');
     expect(manifest!.object.data).toEqual({ a: 'z' });
-    expect(manifest!.warnings).toEqual(['a.yaml: line 6: key "a" already set in map; the last one holds.']);
+    expect(manifest!.warnings).toEqual(['a.yaml: line 6: key "a" already set in map; the last value is used.']);
   });
 
   it('refuses aliases that multiply without end', async () => {

@@ -71,9 +71,9 @@ function jsonValues(text: string): Piece[] | null {
 
 function objectsOf(piece: Piece, place: string): Manifest[] {
   const { value, duplicates } = piece;
-  if (!isRecord(value)) throw new ManifestError(`${place}: this is no Kubernetes object but ${shortly(value)}.`);
+  if (!isRecord(value)) throw new ManifestError(`${place}: expected a Kubernetes object, found ${shortly(value)}.`);
   const { apiVersion, kind, items } = value as Partial<KubeObject>;
-  const warnings = duplicates.map((text) => `${place}: ${text}; the last one holds.`);
+  const warnings = duplicates.map((text) => `${place}: ${text}; the last value is used.`);
   if (typeof kind === 'string' && kind.endsWith('List') && Array.isArray(items)) {
     const itemKind = kind.slice(0, -'List'.length);
     const type = itemKind === '' ? {} : { apiVersion, kind: itemKind };
@@ -102,9 +102,9 @@ function check(
     const written = piece.find([...path, ...misread.path]);
     const text = written?.written ?? String(misread.value);
     const line = written === null ? '' : `line ${written.line}: `;
-    const what = typeof misread.value === 'number' ? 'a number' : `the truth value ${misread.value}`;
+    const what = typeof misread.value === 'number' ? 'a number' : `the boolean ${misread.value}`;
     throw new ManifestError(
-      `${source}: ${line}${fieldText(misread.path)} of ${object.kind} ${name ?? generateName} has to be a text, and ${text} is ${what}; write "${text}".`,
+      `${source}: ${line}${fieldText(misread.path)} of ${object.kind} ${name ?? generateName} must be a string, but ${text} is ${what}; write "${text}".`,
     );
   }
   return { source, object, warnings };

@@ -34,7 +34,7 @@ function unmarked(bytes: Uint8Array): string {
 }
 
 function complaint(bytes: Uint8Array, encoding: string): string {
-  if (encoding !== 'utf-8') return 'ends in the middle of a character of UTF-16; save it as UTF-8';
+  if (encoding !== 'utf-8') return 'ends in the middle of a UTF-16 character; save it as UTF-8';
   const at = firstInvalid(bytes);
   const line = bytes.subarray(0, at).reduce((count, byte) => count + (byte === 10 ? 1 : 0), 1);
   const lineStart = bytes.lastIndexOf(10, at) + 1;

@@ -15,7 +15,9 @@ const has =
     conditionOf(object, type)?.status === 'True' ? null : { text: otherwise };
 
 const observed: Judge = ({ metadata, status }) =>
-  (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0) ? null : { text: 'not looked at yet' };
+  (status?.observedGeneration ?? 0) >= (metadata.generation ?? 0)
+    ? null
+    : { text: 'not yet observed by its controller' };
 
 /** All replicas of the observed generation Ready, and none of an older revision left. */
 const statefulSet: Judge = (set) => {
@@ -37,7 +39,7 @@ const deployment: Judge = (object) => {
   return (
     count(status.updatedReplicas, replicas, 'updated') ??
     count(status.availableReplicas, replicas, 'available') ??
-    (status.replicas > replicas ? { text: `${status.replicas - replicas} old ones left` } : null)
+    (status.replicas > replicas ? { text: `old replicas remaining: ${status.replicas - replicas}` } : null)
   );
 };
 

@@ -31,13 +31,13 @@ const REMOVED = `
 1.32 flowcontrol.apiserver.k8s.io/v1beta3 FlowSchema,PriorityLevelConfiguration flowcontrol.apiserver.k8s.io/v1
 `;
 
-/** "apps/v1beta1 went with Kubernetes 1.16; write apps/v1 instead", or null for a version that was never there or still is. */
+/** "apps/v1beta1 was removed in Kubernetes 1.16; use apps/v1 instead", or null for a version that was never there or still is. */
 export function removedVersion(apiVersion: string, kind: string): string | null {
   for (const line of REMOVED.trim().split('\n')) {
     const [release, version, kinds, instead] = line.split(' ');
     if (version !== apiVersion || !kinds!.split(',').includes(kind)) continue;
-    const way = instead === '-' ? 'nothing takes its place' : `write ${instead} instead`;
-    return `${kind} of ${apiVersion} went with Kubernetes ${release}; ${way}`;
+    const way = instead === '-' ? 'it has no replacement' : `use ${instead} instead`;
+    return `${kind} in ${apiVersion} was removed in Kubernetes ${release}; ${way}`;
   }
   return null;
 }

@@ -58,11 +58,11 @@ function port(flags: Flags): number {
 function ranges(flags: Flags): AllocationRanges {
   const [serviceCidr = '10.0.0.0/24'] = flags.list('service-cluster-ip-range');
   if (parseCidr(serviceCidr)?.ip.family !== 'IPv4')
-    throw new Error(`--service-cluster-ip-range takes an IPv4 range in CIDR notation, not "${serviceCidr}"`);
+    throw new Error(`--service-cluster-ip-range must be an IPv4 range in CIDR notation, not "${serviceCidr}"`);
   const ports = /^(\d+)-(\d+)$/.exec(flags.text('service-node-port-range', '30000-32767'));
   const [low, high] = [Number(ports?.[1]), Number(ports?.[2])];
   if (!(low > 0 && high >= low && high < 65536))
-    throw new Error(`--service-node-port-range takes N1-N2, not "${flags.text('service-node-port-range')}"`);
+    throw new Error(`--service-node-port-range must be N1-N2, not "${flags.text('service-node-port-range')}"`);
   return { serviceCidr, nodePorts: [low, high] };
 }
 
@@ -70,7 +70,7 @@ function gates(flags: Flags): FeatureGates {
   return Object.fromEntries(
     flags.list('feature-gates').map((part) => {
       const [, name, value] = /^\s*(\w+)=(true|false)\s*$/i.exec(part) ?? [];
-      if (name === undefined) throw new Error(`--feature-gates takes NAME=true|false, not "${part}"`);
+      if (name === undefined) throw new Error(`--feature-gates must be NAME=true|false, not "${part}"`);
       return [name, value!.toLowerCase() === 'true'];
     }),
   );

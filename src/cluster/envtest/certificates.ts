@@ -27,7 +27,7 @@ export function servingPair({ certificateFile, keyFile, host }: ApiServerFlags, 
 function algorithmOf(key: KeyObject): 'ES256' | 'RS256' {
   if (key.asymmetricKeyType === 'rsa') return 'RS256';
   if (key.asymmetricKeyDetails?.namedCurve === 'prime256v1') return 'ES256';
-  throw new Error('--service-account-signing-key-file takes an RSA key or one of the curve P-256');
+  throw new Error('--service-account-signing-key-file must be an RSA or P-256 key');
 }
 
 /** By whom and how service-account tokens are signed; null without a key. */

@@ -39,8 +39,6 @@ it('refuses an etcd of somebody else', async () => {
   const other = createServer((_, response) => void response.writeHead(404).end());
   await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(other.address() as AddressInfo).port}`;
-  await expect(linkToEtcd(url)).rejects.toThrow(
-    'is not the etcd that "perdure envtest" has beside this kube-apiserver',
-  );
+  await expect(linkToEtcd(url)).rejects.toThrow('is not the etcd from the "perdure envtest" directory');
   other.close();
 });

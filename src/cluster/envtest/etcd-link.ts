@@ -38,8 +38,7 @@ export async function linkToEtcd(etcd: string, patienceMs = PATIENCE_MS): Promis
     answer = await connect(url).catch((error: Error) => error);
   }
   if (answer instanceof Error) throw new Error(`--etcd-servers=${etcd}: ${answer.message}`);
-  if (answer === null)
-    throw new Error(`--etcd-servers=${etcd} is not the etcd that "perdure envtest" has beside this kube-apiserver`);
+  if (answer === null) throw new Error(`--etcd-servers=${etcd} is not the etcd from the "perdure envtest" directory`);
   return answer;
 }
 

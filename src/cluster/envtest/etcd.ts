@@ -28,7 +28,7 @@ function main(flags: Flags): void {
   const urls = flags.list('listen-client-urls');
   for (const url of urls.length === 0 ? ['http://localhost:2379'] : urls) {
     const { protocol, hostname, port } = new URL(url);
-    if (protocol !== 'http:') fail(`--listen-client-urls takes http://HOST:PORT here, not ${url}`);
+    if (protocol !== 'http:') fail(`--listen-client-urls must be http://HOST:PORT, not ${url}`);
     const server = createServer((request, response) => {
       const path = (request.url ?? '').split('?')[0]!;
       if (path === DATA_DIRECTORY_PATH) {

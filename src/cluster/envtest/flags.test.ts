@@ -55,9 +55,9 @@ describe('flags of kube-apiserver', () => {
 
   it.each([
     [['--secure-port=0'], '--secure-port 0 must be between 1 and 65535'],
-    [['--service-cluster-ip-range=fd00::/108'], 'takes an IPv4 range in CIDR notation, not "fd00::/108"'],
-    [['--service-node-port-range=9'], 'takes N1-N2, not "9"'],
-    [['--feature-gates=A'], '--feature-gates takes NAME=true|false, not "A"'],
+    [['--service-cluster-ip-range=fd00::/108'], 'must be an IPv4 range in CIDR notation, not "fd00::/108"'],
+    [['--service-node-port-range=9'], 'must be N1-N2, not "9"'],
+    [['--feature-gates=A'], '--feature-gates must be NAME=true|false, not "A"'],
   ])('%j is refused', (args, message) => {
     expect(() => read(...args)).toThrow(message);
   });

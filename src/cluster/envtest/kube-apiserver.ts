@@ -100,6 +100,7 @@ else {
       return fail(error as Error);
     }
   })();
-  if (flags.ignored.length > 0) say(`without effect here: ${flags.ignored.map((name) => `--${name}`).join(', ')}`);
+  if (flags.ignored.length > 0)
+    say(`ignoring unsupported flags: ${flags.ignored.map((name) => `--${name}`).join(', ')}`);
   run(flags).catch(fail);
 }

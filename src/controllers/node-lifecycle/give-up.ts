@@ -73,7 +73,7 @@ export function createNodeGiveUpController(options: ControllerOptions): Controll
       node,
       'Warning',
       'NodeGivenUp',
-      `Node ${name} is silent and has fenced itself: its members are given up`,
+      `Node ${name} is unresponsive and has fenced itself; deleting its StatefulSet pods`,
     );
     return giveUp(node);
   }

@@ -111,7 +111,7 @@ function claimSource(claim: PersistentVolumeClaim, name: string, world: Provisio
   const volume = world.volume(from.spec.volumeName ?? '');
   if (from.status?.phase !== 'Bound' || volume === undefined) return `source claim "${name}" is not bound`;
   if (volume.metadata.annotations?.[PROVISIONED_BY] !== PROVISIONER)
-    return `source claim "${name}" has a volume that was not made by ${PROVISIONER}`;
+    return `source claim "${name}" has a volume that was not provisioned by ${PROVISIONER}`;
   if (modeOf(from) !== modeOf(claim)) return `source claim "${name}" has another volume mode`;
   if (compareQuantity(sizeOf(claim), from.status.capacity?.storage ?? '0') < 0)
     return `requested size is smaller than that of source claim "${name}"`;

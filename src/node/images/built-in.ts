@@ -117,7 +117,7 @@ function postgresImage(machine: Machine): ImageEntry | null {
     notice: {
       text:
         'POSTGRES_PASSWORD is not set: the official postgres image would refuse to start. Perdure generates a password ' +
-        'when it makes a new database and writes it to the log of the container.',
+        'when it initialises the database, and writes it to the container log.',
       unlessSet: ['POSTGRES_PASSWORD', 'POSTGRES_PASSWORD_FILE', 'POSTGRES_HOST_AUTH_METHOD'],
     },
   };

@@ -33,9 +33,9 @@ export class ImageCatalog {
   missing({ normalised, repository }: ImageReference): RuntimeError {
     return new RuntimeError(
       'ErrImagePull',
-      `image "${normalised}" is not here, and Perdure asks no registry unless told to: ` +
-        'add it from a file with "perdure image load FILE", or let Perdure download images: "perdure up --pull". Other ways: ' +
-        `say what program of this machine to run in ${this.#userFile} (images: [{match: "${repository}:*", command: [...]}]), or start with --runtime simulated`,
+      `image "${normalised}" is not in the local store, and pulling is disabled: ` +
+        'load it with "perdure image load FILE", or enable pulling with "perdure up --pull". Alternatively, ' +
+        `map it to a host binary in ${this.#userFile} (images: [{match: "${repository}:*", command: [...]}]), or start with --runtime simulated`,
     );
   }
 

@@ -60,7 +60,7 @@ export class ImageSource {
     if (same === undefined) return null;
     return new RuntimeError(
       'ErrImagePull',
-      `image "${name}" is here, but not by the digest asked for. If it is the right one, call it by that too: perdure image load FILE --name ${normalised}`,
+      `image "${name}" is in the local store, but not with the requested digest. If it is the right image, add that name: perdure image load FILE --name ${normalised}`,
     );
   }
 

@@ -3,7 +3,7 @@ export const NSLOOKUP = `#!/bin/sh
 name=
 for word in "$@"; do
   case "$word" in
-    -*) echo "nslookup: this machine's stand-in takes no options: $word" >&2; exit 1 ;;
+    -*) echo "nslookup: this minimal replacement supports no options: $word" >&2; exit 1 ;;
     *) name=\${name:-$word} ;;
   esac
 done

@@ -28,7 +28,7 @@ export function describeStandIn(image: string, { name, version }: StandIn): Prom
   known.set(key, found);
   return found.then(
     (is) =>
-      `Image "${image}" is not here: the container runs this machine's own ${name} ${is}, whatever the tag says. ` +
-      'For the image itself: perdure image load FILE, or perdure up --pull',
+      `Image "${image}" is not available, so the container runs the host's ${name} ${is}, regardless of the tag. ` +
+      'To run the real image, use "perdure image load FILE" or "perdure up --pull"',
   );
 }

@@ -65,7 +65,7 @@ export function parseUserImages(text: string, fileName: string): ImageEntry[] {
     if (item.env !== undefined && !isObject(item.env)) throw new Error(`${where}.env: expected an object`);
     const env = Object.fromEntries(Object.entries(item.env ?? {}).map(([name, value]) => [name, String(value)]));
     if (item.notice !== undefined && typeof item.notice !== 'string')
-      throw new Error(`${where}.notice: expected a text`);
+      throw new Error(`${where}.notice: expected a string`);
     const notice = item.notice === undefined ? {} : { notice: { text: item.notice, unlessSet: [] } };
     return { ...(item as unknown as ImageEntry), env, ...notice };
   });

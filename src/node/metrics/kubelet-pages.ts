@@ -45,23 +45,25 @@ export async function kubeletPage(path: string, view: NodeView): Promise<NodePag
 }
 
 const FAMILIES: readonly (readonly [name: string, of: keyof VolumeUsage, help: string])[] = [
-  ['available_bytes', 'availableBytes', 'Bytes the volume has room for.'],
+  ['available_bytes', 'availableBytes', 'Available bytes in the volume.'],
   ['capacity_bytes', 'capacityBytes', 'Size of the volume in bytes.'],
-  ['inodes', 'inodes', 'Inodes the volume can have.'],
-  ['inodes_free', 'inodesFree', 'Inodes the volume has room for.'],
-  ['inodes_used', 'inodesUsed', 'Inodes the volume has.'],
-  ['used_bytes', 'usedBytes', 'Bytes the volume holds.'],
+  ['inodes', 'inodes', 'Total inodes in the volume.'],
+  ['inodes_free', 'inodesFree', 'Free inodes in the volume.'],
+  ['inodes_used', 'inodesUsed', 'Used inodes in the volume.'],
+  ['used_bytes', 'usedBytes', 'Used bytes in the volume.'],
 ];
 
 async function metrics(view: NodeView): Promise<string> {
   const text = new MetricsText();
-  text.family('kubelet_node_name', 'gauge', 'The node this is; always 1.').sample({ node: view.nodeName }, 1);
+  text
+    .family('kubelet_node_name', 'gauge', 'The name of the node, as a label. The value is always 1.')
+    .sample({ node: view.nodeName }, 1);
   const { workers } = view;
   const states = { created: 0, exited: 0, running: 0 };
   for (const worker of workers) for (const { state } of worker.records) if (state !== null) states[state.phase]++;
   text.family('kubelet_running_containers', 'gauge', 'Containers, by state.');
   for (const [state, count] of Object.entries(states)) text.sample({ container_state: state }, count);
-  text.family('kubelet_running_pods', 'gauge', 'Pods with a container that runs.');
+  text.family('kubelet_running_pods', 'gauge', 'Pods with a running container.');
   text.sample({}, workers.filter(({ records }) => records.some(({ state }) => state?.phase === 'running')).length);
   const measured = await measuredClaims(view);
   for (const [name, of, help] of measured.length === 0 ? [] : FAMILIES) {
@@ -105,7 +107,12 @@ async function resourceMetrics(view: NodeView): Promise<string> {
   const cpu = ({ cpuNanos }: ContainerUsage): number => cpuNanos / NANOS;
   containers('cpu_usage_seconds_total', 'counter', 'CPU time used, in core-seconds.', cpu);
   containers('memory_working_set_bytes', 'gauge', 'Memory in use.', ({ memoryBytes }) => memoryBytes);
-  containers('start_time_seconds', 'gauge', 'Start, in seconds since the epoch.', ({ startedAt }) => startedAt / 1000);
+  containers(
+    'start_time_seconds',
+    'gauge',
+    'Start time, in seconds since the epoch.',
+    ({ startedAt }) => startedAt / 1000,
+  );
   pods('cpu_usage_seconds_total', 'counter', 'CPU time used, in core-seconds.', cpu);
   pods('memory_working_set_bytes', 'gauge', 'Memory in use.', ({ memoryBytes }) => memoryBytes);
   return text.text;

@@ -49,7 +49,9 @@ export function parseThresholds(text: string): Threshold[] {
     .map((part) => {
       const [signal = '', value = ''] = part.split('<');
       if (!(signal in SIGNALS))
-        throw new RangeError(`unknown eviction signal "${signal}"; there are ${Object.keys(SIGNALS).join(', ')}`);
+        throw new RangeError(
+          `unknown eviction signal "${signal}"; valid signals are ${Object.keys(SIGNALS).join(', ')}`,
+        );
       return { signal: signal as Signal, limit: limitOf(value) };
     });
 }
@@ -58,7 +60,7 @@ function limitOf(value: string): Threshold['limit'] {
   if (!value.endsWith('%')) return { amount: quantityValue(parseQuantity(value)) };
   const percent = Number(value.slice(0, -1));
   if (!(percent >= 0 && percent < 100))
-    throw new RangeError(`an eviction threshold is a quantity or below 100%, not "${value}"`);
+    throw new RangeError(`an eviction threshold must be a quantity or a percentage below 100%, not "${value}"`);
   return { percent };
 }
 

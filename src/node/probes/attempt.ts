@@ -168,7 +168,7 @@ export async function httpCall(
 ): Promise<HttpAnswer> {
   const port = portOf(action.port, context.template);
   if (port === undefined) throw new Error(`couldn't find port: ${action.port}`);
-  if (context.dialers === undefined) throw new Error('this node makes no connections');
+  if (context.dialers === undefined) throw new Error('this node cannot open connections');
   const tls = (action.scheme ?? 'HTTP').toUpperCase() === 'HTTPS';
   let headers = headersOf(action.httpHeaders, userAgent);
   let at: Place = { tls, host: action.host || context.podIP, port, path: pathOf(action) };
@@ -228,7 +228,7 @@ async function grpc(
   const where = `${context.podIP}:${action.port}`;
   const limit = formatGoDuration(timeoutMs);
   const { dialers } = context;
-  if (dialers === undefined) return { kind: 'error', output: 'this node makes no connections' };
+  if (dialers === undefined) return { kind: 'error', output: 'this node cannot open connections' };
   let connected = false;
   try {
     const status = await within(context.clock, timeoutMs, async (signal) => {

@@ -114,7 +114,7 @@ export class ClaimVolumes implements VolumeManager {
       const attached = await attachments.whenAttached(uid, devices);
       this.#waiting.delete(uid);
       if (this.#misled.delete(uid)) {
-        const why = 'the claim was made again';
+        const why = 'the claim was recreated';
         throw new VolumeError(why, `MountVolume.WaitForAttach failed for volume "${devices.join()}" : ${why}`);
       }
       if (!attached) return;

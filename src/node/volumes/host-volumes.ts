@@ -122,7 +122,7 @@ class HostVolumes implements VolumeManager {
       return path;
     }
     if (volume.emptyDir === undefined)
-      throw new ConfigError(`volume "${volume.name}" is of a type this node does not have`);
+      throw new ConfigError(`volume "${volume.name}" has a type that this node does not support`);
     if ((await files.info(root)) === null) await files.makeDirectory(root, 0o777);
     if (volume.emptyDir.medium === 'Memory')
       this.#options.memory?.mount(root, memorySize(pod, volume, this.#options.allocatable()));
@@ -141,14 +141,14 @@ class HostVolumes implements VolumeManager {
     });
     if (resolved?.stored !== undefined) return resolved.stored.layers;
     throw new ConfigError(
-      `volumes of type image cannot be mounted on this node: "${reference}" stands for a program of this machine and has no files of its own`,
+      `volumes of type image cannot be mounted on this node: "${reference}" maps to a host binary and has no image files`,
     );
   }
 
   async #persistent(volume: KubeObject): Promise<string> {
     const { files, directory, provisioned, stage } = this.#options;
     if (volume.spec.volumeMode === 'Block')
-      throw new ConfigError(`volume ${volume.metadata.name} is of volumeMode Block, which this node does not offer`);
+      throw new ConfigError(`volume ${volume.metadata.name} has volumeMode Block, which this node does not support`);
     const path = volumePath(volume, directory, provisioned);
     if (isProvisionedHere(volume)) await this.#refuseMissing(volume, path);
     await stage?.(volume.metadata.name ?? '');
@@ -164,7 +164,7 @@ class HostVolumes implements VolumeManager {
     const stored = metadata.annotations?.['perdure.dev/size-limit'] === 'file-system' ? `${path}.img` : path;
     if ((await this.#options.files.info(stored)) !== null) return;
     throw new ConfigError(
-      `the data of volume ${metadata.name} is gone: ${stored} does not exist, and no empty volume is put in its place. Put it back there from a backup, or delete the claim to begin with an empty one`,
+      `the data of volume ${metadata.name} is gone: ${stored} does not exist, and Perdure does not replace it with an empty volume. Restore it from a backup, or delete the claim to start with an empty one`,
     );
   }
 

@@ -21,13 +21,13 @@ async function saveLog(context: Context, options: SourceOptions): Promise<Backup
   const source = await openSource(context, options);
   const { profile, commands, member, store, recipients } = source;
   const { log } = commands;
-  if (log === undefined) throw new OperationError(`profile ${profile.name} cannot save a log. Leave out --log.`);
+  if (log === undefined) throw new OperationError(`profile ${profile.name} cannot archive the log. Omit --log.`);
   const set = { statefulSet: options.name, uid: source.set.metadata.uid };
   const [backup] = await backupsOfSet(store, set);
   const span = backup?.status.log;
   const restart = 'Take a backup without --log';
   if (backup === undefined || span === undefined)
-    throw new OperationError(`${store.address('')} has no backup of this set that it could follow. ${restart} first.`);
+    throw new OperationError(`${store.address('')} has no base backup of this set. ${restart} first.`);
   const { name: base } = backup.metadata;
   if ((backup.spec.encryption === undefined) !== (recipients === null))
     throw new OperationError(
@@ -43,8 +43,8 @@ async function saveLog(context: Context, options: SourceOptions): Promise<Backup
   if ('broken' in next)
     throw new OperationError(
       {
-        dropped: `there is a gap: ${member.name} has removed log that the store lacks. ${restart}, and ${more}.`,
-        diverged: `${member.name} lacks changes that ${base} has, as after a failover. ${restart}.`,
+        dropped: `there is a gap: ${member.name} has removed log that is not in the store. ${restart}, and ${more}.`,
+        diverged: `${member.name} is missing changes that are in ${base}, as after a failover. ${restart}.`,
         rewound: `the store has more log than ${member.name}. If its volume was rolled back, use another store.`,
       }[next.broken],
     );

@@ -40,7 +40,7 @@ export async function backup(options: BackupOptions, given: OperationContext): P
   const context = contextOf(given);
   const { namespace, name, keep } = options;
   if (keep !== undefined && !(Number.isInteger(keep) && keep >= 1))
-    throw new OperationError(`keep must be a whole number from 1, not ${keep}`);
+    throw new OperationError(`keep must be a positive integer, not ${keep}`);
   const failed = failedTo(context, `the backup of ${namespace}/${name} failed`);
   const { source, holdsUntil } = await begin(context, options).catch(failed);
   const { store } = source;
@@ -77,7 +77,8 @@ async function takeInventory(context: Context, source: Source, withSecrets: bool
   context.report({ kind: 'step', step: 'inventory', description: 'list volumes and manifests' });
   const wanted = { set: set as unknown as KubeObject, pods: leader.pods, profile: profile.name, withSecrets };
   const { manifests, unread, claimSizes } = await manifestsFor(context.client, wanted);
-  if (unread.length > 0) context.warn(`no permission to read ${unread.join(', ')}: the backup lacks them`);
+  if (unread.length > 0)
+    context.warn(`no permission to read ${unread.join(', ')}, so the backup does not include them`);
   const container = containerFor(set, profile, leader.pod.spec.containers)!;
   const image = containerFor(set, profile)?.image;
   if (!container.image?.endsWith(image ?? ''))

@@ -110,5 +110,5 @@ it('finds the newest with nothing from after a moment', async () => {
     'no backup of db from before 2026-01-03T01:59:59Z: the oldest is db-20260103t020000z, with data until 2026-01-03T02:00:00Z',
   );
   expect(await nameOf(store, 'db-20260103t020000z', '2027-01-01T00:00:00Z')).toBe('db-20260103t020000z');
-  await expect(nameOf(store, 'db-20260109t020000z', '2026-01-01T00:00:00Z')).rejects.toThrow('leave out its time');
+  await expect(nameOf(store, 'db-20260109t020000z', '2026-01-01T00:00:00Z')).rejects.toThrow('Omit the time');
 });

@@ -38,7 +38,9 @@ export async function nameOf(store: BackupStore, given: string, moment?: string)
   if ((await store.list(given)).has(given)) {
     if (moment === undefined) return given;
     if (newestBefore([await describedIn(store, given)], moment) !== undefined) return given;
-    throw new OperationError(`${store.address(given)} has data from after ${moment}: leave out its time, or --at.`);
+    throw new OperationError(
+      `${store.address(given)} has data from after ${moment}. Omit the time from its name, or omit --at.`,
+    );
   }
   const backups = byAge((await backupsIn(store, given)).map(({ backup }) => backup));
   const namespaces = [...new Set(backups.map(({ metadata }) => metadata.namespace))];

@@ -25,7 +25,7 @@ export function chooseSource(members: readonly MemberFacts[]): Choice {
   const later = members.find(({ term }) => (term ?? 0) > (leader.term ?? 0));
   if (later !== undefined)
     return {
-      refusal: `${leader.name} reports being the leader in term ${leader.term ?? 'unknown'}, but ${later.name} has seen term ${later.term}, so ${leader.name} may lack acknowledged writes`,
+      refusal: `${leader.name} reports being the leader in term ${leader.term ?? 'unknown'}, but ${later.name} has seen term ${later.term}, so ${leader.name} may be missing acknowledged writes`,
       mayPass,
     };
   if (unknown.length === 0) return { leader };

@@ -96,7 +96,7 @@ it('is not taken for an encrypted one when it is none', async () => {
 it('cannot be made for a key that is none, nor read with a public one', async () => {
   expect(() => readKeys(key('ssh', 'ssh-ed25519 AAAA'))).toThrow('line 1: expected AGE-SECRET-KEY-1');
   expect(() => readKeys(key('typo', SECRET.replace('EGTZ', 'EGTX')))).toThrow('line 1');
-  expect(() => readKeys(key('empty', '# none'))).toThrow('has no key');
+  expect(() => readKeys(key('empty', '# none'))).toThrow('contains no key');
   const owner = key('public', 'age1e35flntw9dff0gfpr8nxyj9xx6a6u2k0qgt6ce0t49k8sastx9mslg2k7d');
   await expect(open(await backup(owner), owner)).rejects.toThrow('only public keys');
 });

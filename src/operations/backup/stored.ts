@@ -19,8 +19,8 @@ function asSaved({ status, ...rest }: Backup): Backup {
 function identitiesFor(backup: Backup, keyFile: string | undefined): readonly Identity[] | null {
   const isEncrypted = backup.spec.encryption !== undefined;
   if (!isEncrypted && keyFile === undefined) return null;
-  if (!isEncrypted) throw new Error('it is not encrypted: leave out --key-file if that is expected');
-  if (keyFile === undefined) throw new Error('it is encrypted: name its key with --key-file');
+  if (!isEncrypted) throw new Error('it is not encrypted. Omit --key-file if that is expected');
+  if (keyFile === undefined) throw new Error('it is encrypted. Pass its key with --key-file');
   const { identities } = readKeys(keyFile);
   if (identities.length === 0) throw new Error(`${keyFile} has only public keys; a secret key is needed`);
   return identities;

@@ -39,7 +39,10 @@ export class SimulatedContainers implements PodExec {
 
   async member(namespace: string, pod: string): Promise<RowsMember> {
     const { metadata, spec, status } = await this.#client.get<KubeObject>({ ...PODS, namespace }, pod);
-    if (status.phase !== 'Running') throw new Error(`pod ${pod} is not running`);
+    const isInitializing = status.initContainerStatuses?.some(
+      ({ state }: { state?: { running?: object } }) => state?.running,
+    );
+    if (status.phase !== 'Running' && !isInitializing) throw new Error(`pod ${pod} is not running`);
     const { name, mountPath = '/' } = spec.containers[0].volumeMounts?.[0] ?? {};
     const claimName = spec.volumes?.find((each: { name: string }) => each.name === name)?.persistentVolumeClaim
       ?.claimName;

@@ -219,7 +219,7 @@ it('says which manifest is refused, and which is left out', async () => {
 describe('manifests as they lie about', () => {
   it('refuses API versions that are gone instead of playing nothing', async () => {
     await expect(play([{ ...set('web'), apiVersion: 'apps/v1beta1' }], 'start')).rejects.toThrow(
-      'test.yaml: StatefulSet of apps/v1beta1 went with Kubernetes 1.16; write apps/v1 instead.',
+      'test.yaml: StatefulSet in apps/v1beta1 was removed in Kubernetes 1.16; use apps/v1 instead.',
     );
   });
 

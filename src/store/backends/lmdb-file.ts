@@ -45,6 +45,6 @@ export function checkDatabaseFile(path: string): void {
     closeSync(file);
   }
   throw new Error(
-    `${path} is damaged: it is no database, or its end is missing. It holds all objects of the cluster: put it back from a backup, or begin anew with "perdure reset".`,
+    `${path} is corrupt or truncated. It holds all objects of the cluster: restore it from a backup, or start over with "perdure reset".`,
   );
 }

@@ -79,7 +79,7 @@ describe('LmdbBackend', () => {
     const whole = readFileSync(file);
     for (const damaged of [whole.subarray(0, 9000), whole.subarray(0, 100), Buffer.alloc(20_000, 7)]) {
       writeFileSync(file, damaged);
-      await expect(open(path, 5)).rejects.toThrow(/data\.mdb is damaged: .*backup/);
+      await expect(open(path, 5)).rejects.toThrow(/data\.mdb is corrupt or truncated\. .*backup/);
     }
     writeFileSync(file, whole);
     const again = await open(path, 5);

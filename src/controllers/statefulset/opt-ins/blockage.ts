@@ -47,7 +47,8 @@ function describeSlot(observed: Observed, slot: Slot, index: number, now: number
   const name = pod.metadata.name ?? '';
   if (!exists) {
     const stale = claimsOfPod(observed, pod).find((claim) => isClaimStale(claim, set, pod));
-    const why = stale === undefined ? 'is not made yet' : `waits until claim ${stale.metadata.name} is collected`;
+    const why =
+      stale === undefined ? 'has not been created yet' : `waits until claim ${stale.metadata.name} is collected`;
     return blocked('ClaimPending', pod, `pod ${name} ${why}`);
   }
   if (isFinished(pod) && isBackingOff(observed, pod, index, now)) {

@@ -80,7 +80,7 @@ export class RepositoryClient {
         if (fresh.length === 0) continue;
         at += fresh.length;
         if (size !== undefined && at > size)
-          throw new RegistryError(`${this.host} sends more of ${digest} than it said`);
+          throw new RegistryError(`${this.host} sent more of ${digest} than its declared size`);
         hash.update(fresh);
         arrived(fresh.length);
         yield fresh;
@@ -88,7 +88,7 @@ export class RepositoryClient {
       if (broken === null && (size === undefined || at >= size)) break;
       vain = at > before ? 0 : vain + 1;
       if (vain >= VAIN_ATTEMPTS)
-        throw new RegistryError(`the download of ${digest} from ${this.host} broke off at ${at} bytes`);
+        throw new RegistryError(`the download of ${digest} from ${this.host} was interrupted at ${at} bytes`);
       await sleep(this.#clock, 200 * 2 ** vain);
     }
     const found = `sha256:${hash.digest('hex')}`;
@@ -100,7 +100,7 @@ export class RepositoryClient {
     let length = 0;
     for await (const part of this.#body(await this.#get(path, headers))) {
       length += part.length;
-      if (length > MOST_TEXT) throw new RegistryError(`${this.host} sends more than 16 MiB for ${path}`);
+      if (length > MOST_TEXT) throw new RegistryError(`${this.host} sent more than 16 MiB for ${path}`);
       parts.push(part);
     }
     return Buffer.concat(parts);
@@ -118,7 +118,7 @@ export class RepositoryClient {
           void reader.cancel().catch(() => undefined);
         });
         const { done, value } = await reader.read().finally(() => timer.cancel());
-        if (silent) throw new Error('nothing arrived for a minute');
+        if (silent) throw new Error('no data received for a minute');
         if (done) return;
         yield Buffer.from(value.buffer, value.byteOffset, value.byteLength);
       }
@@ -179,4 +179,4 @@ export class RepositoryClient {
 }
 
 const wrong = (host: string, wanted: string, found: string): string =>
-  `${host} sent something else than ${wanted}: it has the digest ${found}`;
+  `${host} sent different content for ${wanted}: its digest is ${found}`;

@@ -94,10 +94,10 @@ export class Puller implements Registries {
     const manifest = await this.#forThisMachine(client, top.text, reference);
     const { config, layers = [] } = manifest;
     if (config === undefined || ![config, ...layers].every(({ digest }) => DIGEST.test(digest)))
-      throw new RegistryError('the manifest is of a kind that is no image, or too old');
+      throw new RegistryError('the media type of the manifest is not supported');
     const configuration = readConfiguration(await client.config(config.digest), reference.normalised);
     if (configuration.layers.length !== layers.length)
-      throw new RegistryError('the image has more or fewer layers than it says');
+      throw new RegistryError('the number of layers does not match the image configuration');
     const progress = this.#progress(reference, layers);
     const [image] = await store.add(async ({ layer }) => {
       const left = configuration.layers.map((digest, index) => ({ digest, blob: layers[index]! }));
@@ -140,7 +140,7 @@ export class Puller implements Registries {
     if (best === undefined) {
       const there = [...new Set(all.map(({ platform }) => `linux/${platform?.architecture}`))].join(', ');
       throw new Error(
-        `no match for platform in manifest: ${normalised} is for ${there || 'other systems'}, and this machine is linux/${ARCHITECTURE}`,
+        `no match for platform in manifest: ${normalised} is for ${there || 'other systems'}, and this host is linux/${ARCHITECTURE}`,
       );
     }
     return parseManifest((await client.manifest(best.digest)).text);
@@ -173,7 +173,7 @@ function parseManifest(text: string): Manifest {
     const manifest: unknown = JSON.parse(text);
     if (typeof manifest === 'object' && manifest !== null) return manifest;
   } catch {}
-  throw new RegistryError('the manifest is no JSON');
+  throw new RegistryError('the manifest is not valid JSON');
 }
 
 /** In the words container engines have for it, which tools look for. */
@@ -186,7 +186,7 @@ function explain({ normalised }: ImageReference, error: Error): string {
     if (error.kind === 'rate-limit') return `${resolve}: toomanyrequests: ${error.message}`;
   }
   const full = /No space left|ENOSPC|Disk quota/i.test(error.message)
-    ? '. Make room on the disk of the data directory'
+    ? '. Free some space on the disk of the data directory'
     : '';
   return `failed to pull and unpack image "${normalised}": ${error.message}${full}`;
 }

@@ -31,11 +31,11 @@ function explainNetwork(error: unknown, url: string): RegistryError {
   const said = cause.message || String(cause);
   if (/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|HTTP_REQUEST/.test(`${code} ${said}`))
     return new RegistryError(
-      `${host} does not speak TLS. If it is meant to be plain HTTP, say so in images.yaml: registries: {"${host}": {http: true}}`,
+      `${host} does not support TLS. To use plain HTTP, add this to images.yaml: registries: {"${host}": {http: true}}`,
     );
   if (/CERT|SELF_SIGNED|UNABLE_TO_|TLS/.test(code))
     return new RegistryError(
-      `tls: failed to verify certificate of ${host}: ${said}. For an authority of your own, start Perdure with NODE_EXTRA_CA_CERTS`,
+      `tls: failed to verify certificate of ${host}: ${said}. For a private CA, start Perdure with NODE_EXTRA_CA_CERTS`,
     );
   return new RegistryError(`${host} could not be reached: ${said}`, 'other', { cause: error });
 }
@@ -44,7 +44,7 @@ function explainNetwork(error: unknown, url: string): RegistryError {
 export async function request(clock: Clock, url: string, init: RequestInit): Promise<Response> {
   for (let attempt = 1; ; attempt++) {
     const abort = new AbortController();
-    const timer = clock.setTimer(SILENCE_MS, () => abort.abort(new Error('no answer within a minute')));
+    const timer = clock.setTimer(SILENCE_MS, () => abort.abort(new Error('no response within a minute')));
     let pause = FIRST_PAUSE_MS * 2 ** (attempt - 1);
     try {
       const answer = await fetch(url, { ...init, signal: abort.signal });

@@ -56,7 +56,7 @@ export function inArchive(path: string): Files {
       reader.push(block);
       at += reader.skip();
     }
-    if (!reader.complete) throw new Error(`${path} ends too early`);
+    if (!reader.complete) throw new Error(`${path} is truncated`);
   } finally {
     closeSync(file);
   }

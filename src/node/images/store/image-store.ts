@@ -208,7 +208,7 @@ export class ImageStore {
     mkdirSync(folder);
     chmodSync(folder, 0o755);
     const found = await unpackLayer(source, folder, this.#helper, this.#limits);
-    if (found.digest !== digest) throw new Error(`a layer has the digest ${found.digest}, and should have ${digest}`);
+    if (found.digest !== digest) throw new Error(`a layer has the digest ${found.digest}, expected ${digest}`);
     mkdirSync(join(this.directory, 'layers'), { recursive: true, mode: 0o700 });
     const { bytes, files, implied } = found;
     const note: LayerNote = { bytes, files, implied, boot: bootId() };

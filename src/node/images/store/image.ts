@@ -60,8 +60,8 @@ export function readConfiguration(text: string, name: string): Configuration {
     [Entrypoint, Cmd, Env].every(isList) &&
     [User, WorkingDir, StopSignal].every(isText) &&
     (Volumes === undefined || Volumes === null || typeof Volumes === 'object');
-  if (!whole) throw new Error(`${name} has no configuration that can be read`);
+  if (!whole) throw new Error(`${name} has no readable configuration`);
   if (os !== 'linux' || architecture !== ARCHITECTURE)
-    throw new Error(`${name} is for ${os}/${architecture}, and this machine is linux/${ARCHITECTURE}`);
+    throw new Error(`${name} is for ${os}/${architecture}, and this host is linux/${ARCHITECTURE}`);
   return { os, architecture, layers, config: { Entrypoint, Cmd, Env, User, WorkingDir, StopSignal, Volumes } };
 }

@@ -43,7 +43,7 @@ export function configOf(changes: readonly string[]): ImageConfig {
     const [, word = '', text = ''] = /^\s*(\S+)\s*([\s\S]*?)\s*$/.exec(change) ?? [];
     const instruction = word.toUpperCase();
     const bad = (wanted: string): Error => new Error(`"${change}" cannot be read: expected ${wanted}`);
-    if (text === '') throw bad('an instruction of a Dockerfile, such as ENTRYPOINT ["/server"]');
+    if (text === '') throw bad('a Dockerfile instruction, such as ENTRYPOINT ["/server"]');
     if (instruction === 'ENTRYPOINT') config.Entrypoint = command(text);
     else if (instruction === 'CMD') config.Cmd = command(text);
     else if (instruction === 'USER') config.User = text;
@@ -79,7 +79,7 @@ export async function importImage(
   const files = inArchive(path);
   const isImage =
     (await textOf(files, 'oci-layout')) !== null || (await textOf(files, 'manifest.json'))?.includes('"RepoTags"');
-  if (isImage) throw new Error('there is an image in it already: perdure image load');
+  if (isImage) throw new Error('it is an image archive. Use: perdure image load');
   const layer = await digestOfFile(path);
   const document = { os: 'linux', architecture: ARCHITECTURE, config, rootfs: { type: 'layers', diff_ids: [layer] } };
   const id = `sha256:${createHash('sha256').update(JSON.stringify(document)).digest('hex')}`;

@@ -31,25 +31,26 @@ async function document(files: Files, name: string): Promise<any> {
   try {
     return JSON.parse(text.toString('utf8'));
   } catch {
-    throw new Error(`${name} in the archive is no JSON`);
+    throw new Error(`${name} in the archive is not valid JSON`);
   }
 }
 
 async function contentOf(files: Files, digest: unknown): Promise<Buffer> {
-  if (typeof digest !== 'string' || !DIGEST.test(digest)) throw new Error(`the archive names "${digest}" as a digest`);
+  if (typeof digest !== 'string' || !DIGEST.test(digest))
+    throw new Error(`the archive has an invalid digest "${digest}"`);
   const bytes = await textOf(files, blob(digest));
-  if (bytes === null) throw new Error(`the archive lacks ${digest}`);
-  if (sha256(bytes) !== digest) throw new Error(`the archive is damaged: ${digest} has other content`);
+  if (bytes === null) throw new Error(`the archive does not contain ${digest}`);
+  if (sha256(bytes) !== digest) throw new Error(`the archive is damaged: ${digest} does not match its content`);
   return bytes;
 }
 
 /** As `docker save` and `podman save` write it. */
 async function ofDocker(files: Files, manifest: unknown): Promise<Found[]> {
-  if (!Array.isArray(manifest)) throw new Error('manifest.json in the archive is no list of images');
+  if (!Array.isArray(manifest)) throw new Error('manifest.json in the archive is not a list of images');
   return Promise.all(
     manifest.map(async ({ Config, RepoTags, Layers }) => {
       const text = typeof Config === 'string' ? await textOf(files, Config) : null;
-      if (text === null || !Array.isArray(Layers)) throw new Error('the archive lacks the configuration of an image');
+      if (text === null || !Array.isArray(Layers)) throw new Error('the archive has no image configuration');
       const names: string[] = RepoTags ?? [];
       const configuration = readConfiguration(text.toString('utf8'), names[0] ?? 'the image');
       return { names, id: sha256(text), configuration, files: Layers };
@@ -68,14 +69,13 @@ async function ofLayout(files: Files, index: { readonly manifests?: unknown }): 
       const fits = (manifest.manifests as Descriptor[]).find(
         ({ platform }) => platform?.os === 'linux' && platform.architecture === ARCHITECTURE,
       );
-      if (fits === undefined)
-        throw new Error(`${name ?? 'the image'} is for other machines than linux/${ARCHITECTURE}`);
+      if (fits === undefined) throw new Error(`${name ?? 'the image'} is not built for linux/${ARCHITECTURE}`);
       manifest = JSON.parse((await contentOf(files, fits.digest)).toString('utf8'));
     }
     const id = manifest.config?.digest;
     const configuration = readConfiguration((await contentOf(files, id)).toString('utf8'), name ?? 'the image');
     const layers = (manifest.layers as Descriptor[]).map(({ digest }) => {
-      if (!DIGEST.test(digest)) throw new Error(`the archive names "${digest}" as a digest`);
+      if (!DIGEST.test(digest)) throw new Error(`the archive has an invalid digest "${digest}"`);
       return blob(digest);
     });
     found.push({
@@ -104,28 +104,28 @@ export async function loadImages(store: ImageStore, files: Files, name: string |
   const index = manifest === null ? await document(files, 'index.json') : null;
   if (manifest === null && index === null)
     throw new Error(
-      'there is no image in it: neither manifest.json, as docker save writes it, nor index.json of an OCI layout. ' +
-        'If it holds the files of a container: perdure image import FILE IMAGE',
+      'it contains no image: neither manifest.json, as docker save writes it, nor index.json of an OCI layout. ' +
+        'If it contains a root file system, use: perdure image import FILE IMAGE',
     );
   const found = manifest === null ? await ofLayout(files, index) : await ofDocker(files, manifest);
-  if (found.length === 0) throw new Error('there is no image in it');
+  if (found.length === 0) throw new Error('it contains no image');
   if (name !== null && found.length > 1)
-    throw new Error(`it has ${found.length} images, which cannot all be "${name}"`);
+    throw new Error(`it has ${found.length} images, so they cannot all be named "${name}"`);
   const nameless = found.find((image) => namesOf(image, name).length === 0);
   if (nameless !== undefined) {
     const tag = nameless.names[0];
     throw new Error(
-      `an image in it has no name${tag === undefined ? '' : `, only the tag "${tag}"`}: give it one with --name`,
+      `an image in it has no name${tag === undefined ? '' : `, only the tag "${tag}"`}. Set one with --name`,
     );
   }
   return store.add(async ({ layer }) => {
     for (const { configuration, files: sources } of found) {
       if (sources.length !== configuration.layers.length)
-        throw new Error('an image has more or fewer layers than it says');
+        throw new Error('the number of layers does not match the image configuration');
       for (const [at, digest] of configuration.layers.entries())
         await layer(digest, () => {
           const source = files.open(sources[at]!);
-          if (source === null) throw new Error(`the archive lacks ${sources[at]}`);
+          if (source === null) throw new Error(`the archive does not contain ${sources[at]}`);
           return source;
         });
     }

@@ -54,7 +54,7 @@ export async function unpackLayer(
       reader.push(chunk);
       await send();
     }
-    if (!reader.complete) throw new Error('the archive of a layer ends too early');
+    if (!reader.complete) throw new Error('a layer is truncated');
     records.finish();
     await send();
     child.stdin.end();

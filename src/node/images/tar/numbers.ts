@@ -9,7 +9,7 @@ export function numberIn(block: Buffer, at: number, length: number): number {
   const first = block[at]!;
   if ((first & 0x80) === 0) {
     const digits = textIn(block, at, length).trim();
-    if (!/^[0-7]*$/.test(digits)) throw new Error('the archive is damaged: a header has something else than a number');
+    if (!/^[0-7]*$/.test(digits)) throw new Error('the archive is damaged: a header has an invalid number');
     return digits === '' ? 0 : Number.parseInt(digits, 8);
   }
   const negative = (first & 0x40) !== 0;

@@ -18,7 +18,7 @@ export function readPax(data: Buffer, into: Pax): void {
     const equals = data.indexOf(0x3d, space);
     const end = at + length;
     if (!(length > 0 && end <= data.length && equals > 0 && equals < end && data[end - 1] === 0x0a))
-      throw new Error('the archive is damaged: an extended header is none');
+      throw new Error('the archive is damaged: an extended header is invalid');
     const key = data.toString('latin1', space + 1, equals);
     const value = data.subarray(equals + 1, end - 1);
     const attribute = ATTRIBUTE.exec(key);

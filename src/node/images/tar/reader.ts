@@ -145,11 +145,11 @@ export class TarReader {
     }
     let sum = 0;
     for (let i = 0; i < BLOCK; i++) sum += i >= 148 && i < 156 ? 32 : block[i]!;
-    if (numberIn(block, 148, 8) !== sum) throw new Error('this is no tar archive, or a damaged one');
+    if (numberIn(block, 148, 8) !== sum) throw new Error('this is not a tar archive, or it is damaged');
     const type = String.fromCharCode(block[156]!);
     const stated = this.#pax.fields.get('size');
     this.#left = 'LKxg'.includes(type) || stated === undefined ? numberIn(block, 124, 12) : Number(stated);
-    if (!(Number.isSafeInteger(this.#left) && this.#left >= 0)) throw new Error('the archive is damaged: no such size');
+    if (!(Number.isSafeInteger(this.#left) && this.#left >= 0)) throw new Error('the archive is damaged: invalid size');
     if (WITHOUT_DATA.includes(type)) this.#left = 0;
     this.#padding = (BLOCK - (this.#left % BLOCK)) % BLOCK;
     if ('LKxg'.includes(type)) {

@@ -24,7 +24,7 @@ export function partsOf(numbers: readonly number[], size: number, packed: number
   return parts;
 }
 
-const DAMAGED = 'the archive is damaged: the parts of a sparse file do not fit together';
+const DAMAGED = 'the archive is damaged: a sparse file has an inconsistent map';
 
 /** Numbers of the map in a header of GNU tar, up to the first empty entry. */
 export function mapIn(block: Buffer, at: number, entries: number): number[] {

@@ -31,7 +31,7 @@ export function conditionsOf(
       reason: limits ? 'ControlGroups' : 'ControlGroupsUnavailable',
       message: limits
         ? 'memory and CPU limits are enforced'
-        : 'the control groups of this machine cannot be written: a container found above its memory limit is killed, CPU limits are not enforced',
+        : 'cgroups are not writable: memory limits are enforced by polling, and CPU limits are not enforced',
     },
     {
       type: 'UserIdentityEnforced',
@@ -41,7 +41,7 @@ export function conditionsOf(
         ? 'runAsUser, runAsGroup and fsGroup are enforced'
         : others
           ? 'containers that start as root can change to other users; fsGroup and supplementalGroups are not enforced'
-          : 'all files belong to the user Perdure runs as: no container can change to another user until newuidmap is installed and /etc/subuid and /etc/subgid have lines for this one; groups are not enforced',
+          : 'all files belong to the user running Perdure: containers cannot switch users until newuidmap is installed and /etc/subuid and /etc/subgid have entries for this user; groups are not enforced',
     },
   ];
 }

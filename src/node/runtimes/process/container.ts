@@ -99,11 +99,11 @@ export class ProcessContainer {
   adopt(): void {
     this.follow();
     if (this.file.boot !== bootId()) {
-      this.#end(255, 'the machine was restarted');
+      this.#end(255, 'the host was rebooted');
       return;
     }
     if (!existsSync(join(this.directory, 'pid')) && claimStart(this.directory)) {
-      this.#end(128, 'Perdure ended before the container had started');
+      this.#end(128, 'Perdure exited before the container started');
       return;
     }
     this.logs?.wake();

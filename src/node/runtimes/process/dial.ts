@@ -109,7 +109,7 @@ export class InnerDialer {
     child.on('message', (reply: Reply, socket) => helper.waiting.get(reply.id)?.(reply, socket as Socket | undefined));
     const ended = (): void => {
       if (this.#helpers.get(namespace) === helper) this.#helpers.delete(namespace);
-      for (const [id, answer] of helper.waiting) answer({ id, message: 'the way into the pod ended' });
+      for (const [id, answer] of helper.waiting) answer({ id, message: 'the connection helper in the pod exited' });
       helper.idle?.cancel();
     };
     child.once('error', ended);

@@ -20,7 +20,7 @@ export function execIn(
   const env = new Map(file.environment);
   if (options.tty) env.set('TERM', 'xterm');
   if (!env.has('PATH')) env.set('PATH', DEFAULT_PATH);
-  // Without root pods have the network of the machine, which is ours already.
+  // Without root pods use the host network, which is ours already.
   const namespaces = support.root
     ? ['net', 'uts', 'ipc', 'cgroup', 'pid', 'mnt']
     : ['user', 'uts', 'ipc', 'pid', 'mnt'];

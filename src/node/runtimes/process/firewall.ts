@@ -114,7 +114,7 @@ export async function missingForRules(namespace: string): Promise<string | null>
     return null;
   } catch (error) {
     return (error as Error).message.includes('failed to execute nft')
-      ? 'the program nft (Debian package nftables) is not installed'
-      : `the kernel takes no rules of nftables (${(error as Error).message})`;
+      ? 'nft (Debian package nftables) is not installed'
+      : `the kernel rejected the nftables rules (${(error as Error).message})`;
   }
 }

@@ -38,7 +38,7 @@ export class NamespaceNetwork implements Network {
   }
 
   get description(): string {
-    return `each pod has a network namespace and an address of ${this.#prefix}.0.0/16 on ${this.#hub.name}`;
+    return `each pod has a network namespace and an address in ${this.#prefix}.0.0/16 on ${this.#hub.name}`;
   }
 
   get link(): string {
@@ -106,7 +106,7 @@ export class NamespaceNetwork implements Network {
         if (!(error as Error).message.includes('File exists')) throw error;
       }
     }
-    throw new RuntimeError('CreatePodSandboxError', 'no range for addresses of Services is free');
+    throw new RuntimeError('CreatePodSandboxError', 'no free address range for Services');
   }
 
   isInside(address: string): boolean {

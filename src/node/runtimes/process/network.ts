@@ -46,8 +46,8 @@ export interface Network {
 export class LoopbackNetwork implements Network {
   readonly mode = 'loopback';
   readonly link = null;
-  readonly withoutRules = 'pods have the network of the machine';
-  readonly description = 'each pod has an address of 127.0.0.0/8 on this machine, POD_IP, and the ports of that alone';
+  readonly withoutRules = 'pods use the host network';
+  readonly description = 'each pod has its own address in 127.0.0.0/8 on the host (POD_IP), and binds ports only on it';
   readonly #base: number;
 
   constructor(instance: string) {

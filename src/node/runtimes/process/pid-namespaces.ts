@@ -31,18 +31,15 @@ export function namespaceSteps(
           ];
   if (shared === null) {
     if (support.root) return [['unshare', own]];
-    throw new RuntimeError(
-      'CreateContainerError',
-      'hostPID needs root: without it pods cannot show the processes of the machine',
-    );
+    throw new RuntimeError('CreateContainerError', 'hostPID requires running Perdure as root');
   }
-  if (!isAlive(shared)) throw new RuntimeError('CreateContainerError', 'the process namespace to join is gone');
+  if (!isAlive(shared)) throw new RuntimeError('CreateContainerError', 'the PID namespace to join no longer exists');
   const enter = (...names: string[]): Step => ['enter', shared.pid, shared.startTime, names];
   if (support.root) return [enter('pid'), ['unshare', own]];
   if (user.uid !== 0)
     throw new RuntimeError(
       'CreateContainerError',
-      'without root, containers that share their processes with others run as user 0 only: leave runAsUser out',
+      'in rootless mode, containers that share a PID namespace can run only as user 0. Remove runAsUser',
     );
   return [enter('user', 'pid'), ['unshare', own]];
 }
@@ -88,7 +85,7 @@ export async function startPause(support: Support, shim: string, directory: stri
     look();
   });
   if (identity !== null) return identity;
-  throw new Error(`the process namespace of the pod could not be made: ${readText(join(directory, 'error')) ?? ''}`);
+  throw new Error(`cannot create the PID namespace of the pod: ${readText(join(directory, 'error')) ?? ''}`);
 }
 
 /** Whether there can be several users in the user namespace that a container is to be in; an earlier release made none such. */

@@ -102,7 +102,7 @@ export class ProcessRuntime implements Runtime {
     this.#support = options.support ?? detectSupport();
     if (this.#support.missing.length > 0) {
       throw new Error(
-        `the process runtime cannot work here, missing: ${this.#support.missing.join(', ')}. Use --runtime simulated instead`,
+        `the process runtime is not available on this host. Missing: ${this.#support.missing.join(', ')}. Use --runtime simulated instead`,
       );
     }
     this.#images = new ImageSource(options.catalog, options.store ?? null, options.registries ?? null);
@@ -372,7 +372,7 @@ export class ProcessRuntime implements Runtime {
   removeContainer(id: string): Promise<void> {
     const container = this.#containers.get(id);
     if (container !== undefined && container.state.phase !== 'exited') {
-      return Promise.reject(new Error(`container ${id} still runs: stop it first`));
+      return Promise.reject(new Error(`container ${id} is still running; stop it first`));
     }
     this.#forget(id);
     return Promise.resolve();

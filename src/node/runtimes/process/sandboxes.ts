@@ -88,7 +88,9 @@ export class Sandboxes {
     const shared = this.#options.network;
     const outside = sysctlsOf(spec.pod).find(({ name }) => name.startsWith('net.'));
     if (outside !== undefined && shared.mode === 'loopback')
-      throw new Error(`sysctl "${outside.name}" needs a network of the pod's own, which pods do not have here`);
+      throw new Error(
+        `sysctl "${outside.name}" needs a network namespace, which pods do not have in this network mode`,
+      );
     const network = spec.hostNetwork ? { ip: '127.0.0.1', namespace: null } : await shared.add(spec.uid, spec.pod);
     try {
       check();

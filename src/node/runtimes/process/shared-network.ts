@@ -27,7 +27,7 @@ export class SharedNetwork {
   constructor(instance: string, choice: NetworkChoice) {
     const root = process.getuid?.() === 0;
     if (choice === 'namespaces' && !root)
-      throw new Error('pod networks of their own need root; use --network loopback');
+      throw new Error('pod network namespaces require root; use --network loopback');
     this.#instance = instance;
     this.#choice = choice;
     this.#network = choice === 'loopback' || !root ? new LoopbackNetwork(instance) : new NamespaceNetwork(instance);
@@ -144,7 +144,7 @@ export class SharedNetwork {
       const candidate = this.#network.address(number);
       if (!this.#taken.has(candidate)) return candidate;
     }
-    throw new RuntimeError('CreatePodSandboxError', 'no address is left for another pod');
+    throw new RuntimeError('CreatePodSandboxError', 'no pod addresses are left');
   }
 }
 

@@ -23,7 +23,7 @@ export function holdShim(path: string): string {
 export function runnableShim(directory: string): string {
   if (held !== null) return held;
   const installed = installedShim();
-  if (installed === null) throw new Error(`no container program for ${process.arch} processors`);
+  if (installed === null) throw new Error(`no container shim for the ${process.arch} architecture`);
   try {
     accessSync(installed, constants.X_OK);
     held = holdShim(installed);

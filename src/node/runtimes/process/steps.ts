@@ -17,7 +17,7 @@ export function encodeSteps(steps: readonly Step[]): Buffer {
       const shown = JSON.stringify(text.length > 60 ? `${text.slice(0, 60)}…` : text);
       throw new RuntimeError(
         'CreateContainerError',
-        `${step}: ${shown} has a NUL character, which no process can be given`,
+        `${step}: ${shown} contains a NUL character, which cannot be passed to a process`,
       );
     }
     words.push(text);

@@ -23,7 +23,7 @@ export function detectSupport(): Support {
   if (process.platform !== 'linux') return { root, missing: [`Linux namespaces (this is ${process.platform})`] };
   if (installedShim() === null) return { root, missing: [`a build for this processor (${process.arch})`] };
   if (!/\boverlay$/m.test(readFileSync('/proc/filesystems', 'latin1')))
-    return { root, missing: ['the overlay file system of the kernel (modprobe overlay)'] };
+    return { root, missing: ['overlayfs (modprobe overlay)'] };
   const namespaces: Step[] = root
     ? [['unshare', 'muip']]
     : [

@@ -39,7 +39,7 @@ export function begin(
   const ended = new Promise<void>((resolve, reject) => {
     child.once('error', reject);
     child.once('close', (code, signal) =>
-      code === 0 ? resolve() : reject(new Error(said.trim() || `the helper ended with ${signal ?? code}`)),
+      code === 0 ? resolve() : reject(new Error(said.trim() || `the helper exited with ${signal ?? code}`)),
     );
   });
   ended.catch(() => undefined);

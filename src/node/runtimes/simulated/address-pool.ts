@@ -15,7 +15,7 @@ export class AddressPool {
   /** Addresses given back are the last to be used again. Throws when the range is used up. */
   take(): string {
     const offset = this.#next < this.#size - 1 ? this.#next++ : this.#freed.shift();
-    if (offset === undefined) throw new Error('the range of pod addresses is used up');
+    if (offset === undefined) throw new Error('the pod address range is exhausted');
     const n = this.#base + offset;
     return `${Math.floor(n / 2 ** 24)}.${Math.floor(n / 2 ** 16) % 256}.${Math.floor(n / 256) % 256}.${n % 256}`;
   }

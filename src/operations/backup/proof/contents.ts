@@ -63,6 +63,7 @@ export function compareReadings(source: readonly Reading[], restored: Reading): 
   const sizes = `${restored.lines} lines and ${restored.bytes} bytes; the source had ${least('lines')} and ${least('bytes')}`;
   if (isSmaller && (wasIdle || restored.bytes < least('bytes') / 2))
     return { result: 'failed', detail: `read prints only ${sizes}` };
-  if (wasIdle || isSmaller) return { result: 'unknown', detail: `read prints other data than on the source: ${sizes}` };
+  if (wasIdle || isSmaller)
+    return { result: 'unknown', detail: `read prints different data than on the source: ${sizes}` };
   return { result: 'passed', detail: `only sizes compared, since the source was being written to: ${sizes}` };
 }

@@ -76,7 +76,7 @@ async function placement({ target, stored }: Run, member: Member): Promise<Outco
   const original = contents?.identity ?? log?.database;
   if (original === undefined || identity === undefined) return passed('the database runs on the restored volumes');
   if (original !== identity)
-    return failed(`it is another database: its ID is ${identity}, the source's was ${original}`);
+    return failed(`it is a different database: its ID is ${identity}, the source's was ${original}`);
   return passed("the database runs on the restored volumes, and has the source's ID");
 }
 

@@ -64,7 +64,9 @@ export async function findJournal({ client }: Context, namespace: string, set: s
   if (object === null) return null;
   const { state, holder = '', updatedAt } = (object.data ?? {}) as Record<string, string | undefined>;
   if (state === undefined)
-    throw new OperationError(`ConfigMap ${namespace}/${journalName(set)} is in the way: rename it`);
+    throw new OperationError(
+      `ConfigMap ${namespace}/${journalName(set)} already exists and is not a restore journal. Rename it`,
+    );
   return { object, state: JSON.parse(state), holder, updatedAt: Number(updatedAt) };
 }
 

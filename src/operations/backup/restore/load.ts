@@ -73,7 +73,7 @@ export async function recover(run: Run): Promise<void> {
   // A database takes the first record that it cannot read for the end of its log.
   if (end !== undefined && at === undefined && (recovered.position ?? 0) < end.marked)
     throw new OperationError(
-      `the log goes until ${end.time}, but could be replayed only until ${recovered.time}. Name an earlier time with --at.`,
+      `the log extends to ${end.time}, but could only be replayed to ${recovered.time}. Choose an earlier time with --at.`,
     );
   await journal.save({ recovered });
 }

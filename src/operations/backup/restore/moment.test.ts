@@ -18,5 +18,5 @@ it.for([
   '2026-12-26 01:30:00 IST',
   'yesterday',
 ])('refuses %s', (text) => {
-  expect(() => momentOf(text)).toThrow('with its zone');
+  expect(() => momentOf(text)).toThrow('with a time zone');
 });

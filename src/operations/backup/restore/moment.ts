@@ -9,7 +9,7 @@ export function momentOf(text: string): string {
   const moment = parseTime(`${date}T${minute}:${second}${hours}:${minutes}`);
   if (Number.isNaN(moment))
     throw new OperationError(
-      `--at takes a time with its zone, such as 2026-01-15T12:30:00Z or "2026-01-15 14:30:00+02", not "${text}".`,
+      `--at must be a time with a time zone, such as 2026-01-15T12:30:00Z or "2026-01-15 14:30:00+02", not "${text}".`,
     );
   return fraction === undefined ? rfc3339(moment) : rfc3339(moment).replace('Z', `.${fraction.slice(0, 6)}Z`);
 }

@@ -91,7 +91,7 @@ export async function checkPlace(
       taken.push(`pod ${metadata.name}`);
   if (taken.length > 0)
     throw new OperationError(
-      `${namespace} has ${taken.join(', ')} already, and a restore never overwrites. Nothing was changed. Name another namespace with -n.`,
+      `${namespace} already has ${taken.join(', ')}, and a restore never overwrites. Nothing was changed. Choose another namespace with -n.`,
     );
   const saved = new Set(objects.filter(({ kind }) => kind === 'Secret').map(({ metadata }) => metadata.name));
   for (const secret of namesNeeded(set, { optional: false }).secrets)
@@ -130,7 +130,7 @@ export async function prepare(run: Run): Promise<void> {
       const applied = exists && !test ? object : marked(run, object);
       await client.patch(where, name, 'apply', applied, undefined, { fieldManager: FIELD_MANAGER, force: true });
     } catch (error) {
-      const text = `${object.kind} ${name} was refused: ${(error as Error).message}`;
+      const text = `${object.kind} ${name} was rejected: ${(error as Error).message}`;
       // A user who may not grant permissions can restore where an administrator has.
       if (isShared && isStatus(error, 'Forbidden')) warn(text);
       else throw new OperationError(text);

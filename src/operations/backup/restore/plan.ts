@@ -69,7 +69,7 @@ export async function requestOf({ clock, random }: Context, options: RestoreOpti
   const startedAt = rfc3339Micro(clock.now());
   const at = options.at === undefined ? undefined : momentOf(options.at);
   const test = options.test === true || options.testIn !== undefined;
-  if (test && options.verify === false) throw new OperationError('a test always verifies: leave out --no-verify');
+  if (test && options.verify === false) throw new OperationError('a restore test always verifies. Omit --no-verify');
   const { store, name: given } = typeof options.backup === 'string' ? await storeOf(options.backup) : options.backup;
   const name = await nameOf(store, given, at);
   const stored = await openBackup(store, name, options.keyFile);
@@ -114,11 +114,13 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
   const isAlone = isNamed && at === undefined;
   const pieces = isAlone ? [] : await logAfter(stored, options.keyFile, at);
   if (isAlone && (await piecesOfLog(stored.store, backup)).length > 0)
-    context.warn('the log in the store is not replayed on a backup that is named: leave out its time, or add --at');
+    context.warn(
+      'the archived log is not replayed when a specific backup is named. Omit the time from its name, or add --at',
+    );
   const target = await targetOf(context, stored, { ...options, namespace, test, withLog: pieces.length > 0 });
   const { queries = [], verify = true, pendingTimeoutMs: patienceMs = PENDING_MS, testIn } = options;
   if (queries.length > 0 && target.commands.query === undefined)
-    throw new OperationError(`profile ${target.profile.name} cannot run queries: leave out --query`);
+    throw new OperationError(`profile ${target.profile.name} cannot run queries. Omit --query`);
   if (testIn !== undefined) await checkSetAside(context, testIn);
 
   const id = [backup.metadata.name, backup.status.sha256, at ?? ''].join(' ');

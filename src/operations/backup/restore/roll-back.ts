@@ -23,7 +23,7 @@ async function releaseVolume({ client, warn }: Context, { metadata, spec }: Kube
   await client.patch(PERSISTENT_VOLUMES, spec.volumeName, 'merge', patch).catch(() => {
     if (retaining.includes(spec.storageClassName))
       warn(
-        `PersistentVolume ${spec.volumeName} keeps a copy of the data, because its class retains it. --storage-class names another.`,
+        `PersistentVolume ${spec.volumeName} keeps a copy of the data, because its class retains it. Use --storage-class to choose another.`,
       );
   });
 }

@@ -45,7 +45,7 @@ async function untilAnswer({ context, target, stored, found }: Run): Promise<voi
   // Its pods are found by its UID.
   const live = await context.client.get({ ...resourceOf(target.set), namespace }, target.set.metadata.name ?? '');
   const set = live as unknown as StatefulSet;
-  context.report({ kind: 'waiting', reason: 'waiting for its first answer' });
+  context.report({ kind: 'waiting', reason: 'waiting for its first response' });
   const began = context.clock.monotonic();
   const answers = async (): Promise<boolean> => {
     found.received = (await findLeader(context, set, profile)).facts.received;
@@ -54,7 +54,7 @@ async function untilAnswer({ context, target, stored, found }: Run): Promise<voi
   };
   for (;;) {
     try {
-      return await until(context, `${firstMember(set)} answers as the leader`, answers, ANSWER_MS);
+      return await until(context, `${firstMember(set)} responds as the leader`, answers, ANSWER_MS);
     } catch (error) {
       const { message } = error as Error;
       if (!STARTING.test(message) || context.clock.monotonic() - began > READY_MS) throw error;

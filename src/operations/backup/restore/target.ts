@@ -73,7 +73,7 @@ export async function targetOf(
   const commands = profile?.backup;
   if (profile === undefined || commands === undefined || (withLog && !(commands.log && commands.recover)))
     throw new OperationError(
-      `there is no profile ${spec.profile} that can restore it${withLog ? ' with its log' : ''}`,
+      `profile ${spec.profile} is missing or cannot restore it${withLog ? ' with its log' : ''}`,
     );
   const { objects, changed, shares } = setApart(saved, { from: metadata.namespace, to: namespace, profile, test });
   if (shares.length > 0 && !sourceIsGone)
@@ -94,7 +94,7 @@ export async function checkSetAside(context: Context, namespace: string): Promis
   const found = await context.client.get(NAMESPACES, namespace).catch(failedTo(context, `cannot test in ${namespace}`));
   if (found.metadata.labels?.[TEST_LABEL] !== 'true')
     throw new OperationError(
-      `${namespace} is not set aside for tests, which overwrite and delete: kubectl label namespace ${namespace} ${TEST_LABEL}=true`,
+      `${namespace} is not reserved for restore tests, which overwrite and delete objects. To reserve it: kubectl label namespace ${namespace} ${TEST_LABEL}=true`,
     );
 }
 

@@ -12,7 +12,7 @@ const isAddress = (text: string): boolean => /^(\w+:\/\/|s3:)/.test(text);
 function partsOfAddress(address: string): readonly string[] {
   const [bucket = '', ...prefix] = address.slice('s3://'.length).replace(/\/+$/, '').split('/');
   if (!/^s3:\/\/[a-z0-9]/.test(address) || prefix.some((part) => ['', '.', '..'].includes(part)))
-    throw new OperationError(`${address}: backups are kept in a directory, or in s3://BUCKET or s3://BUCKET/PREFIX`);
+    throw new OperationError(`${address}: a store must be a directory, s3://BUCKET or s3://BUCKET/PREFIX`);
   return [bucket, ...prefix];
 }
 

@@ -63,7 +63,7 @@ export class Bucket {
     });
     await bucket.#client.config.credentials().catch(({ message }: Error) => {
       throw new OperationError(
-        `there are no credentials for s3://${name}: ${message}\nSet AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or configure the profile ${settings.profile}. For an EC2 instance profile, set AWS_EC2_METADATA_DISABLED=false.`,
+        `no credentials found for s3://${name}: ${message}\nSet AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or configure the profile ${settings.profile}. For an EC2 instance profile, set AWS_EC2_METADATA_DISABLED=false.`,
       );
     });
     return bucket;
