@@ -99,10 +99,22 @@ it.concurrent.for(readdirSync(join(root, 'docs/tutorials')))(
       steps.map(({ command }) => command),
     );
     const real = withOutputs(page, outputs);
-    if (process.env.PERDURE_UPDATE_TUTORIALS === '1') writeFileSync(join(root, 'docs/tutorials', name), real);
     expect(status, `${steps[outputs.length - 1]?.command}printed:\n${outputs.at(-1)}`).toBe(0);
     expect(steps.filter(({ shown }) => shown !== undefined)).toHaveLength(page.split('```text').length - 1);
-    expect(real, 'If the new output is right, run this test with PERDURE_UPDATE_TUTORIALS=1').toBe(page);
+    if (process.env.PERDURE_UPDATE_TUTORIALS === '1') writeFileSync(join(root, 'docs/tutorials', name), real);
+    else expect(real, 'If the new output is right, run this test with PERDURE_UPDATE_TUTORIALS=1').toBe(page);
+  },
+);
+
+it.skipIf(Object.values(ALL).includes(false))(
+  "docs/operator.md builds the image's context from the package",
+  async () => {
+    const { command } = stepsOf(readFileSync(join(installed, 'docs/operator.md'), 'utf8')).find((step) =>
+      step.command.includes('docker build'),
+    )!;
+    const listContext = 'docker() { test -f operator/Dockerfile && tar -tzf operator/perdure-*.tgz; }\n';
+    const { status, outputs } = await follow('operator', [listContext + command]);
+    expect([status, outputs[0]]).toEqual([0, expect.stringContaining('package/dist/cli.js')]);
   },
 );
 
