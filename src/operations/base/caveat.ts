@@ -9,6 +9,7 @@ const TEXT = {
   EnvFrom: (name: string) => `${name} was not read and may set variables that change this`,
   Variable: (name: string) => `the value of ${name} is not known`,
   ConfigFile: (name: string) => `${name} was not read and may change this`,
+  Setting: (name: string) => `a setting refers to ${name} and may put the data there`,
   Script: (name: string) => `container ${name} runs a script that may change this`,
   Image: (name: string) => `image ${name} may have other defaults`,
   Autoscaler: (name: string) => `${name} may change this`,

@@ -4,7 +4,7 @@ import { withPodSpec } from '../base/facts/lasting.ts';
 import { isReady, revisionLabel } from '../base/facts/pod-facts.ts';
 import { setFacts } from '../base/facts/set-facts.ts';
 import type { Fix, Rule, Severity } from '../base/finding.ts';
-import type { Pod } from '../base/observed.ts';
+import type { Pod, StatefulSet } from '../base/observed.ts';
 import { type Reason, reason } from '../base/reason.ts';
 import { autoscalerCaveat } from './autoscalers.ts';
 import { type Target, targetOf } from './target.ts';
@@ -48,13 +48,15 @@ function currentPods({ set, world }: Target): readonly Pod[] {
 /** Annotations and labels that request injection. Service meshes add a proxy and leave the other containers alone. */
 const INJECTOR = /^(?!.*(istio|linkerd|kuma|consul)).*(inject|vault\.security\.banzaicloud\.io)/;
 
+export function operatorCaveat({ metadata }: StatefulSet): Caveat | undefined {
+  const owner = metadata.ownerReferences?.find(({ controller }) => controller);
+  return owner && { kind: 'Operator', name: `${owner.kind} ${owner.name}` };
+}
+
 const OVERRIDES = {
   autoscaler: ({ set, world }: Target) => autoscalerCaveat(set, world.observed.beside),
 
-  operator({ set }: Target): Caveat | undefined {
-    const owner = set.metadata.ownerReferences?.find(({ controller }) => controller);
-    return owner && { kind: 'Operator', name: `${owner.kind} ${owner.name}` };
-  },
+  operator: ({ set }: Target) => operatorCaveat(set),
 
   /** A running pod shows what admission did to the template. Without one, only an annotation can hint at it. */
   admission(target: Target, { find }: Pick<Declaration, 'find'>): Caveat | undefined {

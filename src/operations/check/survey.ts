@@ -8,7 +8,7 @@ import { type Subject, sameSubject, subjectOf } from '../base/subject.ts';
 import { World } from '../base/world.ts';
 import { autoscalerCaveat } from './autoscalers.ts';
 import { findingsAbout } from './findings.ts';
-import { type CheckSeverity, withCaveat } from './rule.ts';
+import { type CheckSeverity, operatorCaveat, withCaveat } from './rule.ts';
 
 /** Worst first. */
 export const CHECK_SEVERITIES: readonly CheckSeverity[] = ['warning', 'risk', 'note'];
@@ -52,8 +52,8 @@ export const INFRASTRUCTURE_CAUSES: ReadonlySet<string> = new Set([
   'node-pressure',
 ]);
 
-/** Causes that hold only for the current number of replicas. */
-const SCALE_CAUSES: ReadonlySet<string> = new Set(['budget-zero']);
+/** Causes that an autoscaler or an operator may resolve, by scaling or by moving pods itself. */
+const MANAGED_CAUSES: ReadonlySet<string> = new Set(['budget-zero']);
 
 /** CoreDNS resolves pod names under any Service, although Kubernetes guarantees that only for a headless one. */
 const USUALLY_HARMLESS: ReadonlySet<string> = new Set(['GoverningServiceNotHeadless']);
@@ -94,7 +94,9 @@ function asCheckFinding(finding: Finding, set: StatefulSet, { observed }: World)
   const { cause, subject, reason, params, says: message, rule, ways } = finding;
   const found = AS_CHECK_SEVERITY[finding.severity];
   if (found === null) return null;
-  const caveat = SCALE_CAUSES.has(cause) ? autoscalerCaveat(set, observed.beside) : undefined;
+  const caveat = MANAGED_CAUSES.has(cause)
+    ? (autoscalerCaveat(set, observed.beside) ?? operatorCaveat(set))
+    : undefined;
   const { severity, says } = withCaveat(
     found === 'warning' && USUALLY_HARMLESS.has(reason) ? 'risk' : found,
     { reason, params, message },

@@ -128,6 +128,14 @@ describe('a directory that an option, variable or file sets', () =>
     ['postgres:16.4', '/pg', { ...sh('exec env -i PGDATA="$PGDATA" postgres'), env: { PGDATA: '/pg/a' } }, 'safe'],
     ['redis:7.4', '/data', { args: ['--dir', '/tmp'] }, 'container /tmp'],
     ['redis:7.4', '/data', sh('exec redis-server --dir "$DIR"'), 'unknown ?Variable'],
+    ['postgres:16.4', `${PG}/data`, sh('pg_basebackup -U postgres -D /tmp/copy && exec postgres'), 'safe'],
+    ['postgres:16.4', '/pg', sh('exec gosu postgres postgres \\\n  -D /other'), 'container /other'],
+    [
+      'mongo:8.0',
+      '/mongo',
+      { args: ['-f', '/etc/m.conf'], file: ['/etc/m.conf', 'storage: {dbPath: /mongo}'] },
+      'safe',
+    ],
     [
       'redis:7.4',
       '/data',
@@ -175,6 +183,13 @@ describe('a directory that something unread may set', () =>
     ['postgres:16.4', '/pg', { envFrom: [{ secretRef: { name: 'a' } }], env: { PGDATA: '/a' } }, 'container /a'],
     ['postgres:16.4', '/pg', { command: ['/scripts/start.sh'] }, `container ${PG}/data ?Script`],
     ['postgres:16.4', '/pg', sh('. /vault/env; exec postgres'), `container ${PG}/data ?Script`],
+    ['redis:7.4', '/redis', sh('exec redis-server $OPTIONS'), 'container /data ?Script'],
+    [
+      'elasticsearch:8.17.0',
+      '/es',
+      { env: { ES_JAVA_OPTS: '-Des.path.data=/es/data' } },
+      'container /usr/share/elasticsearch/data ?Setting',
+    ],
     ['registry.example/postgres:16.4', PG, {}, `image-volume ${PG}/data ?Image`],
     ['redis:7.4', '/redis', { args: ['/etc/redis.conf'], file: ['/etc/redis.conf'] }, 'container /data ?ConfigFile'],
     [
@@ -191,7 +206,7 @@ describe('a directory that something unread may set', () =>
 describe('a container without a persistent volume', () =>
   table([
     ['postgres:16.4', null, { envFrom: [{ secretRef: { name: 'a' } }] }, 'container'],
-    ['postgres:16.4', null, sh('while true; do pg_dump shop; done'), 'container ?Script'],
+    ['postgres:16.4', null, sh('while true; do pg_dump -U postgres; done'), 'container ?Script'],
     ['elasticsearch:8.17.0', null, { envFrom: [{ secretRef: { name: 'a' } }] }, 'container ?EnvFrom'],
     ['mongo:8.0', null, { command: ['mongos'] }, 'safe'],
     ['shop:1.0.0', null, {}, 'safe'],

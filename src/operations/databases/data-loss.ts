@@ -1,12 +1,12 @@
 import type { Caveat } from '../base/caveat.ts';
 import { changesWithPod, isWithin, type Mount, mountHolding, outlivesPod, overlaps } from '../base/facts/lasting.ts';
-import { commandLine, filesOf, settingsOf } from '../base/facts/settings.ts';
+import { filesOf, inlineScript, settingsOf } from '../base/facts/settings.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
 import type { World } from '../base/world.ts';
 import type { Database } from './database.ts';
 import { type Directory, directoriesOf } from './directories.ts';
 import { databaseOf, knownImageOf } from './identify.ts';
-import { mentionsServer, scriptCaveat } from './launch.ts';
+import { scriptCaveat, serverCommands } from './launch.ts';
 import { roleCaveat, roleOf } from './roles.ts';
 
 /** Data that does not survive the replacement of its pod. Certain unless it has a caveat. */
@@ -53,6 +53,12 @@ export function dataMountsOf(set: StatefulSet, world: World): readonly Mount[] {
 const persistentMounts = ({ volumeMounts = [] }: Container, set: StatefulSet): readonly Mount[] =>
   volumeMounts.filter(({ name }) => outlivesPod(name, set));
 
+/** The first of these mounts whose path appears in a setting. That setting may be one that moves the data there. */
+function namedMount(mounts: readonly Mount[], settings: string): Mount | undefined {
+  const paths = settings.match(/(?<![\w./])\/[\w./-]+/g) ?? [];
+  return mounts.find(({ mountPath }) => paths.some((path) => isWithin(path, mountPath)));
+}
+
 function lossOf(
   directory: Directory,
   database: Database,
@@ -64,7 +70,8 @@ function lossOf(
   if (path === undefined) return { ...directory, storage: 'unknown' };
   const mount = mountHolding(path, container);
   const persistent = persistentMounts(container, set);
-  const image = knownImageOf(database, container, settingsOf(container, set, world));
+  const settings = settingsOf(container, set, world);
+  const image = knownImageOf(database, container, settings);
   const imageVolume = image?.volumes?.find((volume) => isWithin(path, volume));
 
   if (mount !== undefined && persistent.includes(mount)) {
@@ -77,9 +84,11 @@ function lossOf(
   const [prefix = path, ...unresolved] = path.split(/[^/]*\$/);
   if (unresolved.length > 0 && persistent.some(({ mountPath }) => isWithin(mountPath, prefix)))
     return { ...directory, storage: 'unknown', caveat: { kind: 'Variable', name: path } };
-  if (mount !== undefined) return { ...directory, storage: 'ephemeral-volume', mount };
+  const named = directory.isDefault && directory.holds === 'data' ? namedMount(persistent, settings) : undefined;
+  const caveat = directory.caveat ?? (named && { kind: 'Setting', name: named.mountPath });
+  if (mount !== undefined) return { ...directory, caveat, storage: 'ephemeral-volume', mount };
   const misplaced = persistent.find(({ mountPath }) => isWithin(mountPath, imageVolume ?? path));
-  return { ...directory, storage: 'container', misplaced };
+  return { ...directory, caveat, storage: 'container', misplaced };
 }
 
 /** For an image whose data directory is not known. A persistent volume counts if it is at a usual path, or if a setting names it. */
@@ -87,7 +96,7 @@ function lossAtUsualPaths(database: Database, container: Container, set: Statefu
   const usual = atUsualPaths(database, container);
   const settings = settingsOf(container, set, world);
   const persistent = persistentMounts(container, set);
-  if (persistent.some((mount) => usual.includes(mount) || settings.includes(mount.mountPath))) return null;
+  if (persistent.some((mount) => usual.includes(mount)) || namedMount(persistent, settings)) return null;
   if (persistent.length > 0 && database.storage.usualPaths.length === 0) return null;
   const [mount] = usual;
   const caveat: Caveat = { kind: 'Image', name: container.image ?? '' };
@@ -118,8 +127,8 @@ export function dataLossOf(set: StatefulSet, world: World): DataLoss | null {
   if (persistentMounts(container, set).length > 0) return loss;
 
   // Without any persistent volume the path does not matter, only whether the container stores data at all.
-  const scripts = [commandLine(container), ...filesOf(set, world).map(([, text]) => text)].join('\n');
-  const caveat = mentionsServer(database, scripts) ? undefined : scriptCaveat(database, container);
+  const scripts = [inlineScript(container) ?? '', ...filesOf(set, world).map(([, text]) => text)].join('\n');
+  const caveat = serverCommands(database, scripts).length > 0 ? undefined : scriptCaveat(database, container);
   return {
     ...loss,
     ...(loss.storage === 'unknown' && { storage: 'container' }),

@@ -1,19 +1,12 @@
 import { posix } from 'node:path';
 import type { Caveat } from '../base/caveat.ts';
-import {
-  commandLine,
-  inlineScript,
-  settingsOf,
-  unreadEnvFrom,
-  variableNames,
-  variablesOf,
-} from '../base/facts/settings.ts';
+import { inlineScript, settingsOf, unreadEnvFrom, variableNames, variablesOf } from '../base/facts/settings.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
 import type { World } from '../base/world.ts';
 import { configFilesOf } from './config-files.ts';
 import type { Database, DirectorySettings } from './database.ts';
 import { knownImageOf } from './identify.ts';
-import { scriptCaveat } from './launch.ts';
+import { scriptCaveat, serverCommandLine } from './launch.ts';
 import { option } from './patterns.ts';
 
 /** A directory in which a database stores something that it cannot do without. */
@@ -23,6 +16,8 @@ export interface Directory {
   readonly path: string | undefined;
   /** What may put it elsewhere. */
   readonly caveat: Caveat | undefined;
+  /** No setting was found for it, so the path is the image's default. */
+  readonly isDefault?: true;
 }
 
 /** What one source of configuration says about a directory. */
@@ -61,7 +56,10 @@ function settingsFor(
   const variables = (how.variables ?? []).map((name) => variable(name, container, set, world));
   const { text, caveat } = configFilesOf(database, container, set, world);
   const files = how.file === undefined ? [] : [{ value: lastMatch(how.file, text), caveat }];
-  const line = { value: lastMatch(how.option, commandLine(container)), caveat: scriptCaveat(database, container) };
+  const line = {
+    value: lastMatch(how.option, serverCommandLine(database, container)),
+    caveat: scriptCaveat(database, container),
+  };
   if (how.precedence === undefined) return [line, ...variables, ...files];
   // The empty value ends the search, so that the image's default does not apply either.
   if (how.precedence === 'file-only' && text !== '') return [line, ...files, { value: '' }];
@@ -101,6 +99,6 @@ export function directoriesOf(
           .flatMap((path) => (path.trim() === '' ? [] : resolve(holds, path.trim(), caveat)));
     }
     const fallback = image?.[holds];
-    return fallback === undefined ? [] : resolve(holds, fallback, caveat ?? imageCaveat);
+    return fallback === undefined ? [] : { ...resolve(holds, fallback, caveat ?? imageCaveat), isDefault: true };
   });
 }

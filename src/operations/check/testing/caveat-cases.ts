@@ -55,6 +55,13 @@ export const CAVEAT_CASES: readonly CheckCase[] = [
     set: withoutReplicas,
     others: [budget({ minAvailable: 1 }), autoscaler(1)],
   },
+  {
+    check: 'budget-zero',
+    severity: 'risk',
+    params: caveat('Operator'),
+    set: owned,
+    others: [budget({ maxUnavailable: 0 })],
+  },
   { check: 'members-apart', severity: 'risk', params: caveat('Operator'), set: over(unreplicated, owned) },
   { check: 'members-apart', severity: 'risk', params: caveat('Job'), set: unreplicated, others: [joinJob] },
   {

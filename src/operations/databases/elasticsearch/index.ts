@@ -22,9 +22,10 @@ export const ELASTICSEARCH: Database = {
     configPaths: ['/usr/share/elasticsearch/config/elasticsearch.yml'],
     optional: true,
   },
-  knownImage: ({ registry }) => ({
+  knownImage: ({ registry, tag }) => ({
     repository: registry === '' ? 'elasticsearch' : 'elasticsearch/elasticsearch',
     data: '/usr/share/elasticsearch/data',
+    ...(Number.parseInt(tag, 10) >= 8 && { user: 'non-root' }),
   }),
   peerPorts: [9300],
   quorumProbes: /_cluster\/health(?!\S*local=true)/,
