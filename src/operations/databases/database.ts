@@ -14,7 +14,7 @@ export interface Database {
   /** The database needs a majority of its members. */
   readonly votes: boolean;
   /** How a container's role differs from the default. `settings` has one variable, command line or file line per line. */
-  readonly role?: (container: Container, settings: string) => Partial<Role>;
+  readonly role?: (container: Container, settings: string, setName: string) => Partial<Role>;
   /** The other database that a container runs, for images that ship two. */
   readonly runsInstead?: (container: Container) => Database | undefined;
   /** It also runs stateless, so it counts as a database only in a StatefulSet with volumeClaimTemplates. */

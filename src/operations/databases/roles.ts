@@ -14,7 +14,11 @@ export function roleOf(set: StatefulSet, world: World): DatabaseRole | null {
   const known = databaseOf(set);
   if (known === null) return null;
   const { database, container } = known;
-  return { ...database, storesData: true, ...database.role?.(container, settingsOf(container, set, world)) };
+  return {
+    ...database,
+    storesData: true,
+    ...database.role?.(container, settingsOf(container, set, world), set.metadata.name ?? ''),
+  };
 }
 
 const configMapsOf = ({ spec }: StatefulSet): readonly string[] =>

@@ -80,6 +80,11 @@ export const CHART_FALSE_ALARMS: typeof FALSE_ALARMS = [
   ['data-not-kept', 'it is an arbiter', arbiter],
   [
     'data-not-kept',
+    'its name shows that it is an arbiter',
+    over(running(1, { image: 'mongo:8.0.4', volumeMounts: [] }), { metadata: { name: 'db-arbiter' } }),
+  ],
+  [
+    'data-not-kept',
     'the variable refers to another variable',
     asContainer({ ...env({ ROOT: '/pg', PGDATA: '$(ROOT)/data' }), ...mount('data', '/pg') }),
   ],

@@ -8,9 +8,10 @@ export const MONGODB: Database = {
   server: /^mongod$/,
   hasLeader: true,
   votes: true,
-  role(container, settings) {
+  role(container, settings, setName) {
     if (/(^|[\s/])mongos(\s|$)/.test(commandLine(container))) return { votes: false, storesData: false };
-    return { storesData: !/arbiter/.test(container.name) && !/_MODE=arbiter$/m.test(settings) };
+    // An arbiter starts like any other member and gets its role from rs.addArb(), so only names show it.
+    return { storesData: !/arbiter/.test(`${setName} ${container.name}`) && !/^\w+=arbiter$/im.test(settings) };
   },
   storage: {
     data: { option: option('--dbpath'), file: fileKey(String.raw`(?:storage\.)?db[Pp]ath`) },
