@@ -51,6 +51,7 @@ const PLACES: readonly (readonly [RegExp, string])[] = [
   [/ \/backups\b/g, ' ~/backups'],
   [/--at \S+/g, '--at $(date -u +%FT%TZ)'],
   [/^export AWS_.*/gm, ''],
+  [/--context production/g, '--context prod'],
   // A set that is there is never written over.
   [/^perdure restore (?!.*--(?:test|dry-run)).*?(-n \w+)?(?= *#|$)/gm, 'kubectl delete sts/db pvc/data-db-0 $1 && $&'],
 ];
@@ -137,8 +138,8 @@ describe.skipIf(kubectl === undefined)('commands of the manual', () => {
     const lines = PLACES.reduce((all, [what, here]) => all.replace(what, here), text)
       .split('\n')
       .filter((line) => !ELSEWHERE.test(line))
-      // 2: the world that was played ended in trouble, as the manual wants to show.
-      .map((line) => (line.startsWith('perdure simulate ') ? `${line} || [ $? = 2 ]` : line));
+      // Exit code 2 reports a problem in the workload, which is what these examples show.
+      .map((line) => (/^perdure (simulate|check) /.test(line) ? `${line} || [ $? = 2 ]` : line));
     await shell(`export KUBECONFIG=~/.local/share/perdure/kubeconfig\n${lines.join('\n')}`);
     // A policy must not hold back the commands of later pages.
     if (text.includes('datapolicy/'))
