@@ -56,7 +56,7 @@ async function run(...args: string[]): Promise<{ readonly text: string; readonly
 it('plays a scenario in words on manifests, and ends with 2 when something is stuck', async () => {
   const page = join(directory, 'page.html');
   const { text, status } = await run('-f', manifest, '--scenario', 'roll web:2 never-ready=1', '--html', page);
-  expect(text).toContain('is stuck at ordinal 1');
+  expect(text).toContain('is stuck: web-1 was updated');
   expect(status).toBe(2);
   expect(readFileSync(page, 'utf8')).toContain('<svg');
 });

@@ -3,7 +3,7 @@ import type { Client } from '../client/client.ts';
 import type { KubeObject } from '../schema/object.ts';
 import { explainUnready } from './unready.ts';
 
-it('prints commands that reach the cluster it speaks of, whatever kubectl points to', async () => {
+it('prints commands for this cluster, whatever kubectl’s current context is', async () => {
   const pod = {
     apiVersion: 'v1',
     kind: 'Pod',

@@ -65,7 +65,10 @@ async function applyAndWait(
   if (unready.length > 0) {
     const dataDir = ` --data-dir ${shellQuote(directory.path)}`;
     const reach = { kubectl: `kubectl --kubeconfig ${shellQuote(directory.kubeconfig)}`, reach: dataDir, dataDir };
-    throw new UserError(await explainUnready(client, unready, options, reach));
+    // Only the HTTP client can read container logs.
+    const { connect } = await import('../cluster/connect.ts');
+    const remote = await connect(directory);
+    throw new UserError(await explainUnready(remote, unready, options, reach).finally(() => remote.close()));
   }
   output.step('Everything is Ready', elapsedMs());
 }

@@ -42,10 +42,10 @@ async function run(...args: string[]): Promise<string> {
   return text;
 }
 
-it('asks the cluster of a kubeconfig and prints one screen', async () => {
+it('queries the cluster of a kubeconfig and prints the explanation', async () => {
   const text = await run('pvc/data', '-n', 'default');
-  expect(text).toContain('PersistentVolumeClaim default/data: Pending, 1Gi asked for');
-  expect(text).toContain('its storage class fast does not exist');
+  expect(text).toContain('PersistentVolumeClaim default/data: Pending, 1Gi requested');
+  expect(text).toContain('StorageClass fast does not exist');
   expect(text).toContain(`$ kubectl --kubeconfig ${kubeconfig} apply -f storage-class.yaml`);
 });
 
@@ -54,13 +54,26 @@ it('prints the chain as JSON', async () => {
   expect([chain.state, chain.findings[0].cause]).toEqual(['blocked', 'claim-class-missing']);
 });
 
-it('says what to do about a subject that is not there or no subject at all', async () => {
+it('accepts the kind and the name as two arguments', async () => {
+  expect(JSON.parse(await run('pvc', 'data', '-o', 'json')).subject).toMatchObject({ name: 'data' });
+});
+
+it('reports everything unhealthy in the namespace when there is no argument', async () => {
+  const { subject, state, findings } = JSON.parse(await run('-o', 'json'));
+  expect([subject, state]).toEqual([{ kind: 'Namespace', namespace: '', name: 'default' }, 'blocked']);
+  expect(findings).toContainEqual(expect.objectContaining({ cause: 'claim-class-missing' }));
+  expect(await run()).toContain('PersistentVolumeClaim data: StorageClass fast does not exist');
+  expect(JSON.parse(await run('-n', 'kube-public', '-o', 'json')).state).toBe('fine');
+  await expect(run('-n', 'absent')).rejects.toThrow('there is no Namespace absent');
+});
+
+it('says what to do about a missing object or an unsupported kind', async () => {
   await expect(run('pvc/date')).rejects.toThrow(
-    'there is no PersistentVolumeClaim date in namespace default. There is data; another namespace is named with -n.',
+    'there is no PersistentVolumeClaim date in namespace default. Found: data. Use -n to select another namespace.',
   );
   await expect(run('sts/web')).rejects.toThrow(
-    'there is no StatefulSet web in namespace default. There is none at all there; name another namespace with -n.',
+    'there is no StatefulSet web in namespace default. Use -n to select another namespace.',
   );
-  await expect(run('secret/web')).rejects.toThrow('"secret" is not a kind that can be explained');
+  await expect(run('secret/web')).rejects.toThrow('cannot explain kind "secret"');
   await expect(run('pvc/data', '--context', 'nowhere')).rejects.toThrow('contexts has no "nowhere"');
 });

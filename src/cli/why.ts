@@ -12,21 +12,29 @@ export function registerWhy(program: Command): void {
   withCommon(
     program
       .command('why')
-      .description(
-        'say why something is stuck or at risk, by which rule, and what leads out (sts, pod, pvc, node, pdb, svc)',
+      .description('explain why a resource is stuck or at risk, quote the evidence, and suggest fixes')
+      .argument(
+        '[kind/name]',
+        'sts, deploy, rs, ds, job, cronjob, pod, pvc, node, pdb, svc or ns, such as sts/web; default: everything unhealthy in the namespace',
       )
-      .argument('<kind/name>', 'for example sts/web, pod/web-2, pvc/data-web-2, node/n1, pdb/web, svc/web'),
+      .argument('[name]', 'the name, if the first argument is only a kind: sts web'),
   )
-    .option('-n, --namespace <namespace>', 'its namespace; default: that of the context')
-    .option('--context <context>', 'ask the cluster of this context of your kubeconfig')
+    .option('-n, --namespace <namespace>', "namespace; default: the context's")
+    .option('--context <context>', 'kubeconfig context to use')
     .option(
       '--kubeconfig <file>',
-      'take the cluster from this kubeconfig; default: KUBECONFIG, else the Perdure on --data-dir',
+      'kubeconfig to use; default: $KUBECONFIG, then the local cluster, then ~/.kube/config',
     )
     .action(why);
 }
 
-async function why(text: string, options: WhyOptions, command: Command): Promise<void> {
+async function why(
+  first: string | undefined,
+  name: string | undefined,
+  options: WhyOptions,
+  command: Command,
+): Promise<void> {
+  const subject = name === undefined ? first : `${first}/${name}`;
   const [{ explain }, { printChain }] = await Promise.all([
     import('../operations/explain.ts'),
     import('../operations/why/index.ts'),
@@ -36,7 +44,7 @@ async function why(text: string, options: WhyOptions, command: Command): Promise
     { reads: true },
   );
   try {
-    const chain = await explain({ subject: text, namespace: options.namespace ?? connection.namespace }, { client });
+    const chain = await explain({ subject, namespace: options.namespace ?? connection.namespace }, { client });
     if (options.output === 'json') {
       process.stdout.write(`${JSON.stringify(chain, null, 2)}\n`);
       return;
@@ -55,10 +63,10 @@ async function why(text: string, options: WhyOptions, command: Command): Promise
   }
 }
 
-/** The options by which another command of ours gets to the same cluster. */
+/** The options that point another perdure command at the same cluster. */
 function reachText({ context, kubeconfig, dataDir }: WhyOptions, dataDirNamed: boolean): string {
-  const own = dataDirNamed && context === undefined && kubeconfig === undefined;
-  const named = { context, kubeconfig, 'data-dir': own ? dataDir : undefined };
+  const isLocal = dataDirNamed && context === undefined && kubeconfig === undefined;
+  const named = { context, kubeconfig, 'data-dir': isLocal ? dataDir : undefined };
   return Object.entries(named)
     .map(([option, value]) => (value === undefined ? '' : ` --${option} ${shellQuote(value)}`))
     .join('');

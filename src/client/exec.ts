@@ -29,6 +29,6 @@ export interface PodExec {
 
 /** Reads container logs (`pods/log`). */
 export interface PodLogs {
-  /** The last lines of a container's current run, or of its last one while it waits to restart. */
-  logs(request: Omit<ExecRequest, 'command'> & { readonly tailLines: number }): Promise<string>;
+  /** The last lines of a container's current run, or of its last one while it waits to restart. `previous`: of the run before the last restart. */
+  logs(request: Omit<ExecRequest, 'command'> & { readonly tailLines: number; readonly previous?: boolean }): Promise<string>;
 }

@@ -1,11 +1,13 @@
 import { contextOf, failedTo, type OperationContext, OperationError, unlessCancelled } from './base/context.ts';
+import { listOf } from './base/subject.ts';
+import { listed, namesOf } from './base/text.ts';
 import { explainWithChecks } from './check/findings.ts';
 import { querySet } from './members/query-set.ts';
-import { type Chain, type Observed, observe, parseSubject, type Subject } from './why/index.ts';
+import { type Chain, inspect, type Observed, parseSubject, type Subject } from './why/index.ts';
 
 export interface ExplainOptions {
-  /** As kubectl names it: `sts/web`, `pod/web-2`, `pvc/data-web-2`, `node/n1`, `pdb/web`, `svc/web`. */
-  readonly subject: string;
+  /** As kubectl names it: `sts/web`, `deploy/api`, `pod/web-2`, `node/n1`, `ns/shop`. Default: everything unhealthy in the namespace. */
+  readonly subject?: string | undefined;
   readonly namespace: string;
 }
 
@@ -17,8 +19,8 @@ export interface ExplainOptions {
 export async function explain(options: ExplainOptions, given: OperationContext): Promise<Chain> {
   const context = contextOf(given);
   const { client, clock, signal } = context;
-  const subject = forUser(() => parseSubject(options.subject, options.namespace));
-  const objects = await unlessCancelled(signal, observe(client, subject)).catch(
+  const subject = forUser(() => parseSubject(options.subject ?? `ns/${options.namespace}`, options.namespace));
+  const objects = await unlessCancelled(signal, inspect(client, subject, clock)).catch(
     failedTo(context, 'cannot query the cluster'),
   );
   const data = await unlessCancelled(signal, querySet(subject, objects, context));
@@ -29,7 +31,7 @@ export async function explain(options: ExplainOptions, given: OperationContext):
   );
 }
 
-/** Runs what throws RangeErrors that are meant for the user. */
+/** Turns a RangeError, whose message is meant for the user, into an OperationError. */
 function forUser<T>(run: () => T, more: () => string = () => ''): T {
   try {
     return run();
@@ -39,24 +41,13 @@ function forUser<T>(run: () => T, more: () => string = () => ''): T {
   }
 }
 
-/** What there is instead, or why that cannot be said. */
+/** Continues "there is no …" with the objects that do exist, or with why they could not be listed. */
 function hint(subject: Subject, observed: Observed): string {
-  const lists = {
-    StatefulSet: 'statefulSets',
-    Pod: 'pods',
-    PersistentVolumeClaim: 'claims',
-    Node: 'nodes',
-    PodDisruptionBudget: 'budgets',
-    Service: 'services',
-  } as const;
-  const list = lists[subject.kind];
+  if (subject.kind === 'Namespace') return '. List the namespaces with "kubectl get ns".';
+  const list = listOf(subject.kind);
   const unseen = observed.unseen[list];
-  if (unseen !== undefined) return `, as far as can be seen: ${unseen}. Ask with a user who may list them.`;
-  const names = observed[list].map(({ metadata }) => metadata.name ?? '');
-  if (names.length === 0)
-    return subject.namespace === ''
-      ? '. There is none at all.'
-      : '. There is none at all there; name another namespace with -n.';
-  const shown = names.slice(0, 8).join(', ');
-  return `. There ${names.length === 1 ? 'is' : 'are'} ${shown}${names.length > 8 ? ', …' : ''}${subject.namespace === '' ? '.' : '; another namespace is named with -n.'}`;
+  if (unseen !== undefined) return ` that you can see: listing them failed (${unseen}). Check your RBAC permissions.`;
+  const names = namesOf(observed[list]);
+  const existing = names.length === 0 ? '' : ` Found: ${listed(names, 8)}.`;
+  return `.${existing}${subject.namespace === '' ? '' : ' Use -n to select another namespace.'}`;
 }

@@ -105,7 +105,7 @@ it('a time-out names the line that waited, and the cause of what is not as wante
   };
   const error: Error = await waited().catch((reason) => reason);
   expect(error.message).toContain('StatefulSet default/web: blocked at ordinal 0');
-  expect(error.message).toContain('image nginx:1.25 of c cannot be had');
+  expect(error.message).toContain('container c cannot pull image nginx:1.25');
   expect(error.stack?.split('\n    at ')[1]).toMatch(/thisTestWaits .*cluster\.test\.ts:\d+/);
 });
 

@@ -11,7 +11,9 @@ const WIDTH = 120;
 async function explained(client: Client, clock: Clock, subject: string, namespace: string): Promise<string> {
   try {
     const chain = await explainSubject(client, clock, subject, namespace);
-    return chain.findings.length === 0 ? '' : `\n\n${printChain(chain, { width: WIDTH, paint: PLAIN })}`;
+    return chain.findings.length === 0
+      ? ''
+      : `\n\n${printChain(chain, { width: WIDTH, paint: PLAIN, now: clock.now() })}`;
   } catch {
     // Not there, of a kind that cannot be explained, or the server is away: the error says enough without it.
     return '';

@@ -113,7 +113,7 @@ function suite(kubectl: Kubectl): void {
     const node = before.spec.nodeName;
     await fail(node, 'power-off');
     await until('it is marked for deletion', async () => (await pod(PRIMARY)).metadata.deletionTimestamp !== undefined);
-    expect(await why(`pod/${PRIMARY}`)).toMatch(/stays Terminating: its node node-\d does not\s+answer/);
+    expect(await why(`pod/${PRIMARY}`)).toMatch(/stuck\s+in\s+Terminating:\s+node\s+node-\d\s+is\s+unreachable/);
     // Longer than any controller waits before it acts.
     await new Promise((resolve) => setTimeout(resolve, 5_000));
     expect((await pod(PRIMARY)).metadata.uid).toBe(before.metadata.uid);
@@ -126,7 +126,7 @@ function suite(kubectl: Kubectl): void {
     await writer.more(20);
     await nothingIsLost();
     await mend(node);
-    expect(await why(`node/${node}`)).toContain('still declared out of service');
+    expect(await why(`node/${node}`)).toMatch(/still\s+marked\s+out\s+of\s+service/);
     await kube.ok(['taint', 'node', node, `${OUT_OF_SERVICE}-`]);
   });
 
@@ -148,7 +148,7 @@ function suite(kubectl: Kubectl): void {
     await allReady();
     expect(directories.doubles.slice(0, 3)).toEqual([]);
     expect((await pod(PRIMARY)).spec.nodeName).not.toBe(node);
-    expect(await why(`node/${node}`)).toContain('ended its members by itself');
+    expect(await why(`node/${node}`)).toMatch(/fenced\s+itself/);
     await writer.more(20);
     await nothingIsLost();
 

@@ -1,10 +1,11 @@
 import { expect, it } from 'vitest';
-import { CAUSES } from '../../src/operations/why/causes/index.ts';
+import { CAUSES, SUBJECT_CAUSES } from '../../src/operations/why/causes/index.ts';
 import { NODES } from './nodes.ts';
 import { BUDGETS, CLAIMS, PODS } from './pods.ts';
 import { SETS } from './sets.ts';
+import { WORKLOADS } from './workloads.ts';
 
-/** Causes without a way out of their own: what lies deeper has it, or time. */
+/** Causes without a fix: a deeper finding has it, or they resolve on their own. */
 const PASSED_ON = [
   'blocked-at-ordinal',
   'unready-pods',
@@ -17,10 +18,19 @@ const PASSED_ON = [
   'may-not-stop',
   'several-leaders',
   'node-returned',
+  'volume-full',
+  'workload-pods',
+  'cron-job-latest-job',
+  'claims-unhealthy',
+  'budget-broken',
 ];
-/** Their ways only look, and simulated nodes do not bring them about. */
-const ONLY_LOOKS = [
-  'budget-unsynced',
+/** Causes whose fixes are read-only, and that simulated nodes do not produce. */
+const ONLY_READ_ONLY_FIXES = [
+  'cron-job-skips-runs',
+  'pods-removed',
+  'recreated-repeatedly',
+  'state-differs',
+  'namespace-terminating',
   'claim-pending',
   'container-not-created',
   'evicted-repeatedly',
@@ -32,19 +42,26 @@ const ONLY_LOOKS = [
   'unschedulable',
   'volume-mount',
 ];
-/** What simulated nodes and volumes do not do. */
+/** Causes that cannot be set up here, with the reason. */
 const NOT_SIMULATED = {
-  'held-by-policy': 'what members say of their data; tests/data takes it',
+  'held-by-policy': 'needs members that report their data; tests/data covers it',
   'no-operator': 'Perdure always runs its own policy controller; tests/cluster/why.test.ts covers it',
   'claim-blocks-creation': 'lasts for a moment only',
-  'claim-provisioning': 'its way out starts Perdure anew',
+  'claim-provisioning': 'its fix restarts Perdure',
+  'claim-full': 'simulated volumes do not fill up',
+  'service-link': 'simulated containers do not read variables',
+  'network-policy': 'simulated nodes do not enforce NetworkPolicies',
+  'host-path-disabled': 'its fix restarts Perdure',
+  'service-no-address': 'its fix restarts Perdure',
   'claim-resize': 'volumes grow to any size',
-  'pod-terminating': 'a node that is ready always ends its pods',
+  'pod-terminating': 'a ready node always stops its pods',
 };
 
-it('every cause has its ways out taken by a test, or a reason why not', () => {
-  const taken = [...SETS, ...PODS, ...BUDGETS, ...CLAIMS, ...NODES].map(({ cause }) => cause);
-  const excused = [...PASSED_ON, ...ONLY_LOOKS, ...Object.keys(NOT_SIMULATED)];
+it('a test applies the fixes of every cause, or there is a reason why not', () => {
+  const taken = [...SETS, ...PODS, ...BUDGETS, ...CLAIMS, ...NODES, ...WORKLOADS].map(({ cause }) => cause);
+  const excused = [...PASSED_ON, ...ONLY_READ_ONLY_FIXES, ...Object.keys(NOT_SIMULATED)];
   expect(excused.filter((id) => taken.includes(id))).toEqual([]);
-  expect(CAUSES.map(({ id }) => id).filter((id) => !taken.includes(id) && !excused.includes(id))).toEqual([]);
+  expect(
+    [...CAUSES, ...SUBJECT_CAUSES].map(({ id }) => id).filter((id) => !taken.includes(id) && !excused.includes(id)),
+  ).toEqual([]);
 });

@@ -10,7 +10,7 @@ const cordonAll = async (place: Place): Promise<void> => {
   const { items } = await place.cluster.client.list(resources.NODES);
   for (const { metadata } of items) await cordon(place, metadata.name!);
 };
-/** Loses the machine of a member; whoever waits long enough finds its pod Terminating. */
+/** Crashes a member's node, and waits until its pod is Terminating. */
 const lose = async (place: Place, name: string): Promise<void> => {
   place.cluster.node(await nodeOf(place, name)).crash();
   await later(place, 10 * 60_000);
@@ -19,7 +19,7 @@ const bootAll = async ({ cluster }: Place): Promise<void> => {
   const { items } = await cluster.client.list(resources.NODES);
   for (const { metadata } of items) cluster.node(metadata.name!).boot();
 };
-const BACK = { 'bring it back': bootAll };
+const BACK = { ' -w': bootAll };
 const ofMember = async (place: Place): Promise<string> => `node/${await nodeOf(place, 'web-0')}`;
 const budget = {
   apiVersion: 'policy/v1',
@@ -28,13 +28,13 @@ const budget = {
   spec: { selector: { matchLabels: { app: 'web' } }, maxUnavailable: 1 },
 };
 
-/** What concerns whole nodes: each has a cluster of its own. */
+/** Situations that affect whole nodes. Each gets a dedicated cluster. */
 export const NODES: readonly Situation[] = [
   {
     cause: 'node-not-ready',
     own: { nodes: 3 },
-    beside: BACK,
-    bringAbout: async (place) => {
+    manualSteps: BACK,
+    setUp: async (place) => {
       await up(place);
       await lose(place, 'web-0');
     },
@@ -42,7 +42,7 @@ export const NODES: readonly Situation[] = [
   {
     cause: 'node-lost',
     own: { nodes: 3 },
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place);
       await lose(place, 'web-0');
     },
@@ -50,7 +50,7 @@ export const NODES: readonly Situation[] = [
   {
     cause: 'volume-attach',
     own: { nodes: 3 },
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       const { cluster, space } = place;
       await cluster.apply({
         apiVersion: 'storage.k8s.io/v1',
@@ -68,7 +68,7 @@ export const NODES: readonly Situation[] = [
     cause: 'node-out-of-service',
     own: { nodes: 1 },
     subject: 'node/node-1',
-    bringAbout: ({ cluster }) =>
+    setUp: ({ cluster }) =>
       cluster.client.patch(resources.NODES, 'node-1', 'merge', {
         spec: { taints: [{ key: 'node.kubernetes.io/out-of-service', value: 'nodeshutdown', effect: 'NoExecute' }] },
       }),
@@ -76,7 +76,7 @@ export const NODES: readonly Situation[] = [
   {
     cause: 'unschedulable-cordoned',
     own: { nodes: 2 },
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await cordonAll(place);
       await put(place, service(), set());
     },
@@ -84,7 +84,7 @@ export const NODES: readonly Situation[] = [
   {
     cause: 'unschedulable-taints',
     own: { nodes: 1 },
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await place.cluster.client.patch(resources.NODES, 'node-1', 'merge', {
         spec: { taints: [{ key: 'example.com/for', value: 'others', effect: 'NoSchedule' }] },
       });
@@ -96,7 +96,7 @@ export const NODES: readonly Situation[] = [
     when: 'a cordoned node',
     own: { nodes: 2, zones: ['a', 'b'] },
     words: { NODE: 'node-1' },
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place, { claims: true });
       await cordon(place, await nodeOf(place, 'web-0'));
       await place.cluster.client.delete({ ...resources.PODS, namespace: place.space }, 'web-0');
@@ -105,7 +105,7 @@ export const NODES: readonly Situation[] = [
   {
     cause: 'replicas-together',
     own: { nodes: 2 },
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await cordon(place, 'node-2');
       await up(place);
       await place.cluster.uncordon('node-2');
@@ -115,7 +115,7 @@ export const NODES: readonly Situation[] = [
     cause: 'drain-leftovers',
     own: { nodes: 2 },
     subject: ofMember,
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place);
       await cordon(place, await nodeOf(place, 'web-0'));
     },
@@ -124,7 +124,7 @@ export const NODES: readonly Situation[] = [
     cause: 'drain-strands',
     own: { nodes: 2 },
     subject: ofMember,
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place, { claims: true });
       await cordon(place, await nodeOf(place, 'web-0'));
     },
@@ -133,8 +133,8 @@ export const NODES: readonly Situation[] = [
     cause: 'budget-exhausted',
     own: { nodes: 1 },
     subject: 'pdb/web',
-    beside: { 'let pods that are not Ready be evicted': ({ cluster, space }) => cluster.pod('web-1', space).ready() },
-    bringAbout: async (place) => {
+    manualSteps: { AlwaysAllow: ({ cluster, space }) => cluster.pod('web-1', space).ready() },
+    setUp: async (place) => {
       await up(place);
       await put(place, budget);
       await place.cluster.pod('web-1', place.space).notReady();
@@ -144,7 +144,7 @@ export const NODES: readonly Situation[] = [
   {
     cause: 'claim-no-class',
     own: { nodes: 1 },
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       const { client } = place.cluster;
       const { items } = await client.list(resources.STORAGE_CLASSES);
       for (const { metadata } of items)

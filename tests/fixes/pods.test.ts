@@ -11,9 +11,9 @@ afterAll(() => stage?.down());
 const titled = [...PODS, ...BUDGETS, ...CLAIMS].map(
   (situation) => [[situation.cause, situation.when ?? ''].join(' ').trim(), situation] as const,
 );
-describe.skipIf(!hasKubectl)(`every way out of a pod leads out${hasKubectl ? '' : ' (kubectl is missing)'}`, () => {
+describe.skipIf(!hasKubectl)(`every fix for a pod works${hasKubectl ? '' : ' (kubectl is missing)'}`, () => {
   it.each(titled)('%s', async (_, situation) => {
-    const ways = await stage.takeAll(situation);
-    expect(ways > 0).toBe(situation.looks !== true);
+    const ways = await stage.applyAll(situation);
+    expect(ways > 0).toBe(situation.readOnly !== true);
   });
 });

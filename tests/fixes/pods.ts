@@ -25,13 +25,13 @@ const barePod = (name: string, more: object = {}): object => ({
 export const PODS: readonly Situation[] = [
   {
     cause: 'image-pull',
-    when: 'a name that is none',
+    when: 'an invalid name',
     words: { IMAGE: 'example/db:2' },
-    bringAbout: (place) => put(place, service(), set({ container: { image: 'example/db:$VERSION' } })),
+    setUp: (place) => put(place, service(), set({ container: { image: 'example/db:$VERSION' } })),
   },
   {
     cause: 'image-pull',
-    when: 'a registry that asks who it is',
+    when: 'a registry that needs credentials',
     words: {
       IMAGE: 'example/db:2',
       NAME: 'registry',
@@ -39,7 +39,7 @@ export const PODS: readonly Situation[] = [
       USER: 'me',
       PASSWORD: 'secret',
     },
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place);
       await patch(place, resources.PODS, 'web-1', {
         metadata: { annotations: { ...simulate('image-error', '401 Unauthorized'), ...simulate('exit-after', '1s') } },
@@ -48,23 +48,22 @@ export const PODS: readonly Situation[] = [
   },
   {
     cause: 'config-missing',
-    when: 'a ConfigMap of the environment',
+    when: 'a ConfigMap in envFrom',
     words: { KEY: 'a', VALUE: 'b' },
-    bringAbout: (place) =>
-      put(place, service(), set({ container: { envFrom: [{ configMapRef: { name: 'settings' } }] } })),
+    setUp: (place) => put(place, service(), set({ container: { envFrom: [{ configMapRef: { name: 'settings' } }] } })),
   },
   {
     cause: 'config-missing',
     when: 'a Secret as a volume',
     words: { KEY: 'a', VALUE: 'b' },
-    bringAbout: (place) =>
+    setUp: (place) =>
       put(place, service(), set({ pod: { volumes: [{ name: 's', secret: { secretName: 'passwords' } }] } })),
   },
   {
     cause: 'config-missing',
     when: 'a key',
     edit: 's/^data:$/data:\\n  size: "3"/',
-    bringAbout: (place) =>
+    setUp: (place) =>
       put(
         place,
         { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data: { other: '1' } },
@@ -77,7 +76,7 @@ export const PODS: readonly Situation[] = [
   {
     cause: 'out-of-memory',
     words: { MORE: '1Gi' },
-    bringAbout: (place) =>
+    setUp: (place) =>
       put(
         place,
         service(),
@@ -86,7 +85,7 @@ export const PODS: readonly Situation[] = [
   },
   {
     cause: 'liveness-kills',
-    bringAbout: (place) =>
+    setUp: (place) =>
       put(
         place,
         service(),
@@ -99,17 +98,17 @@ export const PODS: readonly Situation[] = [
   {
     cause: 'startup-kills',
     edit: 's/failureThreshold: 3/failureThreshold: 30/',
-    bringAbout: (place) =>
+    setUp: (place) =>
       put(place, service(), set({ annotations: simulate('recovery', '2m'), container: { startupProbe: probe() } })),
   },
   {
     cause: 'prestop-overruns',
     subject: 'pod/web-0',
-    bringAbout: (place) => up(place, { container: { lifecycle: { preStop: { sleep: { seconds: 5 } } } } }),
+    setUp: (place) => up(place, { container: { lifecycle: { preStop: { sleep: { seconds: 5 } } } } }),
   },
   {
     cause: 'pod-finalizer',
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place);
       await patch(place, resources.PODS, 'web-1', { metadata: { finalizers: ['example.com/backup'] } });
       await remove(place, resources.PODS, 'web-1');
@@ -120,7 +119,7 @@ export const PODS: readonly Situation[] = [
     cause: 'pod-failed',
     subject: 'pod/once',
     gone: true,
-    bringAbout: (place) =>
+    setUp: (place) =>
       put(place, {
         ...barePod('once', { restartPolicy: 'Never' }),
         metadata: { name: 'once', annotations: { ...simulate('exit-after', '1s'), ...simulate('exit-code', '1') } },
@@ -128,46 +127,45 @@ export const PODS: readonly Situation[] = [
   },
   {
     cause: 'unscheduled-silent',
-    bringAbout: (place) =>
+    setUp: (place) =>
       put(place, service(), set({ replicas: 1, pod: { schedulingGates: [{ name: 'example.com/wait' }] } })),
   },
   {
     cause: 'peers-unnamed',
     when: 'all at once',
-    bringAbout: (place) =>
+    setUp: (place) =>
       put(place, service(), set({ ...waitsFor('web-1.web'), spec: { podManagementPolicy: 'Parallel' } })),
   },
   {
     cause: 'peers-unnamed',
     when: 'in order',
-    bringAbout: (place) => put(place, service(), set(waitsFor('web-0.web'))),
+    setUp: (place) => put(place, service(), set(waitsFor('web-0.web'))),
   },
   {
     cause: 'crash-loop',
-    looks: true,
-    bringAbout: (place) => put(place, service(), set({ annotations: simulate('crash-loop') })),
+    readOnly: true,
+    setUp: (place) => put(place, service(), set({ annotations: simulate('crash-loop') })),
   },
   {
     cause: 'not-ready',
-    looks: true,
-    bringAbout: (place) => put(place, service(), set({ annotations: simulate('never-ready') })),
+    readOnly: true,
+    setUp: (place) => put(place, service(), set({ annotations: simulate('never-ready') })),
   },
   {
     cause: 'readiness-fails',
-    looks: true,
-    bringAbout: (place) =>
+    readOnly: true,
+    setUp: (place) =>
       put(place, service(), set({ annotations: simulate('recovery', '5h'), container: { readinessProbe: probe() } })),
   },
   {
     cause: 'readiness-gate',
-    looks: true,
-    bringAbout: (place) =>
-      put(place, service(), set({ pod: { readinessGates: [{ conditionType: 'example.com/fit' }] } })),
+    readOnly: true,
+    setUp: (place) => put(place, service(), set({ pod: { readinessGates: [{ conditionType: 'example.com/fit' }] } })),
   },
   {
     cause: 'init-container',
-    looks: true,
-    bringAbout: (place) =>
+    readOnly: true,
+    setUp: (place) =>
       put(
         place,
         service(),
@@ -180,20 +178,19 @@ export const PODS: readonly Situation[] = [
   {
     cause: 'unschedulable-claims',
     subject: 'pod/alone',
-    looks: true,
-    bringAbout: (place) =>
+    readOnly: true,
+    setUp: (place) =>
       put(place, barePod('alone', { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'forgotten' } }] })),
   },
   {
     cause: 'unschedulable-resources',
     words: { LESS: '1' },
-    bringAbout: (place) => put(place, service(), set({ container: { resources: { requests: { cpu: '9999' } } } })),
+    setUp: (place) => put(place, service(), set({ container: { resources: { requests: { cpu: '9999' } } } })),
   },
   {
     cause: 'unschedulable-affinity',
     words: { NODE: 'node-1' },
-    bringAbout: (place) =>
-      put(place, service(), set({ pod: { nodeSelector: { [`example.com/${place.space}`]: 'yes' } } })),
+    setUp: (place) => put(place, service(), set({ pod: { nodeSelector: { [`example.com/${place.space}`]: 'yes' } } })),
   },
   {
     cause: 'unschedulable-peers',
@@ -204,7 +201,7 @@ export const PODS: readonly Situation[] = [
   /app: web$/d
   /^ *topologyKey/d
 }`,
-    bringAbout: (place) =>
+    setUp: (place) =>
       put(
         place,
         service(),
@@ -225,7 +222,7 @@ export const PODS: readonly Situation[] = [
   {
     cause: 'unschedulable-spread',
     edit: 's/DoNotSchedule/ScheduleAnyway/; /minDomains/d',
-    bringAbout: (place) =>
+    setUp: (place) =>
       put(
         place,
         service(),
@@ -248,7 +245,7 @@ export const PODS: readonly Situation[] = [
   {
     cause: 'unschedulable-ports',
     edit: '/hostPort/d',
-    bringAbout: (place) =>
+    setUp: (place) =>
       put(
         place,
         service(),
@@ -262,7 +259,7 @@ export const PODS: readonly Situation[] = [
     cause: 'service-port',
     subject: 'svc/web',
     edit: 's/targetPort: sql/targetPort: 5432/',
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await put(place, service({ ports: [{ port: 5432, targetPort: 'sql' }] }), set());
       await ready(place, 2);
     },
@@ -271,7 +268,7 @@ export const PODS: readonly Situation[] = [
     cause: 'service-without-pods',
     subject: 'svc/web',
     edit: 's/app: wbe/app: web/',
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await put(place, service({ selector: { app: 'wbe' } }), set());
       await ready(place, 2);
     },
@@ -289,13 +286,13 @@ export const BUDGETS: readonly Situation[] = [
   {
     cause: 'budget-empty',
     subject: 'pdb/web',
-    looks: true,
-    bringAbout: (place) => put(place, budget('web', { maxUnavailable: 1 })),
+    readOnly: true,
+    setUp: (place) => put(place, budget('web', { maxUnavailable: 1 })),
   },
   {
     cause: 'budget-zero',
     subject: 'pdb/web',
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place);
       await put(place, budget('web', { minAvailable: 2 }));
     },
@@ -304,7 +301,7 @@ export const BUDGETS: readonly Situation[] = [
     cause: 'budget-overlap',
     subject: 'pdb/web',
     words: { NAME: 'other' },
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place);
       await put(place, budget('web', { maxUnavailable: 1 }), budget('other', { maxUnavailable: 1 }));
     },
@@ -327,7 +324,7 @@ const volume = (name: string, spec: object): object => ({
     ...spec,
   },
 });
-const byHand = ({ cluster, space }: Place): Promise<unknown> =>
+const staticClass = ({ cluster, space }: Place): Promise<unknown> =>
   cluster.apply({
     apiVersion: 'storage.k8s.io/v1',
     kind: 'StorageClass',
@@ -337,7 +334,7 @@ const byHand = ({ cluster, space }: Place): Promise<unknown> =>
 const volumeName = async ({ cluster, space }: Place, claim: string): Promise<string> =>
   (await cluster.client.get({ ...resources.PERSISTENT_VOLUME_CLAIMS, namespace: space }, claim)).spec.volumeName;
 
-/** Volumes as they were, by namespace. */
+/** The deleted volumes, by namespace. */
 const lost = new Map<string, string>();
 
 export const CLAIMS: readonly Situation[] = [
@@ -347,15 +344,15 @@ export const CLAIMS: readonly Situation[] = [
       'storage-class.yaml': ({ space }) => classOf(space, LOCAL),
       'set.yaml': JSON.stringify(set({ claims: true })),
     },
-    bringAbout: (place) => put(place, service(), set({ claims: { storageClassName: place.space } })),
+    setUp: (place) => put(place, service(), set({ claims: { storageClassName: place.space } })),
   },
   {
     cause: 'claim-no-volume',
     files: {
       'volume.yaml': ({ space }) => JSON.stringify(volume(`${space}-new`, { storageClassName: space })),
     },
-    bringAbout: async (place) => {
-      await byHand(place);
+    setUp: async (place) => {
+      await staticClass(place);
       const { cluster, space } = place;
       const claimRef = { namespace: space, name: 'earlier', uid: 'gone' };
       await cluster.apply(volume(`${space}-old`, { storageClassName: space, claimRef }));
@@ -366,40 +363,40 @@ export const CLAIMS: readonly Situation[] = [
   {
     cause: 'claim-named-volume',
     files: { 'volume.yaml': ({ space }) => JSON.stringify(volume(`${space}-own`, { storageClassName: space })) },
-    bringAbout: async (place) => {
-      await byHand(place);
+    setUp: async (place) => {
+      await staticClass(place);
       const claims = { storageClassName: place.space, volumeName: `${place.space}-own` };
       await put(place, service(), set({ replicas: 1, claims }));
     },
   },
   {
     cause: 'claim-terminating',
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place, { claims: true });
       await remove(place, resources.PERSISTENT_VOLUME_CLAIMS, 'data-web-1');
       await later(place);
     },
     subject: 'pvc/data-web-1',
-    beside: {
-      'save the volume first': (place) => remove(place, resources.PODS, 'web-1'),
+    manualSteps: {
+      Retain: (place) => remove(place, resources.PODS, 'web-1'),
     },
   },
   {
     cause: 'recreated-claim',
     when: 'whose volume was retained',
-    bringAbout: replaced,
+    setUp: replaced,
   },
   {
     cause: 'claim-recreated',
     subject: 'pvc/data-web-1',
-    bringAbout: replaced,
+    setUp: replaced,
   },
   {
     cause: 'claim-no-class',
     subject: 'pvc/own',
-    when: 'it asks for none',
+    when: 'with an empty storageClassName',
     gone: true,
-    bringAbout: (place) =>
+    setUp: (place) =>
       put(place, {
         apiVersion: 'v1',
         kind: 'PersistentVolumeClaim',
@@ -410,7 +407,7 @@ export const CLAIMS: readonly Situation[] = [
   {
     cause: 'claim-lost',
     files: { 'volume.yaml': ({ space }) => lost.get(space)! },
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place, { claims: true });
       const name = await volumeName(place, 'data-web-1');
       const { client } = place.cluster;
@@ -424,7 +421,7 @@ export const CLAIMS: readonly Situation[] = [
   },
 ];
 
-/** A member whose claim was deleted and made anew, and whose volume is kept. */
+/** A member whose claim was deleted and recreated, and whose volume is retained. */
 async function replaced(place: Place): Promise<void> {
   await up(place, { claims: true });
   const name = await volumeName(place, 'data-web-1');

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { SETS } from './sets.ts';
 import { hasKubectl, Stage } from './take.ts';
+import { WORKLOADS } from './workloads.ts';
 
 let stage: Stage;
 beforeAll(async () => {
@@ -8,10 +9,12 @@ beforeAll(async () => {
 });
 afterAll(() => stage?.down());
 
-const titled = SETS.map((situation) => [[situation.cause, situation.when ?? ''].join(' ').trim(), situation] as const);
-describe.skipIf(!hasKubectl)(`every way out of a set leads out${hasKubectl ? '' : ' (kubectl is missing)'}`, () => {
+const titled = [...SETS, ...WORKLOADS].map(
+  (situation) => [[situation.cause, situation.when ?? ''].join(' ').trim(), situation] as const,
+);
+describe.skipIf(!hasKubectl)(`every fix for a workload works${hasKubectl ? '' : ' (kubectl is missing)'}`, () => {
   it.each(titled)('%s', async (_, situation) => {
-    const ways = await stage.takeAll(situation);
-    expect(ways > 0).toBe(situation.looks !== true);
+    const ways = await stage.applyAll(situation);
+    expect(ways > 0).toBe(situation.readOnly !== true);
   });
 });

@@ -14,31 +14,31 @@ const ADD_PROBE = 's/^( *)- (image: .*)$/\\1- \\2\\n\\1  readinessProbe: {tcpSoc
 export const SETS: readonly Situation[] = [
   {
     cause: 'stuck-rollout',
-    bringAbout: broken,
+    setUp: broken,
     edit: '/never-ready/d',
-    beside: { 'from now on': undo },
+    manualSteps: { 'replace-never-ready': undo },
   },
   {
     cause: 'stuck-rollout-trap',
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await broken(place);
       await undo(place);
     },
   },
   {
     cause: 'rollout-waits',
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place, { spec: { podManagementPolicy: 'Parallel' } });
       await patchSet(place, { template: template({ annotations: NEVER_READY }) });
     },
   },
   {
     cause: 'condemned-wait',
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place, { replicas: 3 });
       await place.cluster.pod('web-1', place.space).notReady();
       await place.cluster.pod('web-2', place.space).notReady();
-      // A scale-down that sees one of them Ready still does not stop.
+      // A scale-down that still sees one of them as Ready would not get stuck.
       const sets = { ...resources.STATEFUL_SETS, namespace: place.space };
       await place.cluster.waitFor(sets, 'web', ({ status }) => status.readyReplicas === 1);
       await patchSet(place, { replicas: 1 });
@@ -46,7 +46,7 @@ export const SETS: readonly Situation[] = [
   },
   {
     cause: 'squatted-name',
-    bringAbout: (place) =>
+    setUp: (place) =>
       put(
         place,
         {
@@ -61,7 +61,7 @@ export const SETS: readonly Situation[] = [
   },
   {
     cause: 'quota-exceeded',
-    bringAbout: (place) =>
+    setUp: (place) =>
       put(
         place,
         { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'small' }, spec: { hard: { pods: '1' } } },
@@ -72,18 +72,18 @@ export const SETS: readonly Situation[] = [
   },
   {
     cause: 'service-account-missing',
-    bringAbout: (place) => put(place, service(), set({ pod: { serviceAccountName: 'dba' } })),
+    setUp: (place) => put(place, service(), set({ pod: { serviceAccountName: 'dba' } })),
     edit: 's/: dba$/: default/',
   },
   {
     cause: 'priority-class-missing',
-    bringAbout: (place) => put(place, service(), set({ pod: { priorityClassName: place.space } })),
+    setUp: (place) => put(place, service(), set({ pod: { priorityClassName: place.space } })),
     edit: '/priorityClassName/d',
   },
   {
     cause: 'recreated-claim',
-    looks: true,
-    bringAbout: async (place) => {
+    readOnly: true,
+    setUp: async (place) => {
       await up(place, { claims: true });
       await later(place);
       await remove(place, resources.PERSISTENT_VOLUME_CLAIMS, 'data-web-1');
@@ -94,17 +94,17 @@ export const SETS: readonly Situation[] = [
   {
     cause: 'governing-service',
     when: 'it does not exist',
-    bringAbout: (place) => put(place, set()),
+    setUp: (place) => put(place, set()),
   },
   {
     cause: 'governing-service',
     when: 'it is not headless',
-    bringAbout: (place) => put(place, service({ clusterIP: undefined }), set()),
+    setUp: (place) => put(place, service({ clusterIP: undefined }), set()),
     files: { 'service.yaml': JSON.stringify(service()) },
   },
   {
     cause: 'partition-holds',
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place);
       await patchSet(place, {
         updateStrategy: { rollingUpdate: { partition: 1 } },
@@ -115,7 +115,7 @@ export const SETS: readonly Situation[] = [
   },
   {
     cause: 'partition-ahead',
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place);
       await patchSet(place, {
         updateStrategy: { rollingUpdate: { partition: 1 } },
@@ -127,7 +127,7 @@ export const SETS: readonly Situation[] = [
   },
   {
     cause: 'partition-void',
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place);
       await patchSet(place, { replicas: 0 });
       await later(place);
@@ -143,14 +143,14 @@ export const SETS: readonly Situation[] = [
   {
     cause: 'on-delete-outdated',
     again: true,
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place, { spec: { updateStrategy: { type: 'OnDelete' } } });
       await patchSet(place, { template: template({ container: { image: 'example/db:2' } }) });
     },
   },
   {
     cause: 'reused-claim',
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place, { claims: true });
       await later(place);
       await patchSet(place, { replicas: 1 });
@@ -161,7 +161,7 @@ export const SETS: readonly Situation[] = [
   },
   {
     cause: 'orphaned-claims',
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place, { claims: true });
       await patchSet(place, { replicas: 1 });
       await later(place);
@@ -171,7 +171,7 @@ export const SETS: readonly Situation[] = [
     cause: 'claim-orphaned',
     subject: 'pvc/data-web-1',
     gone: true,
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place, { claims: true });
       await patchSet(place, { replicas: 1 });
       await later(place);
@@ -180,14 +180,14 @@ export const SETS: readonly Situation[] = [
   {
     cause: 'floating-image',
     words: { VERSION: '17' },
-    bringAbout: (place) => up(place, { container: { image: 'example/db' } }),
+    setUp: (place) => up(place, { container: { image: 'example/db' } }),
   },
-  { cause: 'no-readiness', edit: ADD_PROBE, bringAbout: (place) => up(place) },
-  { cause: 'no-budget', bringAbout: (place) => up(place) },
+  { cause: 'no-readiness', edit: ADD_PROBE, setUp: (place) => up(place) },
+  { cause: 'no-budget', setUp: (place) => up(place) },
   {
     cause: 'set-terminating',
     gone: true,
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await up(place);
       await patch(place, resources.STATEFUL_SETS, 'web', { metadata: { finalizers: ['example.com/backup'] } });
       await remove(place, resources.STATEFUL_SETS, 'web');
@@ -196,8 +196,8 @@ export const SETS: readonly Situation[] = [
   },
   {
     cause: 'creation-refused',
-    when: 'of Pod Security',
-    bringAbout: async (place) => {
+    when: 'by Pod Security',
+    setUp: async (place) => {
       await place.cluster.client.patch(resources.NAMESPACES, place.space, 'merge', {
         metadata: { labels: { 'pod-security.kubernetes.io/enforce': 'baseline' } },
       });
@@ -207,8 +207,8 @@ export const SETS: readonly Situation[] = [
   },
   {
     cause: 'creation-refused',
-    when: 'of a webhook whose program is gone',
-    bringAbout: async (place) => {
+    when: 'by a webhook whose server is gone',
+    setUp: async (place) => {
       await place.cluster.apply({
         apiVersion: 'admissionregistration.k8s.io/v1',
         kind: 'ValidatingWebhookConfiguration',
@@ -229,9 +229,9 @@ export const SETS: readonly Situation[] = [
   },
   {
     cause: 'creation-refused',
-    when: 'of a limit',
+    when: 'by a LimitRange',
     edit: 's/cpu: "4"/cpu: "1"/',
-    bringAbout: (place) =>
+    setUp: (place) =>
       put(
         place,
         {
@@ -246,15 +246,15 @@ export const SETS: readonly Situation[] = [
   },
   {
     cause: 'creation-refused',
-    when: 'of its long name',
+    when: 'because of its long name',
     subject: `sts/${'a'.repeat(60)}`,
     gone: true,
-    bringAbout: (place) => put(place, { ...set(), metadata: { name: 'a'.repeat(60) } }),
+    setUp: (place) => put(place, { ...set(), metadata: { name: 'a'.repeat(60) } }),
   },
   {
     cause: 'governing-service',
     when: 'it selects others',
-    bringAbout: (place) => put(place, service({ selector: { app: 'wbe' } }), set()),
+    setUp: (place) => put(place, service({ selector: { app: 'wbe' } }), set()),
   },
   {
     cause: 'overlapping-selectors',
@@ -268,14 +268,14 @@ export const SETS: readonly Situation[] = [
         },
       }),
     },
-    bringAbout: async (place) => {
+    setUp: async (place) => {
       await put(place, service(), { ...set(), metadata: { name: 'other' } });
       await up(place);
     },
   },
   {
     cause: 'parallel-crash-loop',
-    bringAbout: (place) =>
+    setUp: (place) =>
       put(
         place,
         service(),

@@ -11,35 +11,35 @@ import {
   type TestCluster,
 } from '../../src/testing/index.ts';
 
-/** Where one situation is brought about: a namespace of its own, perhaps a cluster of its own. */
+/** Where a situation is set up: a dedicated namespace, possibly in a dedicated cluster. */
 export interface Place {
   readonly cluster: TestCluster;
   readonly space: string;
 }
 
 export interface Situation {
-  /** The cause whose ways out are taken. */
+  /** The cause whose fixes are applied. */
   readonly cause: string;
-  /** Tells several situations of a cause apart. */
+  /** Distinguishes several situations for one cause. */
   readonly when?: string;
   /** What `why` is asked about; default sts/web. */
   readonly subject?: string | ((place: Place) => Promise<string>);
-  bringAbout(place: Place): Promise<unknown>;
-  /** What a user puts in for words in capitals. */
+  setUp(place: Place): Promise<unknown>;
+  /** Values for the placeholders in the commands. */
   readonly words?: Readonly<Record<string, string>>;
-  /** What he does in the editor: a script for sed -E. */
+  /** What the user does in the editor, as a script for sed -E. */
   readonly edit?: string;
-  /** Files he writes because a command names them. */
+  /** Files that the commands name. */
   readonly files?: Readonly<Record<string, string | ((place: Place) => string)>>;
-  /** What a way asks for beside its commands, by a piece of its text. */
-  readonly beside?: Readonly<Record<string, (place: Place) => Promise<unknown>>>;
-  /** The way says itself that it has to be taken once for each member. */
+  /** What the user does in addition to a fix's commands, keyed by part of a command. */
+  readonly manualSteps?: Readonly<Record<string, (place: Place) => Promise<unknown>>>;
+  /** The fix must be applied once for each member. */
   readonly again?: boolean;
-  /** Nodes, for what concerns all of a cluster. */
+  /** The nodes of a dedicated cluster. */
   readonly own?: { readonly nodes: number; readonly zones?: readonly string[] };
-  /** Nothing that stands in the cluster leads out: the ways only look. */
-  readonly looks?: boolean;
-  /** There may be nothing left to be Ready. */
+  /** All of its fixes are read-only. */
+  readonly readOnly?: boolean;
+  /** The fix may delete the subject. */
   readonly gone?: boolean;
 }
 
@@ -47,18 +47,29 @@ export const hasKubectl = (process.env.PATH ?? '')
   .split(delimiter)
   .some((folder) => existsSync(join(folder, 'kubectl')));
 
-const LOOKS = /^kubectl (-n \S+ )?(get|describe|logs|api-resources|rollout history) /;
-/** Ends only when the user ends it. */
+const READ_ONLY = /^kubectl (-n \S+ )?(get|describe|logs|api-resources|rollout history) /;
+/** Runs until the user interrupts it. */
 const ENDLESS = / -w$| exec -it /;
 const LONGEST_MS = 30 * 60_000;
 const STEP_MS = 10_000;
-/** What is well now and then is not well. */
+/** The subject must stay healthy for this long. */
 const STEADY_MS = 60_000;
 
-/** Some commands only look; of those a way out may consist whose other half is no command. */
-const leadsOut = ({ does, commands }: Fix, { beside = {} }: Situation): boolean =>
-  !commands.every((command) => LOOKS.test(command) || ENDLESS.test(command)) ||
-  Object.keys(beside).some((piece) => does.includes(piece));
+const manualStepsOf = ({ commands }: Fix, { manualSteps = {} }: Situation) =>
+  Object.entries(manualSteps).filter(([part]) => commands.some((command) => command.includes(part)));
+
+/** Whether applying the fix changes anything, through its commands or through a manual step. */
+const changesSomething = (fix: Fix, situation: Situation): boolean =>
+  !fix.commands.every((command) => READ_ONLY.test(command) || ENDLESS.test(command)) ||
+  manualStepsOf(fix, situation).length > 0;
+
+/** The test cluster runs in this process, so `perdure down` would reach some other cluster. */
+const restartsPerdure = ({ commands }: Fix): boolean => commands.some((command) => command.startsWith('perdure '));
+
+const sameCommands = (a: Fix, b: Fix): boolean =>
+  a.commands.length === b.commands.length &&
+  a.commands.every((command, index) => withoutOrdinals(command) === withoutOrdinals(b.commands[index]!));
+const withoutOrdinals = (command: string): string => command.replace(/-\d+\b/g, '');
 
 function findingOf(findings: readonly Finding[], cause: string): Finding | undefined {
   for (const finding of findings) {
@@ -69,16 +80,16 @@ function findingOf(findings: readonly Finding[], cause: string): Finding | undef
   return undefined;
 }
 
-/** A cluster in virtual time with a kubectl that speaks to it. */
+/** A cluster in virtual time with a kubectl that points at it. */
 export class Stage {
   readonly cluster: TestCluster;
-  readonly #folder = mkdtempSync(join(tmpdir(), 'perdure-ways-out-'));
+  readonly #folder = mkdtempSync(join(tmpdir(), 'perdure-fixes-'));
   #spaces = 0;
 
   private constructor(cluster: TestCluster) {
     this.cluster = cluster;
     writeFileSync(join(this.#folder, 'kubeconfig'), cluster.kubeconfig!);
-    // What is refused comes back to the editor: the second time it is left as it is, which ends the command.
+    // kubectl reopens the editor after a rejected edit. Leaving the file unchanged the second time ends the command.
     const editor = '#!/bin/sh\n[ -e edited ] || sed -i -E -f edit.sed "$1"\ntouch edited\n';
     writeFileSync(join(this.#folder, 'editor'), editor, { mode: 0o755 });
   }
@@ -92,24 +103,24 @@ export class Stage {
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
-  /** Takes every way out, each in a namespace of its own. Gives their number; throws what is wrong with the advice. */
-  async takeAll(situation: Situation): Promise<number> {
+  /** Applies each fix in a separate namespace. Returns their number, and throws if one does not work. */
+  async applyAll(situation: Situation): Promise<number> {
     let ways = 1;
     for (let index = 0; index < ways; index++) ways = await this.take(situation, index);
     return ways;
   }
 
-  /** Brings the situation about and takes one way out of it, and once all that only look. Gives the number of ways out. */
+  /** Sets up the situation and applies one fix; with index 0, also runs the read-only ones. Returns the number of fixes. */
   async take(situation: Situation, index: number): Promise<number> {
     const place = await this.#place(situation.cause);
-    await situation.bringAbout(place);
+    await situation.setUp(place);
     const { subject = 'sts/web' } = situation;
     const asked = typeof subject === 'string' ? subject : await subject(place);
-    const { ways } = await this.#found(place, asked, situation.cause);
-    const leading = ways.filter((way) => leadsOut(way, situation));
-    if (index === 0) for (const way of ways) if (!leading.includes(way)) await this.#run(place, situation, way);
-    if (leading[index] !== undefined) await this.#take(place, situation, asked, leading[index]);
-    return leading.length;
+    const ways = (await this.#found(place, asked, situation.cause)).ways.filter((fix) => !restartsPerdure(fix));
+    const effective = ways.filter((fix) => changesSomething(fix, situation));
+    if (index === 0) for (const fix of ways) if (!effective.includes(fix)) await this.#run(place, situation, fix);
+    if (effective[index] !== undefined) await this.#take(place, situation, asked, effective[index]);
+    return effective.length;
   }
 
   async #place(cause: string): Promise<Place> {
@@ -126,50 +137,50 @@ export class Stage {
       const finding = findingOf(chain.findings, cause);
       if (finding !== undefined && finding.severity !== 'waits') return finding;
     }
-    throw new Error(`${cause} is not found: ${JSON.stringify(chain, null, 1)}`);
+    throw new Error(`${cause} was not reported: ${JSON.stringify(chain, null, 1)}`);
   }
 
-  async #take(place: Place, situation: Situation, subject: string, way: Fix): Promise<void> {
+  async #take(place: Place, situation: Situation, subject: string, fix: Fix): Promise<void> {
     const { cluster, space } = place;
     const { cause } = situation;
-    const said = await this.#run(place, situation, way);
+    const output = await this.#run(place, situation, fix);
     const end = cluster.now() + LONGEST_MS;
     let chain: Chain | undefined;
-    let well = false;
+    let healthy = false;
     while (cluster.now() < end) {
       chain = await cluster.explain(subject, space).catch((error: Error) => {
         if (/^there is no/.test(error.message)) return undefined;
         throw error;
       });
       if (chain === undefined && situation.gone === true) return;
-      const open = findingOf(chain?.findings ?? [], cause)?.ways.find(({ does }) => does === way.does);
-      // Without a chain it may be about to be made anew.
-      const rests = chain !== undefined && chain.state !== 'blocked' && chain.state !== 'waiting';
-      if (rests && open === undefined && well) return;
-      well = rests && open === undefined;
-      if (situation.again === true && open !== undefined && rests) await this.#run(place, situation, open);
-      await cluster.advance(well ? STEADY_MS : STEP_MS);
+      const open = findingOf(chain?.findings ?? [], cause)?.ways.find((other) => sameCommands(other, fix));
+      // Without a chain, the subject may be about to be recreated.
+      const settled = chain !== undefined && chain.state !== 'blocked' && chain.state !== 'waiting';
+      if (settled && open === undefined && healthy) return;
+      healthy = settled && open === undefined;
+      if (situation.again === true && open !== undefined && settled) await this.#run(place, situation, open);
+      await cluster.advance(healthy ? STEADY_MS : STEP_MS);
     }
-    throw new Error(`"${way.does}" does not lead out of ${cause}:\n${said}\n${JSON.stringify(chain, null, 1)}`);
+    throw new Error(`"${fix.does}" does not fix ${cause}:\n${output}\n${JSON.stringify(chain, null, 1)}`);
   }
 
-  /** Runs the commands word for word, as a user does in his shell. */
-  async #run(place: Place, situation: Situation, way: Fix): Promise<string> {
+  /** Runs the commands verbatim in a shell. */
+  async #run(place: Place, situation: Situation, fix: Fix): Promise<string> {
     const folder = join(this.#folder, place.space);
     mkdirSync(folder, { recursive: true });
-    const { edit = '', files = {}, words = {}, beside = {} } = situation;
+    const { edit = '', files = {}, words = {} } = situation;
     for (const [name, text] of Object.entries(files))
       writeFileSync(join(folder, name), typeof text === 'string' ? text : text(place));
     writeFileSync(join(folder, 'edit.sed'), edit);
     rmSync(join(folder, 'edited'), { force: true });
-    let said = '';
-    for (const command of way.commands) {
+    let output = '';
+    for (const command of fix.commands) {
       if (ENDLESS.test(command)) continue;
       const filled = command.replace(/(?<![\w-])[A-Z]{4,}(?![\w-])/g, (word) => words[word] ?? word);
-      said += `$ ${filled}\n${await this.#shell(filled, folder)}`;
+      output += `$ ${filled}\n${await this.#shell(filled, folder)}`;
     }
-    for (const [piece, act] of Object.entries(beside)) if (way.does.includes(piece)) await act(place);
-    return said;
+    for (const [, act] of manualStepsOf(fix, situation)) await act(place);
+    return output;
   }
 
   #shell(command: string, folder: string): Promise<string> {
@@ -182,7 +193,7 @@ export class Stage {
     return new Promise((resolve, reject) => {
       execFile('sh', ['-c', command], { cwd: folder, env, timeout: 30_000 }, (error, stdout, stderr) => {
         if (error === null) resolve(stdout + stderr);
-        else reject(new Error(`$ ${command}\n${stdout}${stderr}${error.killed === true ? 'it does not end' : ''}`));
+        else reject(new Error(`$ ${command}\n${stdout}${stderr}${error.killed === true ? 'timed out' : ''}`));
       });
     });
   }

@@ -1,4 +1,4 @@
-// Three members on three nodes, of which one may be missing. Upstream: a drain waits while another member is not ready.
+// Three members on three nodes, of which one may be unavailable. Upstream: a drain waits while another member is not ready.
 import { afterEach, expect, it } from 'vitest';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { BUDGETS, causes, finding, MINUTE, nodeOf, ready, statefulSet, uidOf } from './support.ts';
@@ -27,7 +27,7 @@ const start = async (): Promise<void> => {
   await cluster.waitFor(BUDGETS, 'db', ({ status }) => status?.disruptionsAllowed === 1);
 };
 
-it('blocks a drain while another member is not ready, and then lets it go on', async () => {
+it('blocks a drain while another member is not ready, and then lets it continue', async () => {
   await start();
   const node = await nodeOf(cluster, 'db-0');
   const before = await uidOf(cluster, 'db-0');
@@ -44,7 +44,11 @@ it('blocks a drain while another member is not ready, and then lets it go on', a
     [`kubectl -n default patch pdb db --type=merge -p '{"spec":{"unhealthyPodEvictionPolicy":"AlwaysAllow"}}'`],
     'risk',
   ]);
-  expect(finding(await cluster.explain('pdb/db'), 'budget-exhausted').says).toContain('2 of 3 pods are healthy');
+  expect(finding(await cluster.explain('pdb/db'), 'budget-exhausted').params).toMatchObject({
+    currentHealthy: 2,
+    expectedPods: 3,
+    unready: ['db-1'],
+  });
 
   await cluster.pod('db-1').ready();
   await drained;
@@ -69,7 +73,7 @@ it('lets each node be drained in turn, one member missing at a time', async () =
   expect(fewest.ready).toBeGreaterThanOrEqual(2);
 });
 
-it('gives a drain up after its time with what the server said', async () => {
+it('a drain times out with the server’s message', async () => {
   await start();
   const node = await nodeOf(cluster, 'db-0');
   await cluster.pod('db-1').notReady();

@@ -1,4 +1,4 @@
-// A liveness probe that knows nothing of recovery kills the process in the middle of it, again and again; a startupProbe cures it.
+// A liveness probe repeatedly kills the process during crash recovery. A startupProbe fixes it.
 import { afterEach, expect, it } from 'vitest';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { causes, commands, MINUTE, PODS, ready, run, statefulSet } from './support.ts';
@@ -15,7 +15,7 @@ it('is a crash loop that a startupProbe ends', async () => {
   await cluster.apply(
     statefulSet({
       replicas: 1,
-      // Replaying the log takes 90 s; the probe is patient for 20.
+      // Replaying the log takes 90 s; the probe allows 20 s.
       annotations: { 'simulate.perdure.dev/recovery': '90s' },
       container: { livenessProbe: probe, readinessProbe: probe },
     }),

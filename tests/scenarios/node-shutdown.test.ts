@@ -1,4 +1,4 @@
-// A machine that is shut down in order: its members close their files, are Failed, and run elsewhere at once.
+// Graceful node shutdown: the members shut down cleanly, become Failed, and are rescheduled at once.
 import { afterEach, expect, it } from 'vitest';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { condition, MINUTE, NODES, nodeOf, PODS, ready, statefulSet, uidOf } from './support.ts';
@@ -13,7 +13,7 @@ const start = async (stopDelay: string): Promise<{ readonly node: string; readon
   return { node: await nodeOf(cluster, 'db-1'), uid: await uidOf(cluster, 'db-1') };
 };
 
-it('ends its members within their grace and lets them run elsewhere without a wait', async () => {
+it('stops its members within their grace period, and they are rescheduled at once', async () => {
   const { node, uid } = await start('8s');
   const began = cluster.now();
   const failed = cluster.waitFor(PODS, 'db-1', ({ status }) => status?.phase === 'Failed');
@@ -37,7 +37,7 @@ it('ends its members within their grace and lets them run elsewhere without a wa
   expect(cluster.doubles).toEqual([]);
 });
 
-it('kills what does not end in time', async () => {
+it('kills a container that does not stop in time', async () => {
   const { node } = await start('5m');
   await cluster.node(node).shutDown(6_000);
   expect(cluster.pod('db-1').lastExit()?.code).toBe(137);

@@ -8,7 +8,7 @@ afterEach(() => cluster.stop());
 
 const claimNames = async () => (await cluster.client.list(CLAIMS)).items.map(({ metadata }) => metadata.name);
 
-it('are listed with age and size, and go with one command', async () => {
+it('are listed with age and size, and can be deleted with one command', async () => {
   cluster = await startCluster();
   await cluster.apply(statefulSet({ storage: null }));
   await ready(cluster, 3);
@@ -19,7 +19,9 @@ it('are listed with age and size, and go with one command', async () => {
 
   const why = await cluster.explain('sts/db');
   expect([why.state, finding(why, 'orphaned-claims').severity]).toEqual(['fine', 'note']);
-  expect(finding(why, 'orphaned-claims').says).toMatch(/data-db-1 \(1Gi, 90m.* old\) and data-db-2 \(1Gi, 90m.* old\)/);
+  expect(finding(why, 'orphaned-claims').params.claims).toEqual(
+    ['data-db-1', 'data-db-2'].map((claim) => ({ claim, size: '1Gi', ageMs: expect.closeTo(90.5 * MINUTE, -5) })),
+  );
   expect(finding(await cluster.explain('pvc/data-db-2'), 'claim-orphaned')).toBeDefined();
   const [look, remove] = commands(why, 'orphaned-claims');
   expect([look, remove]).toEqual([
@@ -41,5 +43,8 @@ it('stay when the set is deleted', async () => {
   await cluster.client.delete(SETS, 'db', { propagationPolicy: 'Foreground' });
   await cluster.advance(MINUTE);
   expect(await claimNames()).toEqual(['data-db-0']);
-  expect(finding(await cluster.explain('pvc/data-db-0'), 'claim-orphaned').says).toContain('1Gi, 60s old');
+  expect(finding(await cluster.explain('pvc/data-db-0'), 'claim-orphaned')).toMatchObject({
+    reason: 'ClaimWithoutStatefulSet',
+    params: { size: '1Gi', ageMs: expect.closeTo(MINUTE, -4) },
+  });
 });

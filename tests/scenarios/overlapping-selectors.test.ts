@@ -1,4 +1,4 @@
-// Two sets whose selectors match each other's pods. Upstream: each keeps to the pods it owns; services and budgets do not.
+// Two sets whose selectors match each other's pods. Upstream: each manages only its own pods, but Services and budgets select both.
 import { afterEach, expect, it } from 'vitest';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { BUDGETS, causes, commands, finding, MINUTE, PODS, ready, statefulSet, uidOf } from './support.ts';
@@ -8,7 +8,7 @@ afterEach(() => cluster.stop());
 
 const NAMES = ['db-0', 'db-1', 'db-2', 'shard-0', 'shard-1'];
 
-it('leaves the pods alone, and is warned of from both sides', async () => {
+it('leaves the pods alone, and warns about both StatefulSets', async () => {
   cluster = await startCluster();
   const labels = { app: 'store' };
   await cluster.apply(statefulSet({ labels }));
@@ -25,7 +25,7 @@ it('leaves the pods alone, and is warned of from both sides', async () => {
   await cluster.advance(10 * MINUTE);
   expect((await cluster.client.list(PODS)).items.map(({ metadata }) => metadata.name)).toEqual(NAMES);
   expect(await Promise.all(NAMES.map((name) => uidOf(cluster, name)))).toEqual(uids);
-  // The budget means one set and counts both.
+  // The budget is meant for one StatefulSet but counts both.
   await cluster.waitFor(BUDGETS, 'db', ({ status }) => status?.expectedPods === 5 && status.currentHealthy === 5);
 
   for (const name of ['db', 'shard']) {

@@ -1,4 +1,4 @@
-// Followers that need a leader, started all at once: Parallel waits for nobody.
+// With Parallel, followers that need a leader start before it is up.
 import { afterEach, expect, it } from 'vitest';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { causes, commands, MINUTE, PODS, rolledOut, run, statefulSet } from './support.ts';
@@ -9,9 +9,9 @@ afterEach(() => cluster.stop());
 const restarts = async (): Promise<number[]> =>
   (await cluster.client.list(PODS)).items.map(({ status }) => status.containerStatuses[0].restartCount);
 
-it('is a crash loop of the followers, led out of by an init container that waits', async () => {
+it('is a crash loop of the followers, fixed by an init container that waits', async () => {
   cluster = await startCluster({ nodes: 3 });
-  // Followers end when they find no leader; the leader takes its time.
+  // Followers exit when they find no leader, and the leader starts slowly.
   await cluster.apply(
     statefulSet({
       spec: { podManagementPolicy: 'Parallel' },

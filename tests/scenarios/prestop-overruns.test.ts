@@ -1,4 +1,4 @@
-// A preStop hook longer than the grace: the process gets 2 s to close its files, whatever it needs, and is killed.
+// When a preStop hook outlasts the grace period, the process gets only 2 s to shut down before it is killed.
 import { afterEach, expect, it } from 'vitest';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { commands, finding, PODS, ready, rolledOut, run, statefulSet, uidOf } from './support.ts';
@@ -6,7 +6,7 @@ import { commands, finding, PODS, ready, rolledOut, run, statefulSet, uidOf } fr
 let cluster: TestCluster;
 afterEach(() => cluster.stop());
 
-it('costs the clean shutdown; a longer grace gives it back', async () => {
+it('prevents a clean shutdown, until the grace period is extended', async () => {
   cluster = await startCluster();
   await cluster.apply(
     statefulSet({
@@ -17,7 +17,7 @@ it('costs the clean shutdown; a longer grace gives it back', async () => {
     }),
   );
   await ready(cluster, 1);
-  // Told before anything has happened.
+  // Reported before the first deletion.
   expect(finding(await cluster.explain('pod/db-0'), 'prestop-overruns').severity).toBe('warning');
 
   const before = await uidOf(cluster, 'db-0');

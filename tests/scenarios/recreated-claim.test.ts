@@ -1,4 +1,4 @@
-// A claim deleted by hand comes back empty. Upstream says nothing about it.
+// A deleted claim is recreated empty. Upstream does not report it.
 import { afterEach, expect, it } from 'vitest';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { CLAIMS, commands, finding, PERSISTENT_VOLUMES, PODS, ready, run, statefulSet } from './support.ts';
@@ -12,7 +12,7 @@ const replaced = async (storage: string | null): Promise<string> => {
   await ready(cluster, 3);
   const before = await cluster.client.get(CLAIMS, 'data-db-1');
   await cluster.client.delete(CLAIMS, 'data-db-1');
-  // A pod uses it: it stays until that is gone.
+  // The claim stays until the pod that uses it is gone.
   await cluster.advance(60_000);
   expect((await cluster.client.get(CLAIMS, 'data-db-1')).metadata.uid).toBe(before.metadata.uid);
   expect(finding(await cluster.explain('pvc/data-db-1'), 'claim-terminating')).toBeDefined();
@@ -36,7 +36,7 @@ it('warns that the member runs on an empty volume', async () => {
   expect(finding(await cluster.explain('pvc/data-db-1'), 'claim-recreated').severity).toBe('warning');
 });
 
-it('leads back to the earlier volume where that was retained', async () => {
+it('restores the old volume if it was retained', async () => {
   const volume = await replaced('standard-retain');
   expect((await cluster.client.get(PERSISTENT_VOLUMES, volume)).status.phase).toBe('Released');
   const [back] = commands(await cluster.explain('sts/db'), 'recreated-claim');

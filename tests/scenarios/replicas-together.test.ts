@@ -1,4 +1,4 @@
-// Nothing asks for a spread: all members may end up on one machine, and its loss is the loss of all.
+// Without a spread constraint, all members may end up on one node and fail with it.
 import { afterEach, expect, it } from 'vitest';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { commands, finding, MINUTE, nodeOf, ready, rolledOut, run, SETS, statefulSet } from './support.ts';
@@ -6,7 +6,7 @@ import { commands, finding, MINUTE, nodeOf, ready, rolledOut, run, SETS, statefu
 let cluster: TestCluster;
 afterEach(() => cluster.stop());
 
-it('is told as a risk before, and led out of by a spread constraint', async () => {
+it('is reported as a risk, and fixed by a spread constraint', async () => {
   cluster = await startCluster({ nodes: 3 });
   for (const node of ['node-2', 'node-3']) await cluster.drain(node);
   await cluster.apply(statefulSet());
@@ -25,7 +25,7 @@ it('is told as a risk before, and led out of by a spread constraint', async () =
   expect(left).not.toContain('replicas-together');
 });
 
-it('takes the whole set down with the machine', async () => {
+it('takes the whole set down with the node', async () => {
   cluster = await startCluster({ nodes: 2 });
   await cluster.drain('node-2');
   await cluster.apply(statefulSet());
@@ -34,5 +34,8 @@ it('takes the whole set down with the machine', async () => {
   cluster.node('node-1').crash();
   await cluster.advance(2 * MINUTE);
   expect((await cluster.client.get(SETS, 'db')).status.readyReplicas).toBeUndefined();
-  expect(finding(await cluster.explain('sts/db'), 'node-lost').says).toContain('node-1 does not answer');
+  expect(finding(await cluster.explain('sts/db'), 'node-lost').params).toMatchObject({
+    node: 'node-1',
+    state: 'unreachable',
+  });
 });

@@ -1,4 +1,4 @@
-// Scaled down and up again, members find the claims of the time before, with their data.
+// After a scale-down and a scale-up, members reuse their old claims and data.
 import { afterEach, expect, it } from 'vitest';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { CLAIMS, commands, finding, MINUTE, ready, run, SETS, statefulSet } from './support.ts';
@@ -6,7 +6,7 @@ import { CLAIMS, commands, finding, MINUTE, ready, run, SETS, statefulSet } from
 let cluster: TestCluster;
 afterEach(() => cluster.stop());
 
-it('takes the claim up as it is, says so, and starts empty only when told to', async () => {
+it('reuses the claim, reports it, and starts empty only on request', async () => {
   cluster = await startCluster();
   await cluster.apply(statefulSet({ storage: null }));
   await ready(cluster, 3);
@@ -22,7 +22,9 @@ it('takes the claim up as it is, says so, and starts empty only when told to', a
   const why = await cluster.explain('sts/db');
   expect(why.state).toBe('fine');
   expect(finding(why, 'reused-claim')).toMatchObject({ severity: 'note' });
-  expect(finding(why, 'reused-claim').says).toContain('data-db-2 (30m');
+  expect(finding(why, 'reused-claim').params.members).toContainEqual(
+    expect.objectContaining({ claim: 'data-db-2', claimAgeMs: expect.closeTo(30.5 * MINUTE, -5) }),
+  );
   expect(finding(await cluster.explain('pvc/data-db-2'), 'claim-reused').severity).toBe('note');
   const [empty] = finding(why, 'reused-claim').ways;
   expect(empty?.data).toEqual({ kind: 'loses', what: 'pvc data-db-2' });

@@ -1,4 +1,4 @@
-// Self-fencing: a node that cannot renew its lease ends its members before anybody else may start them. Judged at the machines.
+// Self-fencing: a node that cannot renew its Lease stops its members before they may start elsewhere. Verified on the nodes.
 import { afterEach, expect, it } from 'vitest';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { causes, MINUTE, NODES, nodeOf, PODS, ready, statefulSet, uidOf, zonalClass } from './support.ts';
@@ -21,7 +21,7 @@ async function start(seed = 1): Promise<string> {
     whenUnsatisfiable: 'ScheduleAnyway',
     labelSelector: { matchLabels: { app: 'db' } },
   };
-  // Slow to end: the grace of the fence is not enough for it.
+  // It stops too slowly for the fencing grace period.
   const annotations = { 'simulate.perdure.dev/stop-delay': '30s' };
   const pod = { topologySpreadConstraints: [apart], terminationGracePeriodSeconds: 120 };
   await cluster.apply([anywhere, ...statefulSet({ storage: 'anywhere', pod, annotations })]);
@@ -33,14 +33,14 @@ async function start(seed = 1): Promise<string> {
 const movedFrom = (uid: string) =>
   cluster.waitFor(PODS, 'db-1', ({ metadata, status }) => metadata.uid !== uid && status?.phase === 'Running');
 
-it('ends the members of a cut-off node, then lets them run elsewhere, and the zombie starts nothing', async () => {
+it('stops the members of a partitioned node, reschedules them, and does not restart them there', async () => {
   const node = await start();
   const before = await uidOf(cluster, 'db-1');
   const mend = cluster.node(node).partition();
   await cluster.advance(30_000);
   expect(cluster.node(node).running()).toContain('default/db-1');
   await cluster.advance(30_000);
-  // Nobody has given it up yet, and it does not run any more.
+  // It has already stopped, and has not been replaced yet.
   expect(cluster.node(node).running()).not.toContain('default/db-1');
   expect(await uidOf(cluster, 'db-1')).toBe(before);
   await movedFrom(before);
@@ -58,7 +58,7 @@ it('ends the members of a cut-off node, then lets them run elsewhere, and the zo
   expect(cluster.doubles).toEqual([]);
 });
 
-it('lets them go on where they were after a shorter silence', async () => {
+it('restarts them in place after a shorter partition', async () => {
   const node = await start();
   const before = await uidOf(cluster, 'db-1');
   const mend = cluster.node(node).partition();
@@ -71,7 +71,7 @@ it('lets them go on where they were after a shorter silence', async () => {
   expect(cluster.doubles).toEqual([]);
 });
 
-it('holds when the agent is dead and nobody is left on the machine to act', async () => {
+it('holds when the node agent is dead', async () => {
   const node = await start();
   const before = await uidOf(cluster, 'db-1');
   cluster.node(node).killAgent();
@@ -83,7 +83,7 @@ it('holds when the agent is dead and nobody is left on the machine to act', asyn
   expect(cluster.doubles).toEqual([]);
 });
 
-it('gives nobody up when it was the control plane that was away', async () => {
+it('replaces no member after an outage of the control plane', async () => {
   await start();
   const before = await Promise.all(['db-0', 'db-1', 'db-2'].map((name) => uidOf(cluster, name)));
   const mends = ['node-1', 'node-2', 'node-3'].map((name) => cluster.node(name).partition());
@@ -101,7 +101,7 @@ it('never has a second writer, whenever the network comes and goes', async () =>
     const directions = ['both', 'to-server', 'from-server'] as const;
     for (let round = 0; round < 4; round++) {
       const mend = cluster.node(node).partition(directions[(seed + round) % 3]!);
-      // Around the moment at which the node is given up: 75 s from its last sign of life.
+      // Around the moment when the members are released, 75 s after the last heartbeat.
       await cluster.advance(70_000 + ((seed * 7 + round * 3) % 16) * 1_000);
       if (round % 2 === 1) cluster.node(node).restartAgent();
       mend();

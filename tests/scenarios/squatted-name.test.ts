@@ -1,4 +1,4 @@
-// A pod of somebody else has the name of a member. Upstream: the set waits without a word.
+// An unrelated pod has the name of a member. Upstream: the StatefulSet waits without recording an event.
 import { afterEach, expect, it } from 'vitest';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { causes, commands, finding, MINUTE, PODS, ready, run, SETS, statefulSet, uidOf } from './support.ts';
@@ -22,11 +22,11 @@ it('blocks the set at that ordinal until the pod is gone', async () => {
 
   const why = await cluster.explain('sts/db');
   expect([why.state, causes(why)[0]]).toEqual(['blocked', 'squatted-name']);
-  expect(finding(why, 'squatted-name').says).toContain('blocked at ordinal 1');
+  expect(finding(why, 'squatted-name').params).toMatchObject({ pod: 'db-1' });
   const [look, remove] = commands(why, 'squatted-name');
   expect([look, remove]).toEqual([['kubectl -n default get pod db-1 -o yaml'], ['kubectl -n default delete pod db-1']]);
   await run(cluster, remove![0]!);
-  // It retries with growing pauses, and hears of the deletion at once only where it looks.
+  // The controller retries with backoff, and is not notified of the deletion of a pod it does not own.
   await cluster.waitFor(PODS, 'db-1', ({ metadata }) => metadata.uid !== foreign, 20 * MINUTE);
   await ready(cluster, 3);
   expect((await cluster.explain('sts/db')).state).toBe('fine');

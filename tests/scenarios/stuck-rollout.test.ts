@@ -9,7 +9,7 @@ afterEach(() => cluster.stop());
 const images = async () =>
   (await cluster.client.list(PODS)).items.map(({ spec }) => spec?.containers[0].image as string);
 
-it('waits for ever, after the undo too, until the member is deleted by hand', async () => {
+it('stays stuck, even after a rollback, until the member is deleted', async () => {
   cluster = await startCluster();
   const good = statefulSet();
   const bad = statefulSet({ image: 'db:2', annotations: { 'simulate.perdure.dev/never-ready': 'true' } });
@@ -36,10 +36,10 @@ it('waits for ever, after the undo too, until the member is deleted by hand', as
   expect([await uidOf(cluster, 'db-2'), await images()]).toEqual([before, ['db:1', 'db:1', 'db:2']]);
   const trapped = await cluster.explain('sts/db');
   expect(causes(trapped)[0]).toBe('stuck-rollout-trap > not-ready');
-  const [wayOut] = commands(trapped, 'stuck-rollout-trap');
-  expect(wayOut).toEqual(['kubectl -n default delete pod db-2']);
+  const [fix] = commands(trapped, 'stuck-rollout-trap');
+  expect(fix).toEqual(['kubectl -n default delete pod db-2']);
 
-  await run(cluster, wayOut![0]!);
+  await run(cluster, fix![0]!);
   await ready(cluster, 3);
   await rolledOut(cluster);
   expect(await images()).toEqual(['db:1', 'db:1', 'db:1']);

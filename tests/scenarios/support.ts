@@ -12,7 +12,7 @@ export const { NODES, PERSISTENT_VOLUMES } = resources;
 
 export const MINUTE = 60_000;
 
-/** Pieces of a set named `db`; what is left out is as small as it can be. */
+/** Parts of a StatefulSet named `db`. Omitted parts get minimal defaults. */
 export interface SetParts {
   readonly name?: string;
   readonly labels?: object;
@@ -67,7 +67,7 @@ export function statefulSet(parts: SetParts = {}): readonly object[] {
   ];
 }
 
-/** A class of ours whose volumes belong to a zone. */
+/** A StorageClass with zonal volumes. */
 export const zonalClass = (name: string, volumeBindingMode: string): object => ({
   apiVersion: 'storage.k8s.io/v1',
   kind: 'StorageClass',
@@ -92,7 +92,7 @@ export const rolledOut = (cluster: TestCluster, name = 'db') =>
     30 * MINUTE,
   );
 
-/** Ids of the causes, each with those it rests on behind it: `a > b`. */
+/** The IDs of the causes, each followed by its deeper causes: `a > b`. */
 export function causes(chain: Chain): string[] {
   const paths = ({ cause, because }: Finding): string[] =>
     because.length === 0 ? [cause] : because.flatMap((deeper) => paths(deeper).map((path) => `${cause} > ${path}`));
@@ -107,9 +107,9 @@ export function finding(chain: Chain, cause: string): Finding {
   return found;
 }
 
-/** The commands of each way out of a cause. */
+/** The commands of each fix of a cause. */
 export const commands = (chain: Chain, cause: string): (readonly string[])[] =>
-  finding(chain, cause).ways.map((way) => way.commands);
+  finding(chain, cause).ways.map((fix) => fix.commands);
 
 const TARGETS: Readonly<Record<string, typeof PODS | typeof NODES>> = {
   pod: PODS,
@@ -137,7 +137,7 @@ export async function run(cluster: TestCluster, line: string): Promise<void> {
   } else throw new Error(`cannot run: ${line}`);
 }
 
-/** What stands in the condition PodScheduled of a pod no node takes. */
+/** The PodScheduled message of an unschedulable pod. */
 export const refusal = (cluster: TestCluster, name: string): Promise<string> =>
   cluster
     .waitFor(PODS, name, ({ status }) => condition(status, 'PodScheduled')?.reason === 'Unschedulable')

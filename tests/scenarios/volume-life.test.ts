@@ -1,4 +1,4 @@
-// What becomes of volumes and claims when one of the two goes (pkg/controller/volume/persistentvolume).
+// What happens to a volume or a claim when the other is deleted (pkg/controller/volume/persistentvolume).
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { CLAIMS, PERSISTENT_VOLUMES, PODS } from './support.ts';
@@ -40,7 +40,7 @@ const volumes = async (): Promise<string[]> =>
 const terminating = async (target: typeof CLAIMS | typeof PERSISTENT_VOLUMES, name: string): Promise<boolean> =>
   (await cluster.client.get(target, name)).metadata.deletionTimestamp !== undefined;
 
-it('a released volume is nobody’s, not even a claim’s of the same name, until its claimRef is taken off', async () => {
+it('a Released volume binds to no claim, even one with the same name, until its claimRef is removed', async () => {
   await cluster.apply([volume('v'), claim('c')]);
   await claimIs('c', 'Bound');
   await cluster.client.delete(CLAIMS, 'c');
@@ -53,7 +53,7 @@ it('a released volume is nobody’s, not even a claim’s of the same name, unti
   expect((await claimIs('c', 'Bound')).spec.volumeName).toBe('v');
 });
 
-it('a volume kept for a claim stays Available for it, and is no other’s', async () => {
+it('a reserved volume stays Available and binds only to its claim', async () => {
   await cluster.apply([volume('v', { claimRef: { namespace: 'default', name: 'meant' } }), claim('other')]);
   await volumeIs('v', 'Available');
   await cluster.advance(60_000);
@@ -63,10 +63,10 @@ it('a volume kept for a claim stays Available for it, and is no other’s', asyn
   expect((await claimIs('other', 'Pending')).spec.volumeName).toBeUndefined();
 });
 
-it('a claim that loses its volume is Lost, and bound again when that comes back for it', async () => {
+it('a claim that loses its volume is Lost, and is bound again when the volume is recreated', async () => {
   await cluster.apply([volume('v'), claim('c')]);
   const { metadata } = await claimIs('c', 'Bound');
-  // Somebody takes the finalizer off: nothing else makes a bound volume go.
+  // Only removing the finalizer deletes a bound volume.
   await cluster.client.delete(PERSISTENT_VOLUMES, 'v');
   await cluster.advance(60_000);
   expect(await terminating(PERSISTENT_VOLUMES, 'v')).toBe(true);
@@ -77,7 +77,7 @@ it('a claim that loses its volume is Lost, and bound again when that comes back 
   expect((await claimIs('c', 'Bound')).status.capacity).toEqual(SIZE);
 });
 
-it('a claim stays while a pod object with a node refers to it, and for no other', async () => {
+it('only a scheduled pod keeps a deleted claim', async () => {
   const late = { schedulingGates: [{ name: 'wait' }] };
   await cluster.apply([volume('v'), claim('c'), pod('p', 'c'), pod('unplaced', 'c', late)]);
   await cluster.waitFor(PODS, 'p', ({ status }) => status?.phase === 'Running');
@@ -89,7 +89,7 @@ it('a claim stays while a pod object with a node refers to it, and for no other'
   await expect(cluster.client.get(CLAIMS, 'c')).rejects.toThrow('not found');
 });
 
-it('a volume that is deleted before its claim takes its data along only under Delete, and after the claim', async () => {
+it('a volume deleted before its claim loses its data only with reclaim policy Delete, once the claim is gone', async () => {
   const made = async (name: string, storageClassName: string): Promise<string> => {
     await cluster.apply([claim(name, { storageClassName }), pod(name, name)]);
     const { spec } = await claimIs(name, 'Bound');
@@ -106,7 +106,7 @@ it('a volume that is deleted before its claim takes its data along only under De
   expect(await volumes()).toEqual([]);
 });
 
-it('a policy that changes while the claim is there is the one that counts', async () => {
+it('the reclaim policy in effect when the claim is deleted applies', async () => {
   await cluster.apply([claim('c', { storageClassName: 'standard' }), pod('p', 'c')]);
   const { spec } = await claimIs('c', 'Bound');
   const retain = { spec: { persistentVolumeReclaimPolicy: 'Retain' } };
@@ -118,7 +118,7 @@ it('a policy that changes while the claim is there is the one that counts', asyn
   expect(await volumes()).toEqual([spec.volumeName]);
 });
 
-it('a size is taken back only as far as it has not been reached', async () => {
+it('a requested size can be reduced only down to the current capacity', async () => {
   await cluster.apply([claim('c', { storageClassName: 'standard' }), pod('p', 'c')]);
   await claimIs('c', 'Bound');
   const ask = (storage: string) =>

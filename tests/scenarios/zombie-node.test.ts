@@ -1,4 +1,4 @@
-// A node cut off for ten minutes, its processes running on all the while. Upstream: its members stay Terminating until it answers.
+// A node is partitioned for ten minutes while its containers keep running. Upstream: its members stay Terminating until it returns.
 import { afterEach, expect, it } from 'vitest';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { causes, commands, finding, MINUTE, NODES, nodeOf, PODS, ready, statefulSet, uidOf } from './support.ts';
@@ -16,10 +16,10 @@ const start = async (): Promise<{ readonly node: string; readonly uid: string; r
   return { node, uid, mend: cluster.node(node).partition() };
 };
 
-it('keeps its members, ends them when it is back, and only then lets them run elsewhere', async () => {
+it('keeps its members until it returns and stops them, and only then are they rescheduled', async () => {
   const { node, uid, mend } = await start();
   await cluster.advance(10 * MINUTE);
-  // The machine knows better than the API: it still runs.
+  // Whatever the API says, the container is still running.
   expect(cluster.node(node).running()).toContain('default/db-1');
   expect(cluster.node(node).running().length).toBeGreaterThan(0);
   const lost = await cluster.client.get(PODS, 'db-1');
@@ -46,7 +46,7 @@ it('keeps its members, ends them when it is back, and only then lets them run el
   expect(cluster.doubles).toEqual([]);
 });
 
-it('writes twice where somebody was sure that the machine was off, and was not', async () => {
+it('has two writers if a running node is wrongly declared powered off', async () => {
   const { node, mend } = await start();
   await cluster.advance(6 * MINUTE);
   await cluster.client.delete(PODS, 'db-1', { gracePeriodSeconds: 0 });
@@ -56,6 +56,6 @@ it('writes twice where somebody was sure that the machine was off, and was not',
   ]);
   mend();
   await cluster.advance(2 * MINUTE);
-  // The zombie cleans up what the API no longer knows.
+  // The returning node stops the pods that no longer exist in the API.
   expect(cluster.node(node).running()).not.toContain('default/db-1');
 });

@@ -1,4 +1,4 @@
-// A claim bound to a zone that is lost. Upstream: the member waits for its volume's zone; what decides is when the volume was placed.
+// A claim bound to a zone that is lost. Upstream: the member waits for its volume's zone; the binding mode determines the damage.
 import { afterEach, expect, it } from 'vitest';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
 import {
@@ -25,7 +25,7 @@ const start = async (): Promise<void> => {
   cluster = await startCluster({ nodes: 3, zones: ['a', 'b', 'c'] });
 };
 
-it('Immediate: the member is stuck on the node affinity of its volume, and an empty one is the way out', async () => {
+it('Immediate: the member is stuck on the node affinity of its volume, and the fix is an empty volume', async () => {
   await start();
   await cluster.apply([zonalClass('at-once', 'Immediate'), ...statefulSet({ storage: 'at-once' })]);
   await ready(cluster, 3);
@@ -33,7 +33,7 @@ it('Immediate: the member is stuck on the node affinity of its volume, and an em
   const before = await uidOf(cluster, 'db-1');
   cluster.node(lost).crash();
   await cluster.advance(7 * MINUTE);
-  // As long as the Node is there, its word is waited for.
+  // As long as the Node object exists, the pod waits for its kubelet.
   expect((await cluster.client.get(PODS, 'db-1')).metadata).toMatchObject({
     uid: before,
     deletionTimestamp: expect.anything(),
@@ -61,7 +61,7 @@ it('Immediate: the member is stuck on the node affinity of its volume, and an em
   expect(cluster.doubles).toEqual([]);
 });
 
-it('WaitForFirstConsumer with a spread over zones: one member goes with its zone, the quorum stays', async () => {
+it('WaitForFirstConsumer with a spread over zones: a zone outage takes one member and keeps the quorum', async () => {
   await start();
   const spread = {
     maxSkew: 1,

@@ -1,7 +1,8 @@
 import { deepEqual } from '../../base/json.ts';
 import { controllerOf, keyOf, objectKey } from '../../client/meta.ts';
-import { POD_DISRUPTION_BUDGETS, PODS, STATEFUL_SETS } from '../../client/resources.ts';
+import { POD_DISRUPTION_BUDGETS, PODS, resourceName, STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject, OwnerReference } from '../../schema/object.ts';
+import { isStatus } from '../../schema/status.ts';
 import type { ResourceCatalog } from '../framework/catalog.ts';
 import { type Controller, type ReconcileResult, Reconciler } from '../framework/controller.ts';
 import type { Pod } from '../framework/objects.ts';
@@ -41,7 +42,13 @@ export function createDisruptionController({
     const entry = catalog.list().find((candidate) => candidate.group === group && candidate.kind === owner.kind);
     if (entry === undefined) throw new Error(`found no controllers for pod "${owner.name}"`);
     const { version, resource } = entry;
-    const scale = await client.get<Scaled>({ group, version, resource, namespace }, owner.name, 'scale');
+    const scale = await client
+      .get<Scaled>({ group, version, resource, namespace }, owner.name, 'scale')
+      .catch((error: unknown) => {
+        // A missing subresource, unlike a missing object, is reported without a name.
+        if (!isStatus(error, 'NotFound') || error.status.details?.name) throw error;
+        throw new Error(`${resourceName(entry)} does not implement the scale subresource`);
+      });
     return scale.metadata.uid === owner.uid ? (scale.spec.replicas ?? 0) : 0;
   }
 

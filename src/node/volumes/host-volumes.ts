@@ -1,3 +1,4 @@
+import { HOST_PATH_NOT_ALLOWED } from '../../api/shared/host-path.ts';
 import { isProvisionedHere } from '../../api/shared/provisioned-volume.ts';
 import type { Clock } from '../../base/clock.ts';
 import { nameSuffix, type Random } from '../../base/random.ts';
@@ -111,7 +112,7 @@ class HostVolumes implements VolumeManager {
       return root;
     }
     if (volume.hostPath) {
-      if (!this.#options.allowHostPath) throw new ConfigError('hostPath volumes are not allowed on this node');
+      if (!this.#options.allowHostPath) throw new ConfigError(HOST_PATH_NOT_ALLOWED);
       await prepareHostPath(files, volume.hostPath.path, volume.hostPath.type ?? '');
       return volume.hostPath.path;
     }

@@ -1,6 +1,6 @@
 import { shellQuote } from './text.ts';
 
-/** `kubectl -n NS …`; nodes and volumes have no namespace. What only the user knows stands in capitals. */
+/** `kubectl -n NS …`; cluster-scoped objects have no namespace. Placeholders for the user to fill in are in capitals. */
 export function kubectl(namespace: string | undefined, ...args: readonly string[]): string {
   const where = namespace === undefined || namespace === '' ? [] : ['-n', namespace];
   return ['kubectl', ...where, ...args.map(shellQuote)].join(' ');
@@ -20,7 +20,7 @@ export const forceDeletePod = (namespace: string, name: string): string =>
 export const logsOf = (namespace: string, pod: string, container: string, previous = false): string =>
   kubectl(namespace, 'logs', pod, '-c', container, ...(previous ? ['--previous'] : []), '--tail=50');
 
-/** Makes a set anew, around its running pods, with the other policy: it cannot be changed. */
+/** Recreates a StatefulSet without restarting its pods, because podManagementPolicy is immutable. */
 export function recreateSet(namespace: string, set: string, policy: 'OrderedReady' | 'Parallel'): readonly string[] {
   const before = policy === 'Parallel' ? 'OrderedReady' : 'Parallel';
   return [
@@ -29,3 +29,7 @@ export function recreateSet(namespace: string, set: string, policy: 'OrderedRead
     kubectl(namespace, 'apply', '-f', 'set.yaml'),
   ];
 }
+
+/** A JSON merge patch. */
+export const mergePatch = (namespace: string | undefined, kind: string, name: string, patch: object): string =>
+  kubectl(namespace, 'patch', kind, name, '--type=merge', '-p', JSON.stringify(patch));

@@ -1,26 +1,27 @@
 import type { TimelineEntry } from './data-policy.ts';
+import type { Evidence } from './evidence.ts';
 import type { SetDataFacts } from './member-facts.ts';
 import type { Params } from './reason.ts';
 import type { Subject } from './subject.ts';
 
 /**
- * How bad it is. `blocks`: goes on only when somebody acts; `waits`: goes on by itself; `warning`: data or names may not
- * be what one thinks; `risk`: fine now, not after the next failure; `note`: as asked for, good to know.
+ * `blocks`: needs intervention. `waits`: should resolve on its own. `warning`: something is wrong, but nothing is stuck.
+ * `risk`: works now, but not after the next failure. `note`: configured that way, and worth knowing.
  */
 export type Severity = 'blocks' | 'waits' | 'warning' | 'risk' | 'note';
 
-/** What a way out does to the data of the set. */
+/** What a fix does to stored data. */
 export type DataEffect =
   | { readonly kind: 'keeps' }
   | { readonly kind: 'loses'; readonly what: string }
   | { readonly kind: 'risk'; readonly what: string };
 
-/** One way out. The commands are complete lines; words in capitals (IMAGE) stand for what only the user knows. */
+/** The commands are complete shell lines. Words in capitals (IMAGE) are placeholders. */
 export interface Fix {
   readonly does: string;
   readonly commands: readonly string[];
   readonly data: DataEffect;
-  /** The same for who keeps manifests: what to write into the object. */
+  /** The same change as a patch, for users who keep manifests. */
   readonly patch?: ObjectPatch;
 }
 
@@ -31,16 +32,16 @@ interface ObjectPatch {
   readonly patch: object;
 }
 
-/** The rule that makes it so, in own words, and where it is written. */
+/** The behaviour behind a finding, and where it is specified. */
 export interface Rule {
   readonly text: string;
   /** A field, a KEP, an issue: `spec.podManagementPolicy`, `KEP-1847`, `kubernetes#67250`. */
   readonly source: string;
 }
 
-/** One link of the chain. `because`: what it rests on, nearest first. */
+/** One link in the chain of causes. `because` holds the findings that explain it. */
 export interface Finding {
-  /** Id of the cause (`causes/<id>.ts`). */
+  /** ID of the cause (`causes/<id>.ts`). */
   readonly cause: string;
   readonly severity: Severity;
   readonly subject: Subject;
@@ -57,10 +58,10 @@ export interface Finding {
   readonly because: readonly Finding[];
 }
 
-/** The worst that was found: `fine` when there is neither blockage, wait nor warning. */
+/** The worst severity found. `fine`: at most risks and notes. */
 export type State = 'blocked' | 'waiting' | 'warned' | 'fine';
 
-/** The answer: why the subject is as it is. */
+/** The result of `why`. */
 export interface Chain {
   readonly subject: Subject;
   readonly state: State;
@@ -68,13 +69,15 @@ export interface Chain {
   readonly headline: string;
   /** Worst first. */
   readonly findings: readonly Finding[];
-  /** What the members say of their data, where they were asked. */
+  /** Logs, termination messages, events and status messages of the objects that are in trouble. */
+  readonly evidence: readonly Evidence[];
+  /** The roles and positions that the members report, if they were queried. */
   readonly data?: SetDataFacts;
-  /** What the DataPolicy of a set did last, where it is not done. */
+  /** The latest steps of the StatefulSet's DataPolicy, unless it has settled. */
   readonly timeline?: readonly TimelineEntry[];
-  /** What production would not like about a set: the worst, and how many more `perdure check` tells. */
+  /** A StatefulSet's worst production risks, and how many more `perdure check` reports. */
   readonly production?: { readonly worst: readonly Finding[]; readonly more: number };
-  /** What could not be looked at, with the reason; the answer may miss causes that lie there. */
+  /** What could not be read, and why. Causes that depend on it are not reported. */
   readonly unseen: readonly string[];
 }
 
@@ -88,7 +91,7 @@ export function dataText(effect: DataEffect): string {
   return effect.kind === 'loses' ? `loses data of ${effect.what}` : `risk: ${effect.what}`;
 }
 
-/** A way that only looks, or changes nothing that is stored. */
+/** By default a fix keeps all data. */
 export const fix = (does: string, commands: readonly string[] | string, data: DataEffect = keepsData): Fix => ({
   does,
   commands: typeof commands === 'string' ? [commands] : commands,
@@ -97,7 +100,7 @@ export const fix = (does: string, commands: readonly string[] | string, data: Da
 
 const ORDER: readonly Severity[] = ['blocks', 'waits', 'warning', 'risk', 'note'];
 
-/** Worst first; equal ones keep their order. */
+/** Worst first; stable. */
 export function bySeverity(a: { readonly severity: Severity }, b: { readonly severity: Severity }): number {
   return ORDER.indexOf(a.severity) - ORDER.indexOf(b.severity);
 }

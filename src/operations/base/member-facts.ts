@@ -1,18 +1,18 @@
-/** What a member said of itself. Null: unknown, which never counts as healthy. */
+/** What a member reports about itself. Null: unknown, which never counts as healthy. */
 export interface MemberFacts {
   readonly name: string;
   readonly role: 'leader' | 'follower' | null;
-  /** Grows with each change of the leader. */
+  /** Increases with each leader change. */
   readonly term: number | null;
-  /** How far its log goes: what is lost with it is what no other has. */
+  /** The end of its log. Whatever no other member has received is lost with this one. */
   readonly received: number | null;
-  /** How far queries see: the rest has to be applied before it can take over. */
+  /** The position visible to queries. It must apply the rest before it can be promoted. */
   readonly applied: number | null;
   readonly version: string | null;
-  /** Of the data on disk. */
+  /** The on-disk format. */
   readonly format: string | null;
   readonly voters: number | null;
-  /** How the database calls it, where that is not the name of its pod. */
+  /** Its name inside the database, if that is not the pod's name. */
   readonly id?: string | null;
   /** True: it copies the log and has no vote. This and the next two are absent where the profile does not report them. */
   readonly learner?: boolean;
@@ -20,9 +20,9 @@ export interface MemberFacts {
   readonly persistent?: boolean | null;
   /** Where it writes its data, as a path in its container. */
   readonly directory?: string;
-  /** When it was asked, milliseconds. */
+  /** When it was queried, in milliseconds since the epoch. */
   readonly at: number;
-  /** Why it did not answer. */
+  /** Why the query failed. */
   readonly silent?: string;
 }
 

@@ -2,13 +2,20 @@ import type {
   MutatingWebhookConfiguration,
   ValidatingWebhookConfiguration,
 } from '../../api/generated/types/admissionregistration.ts';
-import type { ControllerRevision, StatefulSet } from '../../api/generated/types/apps.ts';
+import type {
+  ControllerRevision,
+  DaemonSet,
+  Deployment,
+  ReplicaSet,
+  StatefulSet,
+} from '../../api/generated/types/apps.ts';
 import type {
   Event,
   Node,
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
+  PodTemplateSpec,
   Service,
 } from '../../api/generated/types/core.ts';
 import type { EndpointSlice } from '../../api/generated/types/discovery.ts';
@@ -16,13 +23,14 @@ import type { PodDisruptionBudget } from '../../api/generated/types/policy.ts';
 import type { PriorityClass } from '../../api/generated/types/scheduling.ts';
 import type { StorageClass, VolumeAttachment } from '../../api/generated/types/storage.ts';
 import type { KubeObject } from '../../schema/object.ts';
+import type { ContainerLog, VolumeUsage } from './evidence.ts';
 import type { SetDataFacts } from './member-facts.ts';
 
 export type {
   MutatingWebhookConfiguration,
   ValidatingWebhookConfiguration,
 } from '../../api/generated/types/admissionregistration.ts';
-export type { ControllerRevision, StatefulSet } from '../../api/generated/types/apps.ts';
+export type { ControllerRevision, Deployment, StatefulSet } from '../../api/generated/types/apps.ts';
 export type {
   Container,
   ContainerStatus,
@@ -44,7 +52,55 @@ export interface Lease extends KubeObject {
   readonly spec?: { readonly renewTime?: string; readonly leaseDurationSeconds?: number };
 }
 
-/** All objects an explanation may rest on, as the API has them. Lists may hold more than is needed. */
+export interface Condition {
+  readonly type: string;
+  readonly status: string;
+  readonly reason?: string;
+  readonly message?: string;
+}
+
+export interface Job extends KubeObject {
+  readonly spec: {
+    readonly template: PodTemplateSpec;
+    readonly suspend?: boolean;
+    readonly parallelism?: number;
+    readonly completions?: number;
+    readonly backoffLimit?: number;
+  };
+  readonly status: {
+    readonly conditions?: readonly Condition[];
+    readonly active?: number;
+    readonly succeeded?: number;
+    readonly failed?: number;
+  };
+}
+
+export interface CronJob extends KubeObject {
+  readonly spec: { readonly schedule: string; readonly suspend?: boolean; readonly concurrencyPolicy?: string };
+  readonly status: { readonly lastScheduleTime?: string };
+}
+
+export interface Namespace extends KubeObject {
+  readonly status?: { readonly conditions?: readonly Condition[] };
+}
+
+/** The kinds that can be explained. */
+export interface Kinds {
+  readonly StatefulSet: StatefulSet;
+  readonly Deployment: Deployment;
+  readonly ReplicaSet: ReplicaSet;
+  readonly DaemonSet: DaemonSet;
+  readonly Job: Job;
+  readonly CronJob: CronJob;
+  readonly Pod: Pod;
+  readonly PersistentVolumeClaim: PersistentVolumeClaim;
+  readonly Node: Node;
+  readonly PodDisruptionBudget: PodDisruptionBudget;
+  readonly Service: Service;
+  readonly Namespace: Namespace;
+}
+
+/** The API objects that an explanation can use. Lists may hold more than is needed. */
 export interface Objects {
   readonly statefulSets: readonly StatefulSet[];
   readonly pods: readonly Pod[];
@@ -61,28 +117,41 @@ export interface Objects {
   readonly attachments: readonly VolumeAttachment[];
   readonly validating: readonly ValidatingWebhookConfiguration[];
   readonly mutating: readonly MutatingWebhookConfiguration[];
+  readonly deployments: readonly Deployment[];
+  readonly replicaSets: readonly ReplicaSet[];
+  readonly daemonSets: readonly DaemonSet[];
+  readonly jobs: readonly Job[];
+  readonly cronJobs: readonly CronJob[];
+  readonly namespaces: readonly Namespace[];
+  readonly networkPolicies: readonly KubeObject[];
 }
 
 export type ObjectList = keyof Objects;
 
-/** What was seen, and which lists could not be (with the reason): nothing is concluded from the absence of what was not seen. */
+/** What was read. `unseen` names the lists that could not be read, so that nothing is concluded from their being empty. */
 export interface Observed extends Objects {
   /** In manifests: the paths of the fields that the API does not have, by the UID of their StatefulSet. */
   readonly unknownFields?: Readonly<Record<string, readonly string[]>>;
-  /** Read from manifests: there is no cluster yet, and its pods are those that would be if all went well. */
+  /** Read from manifests, not from a cluster. The pods are the ones that a successful rollout would create. */
   readonly written?: boolean;
-  /** What the members of a set say of their data, where they were asked. */
+  /** The roles and positions that a StatefulSet's members report, if they were queried. */
   readonly data?: SetDataFacts;
-  /** DataPolicies, where the cluster has the kind. */
+  /** DataPolicies, if the cluster has the CRD. */
   readonly policies?: readonly KubeObject[];
-  /** The Leases of `perdure operator` in all namespaces, where the set has a policy and the user may list them. */
+  /** The Leases of `perdure operator` in all namespaces, if the StatefulSet has a policy and the user may list them. */
   readonly operatorLeases?: readonly Lease[];
-  /** CronJobs, ConfigMaps, NetworkPolicies and DataProfiles, where somebody asks for checks. */
+  /** CronJobs, ConfigMaps, NetworkPolicies and DataProfiles, listed only for `check`. */
   readonly beside?: readonly KubeObject[];
-  readonly unseen: Readonly<Partial<Record<ObjectList, string>>>;
+  /** The logs of the containers that are in trouble, if they were requested. */
+  readonly logs?: readonly ContainerLog[];
+  /** What the kubelets report about mounted claims. */
+  readonly volumeUsage?: readonly VolumeUsage[];
+  /** The values of the Secrets that those containers use. Only used to mask them. */
+  readonly secretValues?: readonly string[];
+  readonly unseen: Readonly<Partial<Record<ObjectList | 'volumeUsage' | 'secretValues', string>>>;
 }
 
-/** Nothing at all; spread it to write down what there is. */
+/** An empty observation, to be spread and extended. */
 export const NOTHING_OBSERVED: Observed = Object.freeze({
   statefulSets: [],
   pods: [],
@@ -99,5 +168,12 @@ export const NOTHING_OBSERVED: Observed = Object.freeze({
   attachments: [],
   validating: [],
   mutating: [],
+  deployments: [],
+  replicaSets: [],
+  daemonSets: [],
+  jobs: [],
+  cronJobs: [],
+  namespaces: [],
+  networkPolicies: [],
   unseen: {},
 });

@@ -8,16 +8,19 @@ it.each([
   ['po/web', 'Pod', 'shop'],
   ['pvc/web', 'PersistentVolumeClaim', 'shop'],
   ['pdb/web', 'PodDisruptionBudget', 'shop'],
+  ['deployments.apps/web', 'Deployment', 'shop'],
+  ['cj/web', 'CronJob', 'shop'],
+  ['namespace/web', 'Namespace', ''],
   ['no/web', 'Node', ''],
 ])('%s', (text, kind, namespace) => {
   expect(parseSubject(text, 'shop')).toEqual({ kind, namespace, name: 'web' });
 });
 
-it('says what it takes', () => {
+it('lists the supported kinds in its errors', () => {
   expect(() => parseSubject('web', 'shop')).toThrow(
-    '"web" is not KIND/NAME. Write for example sts/web, with one of: sts, pod, pvc, node, pdb, svc.',
+    '"web" is not KIND/NAME. Write, for example, sts/web. Supported kinds: sts, deploy, rs, ds, job, cronjob, pod, pvc, node, pdb, svc, ns.',
   );
-  expect(() => parseSubject('deploy/web', 'shop')).toThrow(
-    '"deploy" is not a kind that can be explained; these can: sts, pod, pvc, node, pdb, svc (long names too).',
+  expect(() => parseSubject('secret/web', 'shop')).toThrow(
+    'cannot explain kind "secret". Supported kinds: sts, deploy,',
   );
 });

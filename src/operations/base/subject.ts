@@ -1,9 +1,9 @@
 import type { KubeObject } from '../../schema/object.ts';
+import type { Kinds, ObjectList } from './observed.ts';
 
-/** Kinds whose state can be explained. */
-export type SubjectKind = 'StatefulSet' | 'Pod' | 'PersistentVolumeClaim' | 'Node' | 'PodDisruptionBudget' | 'Service';
+export type SubjectKind = keyof Kinds;
 
-/** What is to be explained; namespace is '' for nodes. */
+/** The object to explain. Cluster-scoped objects have the namespace ''. */
 export interface Subject {
   readonly kind: SubjectKind;
   readonly namespace: string;
@@ -11,42 +11,45 @@ export interface Subject {
 }
 
 interface KindInfo {
-  readonly kind: SubjectKind;
-  /** What people type for it: singular, plural and short names, as kubectl has them. */
-  readonly names: readonly string[];
-  /** The shortest of them, for commands we print. */
+  readonly list: ObjectList;
+  /** The name used in the commands we print. */
   readonly short: string;
-  readonly namespaced: boolean;
+  /** Accepted besides `short` and the kind's singular and plural. */
+  readonly aliases?: readonly string[];
+  readonly clusterScoped?: boolean;
 }
 
-const KINDS: readonly KindInfo[] = [
-  { kind: 'StatefulSet', names: ['statefulset', 'statefulsets', 'sts'], short: 'sts', namespaced: true },
-  { kind: 'Pod', names: ['pod', 'pods', 'po'], short: 'pod', namespaced: true },
-  {
-    kind: 'PersistentVolumeClaim',
-    names: ['persistentvolumeclaim', 'persistentvolumeclaims', 'pvc', 'claim'],
-    short: 'pvc',
-    namespaced: true,
-  },
-  { kind: 'Node', names: ['node', 'nodes', 'no'], short: 'node', namespaced: false },
-  {
-    kind: 'PodDisruptionBudget',
-    names: ['poddisruptionbudget', 'poddisruptionbudgets', 'pdb'],
-    short: 'pdb',
-    namespaced: true,
-  },
-  { kind: 'Service', names: ['service', 'services', 'svc'], short: 'svc', namespaced: true },
-];
+const KINDS: Readonly<Record<SubjectKind, KindInfo>> = {
+  StatefulSet: { list: 'statefulSets', short: 'sts' },
+  Deployment: { list: 'deployments', short: 'deploy' },
+  ReplicaSet: { list: 'replicaSets', short: 'rs' },
+  DaemonSet: { list: 'daemonSets', short: 'ds' },
+  Job: { list: 'jobs', short: 'job' },
+  CronJob: { list: 'cronJobs', short: 'cronjob', aliases: ['cj'] },
+  Pod: { list: 'pods', short: 'pod', aliases: ['po'] },
+  PersistentVolumeClaim: { list: 'claims', short: 'pvc', aliases: ['claim'] },
+  Node: { list: 'nodes', short: 'node', aliases: ['no'], clusterScoped: true },
+  PodDisruptionBudget: { list: 'budgets', short: 'pdb' },
+  Service: { list: 'services', short: 'svc' },
+  Namespace: { list: 'namespaces', short: 'ns', clusterScoped: true },
+};
 
-const infoOf = (kind: SubjectKind): KindInfo => KINDS.find((info) => info.kind === kind)!;
+export const isSubjectKind = (kind: string): kind is SubjectKind => Object.hasOwn(KINDS, kind);
 
-/** What may stand for a kind on the command line, for messages. */
-export const KIND_NAMES: readonly string[] = KINDS.map(({ short }) => short);
+/** The list of `Observed` that holds a kind. */
+export const listOf = (kind: SubjectKind): ObjectList => KINDS[kind].list;
 
-/** `sts/web`, as kubectl takes it. */
+export const shortKind = (kind: SubjectKind): string => KINDS[kind].short;
+
+/** The short names of all kinds, for messages. */
+export const KIND_NAMES: readonly string[] = Object.values(KINDS).map(({ short }) => short);
+
+/** `sts/web`, as kubectl accepts it. */
 export function shortName({ kind, name }: Subject): string {
-  return `${infoOf(kind).short}/${name}`;
+  return `${shortKind(kind)}/${name}`;
 }
+
+export const subjectKey = ({ kind, namespace, name }: Subject): string => `${kind}/${namespace}/${name}`;
 
 export function sameSubject(a: Subject, b: Subject): boolean {
   return a.kind === b.kind && a.namespace === b.namespace && a.name === b.name;
@@ -58,19 +61,18 @@ export function subjectOf(kind: SubjectKind, object: KubeObject): Subject {
 
 /**
  * Reads `KIND/NAME` (`sts/web`, `statefulset.apps/web`, `Pod/web-0`).
- * @throws RangeError with what is accepted
+ * @throws RangeError that lists the accepted kinds
  */
 export function parseSubject(text: string, namespace: string): Subject {
   const match = /^([A-Za-z]+)(?:\.[a-z0-9.]+)?\/([^/]+)$/.exec(text);
+  const supported = KIND_NAMES.join(', ');
   if (match === null)
-    throw new RangeError(
-      `"${text}" is not KIND/NAME. Write for example sts/web, with one of: ${KIND_NAMES.join(', ')}.`,
-    );
-  const kind = match[1]!.toLowerCase();
-  const info = KINDS.find(({ names }) => names.includes(kind));
-  if (info === undefined)
-    throw new RangeError(
-      `"${match[1]}" is not a kind that can be explained; these can: ${KIND_NAMES.join(', ')} (long names too).`,
-    );
-  return { kind: info.kind, namespace: info.namespaced ? namespace : '', name: match[2]! };
+    throw new RangeError(`"${text}" is not KIND/NAME. Write, for example, sts/web. Supported kinds: ${supported}.`);
+  const typed = match[1]!.toLowerCase();
+  const kind = (Object.keys(KINDS) as SubjectKind[]).find((each) => {
+    const { short, aliases = [] } = KINDS[each];
+    return [each.toLowerCase(), `${each.toLowerCase()}s`, short, ...aliases].includes(typed);
+  });
+  if (kind === undefined) throw new RangeError(`cannot explain kind "${match[1]}". Supported kinds: ${supported}.`);
+  return { kind, namespace: KINDS[kind].clusterScoped ? '' : namespace, name: match[2]! };
 }

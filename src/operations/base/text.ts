@@ -11,16 +11,29 @@ export function listed(names: readonly string[], limit = 4): string {
 export const counted = (count: number, what: string, many = `${what}s`): string =>
   `${count} ${count === 1 ? what : many}`;
 
-/** Ages for sentences; unknown ones are said as such. */
+/** The form that agrees with a count or a list: `plural(names, 'is', 'are')`. */
+export const plural = (items: number | readonly unknown[], one: string, many = `${one}s`): string =>
+  (typeof items === 'number' ? items : items.length) === 1 ? one : many;
+
+/** `web-0 is`, `web-0 and web-1 are`. */
+export const listedAre = (names: readonly string[]): string => `${listed(names)} ${plural(names, 'is', 'are')}`;
+
+/** `: detail`, or nothing if there is no detail. */
+export const detail = (text: string | undefined): string => (text ? `: ${text}` : '');
+
+export const namesOf = (objects: readonly { readonly metadata: { readonly name?: string } }[]): string[] =>
+  objects.map(({ metadata }) => metadata.name ?? '');
+
+/** A duration in a sentence. NaN is an unknown duration. */
 export const ageText = (ms: number): string => (Number.isNaN(ms) ? 'an unknown time' : humanDuration(Math.max(0, ms)));
 
-/** At most `limit` characters, without line breaks. */
+/** At most `limit` characters, on one line. Not for error messages, whose cause tends to come last: see `World.quote`. */
 export function shortened(text: string, limit = 160): string {
   const line = text.replace(/\s+/g, ' ').trim();
   return line.length <= limit ? line : `${line.slice(0, limit - 1).trimEnd()}…`;
 }
 
-/** Quotes an argument for a POSIX shell, where it needs that. */
+/** Quotes an argument for a POSIX shell, if needed. */
 export function shellQuote(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

@@ -2,6 +2,7 @@ import { parseTime } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type {
   Event,
+  Kinds,
   Node,
   ObjectList,
   Observed,
@@ -10,18 +11,10 @@ import type {
   Pod,
   StatefulSet,
 } from './observed.ts';
-import type { Subject, SubjectKind } from './subject.ts';
+import { quoter } from './quote.ts';
+import { listOf, type Subject, type SubjectKind } from './subject.ts';
 
-const LISTS: Readonly<Record<SubjectKind, ObjectList>> = {
-  StatefulSet: 'statefulSets',
-  Pod: 'pods',
-  PersistentVolumeClaim: 'claims',
-  Node: 'nodes',
-  PodDisruptionBudget: 'budgets',
-  Service: 'services',
-};
-
-/** An event with its times read. */
+/** An event with its time parsed. */
 export interface TimedEvent {
   readonly event: Event;
   readonly reason: string;
@@ -33,7 +26,7 @@ export interface TimedEvent {
 
 const keyOf = (namespace: string | undefined, name: string | undefined): string => `${namespace ?? ''}/${name ?? ''}`;
 
-function seen(event: Event): TimedEvent {
+function timed(event: Event): TimedEvent {
   const times = [event.series?.lastObservedTime, event.lastTimestamp, event.eventTime, event.firstTimestamp];
   const at = [...times, event.metadata.creationTimestamp]
     .map((time) => parseTime(time))
@@ -47,26 +40,45 @@ function seen(event: Event): TimedEvent {
   };
 }
 
-/** The observed objects with look-ups made on first use, and the time at which they are judged. */
+/** The observed objects, indexed on first use, and the time at which they are evaluated. */
 export class World {
   readonly observed: Observed;
   /** Milliseconds since the epoch. */
   readonly now: number;
   readonly #indexes = new Map<ObjectList, ReadonlyMap<string, KubeObject>>();
   #events: ReadonlyMap<string, readonly TimedEvent[]> | undefined;
+  #quote: ((text: string) => string) | undefined;
 
   constructor(observed: Observed, now: number) {
     this.observed = observed;
     this.now = now;
   }
 
-  /** False when the list could not be read: then absence proves nothing. */
+  /** False if the list could not be read, in which case a missing object proves nothing. */
   sees(list: ObjectList): boolean {
     return this.observed.unseen[list] === undefined;
   }
 
   find({ kind, namespace, name }: Subject): KubeObject | undefined {
-    return this.#index(LISTS[kind]).get(keyOf(namespace, name));
+    return this.#index(listOf(kind)).get(keyOf(namespace, name));
+  }
+
+  get<K extends SubjectKind>(kind: K, namespace: string, name: string): Kinds[K] | undefined {
+    return this.find({ kind, namespace, name }) as Kinds[K] | undefined;
+  }
+
+  /** Text that Perdure did not write, made safe to print. Every such text in a finding goes through here. */
+  quote(text: string): string {
+    this.#quote ??= quoter(this.observed);
+    return this.#quote(text);
+  }
+
+  /** As `quote`, on one line and without a final full stop, for use inside a sentence. */
+  quoteInline(text: string): string {
+    return this.quote(text)
+      .replace(/\s+/g, ' ')
+      .trim()
+      .replace(/(?<!\.)\.$/, '');
   }
 
   pod(namespace: string, name: string): Pod | undefined {
@@ -89,7 +101,7 @@ export class World {
     return this.#index('statefulSets').get(keyOf(namespace, name)) as StatefulSet | undefined;
   }
 
-  /** Events about an object, newest first. `uid` leaves out those about an earlier object of that name. */
+  /** Events about an object, newest first. `uid` excludes those about an earlier object with the same name. */
   events(kind: string, namespace: string | undefined, name: string | undefined, uid?: string): readonly TimedEvent[] {
     this.#events ??= this.#indexEvents();
     const found = this.#events.get(`${kind}/${keyOf(namespace, name)}`) ?? [];
@@ -97,7 +109,7 @@ export class World {
     return found.filter(({ event }) => event.involvedObject.uid === undefined || event.involvedObject.uid === uid);
   }
 
-  /** Milliseconds since a time written on an object; NaN when there is none. */
+  /** Milliseconds since a timestamp; NaN if there is none. */
   since(time: string | null | undefined): number {
     return this.now - parseTime(time);
   }
@@ -122,8 +134,8 @@ export class World {
       const { kind, namespace, name } = event.involvedObject;
       const key = `${kind ?? ''}/${keyOf(namespace, name)}`;
       const list = index.get(key);
-      if (list === undefined) index.set(key, [seen(event)]);
-      else list.push(seen(event));
+      if (list === undefined) index.set(key, [timed(event)]);
+      else list.push(timed(event));
     }
     for (const list of index.values()) list.sort((a, b) => b.at - a.at);
     return index;

@@ -37,6 +37,7 @@ const CAUSES: Readonly<Record<string, readonly [CheckSeverity, string]>> = {
   'no-operator': ['warning', 'No operator is applying the DataPolicy'],
   'no-readiness': ['risk', 'No container has a readiness probe'],
   'node-pressure': ['warning', "A member's node is low on memory, disk space or process IDs"],
+  'object-terminating': ['warning', 'A deleted PodDisruptionBudget is held by a finalizer'],
   'on-delete-outdated': ['note', 'Pods run an old revision because the update strategy is OnDelete'],
   'orphaned-claims': ['note', 'Claims of removed replicas still exist'],
   'overlapping-selectors': ['warning', "Another StatefulSet's selector matches the same pods"],

@@ -76,8 +76,8 @@ const pod = (space: string, name: string, condition: (pod: KubeObject) => boolea
 const path = (finding: Finding | undefined): string[] =>
   finding === undefined ? [] : [finding.cause, ...path(finding.because[0])];
 
-describe('why, asked of a running cluster', () => {
-  it('explains a stuck rollout, then the trap after the undo, and its way out leads out', async () => {
+describe('why on a running cluster', () => {
+  it('explains a stuck rollout, then the trap after the undo, and its fix works', async () => {
     const space = await namespace('stuck');
     await createSet(space, {});
     await setReady(space, 3);
@@ -115,7 +115,7 @@ describe('why, asked of a running cluster', () => {
     expect((await why('sts/web', space)).state).toBe('fine');
   });
 
-  it('follows a set over its pod to a claim whose class does not exist', async () => {
+  it('follows a StatefulSet through its pod to a claim whose class does not exist', async () => {
     const space = await namespace('class');
     await createSet(space, claims('fast'));
     await pod(space, 'web-0', ({ status }) =>
@@ -126,7 +126,7 @@ describe('why, asked of a running cluster', () => {
     expect(chain.state).toBe('blocked');
   });
 
-  it('tells an image that cannot be had from a container that crashes', async () => {
+  it('distinguishes an image that cannot be pulled from a container that crashes', async () => {
     const space = await namespace('starts');
     await createSet(space, {
       podManagementPolicy: 'Parallel',
@@ -140,7 +140,7 @@ describe('why, asked of a running cluster', () => {
     );
     const image = await why('pod/web-0', space);
     expect(path(image.findings[0])).toEqual(['image-pull']);
-    expect(image.findings[0]?.says).toContain('image postgres:17 of db cannot be had');
+    expect(image.findings[0]?.params).toMatchObject({ image: 'postgres:17', container: 'db' });
 
     const crashing = await namespace('crashes');
     await createSet(crashing, { replicas: 1, template: template({ 'simulate.perdure.dev/crash-loop': 'true' }) });
@@ -149,7 +149,7 @@ describe('why, asked of a running cluster', () => {
     expect(path(chain.findings[0])).toEqual(['blocked-at-ordinal', 'crash-loop']);
   });
 
-  it('sees the pod that squats a name, the missing service account, and claims left behind', async () => {
+  it('reports a pod name that is taken, a missing ServiceAccount and orphaned claims', async () => {
     const squatted = await namespace('squatted');
     await cluster.client.create(inNamespace(PODS, squatted), {
       metadata: { name: 'web-1' },
@@ -179,14 +179,12 @@ describe('why, asked of a running cluster', () => {
       ({ status }) => status?.replicas === 1,
     );
     const orphans = (await why('sts/web', shrunk)).findings.find(({ cause }) => cause === 'orphaned-claims');
-    expect(orphans?.says).toMatch(
-      /^2 claims of members it no longer has: data-web-1 \(1Gi, \S+ old\) and data-web-2 \(1Gi, \S+ old\)$/,
-    );
+    expect(orphans?.params).toMatchObject({ claims: [{ claim: 'data-web-1' }, { claim: 'data-web-2' }] });
     const left = await cluster.client.list(inNamespace(PERSISTENT_VOLUME_CLAIMS, shrunk));
     expect(left.items).toHaveLength(3);
   });
 
-  it('follows a drain over its budget to the pod that is not ready', async () => {
+  it('follows a drain to its budget', async () => {
     const space = await namespace('drained');
     await createSet(space, { podManagementPolicy: 'Parallel' });
     await setReady(space, 3);
@@ -205,7 +203,7 @@ describe('why, asked of a running cluster', () => {
     expect((await why(`node/${node}`, '')).findings.map(({ severity }) => severity)).not.toContain('blocks');
   });
 
-  it('tells data that came back from data that is gone', async () => {
+  it('distinguishes a reused claim from a recreated one', async () => {
     const space = await namespace('data');
     await createSet(space, claims());
     await setReady(space, 3);
@@ -227,7 +225,7 @@ describe('why, asked of a running cluster', () => {
     expect((await why('pvc/data-web-0', space)).state).toBe('warned');
   });
 
-  it('follows a member over its dead node, and sees the node come back', async () => {
+  it('follows a member to its dead node, and sees the node come back', async () => {
     const space = await namespace('lost');
     await createSet(space, claims());
     await setReady(space, 3);
@@ -238,9 +236,7 @@ describe('why, asked of a running cluster', () => {
     const chain = await why('sts/web', space);
     expect(chain.headline).toBe('blocked at ordinal 1, 2 of 3 pods ready');
     expect(path(chain.findings[0])).toEqual(['blocked-at-ordinal', 'node-lost', 'node-not-ready']);
-    expect(chain.findings[0]?.because[0]?.says).toMatch(
-      /^it was deleted \S+ ago and stays Terminating: its node \S+ does not answer/,
-    );
+    expect(chain.findings[0]?.because[0]?.reason).toBe('TerminatingOnLostNode');
     expect(path((await why(`node/${node}`, '')).findings[0])).toEqual(['node-not-ready']);
 
     await cluster.client.patch({ group: '', version: 'v1', resource: 'nodes' }, node, 'strategic', {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { dataText, type Finding } from '../base/finding.ts';
-import { healthy, NOW } from '../base/testing/objects.ts';
-import { CAUSES } from './causes/index.ts';
+import { healthy, NOW, set } from '../base/testing/objects.ts';
+import { CAUSES, SUBJECT_CAUSES } from './causes/index.ts';
 import { explain } from './explain.ts';
 import { at } from './testing/cases.ts';
 import { KUBELET_CASES } from './testing/kubelet-cases.ts';
@@ -11,6 +11,8 @@ import { POD_CASES } from './testing/pod-cases.ts';
 import { SCHEDULING_CASES } from './testing/scheduling-cases.ts';
 import { SET_CASES } from './testing/set-cases.ts';
 import { SET_DATA_CASES } from './testing/set-data-cases.ts';
+import { SURROUNDING_CASES } from './testing/surrounding-cases.ts';
+import { WORKLOAD_CASES } from './testing/workload-cases.ts';
 
 /** The first branch whose causes are those of the path. */
 function branch(findings: readonly Finding[], path: readonly string[]): readonly Finding[] | null {
@@ -39,14 +41,17 @@ const GROUPS = {
   nodes: NODE_CASES,
   budgets: BUDGET_CASES,
   services: SERVICE_CASES,
+  workloads: WORKLOAD_CASES,
+  surroundings: SURROUNDING_CASES,
 };
 for (const [group, cases] of Object.entries(GROUPS)) {
   describe(`why: ${group}`, () => {
-    it.each(cases)('$name', ({ subject, world, path, state, says, ways = [], never }) => {
+    it.each(cases)('$name', ({ subject, world, path, state, reason, says, ways = [], never }) => {
       const chain = explain(subject, world, NOW);
       const found = branch(chain.findings, path);
       expect(found, `found ${ids(chain.findings)}`).not.toBeNull();
-      expect({ state: chain.state, says: found!.at(-1)?.says ?? '' }).toEqual({ state, says });
+      const last = found!.at(-1);
+      expect({ state: chain.state, reason: last?.reason, says: last?.says ?? '' }).toEqual({ state, reason, says });
       const offered = found!
         .flatMap((finding) => finding.ways)
         .map((way) => [way.commands.join('\n'), dataText(way.data)]);
@@ -64,21 +69,35 @@ describe('why', () => {
         .flat()
         .flatMap(({ path }) => path),
     );
-    expect(CAUSES.map(({ id }) => id).filter((id) => !covered.has(id))).toEqual([]);
+    expect([...CAUSES, ...SUBJECT_CAUSES].map(({ id }) => id).filter((id) => !covered.has(id))).toEqual([]);
   });
 
-  it('finds nothing to say about a healthy set, its pods, claims and budget', () => {
+  it('finds nothing wrong with a healthy StatefulSet, its pods, claims and budget', () => {
     for (const subject of ['sts/web', 'pod/web-0', 'pod/web-2', 'pvc/data-web-1', 'pdb/web'])
-      expect(ids(explain(at(subject), healthy(), NOW).findings)).toBe('');
+      expect(explain(at(subject), healthy(), NOW)).toMatchObject({ findings: [], evidence: [] });
   });
 
-  it('says that a subject is not there', () => {
+  it('does not report pods as missing when it may not list them', () => {
+    const chain = explain(
+      at('sts/web'),
+      {
+        ...healthy(),
+        statefulSets: [set({ status: { updatedReplicas: 3 } })],
+        pods: [],
+        unseen: { pods: 'forbidden' },
+      },
+      NOW,
+    );
+    expect(ids(chain.findings)).toBe('');
+  });
+
+  it('throws for a subject that does not exist', () => {
     expect(() => explain(at('sts/none'), healthy(), NOW)).toThrow('there is no StatefulSet none in namespace shop');
   });
 
-  it('concludes nothing from the absence of what it may not see', () => {
-    const blind = { ...healthy(), services: [], unseen: { services: 'not allowed to list them' } };
+  it('concludes nothing from a list that it could not read', () => {
+    const blind = { ...healthy(), services: [], unseen: { services: 'forbidden' } };
     const chain = explain(at('sts/web'), blind, NOW);
-    expect([chain.state, chain.unseen]).toEqual(['fine', ['services: not allowed to list them']]);
+    expect([chain.state, chain.unseen]).toEqual(['fine', ['services: forbidden']]);
   });
 });

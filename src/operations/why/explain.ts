@@ -1,70 +1,77 @@
 import type { Cause, Found } from '../base/cause.ts';
 import { policyOf } from '../base/facts/policy.ts';
-import { bySeverity, type Chain, type Finding, isUnsolved, stateOf } from '../base/finding.ts';
-import type { ObjectList, Observed, StatefulSet } from '../base/observed.ts';
-import { type Subject, type SubjectKind, sameSubject } from '../base/subject.ts';
+import { controllerSubject, objectsIn } from '../base/facts/workloads.ts';
+import { bySeverity, type Chain, type Finding, isUnsolved, type Severity, stateOf } from '../base/finding.ts';
+import type { Observed } from '../base/observed.ts';
+import { type Subject, sameSubject, subjectKey } from '../base/subject.ts';
 import { World } from '../base/world.ts';
-import { CAUSES } from './causes/index.ts';
+import { CAUSES, SUBJECT_CAUSES } from './causes/index.ts';
+import { evidenceOf } from './evidence.ts';
 import { headline } from './headline.ts';
 import { withRestartEffect } from './restart-effect.ts';
 
-/** Deeper than set ← pod ← claim ← node ← budget nothing leads. */
-const MAX_DEPTH = 6;
+/** The longest chain is CronJob ← Job ← pod ← claim ← node ← budget ← pod. */
+const MAX_DEPTH = 7;
+const MAX_TIMELINE_ENTRIES = 8;
 
-const CAUSES_OF: ReadonlyMap<SubjectKind, readonly Cause[]> = (() => {
-  const map = new Map<SubjectKind, Cause[]>();
-  for (const each of CAUSES) map.set(each.kind, [...(map.get(each.kind) ?? []), each]);
-  return map;
-})();
-
-/** Applies other causes than `why`'s own to one object. Worst first. */
+/** Evaluates the given causes instead of `why`'s own for one object. Worst first. */
 export function applyCauses(causes: readonly Cause[], subject: Subject, world: World): readonly Finding[] {
+  return evaluate(causes, subject, world, []).sort(bySeverity);
+}
+
+/** The findings about one object, worst first. Objects in `trail` are not revisited: a pod and its claim can wait for each other. */
+export function findingsOf(subject: Subject, world: World, trail: readonly Subject[] = []): Finding[] {
+  return trail.length >= MAX_DEPTH ? [] : withoutRepeats(evaluate(CAUSES, subject, world, trail).sort(bySeverity));
+}
+
+/** Evaluates ordinary causes first, then fallbacks if the object is not explained yet, then suspects if it is stuck. */
+function evaluate(
+  causes: readonly Cause[],
+  subject: Subject,
+  world: World,
+  trail: readonly Subject[],
+  known: readonly Finding[] = [],
+): Finding[] {
   const object = world.find(subject);
   if (object === undefined) return [];
-  return causes
-    .flatMap((cause) => {
-      const found = cause.applies(object, world);
-      return found === null ? [] : (toFinding(cause.id, found, subject, world, [subject]) ?? []);
-    })
-    .sort(bySeverity);
-}
-
-/** What is found about one object. The way to it is not walked again: a pod waits for its claim, and that for the pod. */
-export function findingsOf(subject: Subject, world: World, trail: readonly Subject[] = []): Finding[] {
-  const object = world.find(subject);
-  if (object === undefined || trail.length >= MAX_DEPTH) return [];
-  const causes = CAUSES_OF.get(subject.kind) ?? [];
-  const found: [Cause, Found][] = [];
-  const ask = (cause: Cause): void => {
-    const answer = cause.applies(object, world);
-    if (answer !== null) found.push([cause, answer]);
+  const own = causes.filter(({ kind }) => kind === subject.kind);
+  const findings: Finding[] = [];
+  let isExplained = known.some(isUnsolved);
+  const apply = (cause: Cause, severity?: Severity): void => {
+    const found = cause.applies(object, world);
+    if (found === null) return;
+    const finding = toFinding(cause.id, severity === undefined ? found : { ...found, severity }, subject, world, [
+      ...trail,
+      subject,
+    ]);
+    if (finding !== null) findings.push(finding);
+    // A finding that only points back up the chain still explains the object.
+    isExplained ||= finding === null ? found.onlyIfExplained !== true : isUnsolved(finding);
   };
-  for (const cause of causes) if (!cause.fallback) ask(cause);
-  for (const cause of causes) if (cause.fallback && !found.some(([, answer]) => isUnsolved(answer))) ask(cause);
-  const here = [...trail, subject];
-  const findings = found.flatMap(([cause, answer]) => toFinding(cause.id, answer, subject, world, here) ?? []);
-  return withoutRepeats(findings.sort(bySeverity));
+  for (const cause of own) if (!cause.fallback && !cause.suspect) apply(cause);
+  for (const cause of own) if (cause.fallback && !isExplained) apply(cause);
+  const [worst] = findings.filter(isUnsolved).sort(bySeverity);
+  for (const cause of own) if (cause.suspect && worst !== undefined) apply(cause, worst.severity);
+  return findings;
 }
 
-const keyOf = ({ cause, subject }: Finding): string => `${cause} ${subject.kind}/${subject.namespace}/${subject.name}`;
+const keyOf = ({ cause, subject }: Finding): string => `${cause} ${subjectKey(subject)}`;
 
 const keysBelow = (finding: Finding): string[] =>
   finding.because.flatMap((deeper) => [keyOf(deeper), ...keysBelow(deeper)]);
 
-/** Leaves out what has no way out of its own and rests only on what an earlier finding rests on too. */
+/** Drops a finding that is already part of an earlier chain, or that has no fix and only leads to such findings. */
 function withoutRepeats(findings: readonly Finding[]): Finding[] {
   const shown = new Set<string>();
   return findings.filter((finding) => {
-    const repeats =
-      finding.ways.length === 0 &&
-      finding.because.length > 0 &&
-      finding.because.every((deeper) => shown.has(keyOf(deeper)));
-    if (!repeats) for (const key of keysBelow(finding)) shown.add(key);
-    return !repeats;
+    const leadsToShown = finding.because.length > 0 && finding.because.every((deeper) => shown.has(keyOf(deeper)));
+    if (shown.has(keyOf(finding)) || (finding.ways.length === 0 && leadsToShown)) return false;
+    for (const key of keysBelow(finding)) shown.add(key);
+    return true;
   });
 }
 
-/** Null for a finding that only points back to what is being explained by it. */
+/** Null for a finding that only points back up the chain, or that depends on a deeper finding that does not exist. */
 function toFinding(
   id: string,
   found: Found,
@@ -75,9 +82,12 @@ function toFinding(
   const ahead = (found.next ?? []).filter((next) => !trail.some((done) => sameSubject(done, next)));
   if (found.severity === 'follows' && found.next !== undefined && found.next.length > 0 && ahead.length === 0)
     return null;
-  // Beneath a blockage only what explains it counts; risks and notes of other objects are theirs.
-  const below = ahead.flatMap((next) => findingsOf(next, world, trail)).filter(isUnsolved);
-  const deeper = found.instead === true ? below.map(looksOnly) : below;
+  // Only what explains this finding belongs below it, not the risks and notes of other objects.
+  const explains = (finding: Finding): boolean =>
+    isUnsolved(finding) || (found.withWarnings === true && finding.severity === 'warning');
+  const below = ahead.flatMap((next) => findingsOf(next, world, trail)).filter(explains);
+  if (found.onlyIfExplained === true && below.length === 0) return null;
+  const deeper = found.instead === true ? below.map(withReadOnlyFixes) : below;
   const severity =
     found.severity !== 'follows' ? found.severity : ([...deeper].sort(bySeverity)[0]?.severity ?? 'blocks');
   return {
@@ -98,19 +108,35 @@ function toFinding(
   };
 }
 
-const LOOKS = /^kubectl (-n \S+ )?(logs|describe|get|exec) /;
+const READ_ONLY = /^kubectl (-n \S+ )?(logs|describe|get|exec) /;
 
-/** The finding without the ways that change something. */
-function looksOnly(finding: Finding): Finding {
-  const ways = finding.ways.filter(({ commands }) => commands.every((command) => LOOKS.test(command)));
-  return { ...finding, ways, because: finding.because.map(looksOnly) };
+function withReadOnlyFixes(finding: Finding): Finding {
+  const ways = finding.ways.filter(({ commands }) => commands.every((command) => READ_ONLY.test(command)));
+  return { ...finding, ways, because: finding.because.map(withReadOnlyFixes) };
 }
 
-/** Of the timeline of a policy. */
-const MOST_NEWS = 8;
+function findingsOfRoot(subject: Subject, world: World): readonly Finding[] {
+  const findings = findingsOf(subject, world);
+  return [...findings, ...evaluate(SUBJECT_CAUSES, subject, world, [], findings)].sort(bySeverity);
+}
 
-/** Names of the lists in sentences. */
-const LIST_NAMES: Readonly<Record<ObjectList, string>> = {
+/** The objects that are explained for a subject, and their findings. A live namespace stands for its content. */
+export function analyse(
+  subject: Subject,
+  world: World,
+): { readonly roots: readonly Subject[]; readonly findings: readonly Finding[] } {
+  if (subject.kind !== 'Namespace' || world.find(subject)?.metadata.deletionTimestamp !== undefined)
+    return { roots: [subject], findings: withoutRepeats(findingsOfRoot(subject, world)) };
+  const content = objectsIn(subject.name, world).filter(
+    (each) => controllerSubject(world.find(each)!, world) === undefined || each.kind === 'PersistentVolumeClaim',
+  );
+  const unhealthy = content
+    .flatMap((each) => findingsOfRoot(each, world))
+    .filter((finding) => isUnsolved(finding) || finding.severity === 'warning');
+  return { roots: content, findings: withoutRepeats(unhealthy.sort(bySeverity)) };
+}
+
+const LIST_NAMES: Readonly<Record<keyof Observed['unseen'], string>> = {
   statefulSets: 'StatefulSets',
   pods: 'pods',
   claims: 'persistent volume claims',
@@ -126,29 +152,42 @@ const LIST_NAMES: Readonly<Record<ObjectList, string>> = {
   attachments: 'volume attachments',
   validating: 'validating webhooks',
   mutating: 'mutating webhooks',
+  deployments: 'Deployments',
+  replicaSets: 'ReplicaSets',
+  daemonSets: 'DaemonSets',
+  jobs: 'Jobs',
+  cronJobs: 'CronJobs',
+  namespaces: 'the namespace',
+  networkPolicies: 'network policies',
+  volumeUsage: 'volume usage',
+  secretValues: 'Secrets, so only well-known patterns are masked',
 };
 
 /**
- * Why an object is as it is: the chain of causes with the rules behind them and the ways out. A pure function of what was
- * observed and the time (milliseconds since the epoch), so it answers alike for a live cluster, a recording and a simulation.
- * @throws RangeError when the subject is not among the observed objects
+ * Explains the state of an object: the chain of causes, their rules and fixes, and the evidence. A pure function of what was
+ * observed and the time (milliseconds since the epoch), so it works alike for a live cluster, a recording and a simulation.
+ * @throws RangeError if the subject is not among the observed objects
  */
 export function explain(subject: Subject, observed: Observed, now: number): Chain {
   const world = new World(observed, now);
-  const object = world.find(subject);
-  if (object === undefined) {
+  if (world.find(subject) === undefined) {
     const where = subject.namespace === '' ? '' : ` in namespace ${subject.namespace}`;
     throw new RangeError(`there is no ${subject.kind} ${subject.name}${where}`);
   }
-  const findings = findingsOf(subject, world, []);
-  const policy = subject.kind === 'StatefulSet' ? policyOf(object as unknown as StatefulSet, world) : undefined;
-  const timeline = policy?.status?.phase === 'Settled' ? undefined : policy?.status?.timeline?.slice(-MOST_NEWS);
-  const unseen = Object.entries(observed.unseen).map(([list, why]) => `${LIST_NAMES[list as ObjectList]}: ${why}`);
+  const { roots, findings } = analyse(subject, world);
+  const evidence = evidenceOf(subject, roots, findings, world);
+  const set = subject.kind === 'StatefulSet' ? world.statefulSet(subject.namespace, subject.name) : undefined;
+  const status = set && policyOf(set, world)?.status;
+  const timeline = status?.phase === 'Settled' ? undefined : status?.timeline?.slice(-MAX_TIMELINE_ENTRIES);
+  const unseen = Object.entries(observed.unseen).map(
+    ([list, why]) => `${LIST_NAMES[list as keyof typeof LIST_NAMES]}: ${world.quoteInline(why)}`,
+  );
   return {
     subject,
     state: stateOf(findings),
-    headline: headline(subject, world, findings),
+    headline: headline(subject, world, findings, evidence),
     findings,
+    evidence,
     ...(observed.data && { data: observed.data }),
     ...(timeline && { timeline }),
     unseen,

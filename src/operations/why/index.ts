@@ -1,3 +1,4 @@
+export type { Evidence } from '../base/evidence.ts';
 export {
   type Chain,
   type DataEffect,
@@ -11,6 +12,7 @@ export {
 export { NOTHING_OBSERVED, type Objects, type Observed } from '../base/observed.ts';
 export { KIND_NAMES, parseSubject, type Subject, type SubjectKind, shortName } from '../base/subject.ts';
 export { explain } from './explain.ts';
+export { inspect } from './inspect.ts';
 export { observe, observeAll } from './observe.ts';
 export { type Paint, PLAIN, type PrintOptions, printChain } from './print.ts';
 export { summary } from './summary.ts';

@@ -4,21 +4,21 @@ import { StatusError } from '../../schema/status.ts';
 import { node, pod } from '../base/testing/objects.ts';
 import { observe } from './observe.ts';
 
-/** Answers lists from a table; what is not in it is empty. */
+/** Serves lists from a table. Other lists are empty. */
 function lists(
   answers: Readonly<Record<string, (target: Target, options: ListOptions) => { items: object[]; continue?: string }>>,
 ) {
-  const asked: string[] = [];
+  const requests: string[] = [];
   const client = {
     list: async (target: Target, options: ListOptions) => {
-      asked.push(`${target.namespace ?? '*'} ${target.resource} ${options.fieldSelector ?? ''}`.trim());
+      requests.push(`${target.namespace ?? '*'} ${target.resource} ${options.fieldSelector ?? ''}`.trim());
       return { resourceVersion: '1', items: [], ...answers[target.resource]?.(target, options) };
     },
   };
-  return { asked, client: client as unknown as Client };
+  return { requests, client: client as unknown as Client };
 }
 
-it('goes on without what it may not list, and says so', async () => {
+it('continues without the lists it may not read, and records them', async () => {
   const { client } = lists({
     pods: () => ({ items: [pod(0)] }),
     nodes: () => {
@@ -31,12 +31,12 @@ it('goes on without what it may not list, and says so', async () => {
   const observed = await observe(client, { kind: 'StatefulSet', namespace: 'shop', name: 'web' });
   expect(observed.pods).toHaveLength(1);
   expect(observed.unseen).toEqual({
-    nodes: 'not allowed to list them',
-    endpointSlices: 'this server does not know them',
+    nodes: 'forbidden',
+    endpointSlices: 'not served by this cluster',
   });
 });
 
-it('throws when nobody answers', async () => {
+it('throws when the server is unreachable', async () => {
   const { client } = lists({
     pods: () => {
       throw new Error('connect ECONNREFUSED');
@@ -45,7 +45,7 @@ it('throws when nobody answers', async () => {
   await expect(observe(client, { kind: 'Pod', namespace: 'shop', name: 'web-0' })).rejects.toThrow('ECONNREFUSED');
 });
 
-it('asks page by page', async () => {
+it('follows continue tokens', async () => {
   const { client } = lists({
     pods: (_, options) =>
       options.continue === undefined ? { items: [pod(0)], continue: 'more' } : { items: [pod(1)] },
@@ -54,12 +54,12 @@ it('asks page by page', async () => {
   expect(pods.map(({ metadata }) => metadata.name)).toEqual(['web-0', 'web-1']);
 });
 
-it('looks into the namespaces of the pods of a node only', async () => {
-  const { client, asked } = lists({
+it('reads only the namespaces of a node’s pods', async () => {
+  const { client, requests } = lists({
     pods: ({ namespace }) => ({ items: namespace === undefined || namespace === 'shop' ? [pod(0)] : [] }),
     nodes: () => ({ items: [node('n0')] }),
   });
   const observed = await observe(client, { kind: 'Node', namespace: '', name: 'n0' });
   expect(observed.pods).toHaveLength(1);
-  expect(asked.filter((each) => each.includes(' pods'))).toEqual(['* pods spec.nodeName=n0', 'shop pods']);
+  expect(requests.filter((each) => each.includes(' pods'))).toEqual(['* pods spec.nodeName=n0', 'shop pods']);
 });

@@ -3,15 +3,20 @@ import {
   CONFIG_MAPS,
   CONTROLLER_REVISIONS,
   CRON_JOBS,
+  DAEMON_SETS,
+  DEPLOYMENTS,
   ENDPOINT_SLICES,
   EVENTS,
+  JOBS,
   LEASES,
+  NAMESPACES,
   NETWORK_POLICIES,
   NODES,
   PERSISTENT_VOLUME_CLAIMS,
   PERSISTENT_VOLUMES,
   POD_DISRUPTION_BUDGETS,
   PODS,
+  REPLICA_SETS,
   SERVICES,
   STATEFUL_SETS,
   STORAGE_CLASSES,
@@ -25,7 +30,7 @@ import type { Subject } from '../base/subject.ts';
 import { DATA_PROFILES } from '../databases/profile.ts';
 
 const PAGE = 500;
-/** Enough for any namespace that one screen can explain, and a bound for the others. */
+/** Bounds the work in a huge namespace. A list that is cut short is reported as unseen. */
 const MAX_PAGES = 20;
 
 const PRIORITY_CLASSES: ResourceId = { group: 'scheduling.k8s.io', version: 'v1', resource: 'priorityclasses' };
@@ -56,120 +61,147 @@ const CLUSTER: readonly (readonly [ObjectList, ResourceId])[] = [
   ['validating', webhooks('validating')],
   ['mutating', webhooks('mutating')],
 ];
-/** Lists that few users may read, and that matter only to what events tell of anyway. */
-const BESIDE: ReadonlySet<ObjectList> = new Set(['validating', 'mutating']);
+const OTHER_WORKLOADS: readonly (readonly [ObjectList, ResourceId])[] = [
+  ['deployments', DEPLOYMENTS],
+  ['replicaSets', REPLICA_SETS],
+  ['daemonSets', DAEMON_SETS],
+  ['jobs', JOBS],
+  ['cronJobs', CRON_JOBS],
+];
+/** Few users may list these, and they only refine a fix, so their absence is not reported. */
+const OPTIONAL: ReadonlySet<ObjectList> = new Set(['validating', 'mutating']);
 
-/** Namespaces of the pods of one node that are looked at, for a node that is to be drained. */
+/** For a node, the number of its pods' namespaces that are read. */
 const MAX_NAMESPACES = 20;
 
-interface Answer {
+interface Listing {
   readonly list: ObjectList;
   readonly items: readonly KubeObject[];
   readonly unseen?: string;
 }
 
-async function listAll(client: Client, target: Target, options: ListOptions): Promise<KubeObject[]> {
+/** A list that cannot be read is not fatal: the explanation says what it could not see. */
+async function tryList(client: Client, list: ObjectList, target: Target, options: ListOptions = {}): Promise<Listing> {
   const items: KubeObject[] = [];
-  let page: string | undefined;
-  for (let count = 0; count < MAX_PAGES; count++) {
-    const answer = await client.list(target, {
-      ...options,
-      limit: PAGE,
-      ...(page === undefined ? {} : { continue: page }),
-    });
-    items.push(...answer.items);
-    page = answer.continue;
-    if (page === undefined) break;
-  }
-  return items;
-}
-
-/** What may not or cannot be listed is noted, not fatal: the answer says what it could not see. */
-async function look(client: Client, list: ObjectList, target: Target, options: ListOptions = {}): Promise<Answer> {
+  let next: string | undefined;
   try {
-    return { list, items: await listAll(client, target, options) };
+    for (let count = 0; count < MAX_PAGES; count++) {
+      const page = await client.list(target, {
+        ...options,
+        limit: PAGE,
+        ...(next === undefined ? {} : { continue: next }),
+      });
+      items.push(...page.items);
+      next = page.continue;
+      if (next === undefined) return { list, items };
+    }
+    return { list, items, unseen: `only the first ${items.length} were read` };
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
-    if (error.reason === 'Forbidden') return { list, items: [], unseen: 'not allowed to list them' };
-    if (error.reason === 'NotFound') return { list, items: [], unseen: 'this server does not know them' };
+    if (error.reason === 'Forbidden') return { list, items: [], unseen: 'forbidden' };
+    if (error.reason === 'NotFound') return { list, items: [], unseen: 'not served by this cluster' };
     return { list, items: [], unseen: error.message };
   }
 }
 
-const inNamespace = (client: Client, namespace: string): Promise<Answer>[] =>
-  NAMESPACED.map(([list, resource]) => look(client, list, { ...resource, namespace }));
+/** A user who may not read the Namespace object can still ask about its content. */
+async function getNamespace(client: Client, name: string): Promise<Listing> {
+  const list = 'namespaces';
+  try {
+    return { list, items: [await client.get(NAMESPACES, name)] };
+  } catch (error) {
+    if (!(error instanceof StatusError)) throw error;
+    if (error.reason === 'NotFound') return { list, items: [] };
+    const unseen = error.reason === 'Forbidden' ? 'forbidden' : error.message;
+    return { list, items: [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name } }], unseen };
+  }
+}
 
-const BESIDE_CHECKS: readonly ResourceId[] = [CRON_JOBS, CONFIG_MAPS, NETWORK_POLICIES];
+const inNamespace = (client: Client, namespace: string): Promise<Listing>[] =>
+  NAMESPACED.map(([list, resource]) => tryList(client, list, { ...resource, namespace }));
 
-/** Few clusters have the kind: its absence is nothing to tell of. */
+const FOR_CHECKS: readonly ResourceId[] = [CRON_JOBS, CONFIG_MAPS, NETWORK_POLICIES];
+
+/** Few clusters have the CRD, so its absence is not reported. */
 const policiesOf = async (client: Client, target: Target): Promise<readonly KubeObject[]> =>
-  (await look(client, 'statefulSets', target)).items;
+  (await tryList(client, 'statefulSets', target)).items;
 
 /** Empty for a user who may not list Leases in all namespaces. */
 async function operatorLeases(client: Client): Promise<readonly Lease[]> {
-  const { items } = await look(client, 'statefulSets', LEASES, { fieldSelector: `metadata.name=${OPERATOR_LEASE}` });
+  const { items } = await tryList(client, 'statefulSets', LEASES, { fieldSelector: `metadata.name=${OPERATOR_LEASE}` });
   return items as readonly Lease[];
 }
 
-/** Lists what checks of all sets rest on, in one namespace or (`''`) in all. */
+/** Lists what `check` needs, in one namespace or (`''`) in all. */
 export async function observeAll(client: Client, namespace: string): Promise<Observed> {
   const place = namespace === '' ? {} : { namespace };
   const lists = [
-    ...CLUSTER.map(([list, resource]) => look(client, list, resource)),
-    ...NAMESPACED.map(([list, resource]) => look(client, list, { ...resource, ...place })),
+    ...CLUSTER.map(([list, resource]) => tryList(client, list, resource)),
+    ...NAMESPACED.map(([list, resource]) => tryList(client, list, { ...resource, ...place })),
   ];
-  // Without them less is known of backups and settings, and no more.
-  const beside = BESIDE_CHECKS.map((resource) => look(client, 'statefulSets', { ...resource, ...place }));
-  beside.push(look(client, 'statefulSets', DATA_PROFILES));
+  // Without these, only less is known about backups and settings.
+  const beside = FOR_CHECKS.map((resource) => tryList(client, 'statefulSets', { ...resource, ...place }));
+  beside.push(tryList(client, 'statefulSets', DATA_PROFILES));
   const policies = policiesOf(client, { ...DATA_POLICIES, ...place });
   const observed = merged(await Promise.all(lists));
   const items = (await Promise.all(beside)).flatMap((answer) => answer.items);
   return { ...observed, beside: items, policies: await policies };
 }
 
-/** Events about nodes stand in the namespace default. */
-const aboutNodes = (client: Client): Promise<Answer> =>
-  look(client, 'events', { ...EVENTS, namespace: 'default' }, { fieldSelector: 'involvedObject.kind=Node' });
+/** Events about nodes are recorded in the default namespace. A user who may not read them still has the subject's own events. */
+async function aboutNodes(client: Client): Promise<Listing> {
+  const target = { ...EVENTS, namespace: 'default' };
+  const { list, items } = await tryList(client, 'events', target, { fieldSelector: 'involvedObject.kind=Node' });
+  return { list, items };
+}
 
 /**
- * Lists what an explanation of the subject may rest on, all kinds at once: its namespace and the cluster's volumes, classes
- * and nodes; for a node the namespaces of the pods on it. Errors other than the API's own (no connection) are thrown.
+ * Lists, in parallel, the objects that an explanation can use: the subject's namespace and the cluster's volumes, classes and
+ * nodes. For a node, it reads the namespaces of the node's pods. Errors that do not come from the API server are thrown.
  */
 export async function observe(client: Client, subject: Subject): Promise<Observed> {
-  const cluster = CLUSTER.map(([list, resource]) => look(client, list, resource));
-  if (subject.kind !== 'Node') {
-    const policies =
-      subject.kind === 'StatefulSet' ? policiesOf(client, { ...DATA_POLICIES, namespace: subject.namespace }) : [];
-    const lists = await Promise.all([...cluster, ...inNamespace(client, subject.namespace), aboutNodes(client)]);
-    const observed = { ...merged(lists), policies: await policies };
-    const hasPolicy = observed.policies.some(({ metadata }) => metadata.name === subject.name);
+  const { kind, name } = subject;
+  const cluster = CLUSTER.map(([list, resource]) => tryList(client, list, resource));
+  if (kind !== 'Node') {
+    const namespace = kind === 'Namespace' ? name : subject.namespace;
+    const extra = [['networkPolicies', NETWORK_POLICIES] as const, ...(kind === 'StatefulSet' ? [] : OTHER_WORKLOADS)];
+    const [policies, ...listings] = await Promise.all([
+      kind === 'StatefulSet' || kind === 'Namespace' ? policiesOf(client, { ...DATA_POLICIES, namespace }) : [],
+      ...cluster,
+      ...inNamespace(client, namespace),
+      ...extra.map(([list, resource]) => tryList(client, list, { ...resource, namespace })),
+      ...(kind === 'Namespace' ? [getNamespace(client, name)] : []),
+      aboutNodes(client),
+    ]);
+    const observed = { ...merged(listings), policies };
+    const hasPolicy = policies.some(({ metadata }) => kind === 'Namespace' || metadata.name === name);
     return hasPolicy ? { ...observed, operatorLeases: await operatorLeases(client) } : observed;
   }
-  const onNode = await look(client, 'pods', PODS, { fieldSelector: `spec.nodeName=${subject.name}` });
+  const onNode = await tryList(client, 'pods', PODS, { fieldSelector: `spec.nodeName=${subject.name}` });
   const all = [...new Set(onNode.items.map(({ metadata }) => metadata.namespace ?? ''))];
   const namespaces = all.slice(0, MAX_NAMESPACES);
   const spaces = namespaces.flatMap((namespace) => inNamespace(client, namespace));
-  const rest: Answer = {
+  const rest: Listing = {
     list: 'budgets',
     items: [],
     ...(all.length === namespaces.length
       ? {}
-      : { unseen: `only those of ${namespaces.length} of ${all.length} namespaces` }),
+      : { unseen: `only ${namespaces.length} of ${all.length} namespaces were read` }),
   };
   return merged([onNode, rest, ...(await Promise.all([...cluster, ...spaces, aboutNodes(client)]))]);
 }
 
-/** One list a kind; an object that was listed twice counts once. */
-function merged(answers: readonly Answer[]): Observed {
+/** Merges the listings by kind. An object that was listed twice counts once. */
+function merged(listings: readonly Listing[]): Observed {
   const found = new Map<ObjectList, Map<string, KubeObject>>();
   const unseen: Partial<Record<ObjectList, string>> = {};
-  for (const { list, items, unseen: why } of answers) {
+  for (const { list, items, unseen: why } of listings) {
     const known = found.get(list) ?? new Map<string, KubeObject>();
     found.set(list, known);
     for (const item of items) known.set(`${item.metadata.namespace ?? ''}/${item.metadata.name}`, item);
-    if (why !== undefined && !BESIDE.has(list)) unseen[list] = why;
+    if (why !== undefined && !OPTIONAL.has(list)) unseen[list] = why;
   }
   const lists = Object.fromEntries([...found].map(([list, items]) => [list, [...items.values()]]));
-  // The API server vouches for the shape of what it lists.
+  // The API server guarantees the shape of what it lists.
   return { ...NOTHING_OBSERVED, ...(lists as Partial<Objects>), unseen };
 }

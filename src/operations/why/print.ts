@@ -1,10 +1,12 @@
-import { type Chain, dataText, type Finding, type Fix, type Severity } from '../base/finding.ts';
+import { type Chain, dataText, type Finding, type Fix } from '../base/finding.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
-import type { Subject } from '../base/subject.ts';
+import { neutralised } from '../base/quote.ts';
+import { type Subject, sameSubject } from '../base/subject.ts';
 import { counted } from '../base/text.ts';
 import { memberTable } from '../members/table.ts';
+import { printEvidence } from './print-evidence.ts';
 
-/** Colours, or none: each takes and gives text. */
+/** Colours, or none. */
 export interface Paint {
   readonly bold: (text: string) => string;
   readonly dim: (text: string) => string;
@@ -17,33 +19,25 @@ const same = (text: string): string => text;
 export const PLAIN: Paint = { bold: same, dim: same, good: same, warn: same, bad: same };
 
 export interface PrintOptions {
-  /** Columns of the screen. */
+  /** Terminal columns. */
   readonly width: number;
   readonly paint: Paint;
-  /** What the user types for kubectl here: `kubectl --context prod`. */
+  /** How to invoke kubectl for this cluster: `kubectl --context prod`. */
   readonly kubectl?: string;
-  /** For the age of what members said; default: as if printed at once. */
+  /** The current time, for ages. Without it, evidence shows timestamps. */
   readonly now?: number;
-  /** How `perdure up` and `down` are told of the same cluster: `--data-dir DIR`. */
+  /** The options that point `perdure up` and `down` at this cluster: `--data-dir DIR`. */
   readonly dataDir?: string;
-  /** How `perdure check` is told of the same cluster: `--context prod`. */
+  /** The options that point `perdure check` at this cluster: `--context prod`. */
   readonly reach?: string;
 }
 
-const SEVERITY_LABEL: Readonly<Record<Severity, string>> = {
-  blocks: 'blocks',
-  waits: 'waits',
-  warning: 'warning',
-  risk: 'risk',
-  note: 'note',
-};
-
-/** Breaks at blanks; words longer than a line stay whole, so that commands can be copied. */
+/** Wraps at spaces and neutralises control characters. Long words stay whole, so that they can be copied. */
 export function wrapped(text: string, width: number, first: string, rest: string): string {
   const lines: string[] = [];
   let line = first;
   let empty = true;
-  for (const word of text.split(' ')) {
+  for (const word of neutralised(text).split(' ')) {
     if (!empty && line.length + 1 + word.length > width) {
       lines.push(line);
       line = rest + word;
@@ -56,63 +50,62 @@ export function wrapped(text: string, width: number, first: string, rest: string
   return lines.join('\n');
 }
 
-const NEWS = ' '.repeat('  2026-01-01T00:00:00Z  '.length);
+const TIMELINE_INDENT = ' '.repeat('  2026-01-01T00:00:00Z  '.length);
 
 const nameOf = ({ kind, namespace, name }: Subject): string =>
   `${kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 
 const latest = ({ members }: SetDataFacts): number => Math.max(...members.map(({ at }) => at));
 
-/** The answer as people read it: headline, chain, rules, ways out, and what else is worth knowing. Ends with a line break. */
+/** Prints the headline, the chain of causes, the evidence, the rules, the fixes and the other findings. Ends with a newline. */
 export function printChain(chain: Chain, options: PrintOptions): string {
   const { paint } = options;
   const headPaint = chain.state === 'blocked' ? paint.bad : chain.state === 'fine' ? paint.good : paint.warn;
   const blocks: string[] = [`${paint.bold(nameOf(chain.subject))}: ${headPaint(chain.headline)}`];
   if (chain.data !== undefined) blocks.push(memberTable(chain.data, options.now ?? latest(chain.data)));
   if (chain.timeline !== undefined)
-    blocks.push(chain.timeline.map(({ time, says }) => wrapped(says, options.width, `  ${time}  `, NEWS)).join('\n'));
+    blocks.push(
+      chain.timeline.map(({ time, says }) => wrapped(says, options.width, `  ${time}  `, TIMELINE_INDENT)).join('\n'),
+    );
   const main = chain.findings.filter(({ severity }) => severity === 'blocks' || severity === 'waits');
   const rest = chain.findings.filter((finding) => !main.includes(finding));
+  const isAboutOther = (finding: Finding): boolean => !sameSubject(finding.subject, chain.subject);
+  const evidence = printEvidence(chain.evidence, paint, options.now);
   if (main.length > 0) {
-    blocks.push(main.map((finding) => treeOf(finding, 0, options)).join('\n'));
-    blocks.push(rulesOf(main, options), waysOf(main, options));
+    const trees = main.map((finding) => treeOf(finding, 0, options, isAboutOther(finding)));
+    // An overview of a namespace is long enough without the rules.
+    const rules = main.some(isAboutOther) ? '' : rulesOf(main, options);
+    blocks.push(trees.join('\n'), evidence, rules, fixesOf(main, options));
   }
-  for (const finding of rest) blocks.push(asideOf(finding, options));
+  for (const finding of rest) blocks.push(asideOf(finding, options, isAboutOther(finding)));
+  if (main.length === 0) blocks.push(evidence);
   const { worst = [], more = 0 } = chain.production ?? {};
   for (const finding of worst) blocks.push(asideOf(finding, options));
   if (more > 0) {
     const { namespace, name } = chain.subject;
     const command = `perdure check sts/${name} -n ${namespace}${options.reach ?? ''}`;
-    blocks.push(`${counted(more, 'more risk')} for production:\n  ${paint.dim('$')} ${command}`);
+    blocks.push(`${counted(more, 'more production risk')}:\n  ${paint.dim('$')} ${command}`);
   }
-  if (chain.findings.length + worst.length === 0)
-    blocks.push('  Nothing was found that blocks it, delays it, or puts its data at risk.');
-  if (chain.unseen.length > 0)
-    blocks.push(
-      wrapped(
-        `could not look at ${chain.unseen.join('; ')}. Causes that lie there are missing here.`,
-        options.width,
-        `${paint.warn('!')} `,
-        '  ',
-      ),
-    );
+  if (chain.findings.length + worst.length + chain.evidence.length === 0) blocks.push('  No problems found.');
+  if (chain.unseen.length > 0) {
+    const text = `could not read ${chain.unseen.join('; ')}. The explanation may be incomplete.`;
+    blocks.push(wrapped(text, options.width, `${paint.warn('!')} `, '  '));
+  }
   return `${blocks.filter((block) => block !== '').join('\n\n')}\n`;
 }
 
-function treeOf(finding: Finding, depth: number, options: PrintOptions): string {
+const textOf = ({ subject, says }: Finding, named: boolean): string =>
+  named ? `${subject.kind} ${subject.name}: ${says}` : says;
+
+function treeOf(finding: Finding, depth: number, options: PrintOptions, named = true): string {
   const indent = `  ${'  '.repeat(depth)}`;
   const arrow = depth === 0 ? '' : '← ';
-  const who = depth === 0 ? '' : `${finding.subject.kind} ${finding.subject.name}: `;
-  const text = wrapped(
-    `${who}${finding.says}`,
-    options.width,
-    `${indent}${arrow}`,
-    `${indent}${' '.repeat(arrow.length)}`,
-  );
+
+  const text = wrapped(textOf(finding, named), options.width, `${indent}${arrow}`, `${indent}  `);
   return [text, ...finding.because.map((deeper) => treeOf(deeper, depth + 1, options))].join('\n');
 }
 
-/** The nearest cause first: that is where to begin. */
+/** The root cause comes first, because that is where to start. */
 function deepestFirst(findings: readonly Finding[]): readonly Finding[] {
   return findings.flatMap((finding) => [...deepestFirst(finding.because), finding]);
 }
@@ -123,27 +116,26 @@ function rulesOf(findings: readonly Finding[], { width, paint }: PrintOptions): 
   );
   if (rules.size === 0) return '';
   const lines = [...rules].map(([text, source]) => wrapped(`${text} [${source}]`, width, '  · ', '    '));
-  return [paint.bold('Why it is so'), ...lines].join('\n');
+  return [paint.bold('Background'), ...lines].join('\n');
 }
 
-function waysOf(findings: readonly Finding[], options: PrintOptions): string {
-  const ways = new Map(
-    deepestFirst(findings)
-      .flatMap((finding) => finding.ways)
-      .map((each) => [each.commands.join('\n'), each] as const),
-  );
-  if (ways.size === 0) return '';
-  const texts = [...ways.values()].map((each, index) => wayText(each, `  ${index + 1}. `, options));
-  return [options.paint.bold('Ways out'), ...texts].join('\n');
+function distinctFixes(findings: readonly Finding[]): readonly Fix[] {
+  const fixes = deepestFirst(findings).flatMap((finding) => finding.ways);
+  return [...new Map(fixes.map((each) => [each.commands.join('\n'), each])).values()];
 }
 
-function wayText(
+function fixesOf(findings: readonly Finding[], options: PrintOptions): string {
+  const texts = distinctFixes(findings).map((each, index) => fixText(each, `  ${index + 1}. `, options));
+  return texts.length === 0 ? '' : [options.paint.bold('Fixes'), ...texts].join('\n');
+}
+
+function fixText(
   { does, commands, data }: Fix,
   label: string,
   { width, paint, kubectl = 'kubectl', dataDir = '' }: PrintOptions,
 ): string {
   const indent = ' '.repeat(label.length);
-  // Short effects stay on one line; colours come after wrapping, as they have no width.
+  // A short effect stays on one line. Colours are added after wrapping, because they have no width.
   const effect = data.kind === 'keeps' ? 'keeps\u00a0data' : dataText(data);
   const colour = { keeps: paint.good, loses: paint.bad, risk: paint.warn }[data.kind];
   const text = wrapped(`${does} [${effect}]`, width, label, indent).replace(
@@ -152,22 +144,22 @@ function wayText(
   );
   const lines = commands.map(
     (command) =>
-      `${indent}  ${paint.dim('$')} ${command
-        .replace(/^kubectl\b/, kubectl)
-        .replace(/\| kubectl\b/, `| ${kubectl}`)
+      `${indent}  ${paint.dim('$')} ${neutralised(command)
+        .replace(/^kubectl\b/, () => kubectl)
+        .replace(/(\| |\$\()kubectl\b/, (_, before: string) => before + kubectl)
         .replace(/^perdure (?:up|down)\b/, (own) => own + dataDir)}`,
   );
   return [text, ...lines].join('\n');
 }
 
-function asideOf(finding: Finding, options: PrintOptions): string {
+function asideOf(finding: Finding, options: PrintOptions, named = false): string {
   const { width, paint } = options;
-  const label = SEVERITY_LABEL[finding.severity];
+  const label = finding.severity;
   const painted = finding.severity === 'note' ? paint.dim(label) : paint.warn(label);
-  const head = wrapped(finding.says, width, `${label}: `, '  ').replace(label, painted);
+  const head = wrapped(textOf(finding, named), width, `${label}: `, '  ').replace(label, painted);
   const deeper = finding.because.map((each) => treeOf(each, 1, options));
   const rule =
     finding.rule === undefined ? [] : [wrapped(`${finding.rule.text} [${finding.rule.source}]`, width, '  · ', '    ')];
-  const ways = finding.ways.map((each) => wayText(each, '  - ', options));
-  return [head, ...deeper, ...rule, ...ways].join('\n');
+  const fixes = distinctFixes([finding]).map((each) => fixText(each, '  - ', options));
+  return [head, ...deeper, ...rule, ...fixes].join('\n');
 }

@@ -46,8 +46,8 @@ describe('a rollout stuck at ordinal 2', () => {
   it('stays stuck after an undo, until the broken pod is deleted by hand', async () => {
     const report = await play([set('web')], 'roll web:2 never-ready=2 then undo then delete-pod web-2');
     expect(well(report)).toEqual([true, false, false, true]);
-    expect(why(report, 1)).toContain('is stuck at ordinal 2: web-2 runs it and has not been Ready');
-    expect(why(report, 2)).toContain('the rollout was undone, but web-2 still runs revision 2');
+    expect(why(report, 1)).toContain('is stuck: web-2 was updated and has not been Ready');
+    expect(why(report, 2)).toContain('the rollout was undone, but web-2 is still at revision 2');
     expect(report.steps.map(({ ended }) => ended)).toEqual(['at rest', 'at rest', 'at rest', 'at rest']);
     // Members that were not reached went on.
     expect(report.members.map(({ intervals }) => intervals.at(-1)?.image)).toEqual(['web:1', 'web:1', 'web:1']);
@@ -72,8 +72,8 @@ describe('the loss of a zone', () => {
     const report = await play(objects, 'lose-zone b nodes=deleted then wait 30m');
     const lost = report.members.findIndex(({ intervals }) => intervals.at(-1)?.state === 'pending');
     expect(well(report)).toEqual([true, false, false]);
-    expect(why(report, -1)).toContain(`Pod db-${lost}: no node takes it: all 2 nodes cannot use its volume`);
-    expect(why(report, -1)).toContain('can be used in zone b only, and there is no node there');
+    expect(why(report, -1)).toContain(`Pod db-${lost}: cannot be scheduled: all 2 nodes have no access to its volume`);
+    expect(why(report, -1)).toContain('can be used only in zone b, where no node is schedulable');
     expect(report.outcome).toBe('stuck');
   });
 
@@ -125,7 +125,7 @@ describe('a drain', () => {
     expect(step.notes.join()).toMatch(
       /default\/web-\d was not evicted because of PodDisruptionBudget web: .* needs 3 healthy/,
     );
-    expect(why(report, 1)).toContain('it never allows an eviction');
+    expect(why(report, 1)).toContain('the budget never allows an eviction');
     // Nobody waits ten minutes for what cannot change.
     expect(step.toMs - step.fromMs).toBeLessThan(200_000);
     expect(report.outcome).toBe('stuck');

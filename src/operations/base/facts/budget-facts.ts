@@ -3,7 +3,7 @@ import type { Pod, PodDisruptionBudget } from '../observed.ts';
 import type { World } from '../world.ts';
 import { isDone, isReady, isTerminating } from './pod-facts.ts';
 
-/** policy/v1: a budget without a selector is for no pod, with an empty one for all of its namespace. */
+/** policy/v1: a budget without a selector matches no pod; an empty selector matches the whole namespace. */
 export function isForPod(budget: PodDisruptionBudget, pod: Pod): boolean {
   return (
     budget.metadata.namespace === pod.metadata.namespace &&
@@ -19,10 +19,10 @@ export const podsOf = (budget: PodDisruptionBudget, world: World): readonly Pod[
 
 export type Refusal =
   | { readonly kind: 'budget'; readonly budget: PodDisruptionBudget }
-  /** More than one budget: the eviction API gives up with an error. */
+  /** More than one budget: the eviction API returns an error. */
   | { readonly kind: 'several'; readonly budgets: readonly PodDisruptionBudget[] };
 
-/** Why the eviction API would refuse a pod now; null when it would not (rules of the eviction subresource, policy/v1). */
+/** Why the eviction API would refuse a pod now; null if it would allow the eviction. */
 export function evictionRefusal(pod: Pod, world: World): Refusal | null {
   if (isDone(pod) || isTerminating(pod) || pod.status.phase === 'Pending') return null;
   const budgets = budgetsOf(pod, world);
@@ -32,15 +32,19 @@ export function evictionRefusal(pod: Pod, world: World): Refusal | null {
   const { disruptionsAllowed = 0, currentHealthy = 0, desiredHealthy = 0 } = budget.status;
   if (!isReady(pod)) {
     if (budget.spec.unhealthyPodEvictionPolicy === 'AlwaysAllow') return null;
-    // A pod that is not healthy anyway may go while enough others are.
+    // An unhealthy pod may be evicted as long as enough others are healthy.
     if (currentHealthy >= desiredHealthy && desiredHealthy > 0) return null;
   }
   return disruptionsAllowed > 0 ? null : { kind: 'budget', budget };
 }
 
-/** `minAvailable 2`, `maxUnavailable 1`. */
-export function demandText({ spec }: PodDisruptionBudget): string {
-  return spec.minAvailable === undefined
-    ? `maxUnavailable ${spec.maxUnavailable ?? '?'}`
-    : `minAvailable ${spec.minAvailable}`;
-}
+export const budgetLimit = ({ spec }: PodDisruptionBudget) =>
+  spec.minAvailable === undefined
+    ? { field: 'maxUnavailable', value: spec.maxUnavailable }
+    : { field: 'minAvailable', value: spec.minAvailable };
+
+/** The condition that the disruption controller sets when it cannot compute a budget. */
+export const syncFailure = ({ status }: PodDisruptionBudget) =>
+  status.conditions?.find(
+    ({ type, status: value, reason }) => type === 'DisruptionAllowed' && value === 'False' && reason === 'SyncFailed',
+  );

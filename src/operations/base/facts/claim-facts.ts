@@ -6,15 +6,15 @@ import { graceSeconds, revisionLabel } from './pod-facts.ts';
 import { revisionNamed } from './rollout.ts';
 import { claimsOfMember, type Member, type SetFacts } from './set-facts.ts';
 
-export const made = (object: { readonly metadata: { readonly creationTimestamp?: string } }): number =>
+const createdAt = (object: { readonly metadata: { readonly creationTimestamp?: string } }): number =>
   parseTime(object.metadata.creationTimestamp);
 
-/** Claims and pods of one start are made within this time of each other. */
+/** A claim and the pod it was created for are created within this time of each other. */
 const TOGETHER_MS = 10_000;
 
 /**
- * When `spec.replicas` was last written, from the managed fields; NaN when that is not on record. Only an entry that has
- * nothing else proves it (`kubectl scale`): the time of an entry is that of the last change to any of its fields.
+ * When `spec.replicas` was last written, according to managedFields; NaN if unknown. Only an entry that owns no other field
+ * (`kubectl scale`) counts, because an entry's time is that of the last change to any of its fields.
  */
 function replicasWrittenAt(set: StatefulSet): number {
   const times = (set.metadata.managedFields ?? [])
@@ -26,12 +26,12 @@ function replicasWrittenAt(set: StatefulSet): number {
   return times.length === 0 ? Number.NaN : Math.max(...times);
 }
 
-/** A replaced pod (its predecessor ended by itself) is back at once; a user who scales takes longer. */
+/** A replaced pod is back immediately. Scaling down and up again takes longer. */
 const SHORTEST_ABSENCE_MS = 3000;
 
 /**
- * When the set itself removed the pod that the present one follows; NaN when that is not on record, or when somebody else
- * removed pods of that name too (more creations than the set's own removals explain): the last one may then be theirs.
+ * When the StatefulSet deleted this pod's predecessor. NaN if unknown, or if another client also deleted pods with this name
+ * (there are more creations than the StatefulSet's own deletions explain).
  */
 function removedAt({ set, namespace, name }: SetFacts, member: string, pod: Pod, world: World): number {
   const about = world
@@ -40,78 +40,78 @@ function removedAt({ set, namespace, name }: SetFacts, member: string, pod: Pod,
   const times = (wanted: string): number =>
     about.reduce((sum, { reason, count }) => sum + (reason === wanted ? count : 0), 0);
   if (times('SuccessfulCreate') > times('SuccessfulDelete') + 1) return Number.NaN;
-  return about.find(({ reason, at }) => reason === 'SuccessfulDelete' && at < made(pod))?.at ?? Number.NaN;
+  return about.find(({ reason, at }) => reason === 'SuccessfulDelete' && at < createdAt(pod))?.at ?? Number.NaN;
 }
 
 /**
- * Since when the member had been scaled away before its pod came; NaN when it was not, as far as is on record. A rollout
- * removes pods too: it goes from the top down, so a lower member that had the revision before was not reached by it.
+ * When a scale-down removed the member, before its current pod was created; NaN if there is no record of one. A rollout also
+ * deletes pods, but from the highest ordinal down: an older pod with a lower ordinal and the same revision rules it out.
  */
 function scaledAwayAt(facts: SetFacts, { name, ordinal, pod }: Member, world: World): number {
   if (pod === null) return Number.NaN;
   const removed = removedAt(facts, name, pod, world);
-  const absence = made(pod) - removed;
+  const absence = createdAt(pod) - removed;
   const grace = graceSeconds(pod) * 1000 + 60_000;
   const notRolled = facts.members.some(
     (lower) =>
       lower.pod !== null &&
       lower.ordinal < ordinal &&
-      made(lower.pod) < removed &&
+      createdAt(lower.pod) < removed &&
       revisionLabel(lower.pod) === revisionLabel(pod),
   );
   return absence > grace || (absence >= SHORTEST_ABSENCE_MS && notRolled) ? removed : Number.NaN;
 }
 
-/** A claim that its pod found there with data of an earlier time, after the member had been scaled away. */
+/** A claim whose old data a member reused after a scale-down and a scale-up. */
 interface ReusedClaim {
   readonly claim: PersistentVolumeClaim;
   readonly member: Member;
 }
 
-/** The revision asked for may have replaced pods since then: it is younger, or an older one that was gone back to. */
+/** Whether a rollout or a rollback may have replaced pods since `time`. */
 function rolledSince(facts: SetFacts, time: number, world: World): boolean {
   const wanted = revisionNamed(facts, facts.updateRevision, world);
-  if (wanted === undefined || !(made(wanted) < time - TOGETHER_MS)) return true;
+  if (wanted === undefined || !(createdAt(wanted) < time - TOGETHER_MS)) return true;
   return world.observed.revisions.some(
     (other) =>
-      other.metadata.ownerReferences?.some(({ uid }) => uid === facts.set.metadata.uid) && made(other) > made(wanted),
+      other.metadata.ownerReferences?.some(({ uid }) => uid === facts.set.metadata.uid) &&
+      createdAt(other) > createdAt(wanted),
   );
 }
 
-/** Members that the last change of `spec.replicas` brought: an upper end of the range, the lowest of them at once. */
-function broughtByScale(facts: SetFacts, world: World): ReadonlySet<Member> {
+/** The members that the last change of `spec.replicas` added: the highest ordinals, the first of them created right away. */
+function addedByScaleUp(facts: SetFacts, world: World): ReadonlySet<Member> {
   const scaledAt = replicasWrittenAt(facts.set);
   if (rolledSince(facts, scaledAt, world)) return new Set();
-  const before = facts.members.findLastIndex(({ pod }) => pod === null || !(made(pod) >= scaledAt - 1000));
-  const brought = facts.members.slice(before + 1);
-  // Whoever was replaced later was not brought by it.
-  return brought[0] !== undefined && made(brought[0].pod!) <= scaledAt + TOGETHER_MS ? new Set(brought) : new Set();
+  const before = facts.members.findLastIndex(({ pod }) => pod === null || !(createdAt(pod) >= scaledAt - 1000));
+  const added = facts.members.slice(before + 1);
+  // A pod that was created much later is a replacement.
+  return added[0] !== undefined && createdAt(added[0].pod!) <= scaledAt + TOGETHER_MS ? new Set(added) : new Set();
 }
 
 /**
- * Members whose pod came back after having been scaled away, and found an older claim. A pod that was merely replaced
- * (rollout, eviction) finds its claim too: it is told apart by the events of the set, and where those are gone by the time
- * of the last change of replicas, which then lies between the claim and the pod.
+ * Members that a scale-up restarted on an existing claim. A pod replaced by a rollout or an eviction also reuses its claim.
+ * The StatefulSet's events tell the two apart; once they have expired, the time of the last change to `spec.replicas` does.
  */
 export function reusedClaims(facts: SetFacts, world: World): readonly ReusedClaim[] {
-  const brought = broughtByScale(facts, world);
+  const added = addedByScaleUp(facts, world);
   const scaledAt = replicasWrittenAt(facts.set);
   return facts.members.flatMap((member) => {
     const { pod } = member;
     if (pod === null) return [];
     const away = scaledAwayAt(facts, member, world);
     return claimsOfMember(facts, member.name, world)
-      .filter((claim) => made(claim) < made(pod) - TOGETHER_MS)
-      .filter((claim) => (brought.has(member) && made(claim) < scaledAt - TOGETHER_MS) || made(claim) < away)
+      .filter((claim) => createdAt(claim) < createdAt(pod) - TOGETHER_MS)
+      .filter((claim) => (added.has(member) && createdAt(claim) < scaledAt - TOGETHER_MS) || createdAt(claim) < away)
       .map((claim) => ({ claim, member }));
   });
 }
 
-/** A claim made anew after an earlier one of its name was deleted, and what is left of the earlier volume. */
+/** A claim that was deleted and recreated. */
 interface RecreatedClaim {
   readonly claim: PersistentVolumeClaim;
   readonly member: string;
-  /** The volume of the earlier claim, when it was retained. */
+  /** The deleted claim's volume, if it was retained. */
   readonly earlier: PersistentVolume | undefined;
 }
 
@@ -129,8 +129,8 @@ function earlierVolume(claim: PersistentVolumeClaim, world: World): PersistentVo
   });
 }
 
-/** The set made a claim of this name more than once, by its events; with whenScaled Delete that is as asked for. */
-function madeBefore({ set, namespace, name }: SetFacts, claim: PersistentVolumeClaim, world: World): boolean {
+/** Whether events show that the StatefulSet created this claim more than once. That is intended with whenScaled: Delete. */
+function createdBefore({ set, namespace, name }: SetFacts, claim: PersistentVolumeClaim, world: World): boolean {
   if (set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete') return false;
   const times = world
     .events('StatefulSet', namespace, name, set.metadata.uid)
@@ -139,20 +139,20 @@ function madeBefore({ set, namespace, name }: SetFacts, claim: PersistentVolumeC
   return times > 1;
 }
 
-/** Made with data in it: from a snapshot or another claim, or for a volume that was there before. */
+/** Created with data: from a snapshot, from another claim, or for an existing volume. */
 function isRestored(claim: PersistentVolumeClaim, world: World): boolean {
   const { dataSource, dataSourceRef, volumeName } = claim.spec;
   const volume = world.volume(volumeName);
   return (
     dataSource !== undefined ||
     dataSourceRef !== undefined ||
-    (volume !== undefined && made(volume) < made(claim) - TOGETHER_MS)
+    (volume !== undefined && createdAt(volume) < createdAt(claim) - TOGETHER_MS)
   );
 }
 
 /**
- * Claims that are not the first of their name: the volume of the first is still there, the set has made one before, or a member with a higher ordinal
- * (which a set makes later) has an older claim of the same template.
+ * Claims that were deleted and recreated: the previous volume still exists, the StatefulSet has created the claim before, or a
+ * higher ordinal has an older claim from the same template.
  */
 export function recreatedClaims(facts: SetFacts, world: World): readonly RecreatedClaim[] {
   const templates = facts.set.spec.volumeClaimTemplates ?? [];
@@ -163,21 +163,21 @@ export function recreatedClaims(facts: SetFacts, world: World): readonly Recreat
       const claim = claimOf(member);
       if (claim === undefined || isRestored(claim, world)) continue;
       const earlier = earlierVolume(claim, world);
-      // With a start ordinal that was lowered the low claims are the younger ones by right.
+      // If the start ordinal was lowered, the lower ordinals legitimately have newer claims.
       const olderAbove =
         facts.set.spec.ordinals === undefined &&
         facts.members.some((other) => {
           const theirs = other.ordinal > member.ordinal ? claimOf(other) : undefined;
-          return theirs !== undefined && made(theirs) < made(claim) - TOGETHER_MS;
+          return theirs !== undefined && createdAt(theirs) < createdAt(claim) - TOGETHER_MS;
         });
-      if (earlier !== undefined || olderAbove || madeBefore(facts, claim, world))
+      if (earlier !== undefined || olderAbove || createdBefore(facts, claim, world))
         found.push({ claim, member: member.name, earlier });
     }
   }
   return found;
 }
 
-/** Claims of ordinals the set does not have (any more). */
+/** Claims for ordinals that the StatefulSet no longer has. */
 export function orphanedClaims(facts: SetFacts, world: World): readonly PersistentVolumeClaim[] {
   const { set, namespace, members, name } = facts;
   const ordinals = new Set(members.map(({ ordinal }) => ordinal));
@@ -193,5 +193,12 @@ export function orphanedClaims(facts: SetFacts, world: World): readonly Persiste
         return world.pod(namespace, `${name}-${ordinal}`) === undefined;
       });
     })
-    .sort((a, b) => made(a) - made(b));
+    .sort((a, b) => createdAt(a) - createdAt(b));
 }
+
+/** The size and age of a claim, for messages. */
+export const claimSummary = (claim: PersistentVolumeClaim, world: World) => ({
+  claim: claim.metadata.name ?? '',
+  size: claim.status.capacity?.storage ?? claim.spec.resources.requests?.storage,
+  ageMs: world.age(claim),
+});

@@ -2,7 +2,6 @@ import type { PersistentVolumeClaim, Pod, StorageClass } from '../observed.ts';
 import type { World } from '../world.ts';
 import { claimNames } from './pod-facts.ts';
 
-/** Waits for a volume. */
 export const isPending = (claim: PersistentVolumeClaim): boolean =>
   claim.metadata.deletionTimestamp === undefined && (claim.status.phase ?? 'Pending') === 'Pending';
 
@@ -17,5 +16,5 @@ export function usersOf(claim: PersistentVolumeClaim, world: World): readonly Po
   return world.observed.pods.filter((pod) => pod.metadata.namespace === namespace && claimNames(pod).includes(name));
 }
 
-/** A volume nobody makes by order: it has to be there already. */
+/** The provisioner of a class whose volumes are provisioned statically. */
 export const NO_PROVISIONER = 'kubernetes.io/no-provisioner';

@@ -1,10 +1,10 @@
 import { containersOf } from './pod-facts.ts';
 import type { Member, SetFacts } from './set-facts.ts';
 
-/** Restarts beyond this are not the stumbling of a start. */
+/** A single restart can be a hiccup during startup. */
 const MANY_RESTARTS = 2;
 
-/** Started and failed more than once. */
+/** The member has crashed repeatedly and is not ready. */
 export function crashed({ pod }: Member): boolean {
   if (pod === null) return false;
   return containersOf(pod).some(({ status, init }) => {
@@ -20,7 +20,7 @@ export function crashed({ pod }: Member): boolean {
   });
 }
 
-/** Parallel: members above the lowest that crash at their start, when they are half of them or more. */
+/** With Parallel: the crashing members above the lowest ordinal, if at least half of them crash. */
 export function crashingFollowers({ ordered, members, replicas }: SetFacts): readonly Member[] {
   if (ordered) return [];
   const followers = members.slice(1).filter(crashed);

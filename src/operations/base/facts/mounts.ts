@@ -4,7 +4,7 @@ import type { TimedEvent, World } from '../world.ts';
 import { lastExit } from './exits.ts';
 import { containersOf } from './pod-facts.ts';
 
-/** What a node said last of a volume it cannot mount; undefined once a container has run since. */
+/** The kubelet's latest mount failure; undefined if a container has run since. */
 export function failedMount(pod: Pod, world: World): TimedEvent | undefined {
   const statuses = containersOf(pod).flatMap(({ status }) => status ?? []);
   if (statuses.some(({ state }) => state?.running !== undefined)) return undefined;

@@ -15,10 +15,10 @@ export function readyCondition(node: Node): NodeCondition | undefined {
 
 export const isNodeReady = (node: Node): boolean => readyCondition(node)?.status === 'True';
 
-/** The control plane has not heard from it (Ready Unknown). */
+/** The node has stopped sending heartbeats (Ready is Unknown). */
 export const isUnreachable = (node: Node): boolean => readyCondition(node)?.status === 'Unknown';
 
-/** Milliseconds in the present Ready state. */
+/** Milliseconds since the Ready condition last changed. */
 export const nodeStateFor = (node: Node, world: World): number =>
   world.now - parseTime(readyCondition(node)?.lastTransitionTime);
 
@@ -27,8 +27,8 @@ export const isCordoned = (node: Node): boolean => node.spec.unschedulable === t
 export const isOutOfService = (node: Node): boolean =>
   (node.spec.taints ?? []).some(({ key }) => key === OUT_OF_SERVICE);
 
-/** `not ready`, `cordoned`, or null when pods may be put on it as far as its own state goes. */
-export function unusable(node: Node): string | null {
+/** Why no pod can be scheduled to the node; null if its own state allows scheduling. */
+export function unusable(node: Node): 'unreachable' | 'not ready' | 'cordoned' | null {
   if (isUnreachable(node)) return 'unreachable';
   if (!isNodeReady(node)) return 'not ready';
   return isCordoned(node) ? 'cordoned' : null;
@@ -55,7 +55,7 @@ function holds({ key, operator, values = [] }: Requirement, value: string | unde
   }
 }
 
-/** core/v1 NodeSelector: terms are alternatives, what stands in a term holds together; an empty term holds for no node. */
+/** core/v1 NodeSelector: terms are ORed, the requirements of a term are ANDed, and an empty term matches no node. */
 function matchesNode(selector: NodeSelector, node: Node): boolean {
   return selector.nodeSelectorTerms.some(({ matchExpressions = [], matchFields = [] }) => {
     if (matchExpressions.length + matchFields.length === 0) return false;
@@ -66,21 +66,36 @@ function matchesNode(selector: NodeSelector, node: Node): boolean {
   });
 }
 
-/** Where a volume can be used, in words: `in zone a`, `on node n1`, `on nodes with disk in (ssd)`; null: anywhere. */
-export function placeOf(volume: PersistentVolume): string | null {
-  const terms = volume.spec.nodeAffinity?.required?.nodeSelectorTerms ?? [];
+export type Topology = readonly {
+  readonly key: string;
+  readonly operator: string;
+  readonly values: readonly string[];
+}[];
+
+/** The requirements of a volume's node affinity; null if any node can use it. */
+export function topologyOf(volume: PersistentVolume | undefined): Topology | null {
+  const terms = volume?.spec.nodeAffinity?.required?.nodeSelectorTerms ?? [];
   if (terms.length === 0) return null;
-  const texts = terms.flatMap(({ matchExpressions = [], matchFields = [] }) =>
-    [...matchExpressions, ...matchFields].map(({ key, operator, values = [] }) => {
-      if (operator === 'In' && key.endsWith('/zone')) return `in zone ${listed(values)}`;
-      if (operator === 'In' && (key === HOSTNAME_LABEL || key === 'metadata.name')) return `on node ${listed(values)}`;
-      return `on nodes with ${key} ${operator.toLowerCase()}${values.length === 0 ? '' : ` (${values.join(', ')})`}`;
-    }),
-  );
+  return terms
+    .flatMap(({ matchExpressions = [], matchFields = [] }) => [...matchExpressions, ...matchFields])
+    .map(({ key, operator, values = [] }) => ({ key, operator, values }));
+}
+
+export const namesNode = ({ key, operator }: Topology[number]): boolean =>
+  operator === 'In' && (key === HOSTNAME_LABEL || key === 'metadata.name');
+
+/** `in zone a`, `on node n1`, `on nodes with disk in (ssd)`. */
+export function topologyText(topology: Topology): string {
+  const texts = topology.map((requirement) => {
+    const { key, operator, values } = requirement;
+    if (operator === 'In' && key.endsWith('/zone')) return `in zone ${listed(values)}`;
+    if (namesNode(requirement)) return `on node ${listed(values)}`;
+    return `on nodes with ${key} ${operator.toLowerCase()}${values.length === 0 ? '' : ` (${values.join(', ')})`}`;
+  });
   return listed([...new Set(texts)]);
 }
 
-/** Nodes that may use a volume; all of them when it says nothing. */
+/** The nodes that can use a volume: all of them if it has no node affinity. */
 export function nodesOfVolume(volume: PersistentVolume, world: World): readonly Node[] {
   const required = volume.spec.nodeAffinity?.required;
   return required === undefined
@@ -88,12 +103,12 @@ export function nodesOfVolume(volume: PersistentVolume, world: World): readonly 
     : world.observed.nodes.filter((node) => matchesNode(required, node));
 }
 
-/** Label an added node needs for a volume: `topology.kubernetes.io/zone=a`. */
-export function labelOfPlace(volume: PersistentVolume): string | null {
+/** The label that a new node needs in order to use a volume: `topology.kubernetes.io/zone=a`. */
+export function topologyLabelOf(volume: PersistentVolume): string | null {
   const requirement = volume.spec.nodeAffinity?.required?.nodeSelectorTerms[0]?.matchExpressions?.[0];
   return requirement?.operator === 'In' ? `${requirement.key}=${requirement.values?.[0]}` : null;
 }
 
-/** The nodes are Perdure's own, so that its options are what helps. */
+/** The nodes are run by Perdure, so the options of `perdure up` apply. */
 export const isPerdure = (world: World): boolean =>
   world.observed.nodes.some(({ status }) => /^perdure-/.test(status.nodeInfo?.containerRuntimeVersion ?? ''));

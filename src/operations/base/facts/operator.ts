@@ -1,6 +1,5 @@
 import { parseTime } from '../../../base/time.ts';
 import type { Lease } from '../observed.ts';
-import { ageText } from '../text.ts';
 import type { World } from '../world.ts';
 
 /** The name of the Lease that `perdure operator` holds, in whichever namespace it runs. */
@@ -9,11 +8,8 @@ export const OPERATOR_LEASE = 'perdure-operator';
 /** Time for a standby replica to take over, and for clocks that differ. */
 const TAKEOVER_MS = 20_000;
 
-interface StoppedOperator {
-  readonly namespace: string;
-  /** A clause that gives the evidence. */
-  readonly evidence: string;
-}
+/** The expired Lease, and the time since it was last renewed. */
+type StoppedOperator = { readonly namespace: string; readonly name: string; readonly ageMs: number };
 
 const renewedAt = ({ spec }: Lease): number => parseTime(spec?.renewTime) || 0;
 
@@ -26,6 +22,6 @@ export function stoppedOperator({ observed, now }: World): StoppedOperator | und
   if (lease === undefined || renewedAt(lease) === 0) return undefined;
   const age = now - renewedAt(lease);
   if (age < (lease.spec?.leaseDurationSeconds ?? 0) * 1000 + TAKEOVER_MS) return undefined;
-  const { namespace = '', name } = lease.metadata;
-  return { namespace, evidence: `no operator has renewed the Lease ${namespace}/${name} for ${ageText(age)}` };
+  const { namespace = '', name = '' } = lease.metadata;
+  return { namespace, name, ageMs: age };
 }

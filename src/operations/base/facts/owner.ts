@@ -16,13 +16,13 @@ export const isOwnedBy = (object: KubeObject, owner: StatefulSet): boolean =>
 
 const NAME = /^(.*)-(\d+)$/;
 
-/** Ordinal of a pod name of a set; -1 when the name is not one of its. */
+/** The ordinal in a pod name; -1 if the name does not belong to this StatefulSet. */
 export function ordinalIn(set: StatefulSet, podName: string): number {
   const match = NAME.exec(podName);
   return match !== null && match[1] === set.metadata.name ? Number(match[2]) : -1;
 }
 
-/** The set, template and ordinal a claim name stands for, `<template>-<set>-<ordinal>`; undefined when no observed set makes such a claim. */
+/** The member that a claim named `<template>-<set>-<ordinal>` belongs to; undefined if no observed StatefulSet creates it. */
 export function memberOfClaim(
   namespace: string,
   claim: string,

@@ -1,6 +1,6 @@
 import { conditionOf, isTerminating } from '../../../api/shared/pod-state.ts';
 import { parseTime } from '../../../base/time.ts';
-import type { Container, ContainerStatus, Pod } from '../observed.ts';
+import type { Container, ContainerStatus, PersistentVolumeClaim, Pod } from '../observed.ts';
 import type { World } from '../world.ts';
 
 export const REVISION_LABEL = 'controller-revision-hash';
@@ -13,13 +13,13 @@ export type PodCondition = NonNullable<Pod['status']['conditions']>[number];
 export const isReady = (pod: Pod): boolean =>
   pod.status.phase === 'Running' && conditionOf(pod, 'Ready')?.status === 'True';
 
-/** Milliseconds the pod has been not Ready; since its creation when it never was. */
+/** Milliseconds since the pod stopped being Ready, or since its creation if it never was. */
 export function unreadyFor(pod: Pod, world: World): number {
   const since = parseTime(conditionOf(pod, 'Ready')?.lastTransitionTime);
   return Number.isNaN(since) ? world.age(pod) : world.now - since;
 }
 
-/** Ready for at least `minReadySeconds` and not on its way out. */
+/** Ready for at least `minReadySeconds` and not terminating. */
 export function isAvailable(pod: Pod, minReadySeconds: number, now: number): boolean {
   if (!isReady(pod) || isTerminating(pod)) return false;
   if (minReadySeconds === 0) return true;
@@ -30,8 +30,8 @@ export const revisionLabel = (pod: Pod): string => pod.metadata.labels?.[REVISIO
 
 export const graceSeconds = (pod: Pod): number => pod.spec.terminationGracePeriodSeconds ?? DEFAULT_GRACE_SECONDS;
 
-/** When deletion was asked for (milliseconds): its deadline less the grace that was given. */
-export function deletionAskedAt(pod: Pod): number {
+/** When the deletion was requested: the deadline minus the grace period. */
+export function deletionRequestedAt(pod: Pod): number {
   return parseTime(pod.metadata.deletionTimestamp) - (pod.metadata.deletionGracePeriodSeconds ?? 0) * 1000;
 }
 
@@ -41,7 +41,7 @@ export interface ContainerView {
   readonly init: boolean;
 }
 
-/** Containers with their state, those that initialize first. */
+/** Containers with their status, init containers first. */
 export function containersOf(pod: Pod): readonly ContainerView[] {
   const view = (statuses: readonly ContainerStatus[] | undefined, init: boolean) => (spec: Container) => ({
     spec,
@@ -54,13 +54,22 @@ export function containersOf(pod: Pod): readonly ContainerView[] {
   ];
 }
 
-/** Names of the claims a pod mounts. */
-export function claimNames(pod: Pod): readonly string[] {
-  return (pod.spec.volumes ?? []).flatMap((volume) =>
-    volume.persistentVolumeClaim !== undefined
-      ? [volume.persistentVolumeClaim.claimName]
-      : volume.ephemeral !== undefined
-        ? [`${pod.metadata.name}-${volume.name}`]
-        : [],
-  );
-}
+type Volume = NonNullable<Pod['spec']['volumes']>[number];
+
+/** The name of the claim behind one of a pod's volumes, if there is one. */
+export const claimOfVolume = (pod: Pod, { name, persistentVolumeClaim, ephemeral }: Volume): string | undefined =>
+  persistentVolumeClaim?.claimName ?? (ephemeral === undefined ? undefined : `${pod.metadata.name}-${name}`);
+
+export const claimNames = (pod: Pod): readonly string[] =>
+  (pod.spec.volumes ?? []).flatMap((volume) => claimOfVolume(pod, volume) ?? []);
+
+/** The claims of a pod that exist. */
+export const claimsOf = (pod: Pod, world: World): readonly PersistentVolumeClaim[] =>
+  claimNames(pod).flatMap((name) => world.claim(pod.metadata.namespace ?? '', name) ?? []);
+
+/** A container's command, arguments and literal variable values. */
+export const wordsOf = ({ command = [], args = [], env = [] }: Container): readonly string[] => [
+  ...command,
+  ...args,
+  ...env.map(({ value = '' }) => value),
+];

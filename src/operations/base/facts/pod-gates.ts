@@ -4,7 +4,7 @@ import { isNodeReady, isUnreachable } from './node-facts.ts';
 import { type ContainerView, conditionOf, containersOf, isDone, isTerminating } from './pod-facts.ts';
 import { parseSchedulingMessage, type SchedulingMessage } from './scheduling-message.ts';
 
-/** The node of the pod does not answer, or is gone: what the pod's status says is old. */
+/** The pod's node is not ready or no longer exists, so the pod's status is stale. */
 export function nodeLost(pod: Pod, world: World): boolean {
   const name = pod.spec.nodeName;
   if (name === undefined || !world.sees('nodes')) return false;
@@ -12,7 +12,7 @@ export function nodeLost(pod: Pod, world: World): boolean {
   return node === undefined || isUnreachable(node) || !isNodeReady(node);
 }
 
-/** Bound to a live node and meant to run: only then its containers tell why it is not Ready. */
+/** The pod should be running on a healthy node. Only then do its containers explain why it is not Ready. */
 export function isLive(pod: Pod, world: World): boolean {
   return pod.spec.nodeName !== undefined && !isTerminating(pod) && !isDone(pod) && !nodeLost(pod, world);
 }
@@ -24,7 +24,7 @@ export interface Waiting {
   readonly message: string;
 }
 
-/** The first container of a live pod that waits for one of these reasons. */
+/** The first container of a live pod that is waiting with one of these reasons. */
 export function waitingFor(pod: Pod, world: World, reasons: readonly string[]): Waiting | null {
   if (!isLive(pod, world)) return null;
   for (const view of containersOf(pod)) {
@@ -35,7 +35,7 @@ export function waitingFor(pod: Pod, world: World, reasons: readonly string[]): 
   return null;
 }
 
-/** The scheduler's last word on a pod that has no node; null when it has one, or the scheduler said nothing. */
+/** The scheduler's latest message about an unscheduled pod; null if the pod has a node or there is no message. */
 export function unscheduled(pod: Pod): { readonly message: string; readonly parsed: SchedulingMessage | null } | null {
   if (pod.spec.nodeName !== undefined || isTerminating(pod) || isDone(pod)) return null;
   const condition = conditionOf(pod, 'PodScheduled');
@@ -44,14 +44,14 @@ export function unscheduled(pod: Pod): { readonly message: string; readonly pars
   return { message, parsed: parseSchedulingMessage(message) };
 }
 
-interface Refused {
-  /** Nodes of these reasons. */
+type Refused = {
+  /** The number of nodes rejected for these reasons. */
   readonly count: number;
   readonly nodes: number;
   readonly reasons: readonly string[];
-}
+};
 
-/** How many nodes were refused for reasons that match; null when none was. */
+/** How many nodes the scheduler rejected for matching reasons; null if none. */
 export function refusedBy(pod: Pod, pattern: RegExp): Refused | null {
   const parsed = unscheduled(pod)?.parsed;
   if (parsed == null) return null;
@@ -65,8 +65,17 @@ export function refusedBy(pod: Pod, pattern: RegExp): Refused | null {
   return { count, nodes: parsed.nodes, reasons: hits.map(({ reason }) => reason) };
 }
 
-/** `no node takes it: 2 of 3`. */
-export function nodesText({ count, nodes }: Refused): string {
+/** `the only node`, `all 3 nodes`, `2 of 3 nodes`. */
+export function nodesText({ count, nodes }: Pick<Refused, 'count' | 'nodes'>): string {
   if (nodes === 1) return 'the only node';
   return count === nodes ? `all ${nodes} nodes` : `${count} of ${nodes} nodes`;
+}
+
+/** The Job controller removes this finalizer by itself, as soon as it has counted the pod. */
+const JOB_TRACKING = 'batch.kubernetes.io/job-tracking';
+
+/** The pod was deleted, and finalizers rather than its node are what keeps it. */
+export function isHeldByFinalizers(pod: Pod, world: World): boolean {
+  const finalizers = (pod.metadata.finalizers ?? []).filter((name) => name !== JOB_TRACKING || isDone(pod));
+  return isTerminating(pod) && finalizers.length > 0 && (isDone(pod) || !nodeLost(pod, world));
 }

@@ -1,42 +1,34 @@
 import { deepEqual } from '../../../base/json.ts';
 import type { Container, Pod, Probe } from '../observed.ts';
-import { shortened } from '../text.ts';
+import { bounded } from '../quote.ts';
 import type { World } from '../world.ts';
 
-/** What a probe asks: `GET :8080/ready`, `tcp :5432`, `exec pg_isready`, `grpc :9090`. */
-export function probeText({ httpGet, tcpSocket, exec, grpc }: Probe): string {
-  if (httpGet !== undefined) return `GET ${httpGet.host ?? ''}:${httpGet.port}${httpGet.path ?? '/'}`;
+/** Enough to recognise a probe's script. */
+const MAX_COMMAND_LENGTH = 160;
+
+/** A probe's handler: `GET :8080/ready`, `tcp :5432`, `exec pg_isready`, `grpc :9090`. */
+export function probeHandler({ httpGet, tcpSocket, exec, grpc }: Probe, world: World): string {
+  if (httpGet !== undefined)
+    return world.quoteInline(`GET ${httpGet.host ?? ''}:${httpGet.port}${httpGet.path ?? '/'}`);
   if (tcpSocket !== undefined) return `tcp ${tcpSocket.host ?? ''}:${tcpSocket.port}`;
   if (grpc !== undefined) return `grpc :${grpc.port}`;
-  return `exec ${shortened((exec?.command ?? []).join(' '), 60)}`;
+  return `exec ${bounded(world.quoteInline((exec?.command ?? []).join(' ')), MAX_COMMAND_LENGTH)}`;
 }
 
-const IN_TIME = 'gets no answer in time';
+/** The result of a failed probe, from the message of its event. */
+export const probeOutput = (message: string): string =>
+  message.replace(/^(Readiness|Liveness|Startup) probe (failed|errored and resulted in unknown state): ?/, '');
 
-interface ProbeFailure {
-  /** `answers 503`, `gets no connection`, `fails`. */
-  readonly does: string;
-  /** The output of a command, behind a colon; empty when `does` says it all. */
-  readonly output: string;
-}
+/** The kubelet's messages for a probe that exceeded its timeoutSeconds. */
+const TIMED_OUT = /context deadline exceeded|i\/o timeout|timed out|timeout/i;
 
-/** What a failed probe got, from the text of its event. */
-export function probeFailure(message: string): ProbeFailure {
-  const text = message.replace(
-    /^(Readiness|Liveness|Startup) probe (failed|errored and resulted in unknown state): /,
-    '',
-  );
-  const status = /HTTP probe failed with statuscode: (\d+)/.exec(text);
-  if (status !== null) return { does: `answers ${status[1]}`, output: '' };
-  if (/connection refused/.test(text)) return { does: 'gets no connection (refused)', output: '' };
-  if (/context deadline exceeded|i\/o timeout|timed out|timeout/i.test(text)) return { does: IN_TIME, output: '' };
-  return { does: 'fails', output: text.trim() === '' ? '' : `: ${shortened(text, 100)}` };
-}
+const timedOut = (message: string): boolean =>
+  TIMED_OUT.test(message) && !/connection refused|statuscode/.test(message);
 
-/** Its liveness or startup probe killed the container; causes of their own tell about it. */
-export function killedByProbe(pod: Pod, container: string, world: World): boolean {
+/** The kubelet killed the container because its liveness or startup probe failed. */
+export function killedByProbe(pod: Pod, container: string, world: World, probe = 'liveness|startup'): boolean {
   const { namespace, name, uid } = pod.metadata;
-  const text = new RegExp(`^Container ${container} failed (liveness|startup) probe`);
+  const text = new RegExp(`^Container ${container} failed (${probe}) probe`);
   return world
     .events('Pod', namespace, name, uid)
     .some(({ reason, message }) => reason === 'Killing' && text.test(message));
@@ -45,21 +37,21 @@ export function killedByProbe(pod: Pod, container: string, world: World): boolea
 const PROBES = { livenessProbe: 'Liveness', readinessProbe: 'Readiness', startupProbe: 'Startup' } as const;
 type ProbeField = keyof typeof PROBES;
 
-/** Times the timeout that was too short; an answer that takes longer is no answer. */
-const MORE_TIME = 5;
+/** The factor by which a fix raises a timeout that was too short. */
+const TIMEOUT_FACTOR = 5;
 
 const handlerOf = ({ exec, httpGet, tcpSocket, grpc }: Probe): object => ({ exec, httpGet, tcpSocket, grpc });
 
-/** Probes of a container that were cut off by their own timeoutSeconds, and those that ask the same in as short a time. */
-export function hastyProbes(pod: Pod, container: Container, world: World): readonly ProbeField[] {
+/** The container's probes that timed out, and those with the same handler and a timeout that is no longer. */
+export function timedOutProbes(pod: Pod, container: Container, world: World): readonly ProbeField[] {
   const { namespace, name, uid } = pod.metadata;
   const events = world.events('Pod', namespace, name, uid).filter(({ reason }) => reason === 'Unhealthy');
   const fields = (Object.keys(PROBES) as ProbeField[]).filter((field) => container[field] !== undefined);
-  const hasty = fields.filter((field) =>
-    events.some(({ message }) => message.startsWith(PROBES[field]) && probeFailure(message).does === IN_TIME),
+  const failed = fields.filter((field) =>
+    events.some(({ message }) => message.startsWith(PROBES[field]) && timedOut(message)),
   );
   return fields.filter((field) =>
-    hasty.some((other) => {
+    failed.some((other) => {
       const [mine, theirs] = [container[field]!, container[other]!];
       return (
         deepEqual(handlerOf(mine), handlerOf(theirs)) && (mine.timeoutSeconds ?? 1) <= (theirs.timeoutSeconds ?? 1)
@@ -68,12 +60,12 @@ export function hastyProbes(pod: Pod, container: Container, world: World): reado
   );
 }
 
-/** A pod spec that gives these probes the time they lack, and how much that is. */
-export function patientProbes(
+/** A pod spec patch that raises the timeout of these probes, and the new timeout. */
+export function longerTimeouts(
   container: Container,
   fields: readonly ProbeField[],
 ): { readonly spec: object; readonly seconds: number } {
-  const seconds = MORE_TIME * Math.max(...fields.map((field) => container[field]?.timeoutSeconds ?? 1));
+  const seconds = TIMEOUT_FACTOR * Math.max(...fields.map((field) => container[field]?.timeoutSeconds ?? 1));
   const probes = Object.fromEntries(fields.map((field) => [field, { timeoutSeconds: seconds }]));
   return { spec: { containers: [{ name: container.name, ...probes }] }, seconds };
 }

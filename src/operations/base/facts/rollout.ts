@@ -1,4 +1,5 @@
 import type { ControllerRevision } from '../observed.ts';
+import { namesOf } from '../text.ts';
 import type { World } from '../world.ts';
 import { isAvailable, revisionLabel } from './pod-facts.ts';
 import type { Member, SetFacts } from './set-facts.ts';
@@ -9,21 +10,36 @@ export function revisionNamed(facts: SetFacts, name: string, world: World): Cont
   );
 }
 
-/** `revision 3 (web-6d5f)`: the number `kubectl rollout history` shows, and the name pods carry. */
-export function revisionText(facts: SetFacts, name: string, world: World): string {
-  const revision = revisionNamed(facts, name, world);
-  return revision === undefined ? `revision ${name}` : `revision ${revision.revision} (${name})`;
-}
+/** A revision's name, which pods carry as a label, and the number that `kubectl rollout history` shows. */
+type RevisionRef = { readonly name: string; readonly number: number | undefined };
 
-/** A rollout is under way: two revisions, or pods that are not of the one there is. */
+export const revisionRef = (facts: SetFacts, name: string, world: World): RevisionRef => ({
+  name,
+  number: revisionNamed(facts, name, world)?.revision,
+});
+
+/** `revision 3 (web-6d5f)`. */
+export const revisionText = ({ name, number }: RevisionRef): string =>
+  number === undefined ? `revision ${name}` : `revision ${number} (${name})`;
+
+/** A rollout is in progress: the current and update revisions differ, or some pods are outdated. */
 export const isRolling = (facts: SetFacts): boolean =>
   facts.currentRevision !== facts.updateRevision || facts.outdated.length > 0;
 
-/** Parallel: the highest member that is not available and already updated; the rollout waits for it. */
+/** With Parallel: the member that the rollout waits for, which is updated but not yet available. */
 export function rolloutWaitsAt(facts: SetFacts, world: World): Member | null {
   if (facts.ordered || facts.onDelete || facts.outdated.length === 0) return null;
   const at = [...facts.members]
     .reverse()
     .find(({ pod }) => pod !== null && !isAvailable(pod, facts.minReadySeconds, world.now));
   return at?.pod != null && revisionLabel(at.pod) === facts.updateRevision ? at : null;
+}
+
+/** The names of the pods that the partition excludes from the rollout, by whether they are at the update revision. */
+export function belowPartition({ members, boundary, updateRevision }: SetFacts) {
+  const pods = members.flatMap(({ ordinal, pod }) => (ordinal < boundary && pod !== null ? [pod] : []));
+  return {
+    updated: namesOf(pods.filter((pod) => revisionLabel(pod) === updateRevision)),
+    outdated: namesOf(pods.filter((pod) => revisionLabel(pod) !== updateRevision)),
+  };
 }

@@ -13,7 +13,7 @@ const WRAPPERS = new RegExp(
   ].join('|')}): |rpc error: code = \\w+ desc = |\\(combined from similar events\\): )+`,
 );
 
-/** The error of a container runtime without its wrappers and sandbox ID, so that shortening it keeps the cause. */
+/** The error of a container runtime without its wrappers and sandbox ID. */
 export const runtimeMessage = (message: string): string =>
   message
     .replace(WRAPPERS, '')

@@ -1,7 +1,7 @@
 import { optInsOf } from '../../../api/apps/stateful-set-opt-ins.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../observed.ts';
 import { type Subject, subjectOf } from '../subject.ts';
-import { listed } from '../text.ts';
+import { listed, plural } from '../text.ts';
 import type { World } from '../world.ts';
 import { isOwnedBy, ordinalIn } from './owner.ts';
 import { isAvailable, isReady, isTerminating, revisionLabel } from './pod-facts.ts';
@@ -9,7 +9,7 @@ import { isAvailable, isReady, isTerminating, revisionLabel } from './pod-facts.
 export interface Member {
   readonly ordinal: number;
   readonly name: string;
-  /** Null: there is no pod of this name that the set owns. */
+  /** Null if the StatefulSet owns no pod with this name. */
   readonly pod: Pod | null;
 }
 
@@ -23,28 +23,28 @@ export interface SetFacts {
   readonly ordered: boolean;
   readonly minReadySeconds: number;
   readonly onDelete: boolean;
-  /** First ordinal that a rollout touches; beyond all when the partition keeps every member. */
+  /** The lowest ordinal that a rollout updates; Infinity if the partition holds back every member. */
   readonly boundary: number;
   readonly partition: number;
   readonly updateRevision: string;
   readonly currentRevision: string;
   /** In range, ascending. */
   readonly members: readonly Member[];
-  /** Pods out of range, in the order in which they go. */
+  /** Pods out of range, in deletion order. */
   readonly condemned: readonly Pod[];
   readonly ready: number;
-  /** OrderedReady: the member whose state everything waits for. Null when all are available, or with Parallel. */
+  /** With OrderedReady: the member that the controller waits for. Null if all are available, and with Parallel. */
   readonly blocker: Member | null;
-  /** In range and from the boundary on, not yet of the update revision; descending, as a rollout takes them. */
+  /** Members at or above the boundary that are not at the update revision, highest ordinal first. */
   readonly outdated: readonly Member[];
 }
 
 const known = new WeakMap<World, Map<StatefulSet, SetFacts>>();
 
-/** No set that fits on a screen, nor in a cluster, has more. */
+/** Bounds the work for an absurd `spec.replicas`. */
 const MAX_MEMBERS = 10_000;
 
-/** The ordinals of a set, ascending; reserved ones are left out and made up for at the end (docs/opt-ins.md). */
+/** The ordinals of a set, ascending; reserved ones are skipped (docs/opt-ins.md). */
 function ordinalsOf(set: StatefulSet, start: number, replicas: number): readonly number[] {
   const reserved = optInsOf(set).reservedOrdinals;
   const ordinals: number[] = [];
@@ -56,14 +56,14 @@ function ordinalsOf(set: StatefulSet, start: number, replicas: number): readonly
   return ordinals;
 }
 
-/** How many replicas give the set that ordinal; null when none do (below its start, or reserved). */
+/** The replica count at which the StatefulSet has this ordinal; null if it is reserved or below the start. */
 export function replicasFor(set: StatefulSet, ordinal: number): number | null {
   const start = set.spec.ordinals?.start ?? 0;
   const index = ordinalsOf(set, start, ordinal - start + 1).indexOf(ordinal);
   return index < 0 ? null : index + 1;
 }
 
-/** Facts of a set, found once for a world. */
+/** Cached per world. */
 export function setFacts(set: StatefulSet, world: World): SetFacts {
   const ofWorld = known.get(world) ?? new Map<StatefulSet, SetFacts>();
   known.set(world, ofWorld);
@@ -138,20 +138,22 @@ export function claimsOfMember(
 
 export const claimSubject = (claim: PersistentVolumeClaim): Subject => subjectOf('PersistentVolumeClaim', claim);
 
-/** What does not happen while the set waits: creations, removals, the rollout. Empty when nothing else is due. */
-export function heldBack({ members, condemned, outdated, onDelete, blocker }: SetFacts): string[] {
-  const held: string[] = [];
-  const later = members.filter(({ ordinal, pod }) => pod === null && ordinal > (blocker?.ordinal ?? -1));
-  if (later.length > 0) held.push(`${namesText(later.map(({ name }) => name))} not created`);
-  const leaving = condemned.filter((pod) => !isTerminating(pod));
-  if (leaving.length > 0) held.push(`${namesText(leaving.map((pod) => pod.metadata.name ?? ''))} not removed`);
-  const waiting = outdated.filter(({ ordinal }) => ordinal !== blocker?.ordinal);
-  if (!onDelete && waiting.length > 0) held.push(`${namesText(waiting.map(({ name }) => name).reverse())} not updated`);
-  return held;
+/** The pods that the controller does not create, delete or update while it waits for the blocker. */
+export function heldBack({ members, condemned, outdated, onDelete, blocker }: SetFacts) {
+  const uncreated = members.filter(({ ordinal, pod }) => pod === null && ordinal > (blocker?.ordinal ?? -1));
+  const waiting = onDelete ? [] : outdated.filter(({ ordinal }) => ordinal !== blocker?.ordinal);
+  return {
+    create: uncreated.map(({ name }) => name),
+    delete: condemned.filter((pod) => !isTerminating(pod)).map((pod) => pod.metadata.name ?? ''),
+    update: waiting.map(({ name }) => name).reverse(),
+  };
 }
 
-function namesText(names: readonly string[]): string {
-  const verb = names.length === 1 ? 'is' : 'are';
-  const text = names.length <= 3 ? listed(names) : `${names[0]} … ${names.at(-1)}`;
-  return `${text} ${verb}`;
+/** `; web-3 is waiting to be created`, or nothing. */
+export function heldBackText(held: ReturnType<typeof heldBack>): string {
+  const texts = Object.entries(held).flatMap(([verb, names]) => {
+    const pods = names.length <= 3 ? listed(names) : `${names[0]} … ${names.at(-1)}`;
+    return names.length === 0 ? [] : [`${pods} ${plural(names, 'is', 'are')} waiting to be ${verb}d`];
+  });
+  return texts.length === 0 ? '' : `; ${texts.join(', ')}`;
 }

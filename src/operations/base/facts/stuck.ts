@@ -5,43 +5,43 @@ import { conditionOf, containersOf, isDone, isReady, isTerminating, revisionLabe
 import { isRolling } from './rollout.ts';
 import type { SetFacts } from './set-facts.ts';
 
-/** A new pod may take its time: a rollout counts as stuck after this long without readiness. */
-const PATIENCE_MS = 60_000;
+/** A rollout counts as stuck once its new pod has been not Ready for this long. */
+const STUCK_AFTER_MS = 60_000;
 
-/** What a container waits for while all goes well. */
-const GOING_WELL: readonly string[] = ['ContainerCreating', 'PodInitializing'];
+/** Waiting reasons during a normal start. */
+const STARTING: readonly string[] = ['ContainerCreating', 'PodInitializing'];
 
-/** A container cannot be started, or has ended: patience is of no use. */
+/** A container cannot start or has already exited, so waiting will not help. */
 function hasFailed(pod: Pod): boolean {
   return containersOf(pod).some(({ status, init }) => {
     const reason = status?.state?.waiting?.reason;
-    return (reason !== undefined && !GOING_WELL.includes(reason)) || (!init && (status?.restartCount ?? 0) > 0);
+    return (reason !== undefined && !STARTING.includes(reason)) || (!init && (status?.restartCount ?? 0) > 0);
   });
 }
 
 const unready = (pod: Pod): boolean => !isReady(pod) && !isTerminating(pod) && !isDone(pod);
 
 /**
- * kubernetes#67250: the pod that blocks is of a revision that the set wants to get rid of, and the update that would replace
- * it is reached only when the pod is Ready (stateful_set_control.go, updateStatefulSet).
+ * kubernetes#67250: the blocking pod is at an outdated revision, but the controller reaches the update that would replace it
+ * only once the pod is Ready (stateful_set_control.go, updateStatefulSet).
  */
 export function isTrapped({ blocker, updateRevision, onDelete, ordered, boundary }: SetFacts): boolean {
   if (!ordered || onDelete || blocker?.pod == null || updateRevision === '') return false;
   return unready(blocker.pod) && revisionLabel(blocker.pod) !== updateRevision && blocker.ordinal >= boundary;
 }
 
-/** The pod that blocks is of the new revision of a rollout, and does not get ready. */
+/** The blocking pod is at the rollout's new revision and does not become Ready. */
 export function isBrokenUpdate(facts: SetFacts, world: World): boolean {
   const { blocker, updateRevision, currentRevision, onDelete } = facts;
   if (onDelete || blocker?.pod == null || updateRevision === '' || updateRevision === currentRevision) return false;
   if (!unready(blocker.pod) || revisionLabel(blocker.pod) !== updateRevision || !isRolling(facts)) return false;
-  return unreadyFor(blocker.pod, world) >= PATIENCE_MS || hasFailed(blocker.pod);
+  return unreadyFor(blocker.pod, world) >= STUCK_AFTER_MS || hasFailed(blocker.pod);
 }
 
-/** Times have no fractions. */
+/** Timestamps have a resolution of one second. */
 const SAME_SECOND_MS = 1000;
 
-/** By its own account the pod has never been Ready: only such a pod is replaced by `stuck-rollout: replace-never-ready`. */
+/** The pod's status shows that it has never been Ready. `stuck-rollout: replace-never-ready` replaces only such pods. */
 export function neverReady(pod: Pod): boolean {
   const changed = parseTime(conditionOf(pod, 'Ready')?.lastTransitionTime);
   return (

@@ -13,7 +13,7 @@ function covers({ key = '', operator = 'Equal', value = '', effect = '' }: Toler
 export const tolerates = (pod: Pod, taint: Taint): boolean =>
   (pod.spec.tolerations ?? []).some((toleration) => covers(toleration, taint));
 
-/** For how long the pod stays on a node with this NoExecute taint, in seconds: 0 not at all, Infinity for ever. */
+/** How many seconds the pod tolerates this NoExecute taint; Infinity if indefinitely. */
 export function toleratedSeconds(pod: Pod, taint: Taint): number {
   const covering = (pod.spec.tolerations ?? []).filter((toleration) => covers(toleration, taint));
   if (covering.length === 0) return 0;

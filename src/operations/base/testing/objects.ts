@@ -15,7 +15,7 @@ import type {
 } from '../observed.ts';
 import { NOTHING_OBSERVED } from '../observed.ts';
 
-/** The time at which the small worlds of the tests are judged. */
+/** The time at which the test worlds are evaluated. */
 export const NOW = Date.UTC(2026, 0, 15, 12);
 export const ago = (seconds: number): string => rfc3339(NOW - seconds * 1000);
 
@@ -27,7 +27,7 @@ export { NEW, OLD };
 
 type Part<T> = { readonly [K in keyof T]?: unknown };
 
-/** Laid over a default; nested objects are laid over each other, lists and scalars replace. */
+/** Merges parts into a default. Nested objects are merged; lists and scalars are replaced. */
 export function over<T>(base: object, ...parts: readonly object[]): T {
   const result: Record<string, unknown> = { ...base };
   for (const part of parts)
@@ -148,7 +148,7 @@ export const status = (part: object = {}): object => ({
   ...part,
 });
 
-/** Not Ready for so long, its container in the given state. */
+/** Not Ready for this long, with its container in the given state. */
 export const unready = (
   seconds: number,
   container0: object = { state: { running: { startedAt: ago(seconds) } } },
@@ -159,7 +159,7 @@ export const unready = (
   },
 });
 
-/** Containers not created yet: no ids, no runs. */
+/** Containers not created yet: no IDs, no runs. */
 export const creating = (seconds: number, waiting: object = { reason: 'ContainerCreating' }): object => ({
   status: {
     phase: 'Pending',
@@ -290,7 +290,7 @@ export const node = (name: string, part: object = {}): Node =>
     part,
   );
 
-/** A node that has been silent for so long. */
+/** A node that has been unreachable for this long. */
 export const silent = (name: string, seconds: number, part: object = {}): Node =>
   node(
     name,
@@ -332,7 +332,7 @@ export const healthy = (): Observed =>
     statefulSets: [set()],
     pods: [pod(0), pod(1), pod(2)],
     claims: [claim(0), claim(1), claim(2)],
-    volumes: [zoned(0, 'z0'), zoned(1, 'z1'), zoned(2, 'z2')].map((each) => each),
+    volumes: [zoned(0, 'z0'), zoned(1, 'z1'), zoned(2, 'z2')],
     classes: [storageClass()],
     nodes: [node('n0'), node('n1'), node('n2')],
     services: [service()],
@@ -353,7 +353,7 @@ export const revision = (name: string, number: number, seconds: number): Objects
   revision: number,
 });
 
-/** The world with some objects in place of those of their names, or added; null takes one away (`pods: [[2, null]]` by name). */
+/** The world with `parts` added or replacing the objects of the same name, and with the objects named in `without` removed. */
 export function changed(base: Observed, parts: Partial<Objects>, without: readonly string[] = []): Observed {
   const result: Record<string, unknown> = { ...base };
   for (const list of Object.keys(NOTHING_OBSERVED).filter((key) => key !== 'unseen') as (keyof Objects)[]) {

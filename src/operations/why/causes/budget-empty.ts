@@ -3,8 +3,9 @@ import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { podsOf } from '../../base/facts/budget-facts.ts';
 import { fix } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
 
-/** The budget is for no pod. */
+/** The budget selects no pod. */
 export const budgetEmpty = cause({
   id: 'budget-empty',
   kind: 'PodDisruptionBudget',
@@ -13,12 +14,16 @@ export const budgetEmpty = cause({
     const { namespace = '' } = budget.metadata;
     return {
       severity: 'warning',
-      says: `it protects nothing: no pod in ${namespace} matches ${formatLabelSelector(budget.spec.selector)}`,
+      says: reason(
+        'BudgetSelectsNoPods',
+        { namespace, selector: formatLabelSelector(budget.spec.selector) },
+        (p) => `the budget protects nothing: no pod in namespace ${p.namespace} matches ${p.selector}`,
+      ),
       rule: {
-        text: 'A budget counts the pods its selector matches; a typing error in it goes unnoticed until the drain.',
+        text: 'A budget applies to the pods that its selector matches. A typo in the selector goes unnoticed until a drain.',
         source: 'PodDisruptionBudget spec.selector',
       },
-      ways: [fix('compare with the labels the pods have', kubectl(namespace, 'get', 'pods', '--show-labels'))],
+      ways: [fix('compare the selector with the pod labels', kubectl(namespace, 'get', 'pods', '--show-labels'))],
     };
   },
 });

@@ -2,7 +2,8 @@ import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { budgetsOf, podsOf } from '../../base/facts/budget-facts.ts';
 import { fix, risk } from '../../base/finding.ts';
-import { listed } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { listed, listedAre, namesOf } from '../../base/text.ts';
 
 /** A pod with more than one budget cannot be evicted at all. */
 export const budgetOverlap = cause({
@@ -10,24 +11,22 @@ export const budgetOverlap = cause({
   kind: 'PodDisruptionBudget',
   applies(budget, world) {
     const shared = podsOf(budget, world).filter((pod) => budgetsOf(pod, world).length > 1);
-    const [first] = shared;
-    if (first === undefined) return null;
-    const { namespace = '', name = '' } = budget.metadata;
-    const others = [...new Set(shared.flatMap((pod) => budgetsOf(pod, world)))]
-      .filter((other) => other !== budget)
-      .map(({ metadata }) => metadata.name ?? '');
+    if (shared.length === 0) return null;
+    const budgets = new Set([budget, ...shared.flatMap((pod) => budgetsOf(pod, world))]);
     return {
       severity: 'blocks',
-      says: `${listed(shared.map(({ metadata }) => metadata.name ?? ''))} ${shared.length === 1 ? 'has' : 'have'} more than one budget (${name} and ${listed(others)}): the eviction API refuses such pods with an error`,
-      rule: {
-        text: 'A pod may be selected by one budget only; which of several to spend is not defined.',
-        source: 'policy/v1 Eviction',
-      },
+      says: reason(
+        'MultipleBudgets',
+        { pods: namesOf(shared), budgets: namesOf([...budgets]) },
+        (p) =>
+          `${listedAre(p.pods)} selected by more than one budget (${listed(p.budgets)}), so the eviction API returns an error`,
+      ),
+      rule: { text: 'The eviction API supports only one PodDisruptionBudget per pod.', source: 'policy/v1 Eviction' },
       ways: [
         fix(
-          'delete the one that is too many',
-          kubectl(namespace, 'delete', 'pdb', 'NAME'),
-          risk('volumes stay; what only that budget protected is then unprotected'),
+          'delete the redundant budget',
+          kubectl(budget.metadata.namespace, 'delete', 'pdb', 'NAME'),
+          risk('pods that only this budget selects are no longer protected'),
         ),
       ],
     };

@@ -1,10 +1,11 @@
 import { cause } from '../../base/cause.ts';
-import { kubectl } from '../../base/commands.ts';
-import { demandText } from '../../base/facts/budget-facts.ts';
+import { mergePatch } from '../../base/commands.ts';
+import { budgetLimit } from '../../base/facts/budget-facts.ts';
 import { fix, risk } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
 import { counted } from '../../base/text.ts';
 
-/** The budget can never allow an eviction, even with all pods healthy. */
+/** The budget can never allow an eviction, even when all pods are healthy. */
 export const budgetZero = cause({
   id: 'budget-zero',
   kind: 'PodDisruptionBudget',
@@ -12,31 +13,23 @@ export const budgetZero = cause({
     const { desiredHealthy = 0, expectedPods = 0, disruptionsAllowed = 0 } = budget.status;
     if (expectedPods === 0 || desiredHealthy < expectedPods || disruptionsAllowed > 0) return null;
     const { namespace = '', name = '' } = budget.metadata;
-    const single = expectedPods === 1;
     return {
       severity: 'blocks',
-      says: `it never allows an eviction: ${demandText(budget)} means that all ${counted(expectedPods, 'pod')} must stay, so no node with one of them can be drained`,
+      says: reason(
+        'BudgetNeverAllowsEviction',
+        { limit: budgetLimit(budget), expectedPods },
+        (p) =>
+          `the budget never allows an eviction: ${p.limit.field} ${p.limit.value} requires ${p.expectedPods} of ${counted(p.expectedPods, 'pod')} to stay up, so every drain that includes one hangs`,
+      ),
       rule: {
-        text: 'Percentages of minAvailable are rounded up. Once all pods must stay, a drain waits for ever.',
+        text: 'A drain waits indefinitely for a budget that requires all of its pods. A minAvailable percentage is rounded up.',
         source: 'PodDisruptionBudget spec',
       },
       ways: [
         fix(
-          single ? 'allow the one pod to be moved (a short interruption)' : 'allow one at a time',
-          kubectl(
-            namespace,
-            'patch',
-            'pdb',
-            name,
-            '--type=merge',
-            '-p',
-            '{"spec":{"minAvailable":null,"maxUnavailable":1}}',
-          ),
-          risk(
-            single
-              ? 'volumes stay; the service is away while the pod moves'
-              : 'volumes stay; one member at a time is away',
-          ),
+          'allow one disruption at a time',
+          mergePatch(namespace, 'pdb', name, { spec: { minAvailable: null, maxUnavailable: 1 } }),
+          risk(expectedPods === 1 ? 'the service is down while its only pod moves' : 'one member at a time is down'),
         ),
       ],
     };

@@ -4,27 +4,31 @@ import { kubectl } from '../../base/commands.ts';
 import { missingMember } from '../../base/facts/creation.ts';
 import { claimSubject, claimsOfMember, setFacts } from '../../base/facts/set-facts.ts';
 import { fix, losesData } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
 
-/** A claim of the next pod is being deleted, or belongs to a pod that is gone: the pod waits for its end (KEP-1847). */
+/** A claim of the next pod is being deleted, or is owned by a deleted pod. The pod waits until it is gone (KEP-1847). */
 export const claimBlocksCreation = cause({
   id: 'claim-blocks-creation',
   kind: 'StatefulSet',
   applies(set, world) {
     const facts = setFacts(set, world);
-    const missing = missingMember(facts);
+    const missing = missingMember(facts, world);
     if (missing === null) return null;
-    const where = facts.ordered ? `blocked at ordinal ${missing.ordinal}: ` : '';
     const claims = claimsOfMember(facts, missing.name, world);
-    const going = claims.find(({ metadata }) => metadata.deletionTimestamp !== undefined);
-    if (going !== undefined) {
+    const deleted = claims.find(({ metadata }) => metadata.deletionTimestamp !== undefined);
+    if (deleted !== undefined) {
       return {
         severity: 'follows',
-        says: `${where}claim ${going.metadata.name} of ${missing.name} is being deleted; the pod comes when it is gone, with a new and empty one`,
+        says: reason(
+          'MemberClaimTerminating',
+          { pod: missing.name, claim: deleted.metadata.name },
+          (p) => `claim ${p.claim} is being deleted; once it is gone, ${p.pod} is created with a new, empty claim`,
+        ),
         rule: {
-          text: 'A pod is never started on a claim that is being deleted. A missing claim is made from its template: empty.',
+          text: 'A pod never starts on a claim that is being deleted. A missing claim is recreated from its template, empty.',
           source: 'spec.volumeClaimTemplates',
         },
-        next: [claimSubject(going)],
+        next: [claimSubject(deleted)],
       };
     }
     if (set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return null;
@@ -33,27 +37,25 @@ export const claimBlocksCreation = cause({
     );
     if (stale === undefined) return null;
     const name = stale.metadata.name ?? '';
+    const disown = '[{"op":"remove","path":"/metadata/ownerReferences"}]';
     return {
       severity: 'waits',
-      says: `${where}claim ${name} still belongs to the earlier ${missing.name} and is to be collected; the pod comes after that, with a new and empty one`,
+      says: reason(
+        'MemberClaimStale',
+        { pod: missing.name, claim: name },
+        (p) =>
+          `claim ${p.claim} is owned by the deleted pod ${p.pod} and is about to be garbage collected; the new pod will get an empty claim`,
+      ),
       rule: {
-        text: 'With whenScaled: Delete the claim of a pod that is scaled away goes with it, even when the set is scaled up again at once.',
+        text: 'With whenScaled: Delete, a scale-down deletes the claim along with its pod, even if a scale-up follows immediately.',
         source: 'spec.persistentVolumeClaimRetentionPolicy.whenScaled, KEP-1847',
       },
       ways: [
         fix(
-          'keep the data: cut the claim loose from the earlier pod (quickly)',
-          kubectl(
-            facts.namespace,
-            'patch',
-            'pvc',
-            name,
-            '--type=json',
-            '-p',
-            '[{"op":"remove","path":"/metadata/ownerReferences"}]',
-          ),
+          'keep the data by removing the owner reference before the garbage collector acts',
+          kubectl(facts.namespace, 'patch', 'pvc', name, '--type=json', '-p', disown),
         ),
-        fix('or do not wait', kubectl(facts.namespace, 'delete', 'pvc', name), losesData(`pvc ${name}`)),
+        fix('delete the claim now', kubectl(facts.namespace, 'delete', 'pvc', name), losesData(`pvc ${name}`)),
       ],
     };
   },

@@ -2,48 +2,62 @@ import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { isPending } from '../../base/facts/claim-gates.ts';
 import { fix } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
 
-/** It names the volume it wants, and cannot have it. */
+const RULE = {
+  text: 'A claim that names a volume can be bound only to that volume.',
+  source: 'PersistentVolumeClaim spec.volumeName',
+};
+
+/** The claim names a volume that it cannot be bound to. */
 export const claimNamedVolume = cause({
   id: 'claim-named-volume',
   kind: 'PersistentVolumeClaim',
   applies(claim, world) {
-    const wanted = claim.spec.volumeName;
-    if (!isPending(claim) || wanted === undefined || wanted === '' || !world.sees('volumes')) return null;
-    const volume = world.volume(wanted);
+    const volume = claim.spec.volumeName;
+    if (!isPending(claim) || volume === undefined || volume === '' || !world.sees('volumes')) return null;
+    const found = world.volume(volume);
     const { namespace = '', name = '', uid } = claim.metadata;
-    const rule = {
-      text: 'A claim that names a volume is bound to that one or to none.',
-      source: 'PersistentVolumeClaim spec.volumeName',
-    };
-    if (volume === undefined)
+    if (found === undefined)
       return {
         severity: 'blocks',
-        says: `the volume ${wanted} it names does not exist`,
-        rule,
-        ways: [fix('make that volume', kubectl(undefined, 'apply', '-f', 'volume.yaml'))],
+        says: reason(
+          'NamedVolumeNotFound',
+          { volume },
+          (p) => `the requested PersistentVolume ${p.volume} does not exist`,
+        ),
+        rule: RULE,
+        ways: [fix('create the PersistentVolume', kubectl(undefined, 'apply', '-f', 'volume.yaml'))],
       };
-    const mismatch = world
-      .events('PersistentVolumeClaim', namespace, name, uid)
-      .find(({ reason }) => reason === 'VolumeMismatch');
-    const ref = volume.spec.claimRef;
+    const ref = found.spec.claimRef;
     if (ref !== undefined && (ref.namespace !== namespace || ref.name !== name)) {
       return {
         severity: 'blocks',
-        says: `the volume ${wanted} it names belongs to claim ${ref.namespace}/${ref.name}`,
-        rule,
-        ways: [fix('see that claim', kubectl(ref.namespace, 'get', 'pvc', ref.name ?? ''))],
+        says: reason(
+          'NamedVolumeTaken',
+          { volume, claim: `${ref.namespace}/${ref.name}` },
+          (p) => `the requested PersistentVolume ${p.volume} is bound to claim ${p.claim}`,
+        ),
+        rule: RULE,
+        ways: [fix('check the other claim', kubectl(ref.namespace, 'get', 'pvc', ref.name ?? ''))],
       };
     }
+    const mismatch = world
+      .events('PersistentVolumeClaim', namespace, name, uid)
+      .find((event) => event.reason === 'VolumeMismatch');
     if (mismatch === undefined) return null;
     return {
       severity: 'blocks',
-      says: `the volume ${wanted} it names does not fit: ${mismatch.message.replace(/^.*": /, '')}`,
-      rule,
+      says: reason(
+        'NamedVolumeMismatch',
+        { volume, message: world.quoteInline(mismatch.message.replace(/^.*?": /, '')) },
+        (p) => `the requested PersistentVolume ${p.volume} does not match the claim: ${p.message}`,
+      ),
+      rule: RULE,
       ways: [
-        fix('compare the two', [
+        fix('compare the claim with the volume', [
           kubectl(namespace, 'get', 'pvc', name, '-o', 'yaml'),
-          kubectl(undefined, 'get', 'pv', wanted, '-o', 'yaml'),
+          kubectl(undefined, 'get', 'pv', volume, '-o', 'yaml'),
         ]),
       ],
     };

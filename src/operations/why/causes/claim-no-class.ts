@@ -2,11 +2,13 @@ import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { isPending } from '../../base/facts/claim-gates.ts';
 import { fix } from '../../base/finding.ts';
-import { listed } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { listed, namesOf } from '../../base/text.ts';
 
-const DEFAULT = 'storageclass.kubernetes.io/is-default-class';
+const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
+const SOURCE = 'PersistentVolumeClaim spec.storageClassName';
 
-/** No class, hence nobody who makes a volume. */
+/** The claim has no StorageClass, so nothing provisions a volume for it. */
 export const claimNoClass = cause({
   id: 'claim-no-class',
   kind: 'PersistentVolumeClaim',
@@ -14,36 +16,44 @@ export const claimNoClass = cause({
     const { storageClassName, volumeName } = claim.spec;
     if (!isPending(claim) || volumeName !== undefined || (storageClassName ?? '') !== '' || !world.sees('classes'))
       return null;
-    const names = world.observed.classes.map(({ metadata }) => metadata.name ?? '');
-    const [some] = names;
     const { namespace = '', name = '' } = claim.metadata;
-    const explicit = storageClassName === '';
+    if (storageClassName === '')
+      return {
+        severity: 'blocks',
+        says: reason('NoClasslessVolume', {}, () => 'storageClassName is "" and no existing volume matches the claim'),
+        rule: {
+          text: 'A claim with storageClassName "" is bound only to a statically provisioned volume that has no class.',
+          source: SOURCE,
+        },
+        ways: [
+          fix(
+            'delete the claim and recreate it with a StorageClass, unless you mean to create a matching volume',
+            kubectl(namespace, 'delete', 'pvc', name),
+          ),
+        ],
+      };
+    const classes = namesOf(world.observed.classes);
+    const [first] = classes;
     return {
       severity: 'blocks',
-      says: explicit
-        ? 'it asks for no class ("") and no volume that is there fits it'
-        : `it names no storage class and ${names.length === 0 ? 'the cluster has none' : `none of ${listed(names)} is the default`}`,
+      says: reason(
+        'NoDefaultStorageClass',
+        { classes },
+        (p) =>
+          `the claim has no storageClassName and there is no default StorageClass (the cluster has ${listed(p.classes) || 'none'})`,
+      ),
       rule: {
-        text: explicit
-          ? 'A claim with storageClassName "" is bound only to volumes without a class that somebody has made by hand.'
-          : 'A claim without a class gets the default one, now or as soon as there is one.',
-        source: 'PersistentVolumeClaim spec.storageClassName',
+        text: 'A claim without a storageClassName gets the default class as soon as there is one.',
+        source: SOURCE,
       },
-      ways: explicit
-        ? [
-            fix(
-              'make a volume that fits by hand, or delete the claim and make it with a class',
-              kubectl(namespace, 'delete', 'pvc', name),
+      ways: [
+        first === undefined
+          ? fix('create a StorageClass', kubectl(undefined, 'apply', '-f', 'storage-class.yaml'))
+          : fix(
+              `make ${first} the default StorageClass`,
+              kubectl(undefined, 'annotate', 'storageclass', first, `${DEFAULT_CLASS}=true`),
             ),
-          ]
-        : some === undefined
-          ? [fix('create a storage class', kubectl(undefined, 'apply', '-f', 'storage-class.yaml'))]
-          : [
-              fix(
-                `make ${some} the default; the claim takes it by itself`,
-                kubectl(undefined, 'annotate', 'storageclass', some, `${DEFAULT}=true`),
-              ),
-            ],
+      ],
     };
   },
 });

@@ -1,72 +1,81 @@
 import { cause } from '../../base/cause.ts';
-import { deletePod, kubectl } from '../../base/commands.ts';
+import { kubectl } from '../../base/commands.ts';
+import { classOf } from '../../base/facts/claim-gates.ts';
 import {
   isCordoned,
   isUnreachable,
-  labelOfPlace,
+  namesNode,
   nodesOfVolume,
-  placeOf,
+  topologyLabelOf,
+  topologyOf,
+  topologyText,
   unusable,
 } from '../../base/facts/node-facts.ts';
 import { memberOfClaim } from '../../base/facts/owner.ts';
 import { type Fix, fix, losesData } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
 import { subjectOf } from '../../base/subject.ts';
-import { listed } from '../../base/text.ts';
+import { detail, listed, namesOf } from '../../base/text.ts';
+import { replaceClaim } from '../fixes.ts';
+import { VOLUME_TOPOLOGY_RULE } from '../messages.ts';
 
-const SHOWN_NODES = 3;
+const MAX_EXPLAINED = 3;
 
-/** The volume is tied to a place where no node can take its pod: a zone or node that was lost, cordoned or deleted. */
+/** The volume is tied to a zone or node that is lost, cordoned or deleted. */
 export const claimPlace = cause({
   id: 'claim-place',
   kind: 'PersistentVolumeClaim',
   applies(claim, world) {
     const volume = world.volume(claim.spec.volumeName);
-    const place = volume === undefined ? null : placeOf(volume);
-    if (volume === undefined || place === null || !world.sees('nodes')) return null;
+    const topology = topologyOf(volume);
+    if (volume === undefined || topology === null || !world.sees('nodes')) return null;
     const nodes = nodesOfVolume(volume, world);
     if (nodes.some((node) => unusable(node) === null)) return null;
     const { name = '', namespace = '' } = claim.metadata;
-    const states = nodes.map((node) => `${node.metadata.name} is ${unusable(node)}`);
-    const storageClass = world.observed.classes.find(({ metadata }) => metadata.name === claim.spec.storageClassName);
-    const immediate = storageClass !== undefined && storageClass.volumeBindingMode !== 'WaitForFirstConsumer';
-    const label = labelOfPlace(volume);
-    const cordoned = nodes
-      .filter((node) => isCordoned(node) && !isUnreachable(node))
-      .map(({ metadata }) => metadata.name ?? '');
+    const storageClass = classOf(claim, world);
+    const label = topologyLabelOf(volume);
+    const cordoned = namesOf(nodes.filter((node) => isCordoned(node) && !isUnreachable(node)));
+    const member = memberOfClaim(namespace, name, world);
+    const retained = volume.spec.persistentVolumeReclaimPolicy === 'Retain';
     const ways: Fix[] = [];
     if (cordoned.length > 0)
-      ways.push(fix('let the cordoned node take pods again', kubectl(undefined, 'uncordon', ...cordoned)));
-    if (label !== null && !place.startsWith('on node '))
+      ways.push(fix(`uncordon ${listed(cordoned)}`, kubectl(undefined, 'uncordon', ...cordoned)));
+    if (label !== null && !topology.some(namesNode))
       ways.push(
         fix(
-          nodes.length === 0
-            ? `add a node ${place}; one that is there already lacks this label`
-            : `or add a node ${place}, with this label`,
+          `add a node ${topologyText(topology)}, or label a node that is already there`,
           kubectl(undefined, 'label', 'node', 'NODE', label),
         ),
       );
-    const member = memberOfClaim(namespace, name, world);
     if (member !== undefined)
       ways.push(
         fix(
-          `or give this copy up: ${member.pod} starts elsewhere on an empty volume and has to fetch its data from its peers or a backup`,
-          [kubectl(namespace, 'delete', 'pvc', name, '--wait=false'), deletePod(namespace, member.pod)],
-          losesData(
-            `pvc ${name}${volume.spec.persistentVolumeReclaimPolicy === 'Retain' ? ` (its volume ${volume.metadata.name} is retained)` : ''}`,
-          ),
+          `discard this copy: ${member.pod} starts elsewhere on an empty volume and must resync from its peers or a backup`,
+          replaceClaim(namespace, name, member.pod),
+          losesData(`pvc ${name}${retained ? ` (its volume ${volume.metadata.name} is retained)` : ''}`),
         ),
       );
     return {
       severity: 'blocks',
-      says: `its volume ${volume.metadata.name} can be used ${place} only, and there is no node there to take a pod${states.length === 0 ? '' : `: ${listed(states)}`}`,
-      rule: {
-        text: immediate
-          ? `Class ${storageClass.metadata.name} binds at once (Immediate), before anybody knows where the pod will run, and the volume never moves. WaitForFirstConsumer, with a spread over zones, makes volumes where the members are.`
-          : 'A volume stays where it was made. Members spread over zones lose one member with a zone, not the quorum.',
-        source: immediate ? 'StorageClass volumeBindingMode' : 'PersistentVolume spec.nodeAffinity',
-      },
+      says: reason(
+        'NoNodeForVolume',
+        {
+          volume: volume.metadata.name,
+          topology,
+          nodes: nodes.map((node) => ({ name: node.metadata.name, state: unusable(node) })),
+        },
+        (p) =>
+          `volume ${p.volume} can be used only ${topologyText(p.topology)}, where no node is schedulable${detail(listed(p.nodes.map((node) => `${node.name} is ${node.state}`)))}`,
+      ),
+      rule:
+        storageClass === undefined || storageClass.volumeBindingMode === 'WaitForFirstConsumer'
+          ? VOLUME_TOPOLOGY_RULE
+          : {
+              text: `StorageClass ${storageClass.metadata.name} has volumeBindingMode Immediate, so a volume is placed before its pod is scheduled, and cannot move. With WaitForFirstConsumer, volumes are provisioned where their pods run.`,
+              source: 'StorageClass volumeBindingMode',
+            },
       ways,
-      next: nodes.slice(0, SHOWN_NODES).map((node) => subjectOf('Node', node)),
+      next: nodes.slice(0, MAX_EXPLAINED).map((node) => subjectOf('Node', node)),
     };
   },
 });

@@ -1,82 +1,91 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
-import { classOf, isPending, NO_PROVISIONER, usersOf } from '../../base/facts/claim-gates.ts';
+import { classOf, isPending, NO_PROVISIONER } from '../../base/facts/claim-gates.ts';
 import { isPerdure } from '../../base/facts/node-facts.ts';
+import { claimSubject } from '../../base/facts/set-facts.ts';
 import { fix } from '../../base/finding.ts';
-import { ageText, shellQuote, shortened } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { ageText, shellQuote } from '../../base/text.ts';
+import { describeFix, restartPerdure } from '../fixes.ts';
 
-/** A provisioner that works has made a volume by then, or has said why not. */
-const PATIENCE_MS = 60_000;
-/** Ours is quicker than that, also when it stands in for another. */
-const SILENT_MS = 3000;
-const OURS = /^perdure\.dev\//;
+/** By then a working provisioner has created the volume or reported an error. */
+const STUCK_AFTER_MS = 60_000;
+/** Perdure's provisioner is faster than this, also under an alias. */
+const PERDURE_STUCK_AFTER_MS = 3000;
 
-/** A volume is to be made, and the provisioner fails or is silent. */
+const RULE = {
+  text: "A StorageClass's volumes are created by its provisioner, a separate controller that retries after a failure.",
+  source: 'StorageClass provisioner',
+};
+
+/** The claim's provisioner fails or does not respond. */
 export const claimProvisioning = cause({
   id: 'claim-provisioning',
   kind: 'PersistentVolumeClaim',
   applies(claim, world) {
     const storageClass = classOf(claim, world);
-    if (
-      !isPending(claim) ||
-      claim.spec.volumeName !== undefined ||
-      storageClass === undefined ||
-      storageClass.provisioner === NO_PROVISIONER
-    )
-      return null;
-    const selected = claim.metadata.annotations?.['volume.kubernetes.io/selected-node'];
-    if (
-      storageClass.volumeBindingMode === 'WaitForFirstConsumer' &&
-      selected === undefined &&
-      usersOf(claim, world).every(({ spec }) => spec.nodeName === undefined)
-    )
-      return null;
+    if (!isPending(claim) || claim.spec.volumeName !== undefined) return null;
+    if (storageClass === undefined || storageClass.provisioner === NO_PROVISIONER) return null;
+    const node = claim.metadata.annotations?.['volume.kubernetes.io/selected-node'];
+    if (storageClass.volumeBindingMode === 'WaitForFirstConsumer' && node === undefined) return null;
     const { namespace = '', name = '', uid } = claim.metadata;
-    const events = world.events('PersistentVolumeClaim', namespace, name, uid);
-    const failed = events.find(({ reason }) => reason === 'ProvisioningFailed');
+    const failed = world
+      .events('PersistentVolumeClaim', namespace, name, uid)
+      .find((event) => event.reason === 'ProvisioningFailed');
     const { provisioner } = storageClass;
-    const describe = fix('see what the provisioner says', kubectl(namespace, 'describe', 'pvc', name));
-    const rule = {
-      text: 'Volumes of a class are made by its provisioner, a program of its own in the cluster; it tries again by itself.',
-      source: 'StorageClass provisioner',
-    };
+    const describe = describeFix(claimSubject(claim), 'describe the claim');
     if (failed !== undefined) {
-      const text = failed.message.replace(/^failed to provision volume with StorageClass "[^"]*": /, '');
+      const message = world.quoteInline(
+        failed.message.replace(/^failed to provision volume with StorageClass "[^"]*": /, ''),
+      );
       return {
         severity: 'blocks',
-        says: `provisioner ${provisioner} fails to make its volume${selected === undefined ? '' : ` for node ${selected}`}: ${shortened(text, 200)}`,
-        rule,
+        says: reason(
+          'ProvisioningFailed',
+          { provisioner, node, message },
+          (p) =>
+            `provisioner ${p.provisioner} cannot create the volume${p.node === undefined ? '' : ` for node ${p.node}`}: ${p.message}`,
+        ),
+        rule: RULE,
         ways: [describe],
       };
     }
-    const age = world.age(claim);
-    if (isPerdure(world) && !OURS.test(provisioner) && age > SILENT_MS)
+    const ageMs = world.age(claim);
+    if (isPerdure(world) && !provisioner.startsWith('perdure.dev/') && ageMs > PERDURE_STUCK_AFTER_MS)
       return {
         severity: 'blocks',
-        says: `nobody here makes volumes for provisioner ${provisioner} of class ${storageClass.metadata.name}`,
+        says: reason(
+          'ProvisionerNotAliased',
+          { provisioner, storageClass: storageClass.metadata.name },
+          (p) => `Perdure does not serve provisioner ${p.provisioner} of StorageClass ${p.storageClass}`,
+        ),
         rule: {
-          text: 'Perdure serves its own provisioner, perdure.dev/local, and stands in for others when told to.',
+          text: 'Perdure provisions volumes for perdure.dev/local, and for other provisioners only if they are aliased.',
           source: 'perdure up --alias-provisioner',
         },
-        ways: [
-          fix(
-            'have Perdure stand in for it: start it again with the options it had and this one; objects and volumes stay',
-            ['perdure down', `perdure up --detach --alias-provisioner ${shellQuote(provisioner)}`],
-          ),
-        ],
+        ways: [restartPerdure(`--alias-provisioner ${shellQuote(provisioner)}`)],
       };
-    if (age < PATIENCE_MS)
+    if (ageMs < STUCK_AFTER_MS)
       return {
         severity: 'waits',
-        says: `provisioner ${provisioner} is making its volume (asked ${ageText(age)} ago)`,
-        rule,
+        says: reason(
+          'Provisioning',
+          { provisioner, ageMs },
+          (p) => `waiting for provisioner ${p.provisioner} to create the volume (requested ${ageText(p.ageMs)} ago)`,
+        ),
+        rule: RULE,
       };
     return {
       severity: 'blocks',
-      says: `provisioner ${provisioner} has made no volume in ${ageText(age)} and has said nothing: it may not run here`,
-      rule,
+      says: reason(
+        'ProvisionerSilent',
+        { provisioner, ageMs },
+        (p) =>
+          `provisioner ${p.provisioner} has neither created a volume nor reported an error in ${ageText(p.ageMs)}; it may not be running`,
+      ),
+      rule: RULE,
       ways: [
-        fix('see which drivers are registered, and whether its pods run', [
+        fix('check that the CSI driver is registered and its pods are running', [
           kubectl(undefined, 'get', 'csidrivers'),
           kubectl(undefined, 'get', 'pods', '-A'),
         ]),

@@ -1,58 +1,54 @@
 import { cause } from '../../base/cause.ts';
-import { deletePod, kubectl } from '../../base/commands.ts';
+import { kubectl, mergePatch } from '../../base/commands.ts';
 import { recreatedClaims } from '../../base/facts/claim-facts.ts';
 import { memberOfClaim } from '../../base/facts/owner.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
 import { type Fix, fix, losesData, risk } from '../../base/finding.ts';
 import type { PersistentVolume, PersistentVolumeClaim } from '../../base/observed.ts';
+import { reason } from '../../base/reason.ts';
 import { ageText } from '../../base/text.ts';
+import { replaceClaim } from '../fixes.ts';
 
 export const RECREATED_RULE = {
-  text: 'A set that finds a claim missing makes it from its template, which is an empty volume; that it once held data is not on record.',
+  text: 'A StatefulSet recreates a missing claim from its template, with an empty volume. Kubernetes keeps no record that the claim once held data.',
   source: 'spec.volumeClaimTemplates',
 };
 
-/** How to get the earlier data back, or how to make sure that there is some. */
-export function waysBack(claim: PersistentVolumeClaim, member: string, earlier: PersistentVolume | undefined): Fix[] {
-  const namespace = claim.metadata.namespace ?? '';
-  const name = claim.metadata.name ?? '';
-  const check = fix(
-    `make sure that ${member} has fetched its data from its peers before anything else is done to the set`,
+/** How to get the old volume back, or to make sure that the member has its data again. */
+export function recoveryFixes(
+  claim: PersistentVolumeClaim,
+  member: string,
+  earlier: PersistentVolume | undefined,
+): Fix[] {
+  const { namespace = '', name = '' } = claim.metadata;
+  const verify = fix(
+    `verify that ${member} has resynced from its peers before you change the StatefulSet`,
     kubectl(namespace, 'logs', member, '--tail=50'),
-    risk('until then one copy is missing'),
+    risk('one copy of the data is missing until then'),
   );
   if (earlier === undefined)
     return [
-      check,
+      verify,
       fix(
-        'or restore it from a backup, or from a snapshot where the cluster takes any',
+        'restore from a backup, or from a VolumeSnapshot if the cluster supports them',
         kubectl(undefined, 'api-resources', '--api-group=snapshot.storage.k8s.io'),
       ),
     ];
   const volume = earlier.metadata.name ?? '';
   return [
     fix(
-      `get the earlier volume back: ${volume} is still there (${earlier.status.phase}). Free it for a claim of this name, then delete the new claim and the pod`,
+      `go back to the old volume ${volume} (${earlier.status.phase}): reserve it for this claim name, then delete the new claim and the pod`,
       [
-        kubectl(
-          undefined,
-          'patch',
-          'pv',
-          volume,
-          '--type=merge',
-          '-p',
-          JSON.stringify({ spec: { claimRef: { uid: null, resourceVersion: null } } }),
-        ),
-        kubectl(namespace, 'delete', 'pvc', name, '--wait=false'),
-        deletePod(namespace, member),
+        mergePatch(undefined, 'pv', volume, { spec: { claimRef: { uid: null, resourceVersion: null } } }),
+        ...replaceClaim(namespace, name, member),
       ],
-      losesData(`the new pvc ${name}, what was written since`),
+      losesData(`the new pvc ${name}`),
     ),
-    check,
+    verify,
   ];
 }
 
-/** This claim is not the first of its name. */
+/** The claim was deleted and recreated. */
 export const claimRecreated = cause({
   id: 'claim-recreated',
   kind: 'PersistentVolumeClaim',
@@ -64,9 +60,13 @@ export const claimRecreated = cause({
     if (found === undefined) return null;
     return {
       severity: 'warning',
-      says: `it was deleted and made anew ${ageText(world.age(claim))} ago, empty`,
+      says: reason(
+        'ClaimRecreated',
+        { ageMs: world.age(claim) },
+        (p) => `the claim was deleted and recreated empty ${ageText(p.ageMs)} ago`,
+      ),
       rule: RECREATED_RULE,
-      ways: waysBack(claim, member.pod, found.earlier),
+      ways: recoveryFixes(claim, member.pod, found.earlier),
     };
   },
 });

@@ -2,9 +2,11 @@ import { cause } from '../../base/cause.ts';
 import { reusedClaims } from '../../base/facts/claim-facts.ts';
 import { memberOfClaim } from '../../base/facts/owner.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
+import { reason } from '../../base/reason.ts';
 import { ageText } from '../../base/text.ts';
+import { RETENTION_RULE } from '../messages.ts';
 
-/** The claim was there before its pod: after a scale-down and a scale-up. */
+/** The claim was reused after a scale-down and a scale-up. */
 export const claimReused = cause({
   id: 'claim-reused',
   kind: 'PersistentVolumeClaim',
@@ -16,11 +18,13 @@ export const claimReused = cause({
     if (reused === undefined) return null;
     return {
       severity: 'note',
-      says: `${member.pod} (${ageText(world.age(reused.member.pod!))} old) came back to it after having been scaled away: it holds data of that time (${ageText(world.age(claim))} old)`,
-      rule: {
-        text: 'A scale-up takes the claim of the same name as it is: never compared, never cleaned.',
-        source: 'spec.persistentVolumeClaimRetentionPolicy.whenScaled, KEP-1847',
-      },
+      says: reason(
+        'ClaimReused',
+        { pod: member.pod, podAgeMs: world.age(reused.member.pod!), ageMs: world.age(claim) },
+        (p) =>
+          `after a scale-up ${ageText(p.podAgeMs)} ago, ${p.pod} reused this claim (${ageText(p.ageMs)} old) with the data from before the scale-down`,
+      ),
+      rule: RETENTION_RULE,
     };
   },
 });

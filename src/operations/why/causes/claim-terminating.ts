@@ -1,38 +1,48 @@
 import { cause } from '../../base/cause.ts';
-import { deletePod, kubectl } from '../../base/commands.ts';
+import { deletePod, mergePatch } from '../../base/commands.ts';
 import { usersOf } from '../../base/facts/claim-gates.ts';
 import { isTerminating } from '../../base/facts/pod-facts.ts';
+import { claimSubject } from '../../base/facts/set-facts.ts';
 import { fix, losesData, risk } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
 import { subjectOf } from '../../base/subject.ts';
-import { ageText, listed } from '../../base/text.ts';
+import { ageText, listed, listedAre, namesOf, plural } from '../../base/text.ts';
+import { findFinalizerOwner } from '../fixes.ts';
+import { FINALIZER_RULE } from '../messages.ts';
 
 const PROTECTION = 'kubernetes.io/pvc-protection';
 
-/** Deleted, and held by the pods that use it or by other finalizers. */
+type VolumeFate = { readonly volume: string | undefined; readonly retained: boolean };
+
+const fateText = ({ volume, retained }: VolumeFate): string =>
+  volume === undefined ? '' : `; its volume ${volume} will be ${retained ? 'retained' : 'deleted with it'}`;
+
+/** The claim was deleted, and is held by the pods that use it or by other finalizers. */
 export const claimTerminating = cause({
   id: 'claim-terminating',
   kind: 'PersistentVolumeClaim',
   applies(claim, world) {
     const { deletionTimestamp, finalizers = [], namespace = '', name = '' } = claim.metadata;
     if (deletionTimestamp === undefined) return null;
-    const since = ageText(world.since(deletionTimestamp));
+    const ageMs = world.since(deletionTimestamp);
     const users = usersOf(claim, world).filter(({ spec }) => spec.nodeName !== undefined);
-    const volume = world.volume(claim.spec.volumeName);
-    const retained = volume?.spec.persistentVolumeReclaimPolicy === 'Retain';
-    const fate =
-      volume === undefined
-        ? ''
-        : retained
-          ? `; its volume ${volume.metadata.name} is retained then`
-          : `; its volume ${volume.metadata.name} goes with it`;
-    if (finalizers.includes(PROTECTION) && users.length > 0) {
-      const [first] = users;
-      const leaving = users.filter(isTerminating);
+    const found = world.volume(claim.spec.volumeName);
+    const volume = found?.metadata.name;
+    const retained = found?.spec.persistentVolumeReclaimPolicy === 'Retain';
+    const [user] = users;
+    if (finalizers.includes(PROTECTION) && user !== undefined) {
+      const terminating = users.filter(isTerminating);
+      const retain = { spec: { persistentVolumeReclaimPolicy: 'Retain' } };
       return {
-        severity: leaving.length === users.length ? 'follows' : 'blocks',
-        says: `it was deleted ${since} ago and goes when ${listed(users.map(({ metadata }) => metadata.name ?? ''))} no longer ${users.length === 1 ? 'exists' : 'exist'}${fate}`,
+        severity: terminating.length === users.length ? 'follows' : 'blocks',
+        says: reason(
+          'ClaimDeletedWhileInUse',
+          { ageMs, pods: namesOf(users), volume, retained },
+          (p) =>
+            `the claim was deleted ${ageText(p.ageMs)} ago and will be removed once ${listedAre(p.pods)} gone${fateText(p)}`,
+        ),
         rule: {
-          text: 'A claim in use is only marked; it goes when the last pod object that mounts it is gone. The mark cannot be taken back.',
+          text: 'A claim that is in use is only marked for deletion, and is removed along with the last pod that mounts it. The deletion cannot be undone.',
           source: `finalizer ${PROTECTION}`,
         },
         ways: [
@@ -40,42 +50,39 @@ export const claimTerminating = cause({
             ? []
             : [
                 fix(
-                  'save the volume first: have it retained',
-                  kubectl(
-                    undefined,
-                    'patch',
-                    'pv',
-                    volume.metadata.name ?? '',
-                    '-p',
-                    '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}',
-                  ),
+                  'first protect the volume by setting its reclaim policy to Retain',
+                  mergePatch(undefined, 'pv', volume, retain),
                 ),
               ]),
           fix(
-            'then let the pod go; a set makes it anew, on a new and empty claim',
-            deletePod(namespace, first!.metadata.name ?? ''),
-            retained ? risk('the member starts empty; the old volume is kept') : losesData(`pvc ${name}`),
+            'delete the pod; a StatefulSet recreates it with a new, empty claim',
+            deletePod(namespace, user.metadata.name ?? ''),
+            retained ? risk('the member starts empty; the old volume is retained') : losesData(`pvc ${name}`),
           ),
         ],
-        next: leaving.slice(0, 1).map((pod) => subjectOf('Pod', pod)),
+        next: terminating.slice(0, 1).map((pod) => subjectOf('Pod', pod)),
       };
     }
     const others = finalizers.filter((each) => each !== PROTECTION);
     if (others.length === 0)
-      return { severity: 'waits', says: `it was deleted ${since} ago and is about to go${fate}` };
+      return {
+        severity: 'waits',
+        says: reason(
+          'ClaimTerminating',
+          { ageMs, volume, retained },
+          (p) => `the claim was deleted ${ageText(p.ageMs)} ago and is about to be removed${fateText(p)}`,
+        ),
+      };
     return {
       severity: 'blocks',
-      says: `it was deleted ${since} ago and is held by ${others.length === 1 ? 'finalizer' : 'finalizers'} ${listed(others)}${fate}`,
-      rule: {
-        text: 'A deleted object stays until whoever set a finalizer takes it off.',
-        source: 'metadata.finalizers',
-      },
-      ways: [
-        fix(
-          'see who set it, and whether that controller runs',
-          kubectl(namespace, 'get', 'pvc', name, '-o', 'yaml', '--show-managed-fields'),
-        ),
-      ],
+      says: reason(
+        'ClaimHeldByFinalizers',
+        { ageMs, finalizers: others, volume, retained },
+        (p) =>
+          `the claim was deleted ${ageText(p.ageMs)} ago and is held by ${plural(p.finalizers, 'finalizer')} ${listed(p.finalizers)}${fateText(p)}`,
+      ),
+      rule: FINALIZER_RULE,
+      ways: [findFinalizerOwner(claimSubject(claim))],
     };
   },
 });

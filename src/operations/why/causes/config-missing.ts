@@ -1,72 +1,91 @@
-import { cause } from '../../base/cause.ts';
+import { cause, type Found } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { containersOf, unreadyFor } from '../../base/facts/pod-facts.ts';
 import { isLive, waitingFor } from '../../base/facts/pod-gates.ts';
-import { type Fix, fix } from '../../base/finding.ts';
+import { fix } from '../../base/finding.ts';
 import type { Pod } from '../../base/observed.ts';
-import { ageText, shortened } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { ageText } from '../../base/text.ts';
 import type { World } from '../../base/world.ts';
+import { describePod } from '../fixes.ts';
 
 const NOT_FOUND = /(configmap|secret)s? "([^"]+)" not found/i;
 const NO_KEY = /couldn't find key (\S+) in (ConfigMap|Secret) (\S+)/;
-const NO_REFERENCED_KEY = /references non-existent (?:config|secret) key: (\S+)/;
+const NO_VOLUME_KEY = /references non-existent (?:config|secret) key: (\S+)/;
 
-/** A ConfigMap or Secret, or a key of one, that the pod needs does not exist. */
+const RULE = {
+  text: 'A container cannot start until the ConfigMaps, Secrets and keys that it references exist, unless they are marked optional. The kubelet keeps retrying.',
+  source: 'spec.containers[].env, envFrom; spec.volumes[].configMap, secret',
+};
+
+const cannotStart = ({ unreadyMs }: { readonly unreadyMs: number }): string =>
+  `the pod has been unable to start for ${ageText(unreadyMs)}`;
+
+/** The kubelet cannot build a container's configuration, most often because a ConfigMap, Secret or key is missing. */
 export const configMissing = cause({
   id: 'config-missing',
   kind: 'Pod',
   applies(pod, world) {
-    const text = waitingFor(pod, world, ['CreateContainerConfigError'])?.message ?? mountError(pod, world);
-    if (text === null) return null;
-    const { namespace = '' } = pod.metadata;
-    const missing = NOT_FOUND.exec(text);
-    const key = NO_KEY.exec(text);
-    let says = shortened(text);
-    let ways: Fix[] = [fix('see the pod', kubectl(namespace, 'describe', 'pod', pod.metadata.name ?? ''))];
-    if (missing !== null) {
-      const kind = missing[1]!.toLowerCase();
-      const name = missing[2]!;
-      says = `${kind === 'secret' ? 'Secret' : 'ConfigMap'} ${name} does not exist in ${namespace}`;
-      ways = [
-        fix(
-          'create it; the pod then goes on by itself',
-          kubectl(
-            namespace,
-            'create',
-            ...(kind === 'secret' ? ['secret', 'generic'] : ['configmap']),
-            name,
-            '--from-literal=KEY=VALUE',
-          ),
-        ),
-      ];
-    } else if (key !== null) {
-      const name = key[3]!.replace(/^.*\//, '');
-      says = `${key[2]} ${name} has no key ${key[1]}`;
-      ways = [
-        fix('add the key; the pod then goes on by itself', kubectl(namespace, 'edit', key[2]!.toLowerCase(), name)),
-      ];
-    } else if (NO_REFERENCED_KEY.test(text)) {
-      says = `a volume asks for key ${NO_REFERENCED_KEY.exec(text)![1]}, which its ConfigMap or Secret does not have`;
-    }
-    return {
-      severity: 'blocks',
-      says: `it has not been able to start for ${ageText(unreadyFor(pod, world))}: ${says}`,
-      rule: {
-        text: 'What a container takes from ConfigMaps and Secrets has to be there before it starts, unless marked optional.',
-        source: 'spec.containers[].env, envFrom; spec.volumes[].configMap, secret',
-      },
-      ways,
-    };
+    const error = waitingFor(pod, world, ['CreateContainerConfigError'])?.message ?? mountError(pod, world);
+    return error === null ? null : { severity: 'blocks', ...interpret(error, pod, world) };
   },
 });
 
-/** A volume made from a ConfigMap or Secret that is missing keeps all containers from being created. */
+function interpret(error: string, pod: Pod, world: World): Omit<Found, 'severity'> {
+  const { namespace = '' } = pod.metadata;
+  const unreadyMs = unreadyFor(pod, world);
+  const missing = NOT_FOUND.exec(error);
+  if (missing !== null) {
+    const kind = missing[1]!.toLowerCase() === 'secret' ? 'Secret' : 'ConfigMap';
+    const name = missing[2]!;
+    const what = kind === 'Secret' ? ['secret', 'generic'] : ['configmap'];
+    return {
+      says: reason(
+        'ConfigNotFound',
+        { unreadyMs, kind, name, namespace },
+        (p) => `${cannotStart(p)}: ${p.kind} ${p.name} does not exist in namespace ${p.namespace}`,
+      ),
+      rule: RULE,
+      ways: [fix(`create the ${kind}`, kubectl(namespace, 'create', ...what, name, '--from-literal=KEY=VALUE'))],
+    };
+  }
+  const [, key, kind = '', path = ''] = NO_KEY.exec(error) ?? [];
+  if (key !== undefined) {
+    const name = path.replace(/^.*\//, '');
+    return {
+      says: reason(
+        'ConfigKeyNotFound',
+        { unreadyMs, kind, name, key },
+        (p) => `${cannotStart(p)}: ${p.kind} ${p.name} has no key ${p.key}`,
+      ),
+      rule: RULE,
+      ways: [fix('add the key', kubectl(namespace, 'edit', kind.toLowerCase(), name))],
+    };
+  }
+  const ways = [describePod(pod)];
+  const volumeKey = NO_VOLUME_KEY.exec(error)?.[1];
+  if (volumeKey !== undefined) {
+    const says = reason(
+      'VolumeKeyNotFound',
+      { unreadyMs, key: volumeKey },
+      (p) => `${cannotStart(p)}: a volume references key ${p.key}, which its ConfigMap or Secret does not have`,
+    );
+    return { says, rule: RULE, ways };
+  }
+  const message = world.quoteInline(error);
+  return {
+    says: reason('ContainerConfigError', { unreadyMs, message }, (p) => `${cannotStart(p)}: ${p.message}`),
+    ways,
+  };
+}
+
+/** A volume whose ConfigMap or Secret is missing prevents all containers from being created. */
 function mountError(pod: Pod, world: World): string | null {
   if (!isLive(pod, world) || containersOf(pod).some(({ status }) => status?.containerID !== undefined)) return null;
   const event = world
     .events('Pod', pod.metadata.namespace, pod.metadata.name, pod.metadata.uid)
     .find(
-      ({ reason, message }) => reason === 'FailedMount' && (NOT_FOUND.test(message) || NO_REFERENCED_KEY.test(message)),
+      (each) => each.reason === 'FailedMount' && (NOT_FOUND.test(each.message) || NO_VOLUME_KEY.test(each.message)),
     );
   return event?.message ?? null;
 }

@@ -1,13 +1,13 @@
 import { cause } from '../../base/cause.ts';
-import { kubectl } from '../../base/commands.ts';
 import { isCrashing, lastExit } from '../../base/facts/exits.ts';
 import { containersOf } from '../../base/facts/pod-facts.ts';
 import { isLive } from '../../base/facts/pod-gates.ts';
 import { runtimeMessage } from '../../base/facts/runtime-message.ts';
 import { neverStarted } from '../../base/facts/start-failures.ts';
-import { fix } from '../../base/finding.ts';
 import type { ContainerStatus } from '../../base/observed.ts';
-import { shortened } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { detail } from '../../base/text.ts';
+import { describePod } from '../fixes.ts';
 
 const REASONS = ['CreateContainerError', 'RunContainerError', 'PreCreateHookError', 'PreStartHookError'];
 
@@ -25,18 +25,25 @@ export const containerNotCreated = cause({
   kind: 'Pod',
   applies(pod, world) {
     if (!isLive(pod, world)) return null;
-    const { namespace = '', name = '' } = pod.metadata;
     for (const { spec, status } of containersOf(pod)) {
       const error = status === undefined ? null : startError(status, world.now);
       if (error === null) continue;
       return {
         severity: 'blocks',
-        says: `${spec.name} cannot be started (${error.reason}): ${shortened(runtimeMessage(error.message ?? ''), 400)}`,
+        says: reason(
+          'ContainerStartFailed',
+          {
+            container: spec.name,
+            reason: error.reason,
+            message: world.quoteInline(runtimeMessage(error.message ?? '')),
+          },
+          (p) => `container ${p.container} cannot be started (${p.reason})${detail(p.message)}`,
+        ),
         rule: {
           text: 'The kubelet retries with backoff, which does not fix a wrong command, path or user. The container has no logs, because it never ran.',
           source: 'spec.containers[].command',
         },
-        ways: [fix('read the events of the pod', kubectl(namespace, 'describe', 'pod', name))],
+        ways: [describePod(pod)],
       };
     }
     return null;

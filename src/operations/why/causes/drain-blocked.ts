@@ -1,40 +1,43 @@
 import { cause } from '../../base/cause.ts';
 import { evictionRefusal, type Refusal } from '../../base/facts/budget-facts.ts';
 import { isCordoned } from '../../base/facts/node-facts.ts';
+import { reason } from '../../base/reason.ts';
 import { subjectOf } from '../../base/subject.ts';
-import { listed } from '../../base/text.ts';
+import { listed, namesOf, plural } from '../../base/text.ts';
 
-const EXPLAINED = 2;
+const MAX_EXPLAINED = 2;
 
 const budgetsIn = (refusal: Refusal) => (refusal.kind === 'budget' ? [refusal.budget] : refusal.budgets);
 
-/** Pods that may not be evicted now hold a drain up, or would. */
+type BlockedPods = { readonly pods: readonly { readonly pod: string; readonly budgets: readonly string[] }[] };
+
+const podsText = ({ pods }: BlockedPods): string =>
+  listed(pods.map(({ pod, budgets }) => `${pod} (${plural(budgets, 'budget')} ${listed(budgets)})`));
+
+/** Pods that cannot be evicted block a drain, or would block one. */
 export const drainBlocked = cause({
   id: 'drain-blocked',
   kind: 'Node',
   applies(node, world) {
-    const { name = '' } = node.metadata;
-    const held = world.observed.pods
-      .filter(({ spec }) => spec.nodeName === name)
+    const blocked = world.observed.pods
+      .filter(({ spec }) => spec.nodeName === node.metadata.name)
       .flatMap((pod) => {
         const refusal = evictionRefusal(pod, world);
-        return refusal === null ? [] : [{ pod, refusal }];
+        return refusal === null ? [] : [{ pod: pod.metadata.name ?? '', budgets: budgetsIn(refusal) }];
       });
-    if (held.length === 0) return null;
-    const draining = isCordoned(node);
-    const texts = held.map(
-      ({ pod, refusal }) =>
-        `${pod.metadata.name} (${refusal.kind === 'budget' ? 'budget' : 'several budgets:'} ${listed(budgetsIn(refusal).map(({ metadata }) => metadata.name ?? ''))})`,
-    );
-    const budgets = [...new Set(held.flatMap(({ refusal }) => budgetsIn(refusal)))];
+    if (blocked.length === 0) return null;
+    const params = { pods: blocked.map(({ pod, budgets }) => ({ pod, budgets: namesOf(budgets) })) };
+    const budgets = [...new Set(blocked.flatMap((each) => each.budgets))];
     return {
-      severity: draining ? 'follows' : 'risk',
-      says: draining ? `a drain cannot evict ${listed(texts)} now` : `a drain would stop at ${listed(texts)}`,
+      severity: isCordoned(node) ? 'follows' : 'risk',
+      says: isCordoned(node)
+        ? reason('DrainBlocked', params, (p) => `the drain cannot evict ${podsText(p)}`)
+        : reason('DrainWouldBlock', params, (p) => `a drain would be unable to evict ${podsText(p)}`),
       rule: {
-        text: 'Eviction asks the budgets; a refused one (429) is tried again every 5 s by kubectl drain. A plain delete asks nobody.',
+        text: 'An eviction must respect PodDisruptionBudgets, and kubectl drain retries a refused one (429) every 5 s. A plain delete ignores budgets.',
         source: 'policy/v1 Eviction, PodDisruptionBudget',
       },
-      next: budgets.slice(0, EXPLAINED).map((budget) => subjectOf('PodDisruptionBudget', budget)),
+      next: budgets.slice(0, MAX_EXPLAINED).map((budget) => subjectOf('PodDisruptionBudget', budget)),
     };
   },
 });

@@ -4,22 +4,23 @@ import { kubectl } from '../../base/commands.ts';
 import { evictionRefusal } from '../../base/facts/budget-facts.ts';
 import { isCordoned } from '../../base/facts/node-facts.ts';
 import { isDone, isTerminating } from '../../base/facts/pod-facts.ts';
-import { fix, losesData } from '../../base/finding.ts';
+import { fix, keepsData, losesData } from '../../base/finding.ts';
 import type { Pod } from '../../base/observed.ts';
-import { listed } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { listed, namesOf, plural } from '../../base/text.ts';
 
 const MIRROR = 'kubernetes.io/config.mirror';
 
 const hasEmptyDir = (pod: Pod): boolean => (pod.spec.volumes ?? []).some(({ emptyDir }) => emptyDir !== undefined);
 
-/** Cordoned, and what is left on it that nothing but kubectl drain's own flags stands in the way of. */
+/** The node is cordoned, and its remaining pods need nothing but the right flags for `kubectl drain`. */
 export const drainLeftovers = cause({
   id: 'drain-leftovers',
   kind: 'Node',
   applies(node, world) {
     if (!isCordoned(node)) return null;
     const { name = '' } = node.metadata;
-    const here = world.observed.pods.filter(
+    const remaining = world.observed.pods.filter(
       (pod) =>
         pod.spec.nodeName === name &&
         !isDone(pod) &&
@@ -27,50 +28,47 @@ export const drainLeftovers = cause({
         controllerOf(pod)?.kind !== 'DaemonSet' &&
         pod.metadata.annotations?.[MIRROR] === undefined,
     );
-    const left = here.filter((pod) => evictionRefusal(pod, world) === null);
-    // What a budget holds is told by drain-blocked.
-    if (left.length === 0 && here.length > 0) return null;
-    const names = (pods: readonly Pod[]) => listed(pods.map(({ metadata }) => metadata.name ?? ''));
-    const bare = left.filter((pod) => controllerOf(pod) === undefined);
-    const scratch = left.filter(hasEmptyDir);
-    const texts = [
-      ...(bare.length === 0
-        ? []
-        : [
-            `${names(bare)} ${bare.length === 1 ? 'belongs' : 'belong'} to no controller and would not come back (--force)`,
-          ]),
-      ...(scratch.length === 0
-        ? []
-        : [
-            `${names(scratch)} ${scratch.length === 1 ? 'has' : 'have'} an emptyDir, which is lost (--delete-emptydir-data)`,
-          ]),
-    ];
+    const rule = {
+      text: 'A cordoned node keeps its pods and accepts no new ones. A drain evicts them, but needs extra flags for bare pods and emptyDir volumes.',
+      source: 'Node spec.unschedulable',
+    };
+    const uncordon = fix('uncordon the node', kubectl(undefined, 'uncordon', name));
+    if (remaining.length === 0) {
+      const says = reason('NodeDrained', {}, () => 'the node is cordoned and has no pods left to evict');
+      return { severity: 'note', says, rule, ways: [uncordon] };
+    }
+    const evictable = remaining.filter((pod) => evictionRefusal(pod, world) === null);
+    // `drain-blocked` reports the pods that a budget protects.
+    if (evictable.length === 0) return null;
+    const bare = namesOf(evictable.filter((pod) => controllerOf(pod) === undefined));
+    const withEmptyDir = namesOf(evictable.filter(hasEmptyDir));
     const flags = [
-      '--ignore-daemonsets',
       ...(bare.length === 0 ? [] : ['--force']),
-      ...(scratch.length === 0 ? [] : ['--delete-emptydir-data']),
+      ...(withEmptyDir.length === 0 ? [] : ['--delete-emptydir-data']),
     ];
     return {
       severity: 'note',
-      says: `it is cordoned${left.length === 0 ? '; nothing is left on it that a drain would move' : `, ${names(left)} ${left.length === 1 ? 'is' : 'are'} still to leave`}${texts.length === 0 ? '' : `; ${texts.join('; ')}`}`,
-      rule: {
-        text: 'A cordoned node keeps its pods and takes no new ones; a drain then evicts them, and needs to be told to take what does not come back.',
-        source: 'Node spec.unschedulable',
-      },
+      says: reason('NodeNotDrained', { pods: namesOf(evictable), bare, withEmptyDir }, (p) =>
+        [
+          `the node is cordoned and still runs ${listed(p.pods)}`,
+          ...(p.bare.length === 0
+            ? []
+            : [
+                `${listed(p.bare)} ${plural(p.bare, 'has', 'have')} no controller and would not be recreated (--force)`,
+              ]),
+          ...(p.withEmptyDir.length === 0
+            ? []
+            : [`${listed(p.withEmptyDir)} would lose emptyDir data (--delete-emptydir-data)`]),
+        ].join('; '),
+      ),
+      rule,
       ways: [
-        ...(left.length === 0
-          ? []
-          : [
-              fix(
-                'drain it',
-                kubectl(undefined, 'drain', name, ...flags),
-                texts.length === 0 ? { kind: 'keeps' as const } : losesData('emptyDir volumes and bare pods only'),
-              ),
-            ]),
         fix(
-          left.length === 0 ? 'let it take pods again' : 'or let it take pods again',
-          kubectl(undefined, 'uncordon', name),
+          'drain the node',
+          kubectl(undefined, 'drain', name, '--ignore-daemonsets', ...flags),
+          flags.length === 0 ? keepsData : losesData('emptyDir volumes and bare pods only'),
         ),
+        uncordon,
       ],
     };
   },

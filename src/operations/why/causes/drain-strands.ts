@@ -1,39 +1,43 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
-import { isCordoned, nodesOfVolume, placeOf, unusable } from '../../base/facts/node-facts.ts';
-import { claimNames, isDone } from '../../base/facts/pod-facts.ts';
+import { isCordoned, nodesOfVolume, topologyOf, topologyText, unusable } from '../../base/facts/node-facts.ts';
+import { claimsOf, isDone } from '../../base/facts/pod-facts.ts';
 import { fix } from '../../base/finding.ts';
-import { listed } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { listed, plural } from '../../base/text.ts';
+import { VOLUME_TOPOLOGY_RULE } from '../messages.ts';
 
-/** Members whose volume can be used nowhere else: taken off this node they stay Pending until it is back. */
+/** Pods whose volumes no other node can use. After a drain they stay Pending until this node is back. */
 export const drainStrands = cause({
   id: 'drain-strands',
   kind: 'Node',
   applies(node, world) {
     const { name = '' } = node.metadata;
-    const stranded = world.observed.pods
+    const pods = world.observed.pods
       .filter((pod) => pod.spec.nodeName === name && !isDone(pod))
       .flatMap((pod) => {
-        const tied = claimNames(pod).flatMap((claimName) => {
-          const volume = world.volume(world.claim(pod.metadata.namespace ?? '', claimName)?.spec.volumeName);
-          const place = volume === undefined ? null : placeOf(volume);
-          if (volume === undefined || place === null) return [];
-          const elsewhere = nodesOfVolume(volume, world).some((other) => other !== node && unusable(other) === null);
-          return elsewhere ? [] : [`${claimName} ${place}`];
+        const claims = claimsOf(pod, world).flatMap((claim) => {
+          const volume = world.volume(claim.spec.volumeName);
+          const topology = topologyOf(volume);
+          if (volume === undefined || topology === null) return [];
+          const canMove = nodesOfVolume(volume, world).some((other) => other !== node && unusable(other) === null);
+          return canMove ? [] : [{ claim: claim.metadata.name, topology }];
         });
-        return tied.length === 0 ? [] : [`${pod.metadata.name} (${listed(tied)})`];
+        return claims.length === 0 ? [] : [{ pod: pod.metadata.name, claims }];
       });
-    if (stranded.length === 0) return null;
-    const cordoned = isCordoned(node);
+    if (pods.length === 0) return null;
     return {
       severity: 'risk',
-      says: `taken off it, ${listed(stranded)} could run nowhere else: ${stranded.length === 1 ? 'its volume stays' : 'their volumes stay'} here`,
-      rule: {
-        text: 'A bound volume stays where it was made; its pod waits for a node there.',
-        source: 'PersistentVolume spec.nodeAffinity',
-      },
-      ways: cordoned
-        ? [fix('let the node take pods again when the work is done', kubectl(undefined, 'uncordon', name))]
+      says: reason('DrainStrandsPods', { pods }, (p) => {
+        const texts = p.pods.map(
+          ({ pod, claims }) =>
+            `${pod} (${listed(claims.map(({ claim, topology }) => `${claim} ${topologyText(topology)}`))})`,
+        );
+        return `after a drain, ${listed(texts)} would stay Pending: no other node can use ${plural(texts, 'its', 'their')} volumes`;
+      }),
+      rule: VOLUME_TOPOLOGY_RULE,
+      ways: isCordoned(node)
+        ? [fix('uncordon the node after the maintenance', kubectl(undefined, 'uncordon', name))]
         : [],
     };
   },

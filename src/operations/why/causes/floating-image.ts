@@ -1,13 +1,17 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { fix } from '../../base/finding.ts';
-import { listed } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { listed, plural } from '../../base/text.ts';
 import { databaseOf } from '../../databases/identify.ts';
 
-/** `postgres`, `postgres:latest`: no tag, or the one that always moves; a digest holds. */
+/** No tag, or `latest`. A digest never floats. */
 const FLOATS = /^[^@]*?(:latest|\/[^:@]*|^[^:@/]*)$/;
 
-/** The image is not the same tomorrow: a member that restarts may run another version than its peers. */
+const floatText = (images: readonly string[]): string =>
+  `${listed(images)} ${plural(images, 'is a floating tag', 'are floating tags')}`;
+
+/** The image can change under its tag, so a member that restarts may run a different version than its peers. */
 export const floatingImage = cause({
   id: 'floating-image',
   kind: 'StatefulSet',
@@ -20,27 +24,27 @@ export const floatingImage = cause({
     const [first] = floating;
     if (first === undefined) return null;
     const { name = '', namespace } = set.metadata;
-    const onData = set.spec.replicas === 1 ? 'run it on the data it has' : 'run it beside its peers, and on their data';
-    const then = serving.length > 0 ? onData : 'depend on a helper that nobody has tried';
+    const images = [...new Set(floating.map(({ image }) => image ?? ''))];
+    const pinned = `${first.name}=${first.image?.replace(/:latest$/, '')}:VERSION`;
     return {
       severity: serving.length > 0 ? 'risk' : 'note',
-      says: `${listed([...new Set(floating.map(({ image }) => image ?? ''))])} may be another version tomorrow: a member that starts anew would then ${then}`,
+      says:
+        serving.length > 0
+          ? reason(
+              'FloatingImage',
+              { images },
+              (p) => `${floatText(p.images)}: a restarted member may run a different version on its existing data`,
+            )
+          : reason(
+              'FloatingHelperImage',
+              { images },
+              (p) => `${floatText(p.images)}: a restarted member may get an untested version of a helper container`,
+            ),
       rule: {
-        text: 'A tag is looked up whenever a pod starts; a version or a digest means the same every time.',
+        text: 'The tag latest is resolved each time a pod starts. An exact version or a digest always refers to the same release.',
         source: 'spec.template.spec.containers[].image',
       },
-      ways: [
-        fix(
-          'name the version that runs',
-          kubectl(
-            namespace,
-            'set',
-            'image',
-            `sts/${name}`,
-            `${first.name}=${first.image?.replace(/:latest$/, '')}:VERSION`,
-          ),
-        ),
-      ],
+      ways: [fix('pin the version that is running', kubectl(namespace, 'set', 'image', `sts/${name}`, pinned))],
     };
   },
 });

@@ -1,89 +1,109 @@
-import { labelSetMatcher } from '../../../schema/selectors.ts';
+import { formatLabels, labelSetMatcher } from '../../../schema/selectors.ts';
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
 import { fix } from '../../base/finding.ts';
+import type { Container } from '../../base/observed.ts';
+import { reason } from '../../base/reason.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { shellQuote } from '../../base/text.ts';
 import { runsPatroni } from '../../databases/patroni/index.ts';
+import { describeFix } from '../fixes.ts';
 
 const RULE = {
-  text: 'The names POD.SERVICE.NAMESPACE.svc come from the headless service that spec.serviceName names and that selects the pods; the set does not create it.',
+  text: 'The DNS names POD.SERVICE.NAMESPACE.svc come from the headless Service in spec.serviceName, which must select the pods. The StatefulSet does not create that Service.',
   source: 'spec.serviceName',
 };
 
-/** The service that gives the members their names is missing, not headless, or selects other pods. */
+/** The Service that gives the members their DNS names is missing, is not headless, or selects other pods. */
 export const governingService = cause({
   id: 'governing-service',
   kind: 'StatefulSet',
   applies(set, world) {
-    if (!world.sees('services')) return null;
-    const { name, namespace } = setFacts(set, world);
-    const wanted = set.spec.serviceName ?? '';
-    if (wanted === '') return null;
-    const member = `${name}-${set.spec.ordinals?.start ?? 0}.${wanted}.${namespace}.svc`;
-    const service = world.observed.services.find(
-      ({ metadata }) => metadata.namespace === namespace && metadata.name === wanted,
-    );
-    const describe = fix('see the service', kubectl(namespace, 'describe', 'svc', wanted));
-    if (service === undefined) {
-      // Manifests may leave it to others.
-      const written = world.observed.written === true;
-      const labels = set.spec.selector?.matchLabels ?? {};
+    const service = set.spec.serviceName ?? '';
+    if (!world.sees('services') || service === '') return null;
+    const { name, namespace, start } = setFacts(set, world);
+    const names = { service, hostname: `${name}-${start}.${service}.${namespace}.svc` };
+    const labels = set.spec.selector?.matchLabels ?? {};
+    const found = world.get('Service', namespace, service);
+    if (found === undefined) {
       const manifest = JSON.stringify({
         apiVersion: 'v1',
         kind: 'Service',
-        metadata: { name: wanted },
-        spec: { clusterIP: 'None', selector: labels, ports: ports(set.spec.template.spec.containers) },
+        metadata: { name: service },
+        spec: { clusterIP: 'None', selector: labels, ports: servicePorts(set.spec.template.spec.containers) },
       });
-      return {
-        severity: written ? 'risk' : 'warning',
-        says: `service ${wanted} ${written ? 'is not among these manifests: without it' : 'does not exist, so'} the members have no names of their own (${member} is unknown to DNS)`,
-        rule: RULE,
-        ways: [
-          fix('create it', `echo '${manifest.replaceAll("'", "'\\''")}' | ${kubectl(namespace, 'apply', '-f', '-')}`),
-        ],
-      };
+      const ways = [
+        fix('create the Service', `echo ${shellQuote(manifest)} | ${kubectl(namespace, 'apply', '-f', '-')}`),
+      ];
+      // The Service may be in manifests that were not given.
+      if (world.observed.written === true) {
+        const says = reason(
+          'GoverningServiceNotInManifests',
+          names,
+          (p) =>
+            `Service ${p.service} is not in these manifests; without it, member names such as ${p.hostname} do not resolve`,
+        );
+        return { severity: 'risk', says, rule: RULE, ways };
+      }
+      const says = reason(
+        'GoverningServiceNotFound',
+        names,
+        (p) => `Service ${p.service} does not exist, so member names such as ${p.hostname} do not resolve`,
+      );
+      return { severity: 'warning', says, rule: RULE, ways };
     }
-    if (service.spec.clusterIP !== 'None') {
-      // Members of Patroni tell each other their addresses, and one that is alone has the name of the service.
+    const { clusterIP, selector } = found.spec;
+    if (clusterIP !== 'None') {
+      // Patroni members exchange IP addresses, and a single member is reachable under the Service's name.
       const isHarmless = runsPatroni(set) || set.spec.replicas === 1;
       return {
         severity: isHarmless ? 'note' : 'warning',
-        says: `service ${wanted} is not headless (clusterIP ${service.spec.clusterIP ?? 'unset'}): it has one address for all, and ${member} is unknown to DNS`,
+        says: reason(
+          'GoverningServiceNotHeadless',
+          { ...names, clusterIP },
+          (p) =>
+            `Service ${p.service} is not headless (clusterIP ${p.clusterIP ?? 'unset'}), so member names such as ${p.hostname} are not guaranteed to resolve`,
+        ),
         rule: RULE,
         ways: isHarmless
           ? []
           : [
-              fix('a cluster IP cannot be taken off: delete the service, and apply it anew with clusterIP: None', [
-                kubectl(namespace, 'delete', 'svc', wanted),
+              fix('recreate the Service with clusterIP: None, because the field is immutable', [
+                kubectl(namespace, 'delete', 'svc', service),
                 kubectl(namespace, 'apply', '-f', 'service.yaml'),
               ]),
             ],
       };
     }
-    const selector = service.spec.selector;
-    // Without a selector somebody writes the endpoints by hand.
-    const own = Object.entries(set.spec.selector?.matchLabels ?? {})
-      .map(([key, value]) => `${key}=${value}`)
-      .join(',');
+    // Without a selector, the endpoints are managed manually.
     if (selector === undefined || labelSetMatcher(selector).matches(set.spec.template.metadata?.labels)) return null;
     return {
       severity: 'warning',
-      says: `service ${wanted} selects other pods than those of ${name}: ${member} is unknown to DNS`,
+      says: reason(
+        'GoverningServiceSelectsOtherPods',
+        { ...names, set: name },
+        (p) =>
+          `Service ${p.service} does not select the pods of ${p.set}, so member names such as ${p.hostname} do not resolve`,
+      ),
       rule: RULE,
       ways: [
-        describe,
-        ...(own === '' ? [] : [fix('have it select them', kubectl(namespace, 'set', 'selector', 'svc', wanted, own))]),
+        describeFix(subjectOf('Service', found)),
+        ...(Object.keys(labels).length === 0
+          ? []
+          : [
+              fix(
+                "correct the Service's selector",
+                kubectl(namespace, 'set', 'selector', 'svc', service, formatLabels(labels)),
+              ),
+            ]),
       ],
     };
   },
 });
 
-interface Ported {
-  readonly ports?: readonly { readonly name?: string; readonly containerPort: number }[];
-}
-
-/** Ports for the service, from the containers; one that stands for none when they say nothing. */
-function ports(containers: readonly Ported[]): object[] {
+/** The containers' ports, or a placeholder if they declare none. */
+function servicePorts(containers: readonly Container[]): object[] {
   const found = containers.flatMap((container) => container.ports ?? []);
   if (found.length === 0) return [{ name: 'peer', port: 1 }];
   return found.map(({ name, containerPort }, index) => ({ name: name ?? `port-${index}`, port: containerPort }));

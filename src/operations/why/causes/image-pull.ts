@@ -1,11 +1,12 @@
 import { cause } from '../../base/cause.ts';
 import { deletePod, kubectl } from '../../base/commands.ts';
-import { setOf } from '../../base/facts/owner.ts';
 import { waitingFor } from '../../base/facts/pod-gates.ts';
 import { type Fix, fix } from '../../base/finding.ts';
 import type { Pod } from '../../base/observed.ts';
-import { shortened } from '../../base/text.ts';
-import { changedTemplate } from '../changed-template.ts';
+import { reason } from '../../base/reason.ts';
+import { shortName } from '../../base/subject.ts';
+import { detail } from '../../base/text.ts';
+import { templateFix } from '../fixes.ts';
 
 const REASONS = [
   'ErrImagePull',
@@ -17,74 +18,63 @@ const REASONS = [
   'SignatureValidationFailed',
 ];
 
-/** Nobody is asked for such an image. */
-const NO_ACCESS_HELPS: readonly string[] = ['InvalidImageName', 'ErrImageNeverPull'];
-/** Runtimes say at the end of their message what to do. */
-const LONGEST_REASON = 600;
+/** No registry is contacted in these cases, so credentials do not help. */
+const NEVER_PULLED: readonly string[] = ['InvalidImageName', 'ErrImageNeverPull'];
 
-/** The image of a container cannot be had. */
+/** A container's image cannot be pulled. */
 export const imagePull = cause({
   id: 'image-pull',
   kind: 'Pod',
   applies(pod, world) {
     const waiting = waitingFor(pod, world, REASONS);
     if (waiting === null) return null;
-    const { namespace = '', name = '' } = pod.metadata;
+    const { namespace = '', name = '', uid } = pod.metadata;
     const { spec } = waiting.view;
-    const events = world.events('Pod', namespace, name, pod.metadata.uid);
-    const pulled = events.find(
-      ({ reason, message }) => reason === 'Failed' && message.startsWith('Failed to pull image'),
-    );
-    const secrets = events.find(({ reason }) => reason === 'FailedToRetrieveImagePullSecret');
-    const said =
-      pulled?.message.replace(/^Failed to pull image "[^"]*": /, '') ??
-      waiting.message.replace(/^Back-off pulling image "[^"]*"(: )?/, '');
-    const set = setOf(pod, world);
-    const ways: Fix[] = [];
-    if (set !== undefined)
-      ways.push(
-        changedTemplate(
-          pod,
-          set,
-          'name an image that exists',
-          kubectl(namespace, 'set', 'image', `sts/${set.metadata.name}`, `${spec.name}=IMAGE`),
-        ),
-      );
-    if (!NO_ACCESS_HELPS.includes(waiting.reason)) ways.push(access(pod, set === undefined ? '' : 'or '));
+    const events = world.events('Pod', namespace, name, uid);
+    const prefix = `Failed to pull image "${spec.image}": `;
+    const failure = events.find((each) => each.reason === 'Failed' && each.message.startsWith(prefix));
+    const secrets = events.find((each) => each.reason === 'FailedToRetrieveImagePullSecret');
+    const error =
+      failure?.message.slice(prefix.length) ?? waiting.message.replace(/^Back-off pulling image "[^"]*"(: )?/, '');
     return {
       severity: 'blocks',
-      says: `image ${spec.image} of ${spec.name} cannot be had (${waiting.reason})${said === '' ? '' : `: ${shortened(said, LONGEST_REASON)}`}${secrets === undefined ? '' : `; ${shortened(secrets.message)}`}`,
+      says: reason(
+        'ImagePullFailed',
+        {
+          container: spec.name,
+          image: spec.image,
+          reason: waiting.reason,
+          message: world.quoteInline(error),
+          pullSecretMessage: secrets && world.quoteInline(secrets.message),
+        },
+        (p) =>
+          `container ${p.container} cannot pull image ${p.image} (${p.reason})${detail(p.message)}${p.pullSecretMessage === undefined ? '' : `; ${p.pullSecretMessage}`}`,
+      ),
       rule: {
         text:
           waiting.reason === 'ErrImageNeverPull'
-            ? 'With imagePullPolicy Never the image has to be on the node already.'
-            : 'The node tries again with pauses that double from 10 s to 5 min.',
+            ? 'With imagePullPolicy Never, the image must already be on the node.'
+            : 'The kubelet retries a pull with a backoff that doubles from 10 s to 5 min.',
         source: 'spec.containers[].image, imagePullPolicy',
       },
-      ways,
+      ways: [
+        ...templateFix(pod, world, 'correct the image', (workload) =>
+          kubectl(namespace, 'set', 'image', shortName(workload), `${spec.name}=IMAGE`),
+        ),
+        ...(NEVER_PULLED.includes(waiting.reason) ? [] : [pullSecretFix(pod)]),
+      ],
     };
   },
 });
 
-/** Pods take the secrets of their service account when they are made; one of a set is made anew. */
-function access(pod: Pod, or: string): Fix {
+/** A pod gets the pull secrets of its ServiceAccount when it is created. */
+function pullSecretFix(pod: Pod): Fix {
   const { namespace = '', name = '' } = pod.metadata;
   const account = pod.spec.serviceAccountName ?? 'default';
-  return fix(
-    `${or}give its service account access to the registry, and delete ${name}: a pod has that from its creation`,
-    [
-      kubectl(
-        namespace,
-        'create',
-        'secret',
-        'docker-registry',
-        'NAME',
-        '--docker-server=REGISTRY',
-        '--docker-username=USER',
-        '--docker-password=PASSWORD',
-      ),
-      kubectl(namespace, 'patch', 'serviceaccount', account, '-p', '{"imagePullSecrets":[{"name":"NAME"}]}'),
-      deletePod(namespace, name),
-    ],
-  );
+  const credentials = ['--docker-server=REGISTRY', '--docker-username=USER', '--docker-password=PASSWORD'];
+  return fix(`add a pull secret to ServiceAccount ${account}, then recreate ${name} so that it gets the secret`, [
+    kubectl(namespace, 'create', 'secret', 'docker-registry', 'NAME', ...credentials),
+    kubectl(namespace, 'patch', 'serviceaccount', account, '-p', '{"imagePullSecrets":[{"name":"NAME"}]}'),
+    deletePod(namespace, name),
+  ]);
 }

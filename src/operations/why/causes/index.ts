@@ -1,5 +1,6 @@
 import type { Cause } from '../../base/cause.ts';
 import { blockedAtOrdinal } from './blocked-at-ordinal.ts';
+import { budgetBroken } from './budget-broken.ts';
 import { budgetEmpty } from './budget-empty.ts';
 import { budgetExhausted } from './budget-exhausted.ts';
 import { budgetOverlap } from './budget-overlap.ts';
@@ -7,6 +8,7 @@ import { budgetUnsynced } from './budget-unsynced.ts';
 import { budgetZero } from './budget-zero.ts';
 import { claimBlocksCreation } from './claim-blocks-creation.ts';
 import { claimClassMissing } from './claim-class-missing.ts';
+import { claimFull } from './claim-full.ts';
 import { claimLost } from './claim-lost.ts';
 import { claimNamedVolume } from './claim-named-volume.ts';
 import { claimNoClass } from './claim-no-class.ts';
@@ -20,11 +22,16 @@ import { claimResize } from './claim-resize.ts';
 import { claimReused } from './claim-reused.ts';
 import { claimTerminating } from './claim-terminating.ts';
 import { claimWaitsForConsumer } from './claim-waits-for-consumer.ts';
+import { claimsSmaller } from './claims-smaller.ts';
+import { claimsUnhealthy } from './claims-unhealthy.ts';
 import { condemnedWait } from './condemned-wait.ts';
 import { configMissing } from './config-missing.ts';
 import { containerNotCreated } from './container-not-created.ts';
 import { crashLoop } from './crash-loop.ts';
 import { creationRefused } from './creation-refused.ts';
+import { cronJobLatestJob, cronJobSkipsRuns, cronJobSuspended } from './cron-job-state.ts';
+import { daemonSetPlacement } from './daemon-set-placement.ts';
+import { deploymentRollout } from './deployment-rollout.ts';
 import { drainBlocked } from './drain-blocked.ts';
 import { drainLeftovers } from './drain-leftovers.ts';
 import { drainStrands } from './drain-strands.ts';
@@ -32,12 +39,16 @@ import { evictedRepeatedly } from './evicted-repeatedly.ts';
 import { floatingImage } from './floating-image.ts';
 import { governingService } from './governing-service.ts';
 import { heldByPolicy } from './held-by-policy.ts';
+import { hostPathDisabled } from './host-path-disabled.ts';
 import { imagePull } from './image-pull.ts';
 import { initContainer } from './init-container.ts';
+import { jobState } from './job-state.ts';
 import { livenessKills } from './liveness-kills.ts';
 import { mayNotStop } from './may-not-stop.ts';
 import { minReady } from './min-ready.ts';
 import { missingPod } from './missing-pod.ts';
+import { namespaceTerminating } from './namespace-terminating.ts';
+import { networkPolicy } from './network-policy.ts';
 import { noBudget } from './no-budget.ts';
 import { noOperator } from './no-operator.ts';
 import { noReadiness } from './no-readiness.ts';
@@ -48,6 +59,7 @@ import { nodeOutOfService } from './node-out-of-service.ts';
 import { nodePressure } from './node-pressure.ts';
 import { nodeReturned } from './node-returned.ts';
 import { notReady } from './not-ready.ts';
+import { objectTerminating } from './object-terminating.ts';
 import { onDeleteOutdated } from './on-delete-outdated.ts';
 import { orphanedClaimsOfSet } from './orphaned-claims.ts';
 import { outOfMemory } from './out-of-memory.ts';
@@ -60,25 +72,31 @@ import { peersUnnamed } from './peers-unnamed.ts';
 import { podFailed } from './pod-failed.ts';
 import { podFinalizer } from './pod-finalizer.ts';
 import { podTerminating } from './pod-terminating.ts';
+import { podsRemoved, recreatedRepeatedly } from './pods-removed.ts';
 import { postStartHook } from './post-start-hook.ts';
 import { prestopOverruns } from './prestop-overruns.ts';
 import { priorityClassMissing } from './priority-class-missing.ts';
 import { quotaExceeded } from './quota-exceeded.ts';
 import { readinessFails } from './readiness-fails.ts';
 import { readinessGate } from './readiness-gate.ts';
+import { recentRestarts } from './recent-restarts.ts';
 import { recreatedClaim } from './recreated-claim.ts';
 import { replicasTogether } from './replicas-together.ts';
 import { reusedClaim } from './reused-claim.ts';
 import { rolloutWaits } from './rollout-waits.ts';
 import { sandboxFails } from './sandbox-fails.ts';
 import { serviceAccountMissing } from './service-account-missing.ts';
+import { serviceLink } from './service-link.ts';
+import { serviceNoAddress } from './service-no-address.ts';
 import { servicePort } from './service-port.ts';
+import { serviceSelectsJobs } from './service-selects-jobs.ts';
 import { serviceUnready } from './service-unready.ts';
 import { serviceWithoutPods } from './service-without-pods.ts';
-import { setTerminating } from './set-terminating.ts';
+import { setTerminating, workloadTerminating } from './set-terminating.ts';
 import { severalLeaders } from './several-leaders.ts';
 import { squattedName } from './squatted-name.ts';
 import { startupKills } from './startup-kills.ts';
+import { stateDiffers } from './state-differs.ts';
 import { stuckRollout } from './stuck-rollout.ts';
 import { stuckRolloutTrap } from './stuck-rollout-trap.ts';
 import { unreadyPods } from './unready-pods.ts';
@@ -94,9 +112,12 @@ import { unschedulableTaints } from './unschedulable-taints.ts';
 import { unschedulableVolume } from './unschedulable-volume.ts';
 import { unscheduledSilent } from './unscheduled-silent.ts';
 import { volumeAttach } from './volume-attach.ts';
+import { volumeFull } from './volume-full.ts';
 import { volumeMount } from './volume-mount.ts';
+import { workloadCreationRefused } from './workload-creation-refused.ts';
+import { workloadPods } from './workload-pods.ts';
 
-/** All causes. For one object they are asked in this order; of equal weight the first found is told first. */
+/** The causes that are evaluated anywhere in a chain, in this order. Findings of equal severity keep it. */
 export const CAUSES: readonly Cause[] = [
   setTerminating,
   evictedRepeatedly,
@@ -131,6 +152,15 @@ export const CAUSES: readonly Cause[] = [
   noBudget,
   creationRefused,
   missingPod,
+  ...workloadTerminating,
+  ...workloadCreationRefused,
+  ...workloadPods,
+  deploymentRollout,
+  daemonSetPlacement,
+  jobState,
+  cronJobLatestJob,
+  cronJobSkipsRuns,
+  cronJobSuspended,
   nodeLostOfPod,
   podTerminating,
   podFinalizer,
@@ -148,7 +178,9 @@ export const CAUSES: readonly Cause[] = [
   imagePull,
   configMissing,
   volumeAttach,
+  hostPathDisabled,
   volumeMount,
+  volumeFull,
   sandboxFails,
   containerNotCreated,
   postStartHook,
@@ -164,6 +196,8 @@ export const CAUSES: readonly Cause[] = [
   prestopOverruns,
   unschedulable,
   notReady,
+  serviceLink,
+  networkPolicy,
   claimTerminating,
   claimLost,
   claimNoClass,
@@ -173,6 +207,7 @@ export const CAUSES: readonly Cause[] = [
   claimWaitsForConsumer,
   claimProvisioning,
   claimPlace,
+  claimFull,
   claimResize,
   claimRecreated,
   claimReused,
@@ -194,4 +229,22 @@ export const CAUSES: readonly Cause[] = [
   serviceWithoutPods,
   serviceUnready,
   servicePort,
+  serviceNoAddress,
+  serviceSelectsJobs,
+  ...objectTerminating,
+  namespaceTerminating,
+];
+
+/**
+ * The causes that are evaluated only for the object that `why` was asked about, after `CAUSES`. They look at its surroundings and
+ * its history, which `check` covers with rules of its own.
+ */
+export const SUBJECT_CAUSES: readonly Cause[] = [
+  recreatedRepeatedly,
+  ...podsRemoved,
+  ...claimsUnhealthy,
+  ...claimsSmaller,
+  ...budgetBroken,
+  ...recentRestarts,
+  ...stateDiffers,
 ];

@@ -1,16 +1,25 @@
 import { cause } from '../../base/cause.ts';
-import { logsOf } from '../../base/commands.ts';
-import { exitText, lastExit } from '../../base/facts/exits.ts';
+import { exitParams, exitText, lastExit } from '../../base/facts/exits.ts';
 import { containersOf } from '../../base/facts/pod-facts.ts';
 import { isLive } from '../../base/facts/pod-gates.ts';
 import { neverStarted } from '../../base/facts/start-failures.ts';
-import { fix } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
 import { ageText, counted } from '../../base/text.ts';
+import { readLog } from '../fixes.ts';
 
-/** A step that takes longer than this is worth a look. */
-const PATIENCE_MS = 60_000;
+const STUCK_AFTER_MS = 60_000;
 
-/** An init container fails, or has been running for long. */
+const RULE = {
+  text: 'Init containers run in order, and each must exit successfully before the next container starts. One that waits for a peer deadlocks if that peer waits for this pod.',
+  source: 'spec.initContainers',
+};
+
+type Step = { readonly container: string; readonly step: number; readonly steps: number };
+
+const stepText = ({ container, step, steps }: Step): string =>
+  `init container ${container}${steps > 1 ? ` (${step} of ${steps})` : ''}`;
+
+/** An init container fails or does not finish. */
 export const initContainer = cause({
   id: 'init-container',
   kind: 'Pod',
@@ -18,36 +27,32 @@ export const initContainer = cause({
     if (!isLive(pod, world)) return null;
     const views = containersOf(pod).filter(({ init, spec }) => init && spec.restartPolicy !== 'Always');
     const at = views.findIndex(({ status }) => status !== undefined && !status.ready);
-    const view = views[at];
-    if (view?.status === undefined) return null;
-    const { namespace = '', name = '' } = pod.metadata;
-    const step = `init container ${view.spec.name}${views.length > 1 ? ` (${at + 1} of ${views.length})` : ''}`;
-    const exit = lastExit(view.status);
-    if (exit !== null && neverStarted(exit) && view.status.state?.running === undefined) return null;
-    const rule = {
-      text: 'Init containers run one after the other, each to its successful end, before any other container starts.',
-      source: 'spec.initContainers',
-    };
-    const logs = fix(
-      'see what it says',
-      logsOf(namespace, name, view.spec.name, exit !== null && view.status.state?.running === undefined),
-    );
+    const { spec, status } = views[at] ?? {};
+    if (spec === undefined || status === undefined) return null;
+    const step = { container: spec.name, step: at + 1, steps: views.length };
+    const exit = lastExit(status);
+    const running = status.state?.running;
+    if (exit !== null && neverStarted(exit) && running === undefined) return null;
+    const ways = [readLog(pod, spec.name, exit !== null && status.state?.waiting !== undefined)];
     if (exit !== null && exit.exitCode !== 0) {
-      return {
-        severity: 'blocks',
-        says: `${step} fails (${exitText(exit)}, ${counted(view.status.restartCount, 'restart')})`,
-        rule,
-        ways: [logs],
-      };
+      const says = reason(
+        'InitContainerFailed',
+        { ...step, exit: exitParams(exit, world), restarts: status.restartCount },
+        (p) => `${stepText(p)} fails (${exitText(p.exit)}); ${counted(p.restarts, 'restart')}`,
+      );
+      return { severity: 'blocks', says, rule: RULE, ways };
     }
-    const running = view.status.state?.running;
     if (running === undefined) return null;
-    const since = world.since(running.startedAt);
+    const runningMs = world.since(running.startedAt);
     return {
-      severity: since < PATIENCE_MS ? 'waits' : 'blocks',
-      says: `${step} runs for ${ageText(since)} and has not ended; if it waits for a peer that waits for this pod, both wait for ever`,
-      rule,
-      ways: [logs],
+      severity: runningMs < STUCK_AFTER_MS ? 'waits' : 'blocks',
+      says: reason(
+        'InitContainerRunning',
+        { ...step, runningMs },
+        (p) => `${stepText(p)} is still running after ${ageText(p.runningMs)}`,
+      ),
+      rule: RULE,
+      ways,
     };
   },
 });

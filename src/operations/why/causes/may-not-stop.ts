@@ -1,8 +1,9 @@
 import { cause } from '../../base/cause.ts';
+import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
 import { neededMembers } from '../../members/may-stop.ts';
 
-/** By the word of the database itself: a member without which data or the majority is gone. */
+/** According to the database itself, stopping a member would lose data or the quorum. */
 export const mayNotStop = cause({
   id: 'may-not-stop',
   kind: 'StatefulSet',
@@ -13,11 +14,15 @@ export const mayNotStop = cause({
     if (first === undefined) return null;
     return {
       severity: 'risk',
-      says: `${listed(needed.map(({ name }) => name))} may not stop now: ${first.why.message}`,
+      says: reason(
+        'MemberNotSafeToStop',
+        { pods: needed.map(({ name }) => name), cause: { ...first.why } },
+        (p) => `${listed(p.pods)} cannot be stopped safely now: ${p.cause.message}`,
+      ),
       rule: {
         text: data.votes
-          ? 'Voters that do not answer do not count: with one less there is no majority, and nothing is written or elected.'
-          : 'Followers copy from the leader with a delay. What no follower has yet is gone with the volume of the leader, and is missing when another takes over.',
+          ? 'Voters that do not respond do not count towards the quorum. Without a quorum, the database can neither commit writes nor elect a leader.'
+          : "Replication is asynchronous. Writes that no follower has received are lost with the leader's volume, or in a failover.",
         source: 'docs/why.md, members that keep data',
       },
     };

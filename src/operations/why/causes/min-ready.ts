@@ -1,22 +1,29 @@
 import { parseTime } from '../../../base/time.ts';
 import { cause } from '../../base/cause.ts';
-import { setOf } from '../../base/facts/owner.ts';
 import { conditionOf, isAvailable, isReady, isTerminating } from '../../base/facts/pod-facts.ts';
+import { controllerSubject } from '../../base/facts/workloads.ts';
+import { reason } from '../../base/reason.ts';
 import { ageText } from '../../base/text.ts';
 
-/** Ready, but not for minReadySeconds yet. */
+/** The pod is Ready, but not yet for minReadySeconds. */
 export const minReady = cause({
   id: 'min-ready',
   kind: 'Pod',
   applies(pod, world) {
-    const seconds = setOf(pod, world)?.spec.minReadySeconds ?? 0;
+    const owner = controllerSubject(pod, world);
+    const seconds: number = (owner && world.find(owner)?.spec?.minReadySeconds) ?? 0;
     if (seconds === 0 || !isReady(pod) || isTerminating(pod) || isAvailable(pod, seconds, world.now)) return null;
-    const left = parseTime(conditionOf(pod, 'Ready')?.lastTransitionTime) + seconds * 1000 - world.now;
+    const remainingMs = parseTime(conditionOf(pod, 'Ready')?.lastTransitionTime) + seconds * 1000 - world.now;
     return {
       severity: 'waits',
-      says: `it is Ready and becomes available in ${ageText(left)} (minReadySeconds ${seconds})`,
+      says: reason(
+        'MinReadySecondsPending',
+        { remainingMs, minReadySeconds: seconds },
+        (p) =>
+          `the pod is Ready and becomes available in ${ageText(p.remainingMs)} (minReadySeconds ${p.minReadySeconds})`,
+      ),
       rule: {
-        text: 'A set goes on only when a pod has been Ready for minReadySeconds without a break; each flap starts that time anew.',
+        text: 'A pod is available once it has been Ready for minReadySeconds without interruption.',
         source: 'spec.minReadySeconds',
       },
     };

@@ -1,40 +1,40 @@
 import { cause } from '../../base/cause.ts';
-import { kubectl } from '../../base/commands.ts';
 import { missingMember } from '../../base/facts/creation.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
-import { fix } from '../../base/finding.ts';
-import { ageText } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { CHECK_CONTROLLER_MANAGER } from '../fixes.ts';
 
-/** A creation takes well under a second; after this long somebody should have acted. */
-const PATIENCE_MS = 15_000;
+/** The controller normally acts within a second. */
+const STUCK_AFTER_MS = 15_000;
 
-/** The next pod is not there and nothing says why. */
+/** The next pod does not exist, and nothing says why. */
 export const missingPod = cause({
   id: 'missing-pod',
   kind: 'StatefulSet',
   fallback: true,
   applies(set, world) {
-    const facts = setFacts(set, world);
-    const missing = missingMember(facts);
-    if (missing === null) return null;
-    const unseen = set.metadata.generation !== set.status.observedGeneration;
-    const age = world.age(set);
-    if (!unseen || age < PATIENCE_MS) {
-      return { severity: 'waits', says: `pod ${missing.name} is the next to be created; no refusal was seen` };
-    }
+    const pod = missingMember(setFacts(set, world), world)?.name;
+    if (pod === undefined) return null;
+    const { generation } = set.metadata;
+    const { observedGeneration } = set.status;
+    if (generation === observedGeneration || world.age(set) < STUCK_AFTER_MS)
+      return {
+        severity: 'waits',
+        says: reason('PodNotCreatedYet', { pod }, (p) => `pod ${p.pod} does not exist and is next to be created`),
+      };
     return {
       severity: 'blocks',
-      says: `pod ${missing.name} is to be created, but no controller has looked at the set's last change (set made ${ageText(age)} ago, generation ${set.metadata.generation}, observed ${set.status.observedGeneration ?? 'never'})`,
+      says: reason(
+        'GenerationNotObserved',
+        { pod, generation, observedGeneration },
+        (p) =>
+          `pod ${p.pod} does not exist, and the controller has not processed the latest change (generation ${p.generation}, observedGeneration ${p.observedGeneration ?? 'unset'})`,
+      ),
       rule: {
-        text: 'The StatefulSet controller notes in the status which generation of the spec it has acted on.',
+        text: 'The StatefulSet controller records the last generation of the spec that it has processed.',
         source: 'status.observedGeneration',
       },
-      ways: [
-        fix(
-          'see whether the controller manager runs and holds its lease',
-          kubectl('kube-system', 'get', 'lease', 'kube-controller-manager'),
-        ),
-      ],
+      ways: [CHECK_CONTROLLER_MANAGER],
     };
   },
 });

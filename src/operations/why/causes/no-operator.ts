@@ -2,16 +2,17 @@ import { cause, type Found } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { type DataPolicy, IDLE_PARTITION, policySpec } from '../../base/data-policy.ts';
 import { stoppedOperator } from '../../base/facts/operator.ts';
-import { revisionLabel } from '../../base/facts/pod-facts.ts';
 import { policyOf } from '../../base/facts/policy.ts';
-import { revisionText } from '../../base/facts/rollout.ts';
+import { belowPartition, revisionNamed, revisionRef, revisionText } from '../../base/facts/rollout.ts';
 import { type SetFacts, setFacts } from '../../base/facts/set-facts.ts';
+import { sinceSpecWrite } from '../../base/facts/workloads.ts';
 import { type Fix, fix, risk } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
 import { ageText, listed } from '../../base/text.ts';
 import type { World } from '../../base/world.ts';
 
 /** A running operator reacts within seconds, and a standby replica takes over within 20. */
-const PATIENCE_MS = 30_000;
+const STUCK_AFTER_MS = 30_000;
 
 const RULE = {
   text: 'Under a DataPolicy only the operator lowers the partition, so no member is updated while it is down. "kubectl rollout status" reports such a rollout as complete.',
@@ -24,21 +25,33 @@ const findOperator = (namespace?: string): Fix =>
     kubectl(namespace, 'get', 'pods', ...(namespace ? [] : ['-A']), '-l', 'app.kubernetes.io/name=perdure-operator'),
   );
 
-/** The clause about an update that the partition keeps from members; null if there is none. */
-function heldUpdate(facts: SetFacts, world: World): string | null {
-  const { members, boundary, updateRevision, partition, onDelete } = facts;
-  const held = members.filter(
-    ({ ordinal, pod }) => ordinal < boundary && pod !== null && revisionLabel(pod) !== updateRevision,
-  );
-  if (onDelete || updateRevision === '' || held.length === 0) return null;
-  return `the update of ${listed(held.map(({ name }) => name))} to ${revisionText(facts, updateRevision, world)} waits at partition ${partition}`;
+/** The update that the partition holds back; null if there is none. */
+function heldUpdate(facts: SetFacts, world: World) {
+  const { updateRevision, partition, onDelete } = facts;
+  const pods = belowPartition(facts).outdated;
+  if (onDelete || updateRevision === '' || pods.length === 0) return null;
+  return { pods, revision: revisionRef(facts, updateRevision, world), partition };
 }
 
-function withoutPolicy({ namespace, name }: SetFacts, update: string): Found {
+type Update = NonNullable<ReturnType<typeof heldUpdate>>;
+type ExpiredLease = NonNullable<ReturnType<typeof stoppedOperator>>;
+
+const updateText = ({ pods, revision, partition }: Update): string =>
+  `the update of ${listed(pods)} to ${revisionText(revision)} waits at partition ${partition}`;
+
+const leaseText = ({ namespace, name, ageMs }: ExpiredLease): string =>
+  `no operator has renewed the Lease ${namespace}/${name} for ${ageText(ageMs)}`;
+
+function withoutPolicy({ namespace, name }: SetFacts, update: Update): Found {
   const patch = '{"spec":{"updateStrategy":{"rollingUpdate":{"partition":0}}}}';
   return {
     severity: 'blocks',
-    says: `${update}, which the operator sets for a DataPolicy; that policy was deleted, or you may not read it`,
+    says: reason(
+      'PartitionWithoutPolicy',
+      update,
+      (p) =>
+        `${updateText(p)}, which the operator sets for a DataPolicy; that policy was deleted, or you may not read it`,
+    ),
     rule: RULE,
     ways: [
       fix('look for the policy', kubectl(namespace, 'get', 'datapolicy', name)),
@@ -51,30 +64,55 @@ function withoutPolicy({ namespace, name }: SetFacts, update: string): Found {
   };
 }
 
-function withPolicy(policy: DataPolicy, facts: SetFacts, update: string | null, world: World): Found | null {
-  const stopped = stoppedOperator(world);
-  const ways = [findOperator(stopped?.namespace)];
+function withPolicy(policy: DataPolicy, facts: SetFacts, update: Update | null, world: World): Found | null {
+  const lease = stoppedOperator(world);
+  const advice = { rule: RULE, ways: [findOperator(lease?.namespace)] };
   const { phase } = policy.status ?? {};
   if (update === null || policySpec(policy).paused) {
-    const isNew = phase === undefined && world.age(policy) > PATIENCE_MS;
-    const evidence = stopped?.evidence ?? (isNew ? 'no operator has written its status' : null);
-    if (evidence === null) return null;
-    return { severity: 'warning', says: `its DataPolicy is not being applied: ${evidence}`, rule: RULE, ways };
+    if (lease !== undefined) {
+      const says = reason(
+        'OperatorStopped',
+        { lease },
+        (p) => `the DataPolicy is not being applied: ${leaseText(p.lease)}`,
+      );
+      return { severity: 'warning', says, ...advice };
+    }
+    if (phase !== undefined || !(world.age(policy) > STUCK_AFTER_MS)) return null;
+    const says = reason(
+      'PolicyNotObserved',
+      {},
+      () => 'the DataPolicy is not being applied: no operator has written its status',
+    );
+    return { severity: 'warning', says, ...advice };
   }
-  if (stopped !== undefined) return { severity: 'blocks', says: `${update}: ${stopped.evidence}`, rule: RULE, ways };
+  if (lease !== undefined) {
+    const says = reason(
+      'UpdateOperatorStopped',
+      { ...update, lease },
+      (p) => `${updateText(p)}: ${leaseText(p.lease)}`,
+    );
+    return { severity: 'blocks', says, ...advice };
+  }
   if (phase !== undefined && phase !== 'Settled') return null;
-  const revision = world.observed.revisions.find(
-    ({ metadata }) => metadata.name === facts.updateRevision && metadata.namespace === facts.namespace,
+  // A rollback reuses an old revision, so the last write to the spec counts too.
+  const ages = [
+    world.age(policy),
+    sinceSpecWrite(facts.set, world),
+    world.since(revisionNamed(facts, facts.updateRevision, world)?.metadata.creationTimestamp),
+  ];
+  const age = Math.min(...ages.filter((ms) => !Number.isNaN(ms)));
+  if (age < STUCK_AFTER_MS)
+    return {
+      severity: 'waits',
+      says: reason('UpdateQueued', update, (p) => `${updateText(p)} for the operator to start it`),
+      rule: RULE,
+    };
+  const says = reason(
+    'UpdateNotStarted',
+    { ...update, ageMs: age === Infinity ? undefined : age },
+    (p) => `${updateText(p)}: no operator has started it${p.ageMs === undefined ? '' : ` in ${ageText(p.ageMs)}`}`,
   );
-  // A rollback reuses an old revision, so the last write to the set's spec counts too.
-  const writes = (facts.set.metadata.managedFields ?? []).filter(({ subresource }) => subresource === undefined);
-  const ages = [revision?.metadata.creationTimestamp, ...writes.map(({ time }) => time)].map((time) =>
-    world.since(time),
-  );
-  const age = Math.min(world.age(policy) || Infinity, ...ages.filter((ms) => !Number.isNaN(ms)));
-  if (age < PATIENCE_MS) return { severity: 'waits', says: `${update} for the operator to start it`, rule: RULE };
-  const time = age === Infinity ? '' : ` in ${ageText(age)}`;
-  return { severity: 'blocks', says: `${update}: no operator has started it${time}`, rule: RULE, ways };
+  return { severity: 'blocks', says, ...advice };
 }
 
 /** A DataPolicy, or the partition that it left, with no operator behind it. */

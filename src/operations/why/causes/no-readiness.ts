@@ -1,8 +1,10 @@
 import { cause } from '../../base/cause.ts';
-import { kubectl } from '../../base/commands.ts';
 import { fix } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { editCommand } from '../fixes.ts';
 
-/** Nobody asks the members whether they can serve: a rollout takes the next one down while the last still recovers. */
+/** Without a readiness probe, a rollout restarts the next member while the last one is still recovering. */
 export const noReadiness = cause({
   id: 'no-readiness',
   kind: 'StatefulSet',
@@ -12,15 +14,20 @@ export const noReadiness = cause({
       return null;
     return {
       severity: 'risk',
-      says: 'no container has a readiness probe: a member counts as Ready as soon as its process runs, and a rollout goes on to the next while it still recovers',
+      says: reason(
+        'NoReadinessProbe',
+        {},
+        () =>
+          'no container has a readiness probe, so a rollout restarts the next member while the previous one is still recovering',
+      ),
       rule: {
-        text: 'Rollouts, budgets and services go by readiness; without a probe that is the running process.',
+        text: 'Rollouts, budgets and Services rely on readiness. Without a probe, a container is ready as soon as its process starts.',
         source: 'spec.template.spec.containers[].readinessProbe',
       },
       ways: [
         fix(
-          'add a probe that asks whether the member serves',
-          kubectl(set.metadata.namespace, 'edit', 'sts', set.metadata.name ?? ''),
+          'add a readiness probe that checks whether the member can serve requests',
+          editCommand(subjectOf('StatefulSet', set)),
         ),
       ],
     };

@@ -2,22 +2,27 @@ import { SELF_FENCED, SELF_FENCING } from '../../../api/shared/self-fencing.ts';
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { fix } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
 
-/** It ended its members because it could not renew its lease, and they were given up. */
+/** The node stopped its members because it could not renew its Lease, and they were released. */
 export const nodeFenced = cause({
   id: 'node-fenced',
   kind: 'Node',
   applies(node) {
     if (!(node.spec.taints ?? []).some(({ key }) => key === SELF_FENCED)) return null;
-    const { name = '' } = node.metadata;
     return {
       severity: 'note',
-      says: 'it could not renew its lease, ended its members by itself, and these were given up: they run elsewhere where their volumes let them',
+      says: reason(
+        'NodeSelfFenced',
+        {},
+        () =>
+          'the node could not renew its Lease and fenced itself; its members are rescheduled wherever their volumes allow',
+      ),
       rule: {
-        text: 'A self-fencing node stops members of StatefulSets and pods with claims when its lease ends (40 s after the last renewal unless set otherwise); only well after that (75 s) are they made elsewhere. When it is back it starts none of the old ones, and its taint goes.',
+        text: 'A self-fencing node stops StatefulSet members and pods with claims when its Lease expires, by default 40 s after the last renewal. They are replaced only after a safety margin (75 s). When the node returns, it does not restart them and its taint is removed.',
         source: SELF_FENCING,
       },
-      ways: [fix('see when it is back', kubectl(undefined, 'get', 'node', name, '-w'))],
+      ways: [fix('watch for the node to return', kubectl(undefined, 'get', 'node', node.metadata.name ?? '', '-w'))],
     };
   },
 });

@@ -1,18 +1,19 @@
-import { parseTime } from '../../../base/time.ts';
 import { cause } from '../../base/cause.ts';
 import { forceDeletePod } from '../../base/commands.ts';
-import { isUnreachable } from '../../base/facts/node-facts.ts';
+import { unusable } from '../../base/facts/node-facts.ts';
 import { setOf } from '../../base/facts/owner.ts';
-import { deletionAskedAt, isDone, isTerminating } from '../../base/facts/pod-facts.ts';
+import { deletionRequestedAt, isDone, isTerminating } from '../../base/facts/pod-facts.ts';
 import { nodeLost } from '../../base/facts/pod-gates.ts';
 import { toleratedSeconds } from '../../base/facts/toleration-facts.ts';
-import { fix, risk } from '../../base/finding.ts';
+import { fix } from '../../base/finding.ts';
 import type { Node, Pod } from '../../base/observed.ts';
+import { reason } from '../../base/reason.ts';
 import { subjectOf } from '../../base/subject.ts';
 import { ageText } from '../../base/text.ts';
 import type { World } from '../../base/world.ts';
+import { SPLIT_BRAIN_RISK } from '../fixes.ts';
 
-/** The node of the pod does not answer, or does not exist any more. */
+/** The pod's node is unreachable, not ready, or deleted. */
 export const nodeLostOfPod = cause({
   id: 'node-lost',
   kind: 'Pod',
@@ -23,51 +24,70 @@ export const nodeLostOfPod = cause({
     if (node === undefined) {
       return {
         severity: 'waits',
-        says: `its node ${pod.spec.nodeName} does not exist any more; the pod is removed within a minute`,
+        says: reason(
+          'NodeDeleted',
+          { node: pod.spec.nodeName },
+          (p) => `node ${p.node} no longer exists; the pod will be garbage collected within a minute`,
+        ),
         rule: {
-          text: 'Pods of a node that was deleted are removed after a quarantine of 40 s.',
+          text: 'The pods of a deleted node are removed after a quarantine of 40 s.',
           source: 'pod garbage collection',
         },
       };
     }
-    const terminating = isTerminating(pod);
-    const state = isUnreachable(node) ? 'does not answer' : 'is not ready';
-    const member = setOf(pod, world) !== undefined;
-    return {
+    const where = { node: pod.spec.nodeName, state: unusable(node) };
+    const found = {
       severity: 'follows',
-      says: terminating
-        ? `it was deleted ${ageText(world.now - deletionAskedAt(pod))} ago and stays Terminating: its node ${pod.spec.nodeName} ${state}, so nobody can confirm that its processes have ended`
-        : `its node ${pod.spec.nodeName} ${state}${fate(pod, node, world)}`,
       rule: {
-        text: `A pod object goes only when its node says the processes are gone${member ? ', because a second member of the same name on the same data would be worse than none' : ''}. Nodes that stay away have their pods deleted when tolerationSeconds are over (5 minutes unless the pod says otherwise), which alone removes nothing.`,
+        text: `A pod is removed only after its kubelet confirms that its containers have stopped${setOf(pod, world) === undefined ? '' : ', so that two members with the same name never run on the same data'}. Pods on a lost node are marked for deletion after tolerationSeconds (5 minutes by default), which does not remove them.`,
         source: 'at most one pod per identity; taint node.kubernetes.io/unreachable',
       },
-      ways: terminating
-        ? [
-            fix(
-              "last resort, when the machine is surely off: remove the pod object without its node's word",
-              forceDeletePod(namespace, name),
-              risk(
-                'if the process still runs there, two members write as one, and data is lost or torn; an attached volume follows only after 6 minutes',
-              ),
-            ),
-          ]
-        : [],
       next: [subjectOf('Node', node)],
+    } as const;
+    if (!isTerminating(pod))
+      return {
+        ...found,
+        says: reason('NodeLost', { ...where, ...evictionOf(pod, node, world) }, (p) => {
+          const eviction =
+            p.evictionInMs === undefined
+              ? ''
+              : `; the pod will be evicted in ${ageText(p.evictionInMs)} (tolerationSeconds ${p.tolerationSeconds})`;
+          return `node ${p.node} is ${p.state}${p.toleratedIndefinitely ? '; the pod tolerates that indefinitely' : eviction}`;
+        }),
+      };
+    return {
+      ...found,
+      says: reason(
+        'TerminatingOnLostNode',
+        { ...where, deletedMs: world.now - deletionRequestedAt(pod) },
+        (p) =>
+          `the pod was deleted ${ageText(p.deletedMs)} ago and is stuck in Terminating: node ${p.node} is ${p.state} and cannot confirm that its containers have stopped`,
+      ),
+      ways: [
+        fix(
+          'as a last resort, and only if the node is certainly powered off, force delete the pod; an attached volume follows after 6 minutes',
+          forceDeletePod(namespace, name),
+          SPLIT_BRAIN_RISK,
+        ),
+      ],
     };
   },
 });
 
-/** When the pod is going to be deleted for it; '' while nothing says so yet. */
-function fate(pod: Pod, node: Node, world: World): string {
+type Eviction = {
+  readonly toleratedIndefinitely?: true;
+  readonly evictionInMs?: number;
+  readonly tolerationSeconds?: number;
+};
+
+/** When the node's taint will evict the pod; empty if that is not known yet. */
+function evictionOf(pod: Pod, node: Node, world: World): Eviction {
   const taint = (node.spec.taints ?? []).find(
     ({ key, effect }) => effect === 'NoExecute' && /^node\.kubernetes\.io\/(unreachable|not-ready)$/.test(key),
   );
-  if (taint === undefined) return '';
-  const seconds = toleratedSeconds(pod, taint);
-  if (seconds === Number.POSITIVE_INFINITY) return '; it tolerates that for ever';
-  const since = parseTime(taint.timeAdded);
-  if (Number.isNaN(since)) return '';
-  const leftMs = since + seconds * 1000 - world.now;
-  return leftMs <= 0 ? '' : `; it is deleted in ${ageText(leftMs)} (tolerationSeconds ${seconds})`;
+  if (taint === undefined) return {};
+  const tolerationSeconds = toleratedSeconds(pod, taint);
+  if (tolerationSeconds === Number.POSITIVE_INFINITY) return { toleratedIndefinitely: true };
+  const evictionInMs = tolerationSeconds * 1000 - world.since(taint.timeAdded);
+  return evictionInMs > 0 ? { evictionInMs, tolerationSeconds } : {};
 }

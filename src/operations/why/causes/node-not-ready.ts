@@ -13,86 +13,94 @@ import {
 import { isTerminating } from '../../base/facts/pod-facts.ts';
 import { type Fix, fix, risk } from '../../base/finding.ts';
 import type { Node } from '../../base/observed.ts';
-import { ageText, counted, shortened } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { ageText, counted, detail } from '../../base/text.ts';
+import { describeFix, SPLIT_BRAIN_RISK } from '../fixes.ts';
 
-/** The node does not answer, or says that it is not ready. */
+type PodCounts = { readonly pods: number; readonly terminating: number };
+
+const podsText = ({ pods, terminating }: PodCounts): string =>
+  pods === 0 ? '' : `; it has ${counted(pods, 'pod')}${terminating === 0 ? '' : ` (${terminating} Terminating)`}`;
+
+/** The node is unreachable, or reports that it is not ready. */
 export const nodeNotReady = cause({
   id: 'node-not-ready',
   kind: 'Node',
   applies(node, world) {
-    const { name = '' } = node.metadata;
-    const condition = readyCondition(node);
     if (isNodeReady(node) || isOutOfService(node)) return null;
-    const since = ageText(nodeStateFor(node, world));
+    const { name = '' } = node.metadata;
     const pods = world.observed.pods.filter(({ spec }) => spec.nodeName === name);
-    const stuck = pods.filter(isTerminating).length;
-    const on =
-      pods.length === 0
-        ? ''
-        : `; ${counted(pods.length, 'pod')} on it${stuck === 0 ? '' : `, ${stuck} of them Terminating`}`;
+    const params = {
+      durationMs: nodeStateFor(node, world),
+      pods: pods.length,
+      terminating: pods.filter(isTerminating).length,
+    };
     if (!isUnreachable(node)) {
+      const condition = readyCondition(node);
       return {
         severity: 'blocks',
-        says: `it has not been ready for ${since}: ${shortened(condition?.message ?? condition?.reason ?? 'no reason given')}${on}`,
+        says: reason(
+          'NodeNotReady',
+          { ...params, message: world.quoteInline(condition?.message ?? condition?.reason ?? '') },
+          (p) => `the node has been NotReady for ${ageText(p.durationMs)}${detail(p.message)}${podsText(p)}`,
+        ),
         rule: {
-          text: 'A node that is not ready takes no new pods; its pods are deleted and made elsewhere when they do not tolerate that any more (tolerationSeconds, 5 minutes unless they say otherwise).',
+          text: 'A node that is not ready accepts no new pods. Its pods are evicted after their tolerationSeconds (5 minutes by default).',
           source: 'taint node.kubernetes.io/not-ready',
         },
-        ways: [fix('see what its agent says', kubectl(undefined, 'describe', 'node', name))],
+        ways: [describeFix(subjectOf('Node', node), 'describe the node')],
       };
     }
     return {
       severity: 'blocks',
-      says: `it has not answered for ${since} (Ready Unknown)${on}${fencesItself(node) ? '; it was told to end its members by itself' : ''}`,
+      says: reason(
+        'NodeUnreachable',
+        { ...params, selfFencing: willSelfFence(node) },
+        (p) =>
+          `the node has been unreachable for ${ageText(p.durationMs)} (Ready is Unknown)${podsText(p)}${p.selfFencing ? '; self-fencing is enabled' : ''}`,
+      ),
       rule: {
-        text: 'A node that is silent may be off, or merely cut off with its processes still running; from outside the two look alike. Its pods are deleted when they do not tolerate that any more (tolerationSeconds, 5 minutes unless they say otherwise) and stay Terminating until the node comes back, is deleted, or is declared out of service. A PodDisruptionBudget plays no part.',
+        text: 'An unreachable node may be powered off, or partitioned with its containers still running; the control plane cannot tell which. Its pods are deleted after their tolerationSeconds (5 minutes by default), regardless of any PodDisruptionBudget. They stay Terminating until the node returns, is deleted, or is marked out of service.',
         source: `taint node.kubernetes.io/unreachable, KEP-2268 (${OUT_OF_SERVICE})`,
       },
-      ways: [...waysBack(node), ...(isFenced(node) && pods.length === 0 ? [] : wordsOfYours(name))],
+      ways: [...safeFixes(node), ...(isFenced(node) && pods.length === 0 ? [] : poweredOffFixes(name))],
     };
   },
 });
 
 const isFenced = (node: Node): boolean => (node.spec.taints ?? []).some(({ key }) => key === SELF_FENCED);
-/** Told to, and not known to have done so. */
-const fencesItself = (node: Node): boolean => node.metadata.annotations?.[SELF_FENCING] === 'true' && !isFenced(node);
+const willSelfFence = (node: Node): boolean => node.metadata.annotations?.[SELF_FENCING] === 'true' && !isFenced(node);
 
-/** That give nothing up. */
-function waysBack(node: Node): Fix[] {
+function safeFixes(node: Node): Fix[] {
   const { name = '' } = node.metadata;
   const failure = failureOf(node);
-  const ways: Fix[] = [];
-  if (fencesItself(node))
-    ways.push(
-      fix(
-        'wait: once it is sure that it has ended its members they are made elsewhere without your word (75 s after the last renewal of its lease, if that lasts 40 s)',
-        kubectl(undefined, 'get', 'node', name, '-w'),
-      ),
-    );
-  ways.push(
+  const watch = kubectl(undefined, 'get', 'node', name, '-w');
+  const recovery = 'its kubelet then removes the deleted pods, and their controllers recreate them';
+  const back =
     failure === null
-      ? fix(
-          'bring it back: it ends the pods that were deleted meanwhile, and the set makes them anew',
-          kubectl(undefined, 'get', 'node', name, '-w'),
-        )
+      ? fix(`bring the node back; ${recovery}`, watch)
       : fix(
-          `end the failure that is played on it (${failure}): it ends the pods that were deleted meanwhile, and the set makes them anew`,
+          `end the simulated failure (${failure}); ${recovery}`,
           kubectl(undefined, 'annotate', 'node', name, `${NODE_FAILURE}-`),
-        ),
-  );
-  return ways;
+        );
+  if (!willSelfFence(node)) return [back];
+  return [
+    fix("wait for self-fencing: the members are replaced 75 s after the last renewal of the node's 40 s Lease", watch),
+    back,
+  ];
 }
 
-/** That rest on somebody's word that the machine is off. */
-const wordsOfYours = (name: string): Fix[] => [
+/** These rely on the user having verified that the node is off. */
+const poweredOffFixes = (name: string): Fix[] => [
   fix(
-    'or, when the machine is surely off (power, hypervisor, cloud console): declare it out of service. Its pods are removed and its volumes detached at once',
+    'if the node is certainly powered off (check the hypervisor or cloud console), mark it out of service, which removes its pods and detaches its volumes at once; remove the taint when it returns',
     kubectl(undefined, 'taint', 'node', name, `${OUT_OF_SERVICE}=nodeshutdown:NoExecute`),
-    risk('if it still runs, two members write as one; take the taint off when it is back'),
+    SPLIT_BRAIN_RISK,
   ),
   fix(
-    'or, when it never comes back: delete it. Its pods are removed after 40 s, attached volumes follow after 6 minutes; data on its own disks is gone with it',
+    'if the node will never return, delete it; its pods are removed after 40 s and its volumes are detached after 6 minutes',
     kubectl(undefined, 'delete', 'node', name),
-    risk('as above, and volumes bound to this node are lost'),
+    risk('local volumes on this node are lost, and if it is still running, two pods write as the same member'),
   ),
 ];

@@ -2,29 +2,38 @@ import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { isNodeReady, isOutOfService, nodeStateFor, OUT_OF_SERVICE } from '../../base/facts/node-facts.ts';
 import { fix } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
 import { ageText } from '../../base/text.ts';
 
-/** It carries the out-of-service taint: as declared, or forgotten after the node came back. */
+/** The node has the out-of-service taint, either on purpose or left over after it returned. */
 export const nodeOutOfService = cause({
   id: 'node-out-of-service',
   kind: 'Node',
   applies(node, world) {
     if (!isOutOfService(node)) return null;
-    const { name = '' } = node.metadata;
     const back = isNodeReady(node);
     return {
       severity: back ? 'blocks' : 'note',
       says: back
-        ? `it is back for ${ageText(nodeStateFor(node, world))} but still declared out of service: pods that come to it are removed by force`
-        : `it is declared out of service: its pods were removed and its volumes detached without its word`,
+        ? reason(
+            'OutOfServiceTaintLeft',
+            { readyMs: nodeStateFor(node, world) },
+            (p) =>
+              `the node has been Ready for ${ageText(p.readyMs)} but is still marked out of service, so it cannot run pods`,
+          )
+        : reason(
+            'NodeOutOfService',
+            {},
+            () => 'the node is marked out of service: its pods are force deleted and its volumes detached',
+          ),
       rule: {
-        text: 'The out-of-service taint is set and taken off by hand; while it is there, nothing on the node is waited for.',
+        text: 'The out-of-service taint is added and removed manually. While it is set, the control plane does not wait for the kubelet to stop pods or unmount volumes.',
         source: `KEP-2268 (${OUT_OF_SERVICE})`,
       },
       ways: [
         fix(
-          back ? 'take the taint off' : 'when the machine has been repaired and is ready: take the taint off',
-          kubectl(undefined, 'taint', 'node', name, `${OUT_OF_SERVICE}-`),
+          back ? 'remove the taint' : 'remove the taint once the node is repaired and Ready',
+          kubectl(undefined, 'taint', 'node', node.metadata.name ?? '', `${OUT_OF_SERVICE}-`),
         ),
       ],
     };

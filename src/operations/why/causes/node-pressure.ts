@@ -1,30 +1,38 @@
 import { cause } from '../../base/cause.ts';
-import { kubectl } from '../../base/commands.ts';
-import { fix } from '../../base/finding.ts';
+import { isPerdure } from '../../base/facts/node-facts.ts';
+import { reason } from '../../base/reason.ts';
+import { subjectOf } from '../../base/subject.ts';
 import { ageText, listed } from '../../base/text.ts';
+import { describeFix, restartPerdure } from '../fixes.ts';
 
-const WHAT: Readonly<Record<string, string>> = {
-  MemoryPressure: 'memory',
-  DiskPressure: 'disk space',
-  PIDPressure: 'process ids',
-};
+const PRESSURES: readonly string[] = ['MemoryPressure', 'DiskPressure', 'PIDPressure'];
 
-/** The node is short of something and evicts pods. */
+/** The node is low on a resource and evicts pods. */
 export const nodePressure = cause({
   id: 'node-pressure',
   kind: 'Node',
   applies(node, world) {
-    const short = (node.status.conditions ?? []).filter(({ type, status }) => status === 'True' && type in WHAT);
-    if (short.length === 0) return null;
-    const { name = '' } = node.metadata;
+    const pressures = (node.status.conditions ?? []).filter(
+      ({ type, status }) => status === 'True' && PRESSURES.includes(type),
+    );
+    const [first] = pressures;
+    if (first === undefined) return null;
     return {
       severity: 'warning',
-      says: `it is short of ${listed(short.map(({ type }) => WHAT[type]!))} for ${ageText(world.since(short[0]!.lastTransitionTime))}: it takes no new pods of the kind that would make it worse, and evicts some`,
+      says: reason(
+        'NodePressure',
+        { conditions: pressures.map(({ type }) => type), durationMs: world.since(first.lastTransitionTime) },
+        (p) =>
+          `the node has had ${listed(p.conditions)} for ${ageText(p.durationMs)}, so it evicts pods and rejects new ones`,
+      ),
       rule: {
-        text: 'Under pressure a node evicts the pods that use most beyond their requests, without asking any budget.',
+        text: 'Under pressure, the kubelet first evicts the pods that exceed their requests the most. It ignores PodDisruptionBudgets.',
         source: 'Node status.conditions',
       },
-      ways: [fix('see what uses it', kubectl(undefined, 'describe', 'node', name))],
+      ways: [
+        describeFix(subjectOf('Node', node), "check the node's resource usage"),
+        ...(isPerdure(world) ? [restartPerdure('--eviction-hard THRESHOLDS')] : []),
+      ],
     };
   },
 });

@@ -1,44 +1,64 @@
 import { cause } from '../../base/cause.ts';
-import { kubectl, logsOf } from '../../base/commands.ts';
+import { lastExit } from '../../base/facts/exits.ts';
 import { conditionOf, containersOf, isDone, isReady, isTerminating, unreadyFor } from '../../base/facts/pod-facts.ts';
-import { fix } from '../../base/finding.ts';
-import { ageText, listed } from '../../base/text.ts';
+import type { ContainerStatus, Pod } from '../../base/observed.ts';
+import { reason } from '../../base/reason.ts';
+import { ageText, detail, listed, plural } from '../../base/text.ts';
+import { describePod, readLog } from '../fixes.ts';
 
-const PATIENCE_MS = 60_000;
+const STUCK_AFTER_MS = 60_000;
 
-/** Not Ready, and nothing more is known than which containers are not. */
+/** The pod is not Ready, and no other cause explains it. */
 export const notReady = cause({
   id: 'not-ready',
   kind: 'Pod',
   fallback: true,
   applies(pod, world) {
     if (isReady(pod) || isDone(pod) || isTerminating(pod) || pod.spec.nodeName === undefined) return null;
-    const { namespace = '', name = '' } = pod.metadata;
-    const unready = unreadyFor(pod, world);
-    const views = containersOf(pod).filter(({ init, status }) => !init && status?.ready !== true);
-    const creating = views.every(
-      ({ status }) => status?.state?.running === undefined && status?.lastState?.terminated === undefined,
+    const unreadyMs = unreadyFor(pod, world);
+    const unready = containersOf(pod).filter(
+      ({ init, spec, status }) =>
+        (!init || spec.restartPolicy === 'Always') && status?.ready !== true && !hasCompleted(pod, status),
     );
-    const names = listed(views.map(({ spec }) => spec.name));
-    const young = unready < PATIENCE_MS;
-    const said = conditionOf(pod, 'Ready')?.message;
-    const what = creating
-      ? `${names || 'its containers'} ${young ? 'has been starting' : 'has not been started'}`
-      : `${names || 'it'} runs and has not been ready`;
+    // A Job's pod is not Ready once one of its containers has completed, and nothing is wrong with that.
+    if (unready.length === 0 && (pod.status.containerStatuses ?? []).some((status) => hasCompleted(pod, status)))
+      return null;
+    const started = unready.filter(
+      ({ status }) => status?.state?.running !== undefined || (status && lastExit(status)) != null,
+    );
+    const containers = (started.length > 0 ? started : unready).map(({ spec }) => spec.name);
+    const subject = (p: { readonly containers: readonly string[] }): string =>
+      `${plural(p.containers, 'container')} ${listed(p.containers)} ${plural(p.containers, 'has', 'have')}`;
+    const says =
+      unready.length === 0
+        ? reason(
+            'PodNotReady',
+            { unreadyMs, message: world.quoteInline(conditionOf(pod, 'Ready')?.message ?? '') },
+            (p) => `the pod has not been Ready for ${ageText(p.unreadyMs)}${detail(p.message)}`,
+          )
+        : started.length === 0
+          ? reason(
+              'ContainersNotStarted',
+              { containers, unreadyMs },
+              (p) => `${subject(p)} not started after ${ageText(p.unreadyMs)}`,
+            )
+          : reason(
+              'ContainersNotReady',
+              { containers, unreadyMs },
+              (p) => `${subject(p)} started but not been ready for ${ageText(p.unreadyMs)}`,
+            );
+    const isNew = unreadyMs < STUCK_AFTER_MS;
     return {
-      severity: young ? 'waits' : 'blocks',
-      says: `${what} for ${ageText(unready)}${views.length === 0 && said !== undefined ? ` (${said})` : ''}`,
+      severity: isNew ? 'waits' : 'blocks',
+      says,
       rule: {
-        text: 'A pod is Ready when all its containers run and their readiness probes succeed.',
+        text: 'A pod is Ready when all of its containers are running and their readiness probes succeed.',
         source: 'status.conditions (Ready)',
       },
-      ways: young
-        ? []
-        : [
-            creating || views[0] === undefined
-              ? fix('see what the node says', kubectl(namespace, 'describe', 'pod', name))
-              : fix('see what the application says', logsOf(namespace, name, views[0].spec.name)),
-          ],
+      ways: isNew ? [] : [started[0] === undefined ? describePod(pod) : readLog(pod, started[0].spec.name)],
     };
   },
 });
+
+const hasCompleted = (pod: Pod, status: ContainerStatus | undefined): boolean =>
+  (pod.spec.restartPolicy ?? 'Always') !== 'Always' && status?.state?.terminated?.exitCode === 0;

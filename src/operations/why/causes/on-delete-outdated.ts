@@ -1,11 +1,12 @@
 import { cause } from '../../base/cause.ts';
 import { deletePod } from '../../base/commands.ts';
-import { revisionText } from '../../base/facts/rollout.ts';
+import { revisionRef, revisionText } from '../../base/facts/rollout.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
 import { fix } from '../../base/finding.ts';
-import { listed } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { listedAre } from '../../base/text.ts';
 
-/** OnDelete: pods of an earlier revision stay until somebody deletes them. */
+/** With OnDelete, pods stay at an old revision until they are deleted. */
 export const onDeleteOutdated = cause({
   id: 'on-delete-outdated',
   kind: 'StatefulSet',
@@ -16,14 +17,18 @@ export const onDeleteOutdated = cause({
     if (!onDelete || first === undefined || updateRevision === '') return null;
     return {
       severity: 'note',
-      says: `${listed(outdated.map(({ name }) => name).reverse())} ${outdated.length === 1 ? 'is' : 'are'} not of ${revisionText(facts, updateRevision, world)} and will not be updated by the set`,
+      says: reason(
+        'OutdatedWithOnDelete',
+        { pods: outdated.map(({ name }) => name).reverse(), revision: revisionRef(facts, updateRevision, world) },
+        (p) => `${listedAre(p.pods)} not at ${revisionText(p.revision)} and will not be updated automatically`,
+      ),
       rule: {
-        text: 'With OnDelete a changed template reaches a pod only when the pod is deleted by hand.',
+        text: 'With OnDelete, a pod gets the new template only when you delete it.',
         source: 'spec.updateStrategy.type',
       },
       ways: [
         fix(
-          'delete them one by one, the highest ordinal first, and wait until each is Ready again',
+          'delete the pods one at a time, highest ordinal first, and wait for each to be Ready',
           deletePod(namespace, first.name),
         ),
       ],

@@ -1,11 +1,13 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
-import { orphanedClaims } from '../../base/facts/claim-facts.ts';
+import { claimSummary, orphanedClaims } from '../../base/facts/claim-facts.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
 import { fix, losesData } from '../../base/finding.ts';
-import { ageText, listed } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { counted, listed, namesOf, plural } from '../../base/text.ts';
+import { RETENTION_RULE, sizeAndAge } from '../messages.ts';
 
-/** Claims of members the set no longer has. */
+/** Claims of members that the StatefulSet no longer has. */
 export const orphanedClaimsOfSet = cause({
   id: 'orphaned-claims',
   kind: 'StatefulSet',
@@ -13,23 +15,25 @@ export const orphanedClaimsOfSet = cause({
     const facts = setFacts(set, world);
     const orphans = orphanedClaims(facts, world);
     if (orphans.length === 0) return null;
-    const texts = orphans.map(
-      (claim) =>
-        `${claim.metadata.name} (${claim.status.capacity?.storage ?? claim.spec.resources.requests?.storage ?? 'unknown size'}, ${ageText(world.age(claim))} old)`,
-    );
+    const names = namesOf(orphans);
     return {
       severity: 'note',
-      says: `${orphans.length === 1 ? 'a claim' : `${orphans.length} claims`} of members it no longer has: ${listed(texts, 6)}`,
-      rule: {
-        text: 'Claims outlive their pods unless the retention policy says Delete. They cost what they hold, and a scale-up uses them again with their old data.',
-        source: 'spec.persistentVolumeClaimRetentionPolicy, KEP-1847',
-      },
+      says: reason(
+        'OrphanedClaims',
+        { claims: orphans.map((claim) => claimSummary(claim, world)) },
+        (p) =>
+          `${counted(p.claims.length, 'claim is', 'claims are')} left over from a scale-down: ${listed(
+            p.claims.map((each) => `${each.claim} (${sizeAndAge(each)})`),
+            6,
+          )}`,
+      ),
+      rule: RETENTION_RULE,
       ways: [
-        fix('see them', kubectl(facts.namespace, 'get', 'pvc')),
+        fix('list the claims', kubectl(facts.namespace, 'get', 'pvc')),
         fix(
-          'delete what nobody needs any more',
-          kubectl(facts.namespace, 'delete', 'pvc', ...orphans.map(({ metadata }) => metadata.name ?? '')),
-          losesData(orphans.length === 1 ? `pvc ${orphans[0]!.metadata.name}` : `these ${orphans.length} claims`),
+          `delete ${plural(names, 'it', 'them')} if the data is no longer needed`,
+          kubectl(facts.namespace, 'delete', 'pvc', ...names),
+          losesData(names.length === 1 ? `pvc ${names[0]}` : `these ${names.length} claims`),
         ),
       ],
     };

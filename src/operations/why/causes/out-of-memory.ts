@@ -1,13 +1,14 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { lastExit } from '../../base/facts/exits.ts';
-import { setOf } from '../../base/facts/owner.ts';
 import { containersOf } from '../../base/facts/pod-facts.ts';
 import { isLive } from '../../base/facts/pod-gates.ts';
+import { reason } from '../../base/reason.ts';
+import { shortName } from '../../base/subject.ts';
 import { counted } from '../../base/text.ts';
-import { changedTemplate } from '../changed-template.ts';
+import { templateFix } from '../fixes.ts';
 
-/** A container was killed because it used more memory than it may. */
+/** A container was OOM-killed. */
 export const outOfMemory = cause({
   id: 'out-of-memory',
   kind: 'Pod',
@@ -18,34 +19,21 @@ export const outOfMemory = cause({
     );
     if (hit?.status === undefined) return null;
     const { spec, status } = hit;
-    const limit = spec.resources?.limits?.memory;
-    const set = setOf(pod, world);
     return {
       severity: status.ready ? 'warning' : 'blocks',
-      says: `${spec.name} was killed for using more memory than ${limit === undefined ? 'its node has' : `its limit of ${limit}`} (OOMKilled, ${counted(status.restartCount, 'restart')})`,
+      says: reason(
+        'OOMKilled',
+        { container: spec.name, limit: spec.resources?.limits?.memory, restarts: status.restartCount },
+        (p) =>
+          `container ${p.container} was OOMKilled ${p.limit === undefined ? 'without a memory limit, so its node ran out of memory' : `at its memory limit of ${p.limit}`}; ${counted(p.restarts, 'restart')}`,
+      ),
       rule: {
-        text: 'Beyond its memory limit a process is killed without warning; a database then recovers at its next start, and needs memory for that too.',
+        text: 'The kernel kills a process that exceeds its memory limit, without warning. A database then runs crash recovery, which also needs memory.',
         source: 'spec.containers[].resources.limits.memory',
       },
-      ways:
-        set === undefined
-          ? []
-          : [
-              changedTemplate(
-                pod,
-                set,
-                'give it more',
-                kubectl(
-                  pod.metadata.namespace,
-                  'set',
-                  'resources',
-                  `sts/${set.metadata.name}`,
-                  '-c',
-                  spec.name,
-                  '--limits=memory=MORE',
-                ),
-              ),
-            ],
+      ways: templateFix(pod, world, 'raise the memory limit', (workload) =>
+        kubectl(workload.namespace, 'set', 'resources', shortName(workload), '-c', spec.name, '--limits=memory=MORE'),
+      ),
     };
   },
 });

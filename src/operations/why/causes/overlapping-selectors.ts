@@ -3,15 +3,18 @@ import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
 import { fix, losesData, risk } from '../../base/finding.ts';
-import { listed } from '../../base/text.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { reason } from '../../base/reason.ts';
+import { listed, namesOf } from '../../base/text.ts';
 
-/** Another set's selector matches our pods, or ours matches theirs. */
+const labelsOf = (set: StatefulSet) => set.spec.template.metadata?.labels;
+
+/** Another StatefulSet's selector matches this one's pods, or the other way round. */
 export const overlappingSelectors = cause({
   id: 'overlapping-selectors',
   kind: 'StatefulSet',
   applies(set, world) {
     const { namespace, name } = setFacts(set, world);
-    const labelsOf = (other: typeof set) => other.spec.template.metadata?.labels;
     const others = world.observed.statefulSets.filter(
       (other) =>
         other.metadata.uid !== set.metadata.uid &&
@@ -20,21 +23,25 @@ export const overlappingSelectors = cause({
           labelSelectorMatcher(set.spec.selector).matches(labelsOf(other))),
     );
     if (others.length === 0) return null;
-    const names = others.map(({ metadata }) => metadata.name ?? '');
     return {
       severity: 'warning',
-      says: `its selector overlaps with that of ${listed(names)}: services and budgets count both sets' pods as one`,
+      says: reason(
+        'OverlappingSelectors',
+        { sets: namesOf(others) },
+        (p) =>
+          `the selector overlaps with that of ${listed(p.sets)}, so Services and budgets treat their pods as one group`,
+      ),
       rule: {
-        text: 'Selectors of sets in a namespace should match no pod in common; nothing checks it. A set keeps to pods of its own name, but budgets, services, spread and anti-affinity go by labels.',
+        text: 'Kubernetes does not check that selectors are disjoint. A StatefulSet manages only pods with its own name, but budgets, Services, spread constraints and anti-affinity select by label.',
         source: 'spec.selector',
       },
       ways: [
         fix(
-          'a selector cannot be changed: delete one set, give its selector and its template a label of their own, and apply it again',
+          'recreate the StatefulSet with a distinct label in its selector and template, because the selector is immutable',
           [kubectl(namespace, 'delete', 'sts', name), kubectl(namespace, 'apply', '-f', 'set.yaml')],
           set.spec.persistentVolumeClaimRetentionPolicy?.whenDeleted === 'Delete'
             ? losesData(`the claims of ${name}`)
-            : risk('volumes stay and are taken up again; its members are away meanwhile'),
+            : risk('all members are down in the meantime; their volumes are reused'),
         ),
       ],
     };

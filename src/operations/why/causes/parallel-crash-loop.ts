@@ -4,9 +4,10 @@ import { crashed, crashingFollowers } from '../../base/facts/followers.ts';
 import { memberSubject, setFacts } from '../../base/facts/set-facts.ts';
 import { fix, risk } from '../../base/finding.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { listed } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { listedAre, plural } from '../../base/text.ts';
 
-/** Parallel start of a leader-follower application: the followers start before there is a leader, and crash. */
+/** With Parallel, followers start before there is a leader, and crash. */
 export const parallelCrashLoop = cause({
   id: 'parallel-crash-loop',
   kind: 'StatefulSet',
@@ -15,30 +16,30 @@ export const parallelCrashLoop = cause({
     const followers = crashingFollowers(facts);
     if (followers.length === 0) return null;
     const { namespace, name } = facts;
-    const container = set.spec.template.spec.containers[0]!;
-    const leader = facts.members[0]!;
-    const first = crashed(leader) ? `${leader.name} crashes too` : `${leader.name} does not`;
-    const wait = {
-      name: 'wait-for-leader',
-      image: container.image ?? 'IMAGE',
-      command: ['sh', '-c', waitScript(set)],
-    };
+    const first = facts.members[0]!;
+    const image = set.spec.template.spec.containers[0]!.image ?? 'IMAGE';
+    const wait = { name: 'wait-for-leader', image, command: ['sh', '-c', waitScript(set)] };
     return {
       severity: 'blocks',
-      says: `${listed(followers.map((member) => member.name))} crash again and again while starting side by side (${first}): a member that needs ordinal ${facts.start} to run first finds nobody there`,
+      says: reason(
+        'ParallelStartCrashLoop',
+        { pods: followers.map((member) => member.name), first: first.name, firstCrashes: crashed(first) },
+        (p) =>
+          `${listedAre(p.pods)} crash looping after a parallel start (${p.first} ${p.firstCrashes ? 'is too' : 'is not'}); ${plural(p.pods, 'it', 'they')} may need ${p.first} to be up first`,
+      ),
       rule: {
-        text: 'With Parallel all members start at once and none waits for a lower ordinal; an application in which followers join a leader has to wait by itself.',
+        text: 'With Parallel, all members start at once. If followers must join a leader, the application has to wait for it.',
         source: 'spec.podManagementPolicy',
       },
       ways: [
         fix(
-          `let the others wait until the name of ${leader.name} is known, which is when it is Ready (or retry in the entrypoint)`,
-          [patchTemplate(namespace, name, { initContainers: [wait] })],
+          `add an init container that waits until the name of ${first.name} resolves, which is when it is Ready`,
+          patchTemplate(namespace, name, { initContainers: [wait] }),
         ),
         fix(
-          'or start them in order: the policy cannot be changed, so make the set anew around its running pods',
+          'switch to OrderedReady by recreating the StatefulSet without deleting its pods',
           recreateSet(namespace, name, 'OrderedReady'),
-          risk('volumes stay; between the last two commands nobody replaces a member that fails'),
+          risk('between the last two commands, a member that fails is not replaced'),
         ),
       ],
       next: followers.slice(0, 1).map((member) => memberSubject(facts, member.name)),
@@ -46,7 +47,7 @@ export const parallelCrashLoop = cause({
   },
 });
 
-/** The lowest ordinal goes ahead; the others wait for its name, which its service gives it once it is Ready. */
+/** The lowest ordinal starts at once. The others wait for its DNS name, which exists once it is Ready. */
 function waitScript({ metadata, spec }: StatefulSet): string {
   const start = spec.ordinals?.start ?? 0;
   return `[ "\${HOSTNAME##*-}" = ${start} ] || until getent hosts ${metadata.name}-${start}.${spec.serviceName}; do sleep 1; done`;

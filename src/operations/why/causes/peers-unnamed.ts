@@ -1,46 +1,51 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl, recreateSet } from '../../base/commands.ts';
 import { setOf } from '../../base/facts/owner.ts';
-import { containersOf, isReady, unreadyFor } from '../../base/facts/pod-facts.ts';
+import { containersOf, isReady, unreadyFor, wordsOf } from '../../base/facts/pod-facts.ts';
 import { isLive } from '../../base/facts/pod-gates.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
 import { fix } from '../../base/finding.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { reason } from '../../base/reason.ts';
 import { ageText } from '../../base/text.ts';
 
-/** A start that needs nobody is over by then. */
-const PATIENCE_MS = 5000;
+/** A start that does not depend on peers has finished by then. */
+const STUCK_AFTER_MS = 5000;
 
-/** Members wait for each other's names before they are Ready, and only Ready ones have names. */
+/** Members need each other's DNS names to become Ready, but only Ready members have one. */
 export const peersUnnamed = cause({
   id: 'peers-unnamed',
   kind: 'Pod',
   applies(pod, world) {
     const set = setOf(pod, world);
-    if (set === undefined || !isLive(pod, world) || isReady(pod) || unreadyFor(pod, world) < PATIENCE_MS) return null;
-    const { members, replicas, ordered, namespace } = setFacts(set, world);
+    const unreadyMs = unreadyFor(pod, world);
+    if (set === undefined || !isLive(pod, world) || isReady(pod) || unreadyMs < STUCK_AFTER_MS) return null;
+    const { members, replicas, ordered, namespace, name } = setFacts(set, world);
     if (replicas < 2 || members.some((member) => member.pod !== null && isReady(member.pod))) return null;
     if (!containersOf(pod).some(({ status }) => status?.state?.running !== undefined)) return null;
-    const service = world.observed.services.find(
-      ({ metadata }) => metadata.namespace === namespace && metadata.name === set.spec.serviceName,
-    );
-    if (service === undefined || service.spec.publishNotReadyAddresses === true || !asksForPeers(pod, set)) return null;
-    const { name = '' } = service.metadata;
-    const publish = kubectl(namespace, 'patch', 'svc', name, '-p', '{"spec":{"publishNotReadyAddresses":true}}');
+    const service = set.spec.serviceName ?? '';
+    const found = world.get('Service', namespace, service);
+    if (found === undefined || found.spec.publishNotReadyAddresses === true || !refersToPeers(pod, set)) return null;
+    const publish = kubectl(namespace, 'patch', 'svc', service, '-p', '{"spec":{"publishNotReadyAddresses":true}}');
     return {
       severity: 'blocks',
-      says: `it speaks of its peers by name and has not been Ready for ${ageText(unreadyFor(pod, world))}: service ${name} gives names to Ready members only, and there is none, so each may be waiting for the others`,
+      says: reason(
+        'PeerNamesNotPublished',
+        { service, unreadyMs },
+        (p) =>
+          `the pod refers to its peers by name and has not been Ready for ${ageText(p.unreadyMs)}; Service ${p.service} publishes only Ready pods and there are none, so the members may be deadlocked`,
+      ),
       rule: {
-        text: 'DNS has the members that are Ready, unless their service publishes the others too.',
+        text: 'A headless Service has DNS records only for Ready pods, unless it sets publishNotReadyAddresses.',
         source: 'Service spec.publishNotReadyAddresses',
       },
       ways: [
-        fix('let members have their names from the start', publish),
+        fix('publish the names of members that are not Ready', publish),
         ...(ordered
           ? [
               fix(
-                `if it waits for all ${replicas}: with OrderedReady the next is only made when this one is Ready. Do that, and make the set anew around its pods with podManagementPolicy: Parallel`,
-                [publish, ...recreateSet(namespace, set.metadata.name ?? '', 'Parallel')],
+                `if the pod waits for all ${replicas} members, also switch to Parallel, because OrderedReady does not create the next pod until this one is Ready`,
+                [publish, ...recreateSet(namespace, name, 'Parallel')],
               ),
             ]
           : []),
@@ -49,14 +54,9 @@ export const peersUnnamed = cause({
   },
 });
 
-/** Its own words name the service of the members, or a member by its ordinal. */
-function asksForPeers(pod: Pod, set: StatefulSet): boolean {
-  const said = containersOf(pod).flatMap(({ spec }) => [
-    ...(spec.command ?? []),
-    ...(spec.args ?? []),
-    ...(spec.env ?? []).map(({ value = '' }) => value),
-  ]);
-  const set_ = (set.metadata.name ?? '').replace(/[.]/g, '\\.');
-  const peers = new RegExp(`\\.${set.spec.serviceName}\\b|\\b${set_}-(\\d|\\$|%)`);
-  return said.some((text) => peers.test(text));
+/** The pod's command, arguments or variables mention the governing Service, or a member by its ordinal. */
+function refersToPeers(pod: Pod, set: StatefulSet): boolean {
+  const name = (set.metadata.name ?? '').replace(/[.]/g, '\\.');
+  const peers = new RegExp(`\\.${set.spec.serviceName}\\b|\\b${name}-(\\d|\\$|%)`);
+  return containersOf(pod).some(({ spec }) => wordsOf(spec).some((text) => peers.test(text)));
 }

@@ -1,57 +1,78 @@
+import { controllerOf } from '../../../client/meta.ts';
 import { cause } from '../../base/cause.ts';
 import { deletePod, kubectl } from '../../base/commands.ts';
-import { exitText, lastExit } from '../../base/facts/exits.ts';
+import { exitParams, exitText, lastExit } from '../../base/facts/exits.ts';
 import { setOf } from '../../base/facts/owner.ts';
-import { isTerminating } from '../../base/facts/pod-facts.ts';
-import { type Fix, fix } from '../../base/finding.ts';
+import { isDone, isTerminating } from '../../base/facts/pod-facts.ts';
+import { fix } from '../../base/finding.ts';
 import type { Pod } from '../../base/observed.ts';
-import { counted, shortened } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { detail } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
+import { describePod } from '../fixes.ts';
 
-/** Which container made a pod fail, and how. */
-function failure({ status }: Pod): string | undefined {
-  if (status.phase !== 'Failed') return undefined;
-  // Sidecars are among the init containers, and are killed once the others have ended.
+/** The container that made the pod fail. */
+function failedContainer({ status }: Pod, world: World) {
+  // Sidecars are among the init containers, and are killed once the others have exited.
   for (const container of [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? []).toReversed()]) {
     const exit = lastExit(container);
-    if (exit !== null && exit.exitCode !== 0) return `${container.name} ended with ${exitText(exit)}`;
+    if (exit !== null && exit.exitCode !== 0) return { name: container.name, exit: exitParams(exit, world) };
   }
   return undefined;
 }
 
-/** The pod has ended as a whole: evicted, rejected by its node, past its deadline, all containers done. */
+/** The pod has terminated: it completed, failed, exceeded its deadline, or was evicted or rejected by its kubelet. */
 export const podFailed = cause({
   id: 'pod-failed',
   kind: 'Pod',
   applies(pod, world) {
-    const { phase, reason, message } = pod.status;
-    if ((phase !== 'Failed' && phase !== 'Succeeded') || isTerminating(pod)) return null;
+    if (!isDone(pod) || isTerminating(pod)) return null;
     const { namespace = '', name = '' } = pod.metadata;
     const set = setOf(pod, world);
-    const removals = world
+    const rule = {
+      text:
+        set === undefined
+          ? 'A pod that has terminated is never restarted.'
+          : 'A StatefulSet deletes a terminated pod and recreates it immediately, without backoff.',
+      source: 'status.phase',
+    };
+    if (pod.status.phase === 'Succeeded') {
+      const says = reason('PodSucceeded', {}, () => 'the pod has completed: all containers exited with code 0');
+      return { severity: set === undefined ? 'note' : 'waits', says, rule };
+    }
+    const recreations = world
       .events('StatefulSet', namespace, set?.metadata.name)
-      .filter(({ reason: why, message: text }) => why === 'SuccessfulDelete' && text.includes(`Pod ${name} `))
+      .filter((event) => event.reason === 'SuccessfulDelete' && event.message.includes(`Pod ${name} `))
       .reduce((sum, { count }) => sum + count, 0);
-    const again = removals > 1 ? `; it was made anew ${counted(removals, 'time')} lately` : '';
-    const how = message === undefined ? failure(pod) : shortened(message).replace(/\.$/, '');
-    const ways: Fix[] = [fix('see what happened', kubectl(namespace, 'describe', 'pod', name))];
-    if (reason === 'Evicted')
+    const { message, reason: why } = pod.status;
+    const ways = [describePod(pod)];
+    if (why === 'Evicted')
       ways.push(
         fix(
-          `find what fills node ${pod.spec.nodeName}, and ask for what the pod really uses so that it is not the first to go`,
+          `find what ran out on node ${pod.spec.nodeName}, and set the pod's requests to what it really uses`,
           kubectl(undefined, 'describe', 'node', pod.spec.nodeName ?? ''),
         ),
       );
-    if (set === undefined) ways.push(fix('delete it, nobody else will', deletePod(namespace, name)));
+    if (controllerOf(pod) === undefined)
+      ways.push(fix('delete the pod, which has no controller', deletePod(namespace, name)));
     return {
       severity: set === undefined ? 'blocks' : 'waits',
-      says: `it is ${phase}${reason === undefined ? '' : ` (${reason})`}${how === undefined ? '' : `: ${how}`}${again}`,
-      rule: {
-        text:
-          set === undefined
-            ? 'A pod that has ended never runs again.'
-            : 'A set deletes a pod that has ended and makes it anew at once, without a pause between attempts.',
-        source: 'status.phase',
-      },
+      says: reason(
+        'PodFailed',
+        {
+          reason: why,
+          message: message && world.quoteInline(message),
+          container: failedContainer(pod, world),
+          recreations,
+        },
+        (p) => {
+          const how =
+            p.message || (p.container && `container ${p.container.name} terminated with ${exitText(p.container.exit)}`);
+          const again = p.recreations > 1 ? `; it has been recreated ${p.recreations} times recently` : '';
+          return `the pod has failed${p.reason === undefined ? '' : ` (${p.reason})`}${detail(how)}${again}`;
+        },
+      ),
+      rule,
       ways,
     };
   },

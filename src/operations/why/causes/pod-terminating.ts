@@ -1,55 +1,66 @@
-import { parseTime } from '../../../base/time.ts';
 import { cause } from '../../base/cause.ts';
-import { forceDeletePod, logsOf } from '../../base/commands.ts';
-import { containersOf, deletionAskedAt, isDone, isTerminating } from '../../base/facts/pod-facts.ts';
-import { nodeLost } from '../../base/facts/pod-gates.ts';
-import { fix, risk } from '../../base/finding.ts';
+import { forceDeletePod } from '../../base/commands.ts';
+import { isNodeReady } from '../../base/facts/node-facts.ts';
+import { containersOf, deletionRequestedAt, isDone, isTerminating } from '../../base/facts/pod-facts.ts';
+import { isHeldByFinalizers, nodeLost } from '../../base/facts/pod-gates.ts';
+import { fix } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
+import { subjectOf } from '../../base/subject.ts';
 import { ageText } from '../../base/text.ts';
+import { readLog, SPLIT_BRAIN_RISK } from '../fixes.ts';
 
-/** The node needs a moment after the grace has ended. */
+/** The kubelet needs a moment after the grace period. */
 const SLACK_MS = 15_000;
 
-/** On its way out on a live node: within its grace, or beyond. */
+/** The pod is terminating on a healthy node, within its grace period or beyond it. */
 export const podTerminating = cause({
   id: 'pod-terminating',
   kind: 'Pod',
   applies(pod, world) {
-    if (!isTerminating(pod) || nodeLost(pod, world) || (pod.metadata.finalizers ?? []).length > 0) return null;
-    if (isDone(pod) && pod.spec.nodeName === undefined) return null;
+    if (!isTerminating(pod) || isHeldByFinalizers(pod, world)) return null;
+    // `node-lost` explains a pod that may still be running.
+    if (nodeLost(pod, world) && !isDone(pod)) return null;
     const { namespace = '', name = '', deletionTimestamp } = pod.metadata;
-    const deadline = parseTime(deletionTimestamp);
-    const asked = ageText(world.now - deletionAskedAt(pod));
-    const hooked = containersOf(pod).find(({ spec }) => spec.lifecycle?.preStop !== undefined);
-    const doing =
-      hooked === undefined
-        ? 'its processes were told to end (SIGTERM)'
-        : `preStop of ${hooked.spec.name} runs first, then SIGTERM`;
-    if (world.now <= deadline + SLACK_MS) {
-      const left = Math.max(0, deadline - world.now);
+    const overdueMs = world.since(deletionTimestamp);
+    const deletedMs = world.now - deletionRequestedAt(pod);
+    if (overdueMs <= SLACK_MS) {
+      const preStop = containersOf(pod).find(({ spec }) => spec.lifecycle?.preStop !== undefined)?.spec.name;
       return {
         severity: 'waits',
-        says: `it was told to end ${asked} ago: ${doing}; killed in ${ageText(left)} at the latest`,
+        says: reason(
+          'PodTerminating',
+          { deletedMs, remainingMs: Math.max(0, -overdueMs), preStop },
+          (p) =>
+            `the pod was deleted ${ageText(p.deletedMs)} ago and is shutting down${p.preStop === undefined ? '' : ` (the preStop hook of ${p.preStop} runs before SIGTERM)`}; it will be killed in ${ageText(p.remainingMs)} at the latest`,
+        ),
         rule: {
-          text: 'A deleted pod has terminationGracePeriodSeconds for its preStop hook and its own shutdown together; what still runs then is killed.',
+          text: 'The preStop hook and the shutdown share terminationGracePeriodSeconds. Whatever is still running after that is killed.',
           source: 'spec.terminationGracePeriodSeconds',
         },
       };
     }
+    const node = world.node(pod.spec.nodeName);
     return {
       severity: 'blocks',
-      says: `it was told to end ${asked} ago, its grace is over since ${ageText(world.now - deadline)}, and node ${pod.spec.nodeName} (which is ready) has not removed it`,
+      says: reason(
+        'GracePeriodExceeded',
+        { deletedMs, overdueMs, node: pod.spec.nodeName },
+        (p) =>
+          `the pod was deleted ${ageText(p.deletedMs)} ago and its grace period ended ${ageText(p.overdueMs)} ago, but node ${p.node} has not removed it`,
+      ),
       rule: {
-        text: 'A pod object goes when its node has seen all processes end and has unmounted its volumes.',
+        text: 'A pod is removed once its kubelet has stopped all containers and unmounted all volumes.',
         source: 'metadata.deletionTimestamp',
       },
       ways: [
-        fix('see what still runs', logsOf(namespace, name, pod.spec.containers[0]!.name)),
+        readLog(pod, pod.spec.containers[0]!.name),
         fix(
-          'last resort: remove the object without waiting for the node',
+          'as a last resort, force delete the pod without waiting for the kubelet',
           forceDeletePod(namespace, name),
-          risk('if a process still runs, two members write as one'),
+          SPLIT_BRAIN_RISK,
         ),
       ],
+      next: node === undefined || isNodeReady(node) ? [] : [subjectOf('Node', node)],
     };
   },
 });

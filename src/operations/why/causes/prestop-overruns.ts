@@ -1,69 +1,83 @@
-import { parseTime } from '../../../base/time.ts';
 import { cause } from '../../base/cause.ts';
-import { patchTemplate } from '../../base/commands.ts';
-import { setOf } from '../../base/facts/owner.ts';
-import { containersOf, deletionAskedAt, graceSeconds, isTerminating } from '../../base/facts/pod-facts.ts';
-import { type Fix, fix } from '../../base/finding.ts';
+import { type ContainerView, containersOf, deletionRequestedAt, graceSeconds } from '../../base/facts/pod-facts.ts';
+import { workloadOf } from '../../base/facts/workloads.ts';
+import { fix } from '../../base/finding.ts';
 import type { Container, Pod } from '../../base/observed.ts';
-import { counted } from '../../base/text.ts';
+import { type Reason, reason } from '../../base/reason.ts';
+import { ageText } from '../../base/text.ts';
 import type { World } from '../../base/world.ts';
+import { patchCommand } from '../fixes.ts';
 
-/** The preStop hook takes (or will take) all the grace, so that the process itself is killed without a chance to close its files. */
+/** The preStop hook uses up the grace period, so the process is killed before it can shut down cleanly. */
 export const prestopOverruns = cause({
   id: 'prestop-overruns',
   kind: 'Pod',
   applies(pod, world) {
-    const hooked = containersOf(pod).find(({ spec }) => spec.lifecycle?.preStop !== undefined);
-    if (hooked === undefined) return null;
-    const { spec } = hooked;
+    const view = containersOf(pod).find(({ spec }) => spec.lifecycle?.preStop !== undefined);
+    if (view === undefined) return null;
     const grace = graceSeconds(pod);
-    const seconds = sleepSeconds(spec);
-    const observed = overran(pod, world);
-    if (observed === null && (seconds === null || seconds < grace)) return null;
-    const set = setOf(pod, world);
-    const longer = Math.max(2 * grace, (seconds ?? 0) + 30);
-    const ways: Fix[] =
-      set === undefined
-        ? []
-        : [
-            fix(
-              'give it the time: hook plus shutdown (restarts the pods one by one, the last time with the short grace)',
-              patchTemplate(pod.metadata.namespace ?? '', set.metadata.name ?? '', {
-                terminationGracePeriodSeconds: longer,
-              }),
-            ),
-          ];
+    const seconds = sleepSeconds(view.spec);
+    const says = observedOverrun(pod, view, world) ?? predictedOverrun(view.spec.name, seconds, grace);
+    if (says === null) return null;
+    const workload = workloadOf(pod, world);
+    const terminationGracePeriodSeconds = Math.max(2 * grace, (seconds ?? 0) + 30);
     return {
       severity: 'warning',
-      says:
-        observed ??
-        `preStop of ${spec.name} sleeps ${seconds}s, but its grace is ${grace}s: at its end the process gets no time to shut down and is killed`,
+      says,
       rule: {
-        text: 'The grace counts from the deletion and covers the preStop hook; SIGTERM comes only after the hook, with what is left of it (2 s at least), then SIGKILL.',
+        text: 'The grace period starts at the deletion and includes the preStop hook. SIGTERM is sent after the hook, and SIGKILL when the period ends (at least 2 s later).',
         source: 'spec.terminationGracePeriodSeconds, lifecycle.preStop',
       },
-      ways,
+      ways:
+        workload === undefined || workload.kind === 'Job'
+          ? []
+          : [
+              fix(
+                'extend the grace period to cover both the hook and the shutdown (triggers a rollout, which still uses the old period)',
+                patchCommand(workload, { terminationGracePeriodSeconds }),
+              ),
+            ],
     };
-
-    function overran(of: Pod, at: World): string | null {
-      const name = of.metadata.name ?? '';
-      // Events of earlier pods of this name tell of the same hook.
-      const failed = at
-        .events('Pod', of.metadata.namespace, name)
-        .find(({ reason }) => reason === 'FailedPreStopHook' || reason === 'ExceededGracePeriod');
-      if (failed !== undefined)
-        return `preStop of ${spec.name} did not end within the grace of ${counted(grace, 'second')}, and the process was killed`;
-      if (!isTerminating(of) || at.now <= parseTime(of.metadata.deletionTimestamp)) return null;
-      const running = hooked?.status?.state?.running !== undefined;
-      const took = Math.round((at.now - deletionAskedAt(of)) / 1000);
-      return running
-        ? `preStop of ${spec.name} runs for ${took}s, its grace was ${of.metadata.deletionGracePeriodSeconds ?? grace}s: the process is killed without a SIGTERM to close its files`
-        : null;
-    }
   },
 });
 
-/** Seconds a hook surely sleeps: the sleep action, or `sleep N` in its command. */
+function predictedOverrun(container: string, seconds: number | null, grace: number): Reason | null {
+  if (seconds === null || seconds < grace) return null;
+  return reason(
+    'PreStopSleepTooLong',
+    { container, sleepSeconds: seconds, gracePeriodSeconds: grace },
+    (p) =>
+      `the preStop hook of ${p.container} sleeps for ${p.sleepSeconds}s and the grace period is ${p.gracePeriodSeconds}s, which leaves no time for a clean shutdown`,
+  );
+}
+
+function observedOverrun(pod: Pod, { spec, status }: ContainerView, world: World): Reason | null {
+  const { namespace, name, deletionTimestamp, deletionGracePeriodSeconds = graceSeconds(pod) } = pod.metadata;
+  // Earlier pods with this name had the same hook.
+  const failed = world
+    .events('Pod', namespace, name)
+    .some((event) => ['FailedPreStopHook', 'ExceededGracePeriod'].includes(event.reason));
+  if (failed)
+    return reason(
+      'PreStopHookFailed',
+      { container: spec.name, gracePeriodSeconds: graceSeconds(pod) },
+      (p) =>
+        `the preStop hook of ${p.container} failed or did not finish within the grace period of ${p.gracePeriodSeconds}s`,
+    );
+  if (!(world.since(deletionTimestamp) > 0) || status?.state?.running === undefined) return null;
+  return reason(
+    'PreStopHookOverdue',
+    {
+      container: spec.name,
+      deletedMs: world.now - deletionRequestedAt(pod),
+      gracePeriodSeconds: deletionGracePeriodSeconds,
+    },
+    (p) =>
+      `container ${p.container} has a preStop hook and is still running ${ageText(p.deletedMs)} after the deletion, past its grace period of ${p.gracePeriodSeconds}s, so it is killed without a clean shutdown`,
+  );
+}
+
+/** How long the hook certainly sleeps: its sleep action, or `sleep N` in its command. */
 function sleepSeconds({ lifecycle }: Container): number | null {
   const hook = lifecycle?.preStop;
   if (hook?.sleep !== undefined) return hook.sleep.seconds;

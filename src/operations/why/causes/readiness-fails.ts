@@ -1,52 +1,63 @@
 import { cause } from '../../base/cause.ts';
-import { kubectl, logsOf } from '../../base/commands.ts';
+import { kubectl } from '../../base/commands.ts';
 import { isCrashing } from '../../base/facts/exits.ts';
 import { containersOf, isReady, unreadyFor } from '../../base/facts/pod-facts.ts';
 import { isLive } from '../../base/facts/pod-gates.ts';
-import { probeFailure, probeText } from '../../base/facts/probes.ts';
+import { probeHandler, probeOutput } from '../../base/facts/probes.ts';
 import { fix } from '../../base/finding.ts';
-import { ageText } from '../../base/text.ts';
-import { moreTimeForProbes } from '../hasty-probe.ts';
+import { reason } from '../../base/reason.ts';
+import { ageText, detail } from '../../base/text.ts';
+import { probeTimeoutFix, readLog } from '../fixes.ts';
 
-/** A start, or a stumble, may take that long before somebody has to look. */
-const PATIENCE_MS = 60_000;
+/** A start or a brief outage may take this long. */
+const STUCK_AFTER_MS = 60_000;
 
-/** A container runs, and its readiness probe says no. */
+/** A container is running, and its readiness probe fails. */
 export const readinessFails = cause({
   id: 'readiness-fails',
   kind: 'Pod',
   applies(pod, world) {
     if (!isLive(pod, world) || isReady(pod)) return null;
-    const hit = containersOf(pod).find(
-      ({ spec, status, init }) =>
-        !init &&
+    const spec = containersOf(pod).find(
+      ({ spec, status }) =>
         spec.readinessProbe !== undefined &&
         status?.state?.running !== undefined &&
         !status.ready &&
         !isCrashing(status, world.now),
-    );
-    if (hit?.spec.readinessProbe === undefined) return null;
+    )?.spec;
+    if (spec?.readinessProbe === undefined) return null;
     const { namespace = '', name = '', uid } = pod.metadata;
-    const { spec } = hit;
     const event = world
       .events('Pod', namespace, name, uid)
-      .find(({ reason, message }) => reason === 'Unhealthy' && message.startsWith('Readiness probe'));
-    const unready = unreadyFor(pod, world);
-    if (event === undefined && unready < PATIENCE_MS) return null;
-    const { does, output } =
-      event === undefined ? { does: 'has not succeeded', output: '' } : probeFailure(event.message);
-    const patience = moreTimeForProbes(pod, spec, world);
+      .find(
+        (each) =>
+          each.reason === 'Unhealthy' &&
+          each.message.startsWith('Readiness probe') &&
+          each.event.involvedObject.fieldPath?.endsWith(`{${spec.name}}`) !== false,
+      );
+    const unreadyMs = unreadyFor(pod, world);
+    if (event === undefined && unreadyMs < STUCK_AFTER_MS) return null;
     return {
-      severity: unready < PATIENCE_MS ? 'waits' : 'blocks',
-      says: `readiness of ${spec.name} ${does} for ${ageText(unready)}${output} (${probeText(hit.spec.readinessProbe)})`,
+      severity: unreadyMs < STUCK_AFTER_MS ? 'waits' : 'blocks',
+      says: reason(
+        'ReadinessProbeFails',
+        {
+          container: spec.name,
+          probe: probeHandler(spec.readinessProbe, world),
+          unreadyMs,
+          message: world.quoteInline(probeOutput(event?.message ?? '')),
+        },
+        (p) =>
+          `the readiness probe of ${p.container} (${p.probe}) has been failing for ${ageText(p.unreadyMs)}${detail(p.message)}`,
+      ),
       rule: {
-        text: 'A pod is Ready while the readiness probes of all its containers succeed; a failing one never restarts anything.',
+        text: 'A pod is Ready while the readiness probes of all its containers succeed. A failing readiness probe never restarts a container.',
         source: 'spec.containers[].readinessProbe',
       },
       ways: [
-        ...(patience === null ? [] : [patience]),
-        fix('see what the application says about it', logsOf(namespace, name, spec.name)),
-        fix('look inside', kubectl(namespace, 'exec', '-it', name, '-c', spec.name, '--', 'sh')),
+        ...probeTimeoutFix(pod, spec, world),
+        readLog(pod, spec.name),
+        fix('open a shell in the container', kubectl(namespace, 'exec', '-it', name, '-c', spec.name, '--', 'sh')),
       ],
     };
   },

@@ -1,9 +1,10 @@
 import { cause } from '../../base/cause.ts';
-import { kubectl } from '../../base/commands.ts';
 import { conditionOf, isReady } from '../../base/facts/pod-facts.ts';
 import { isLive } from '../../base/facts/pod-gates.ts';
-import { fix } from '../../base/finding.ts';
-import { listed } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { listedAre, plural } from '../../base/text.ts';
+import { describeFix } from '../fixes.ts';
 
 /** All containers are ready, but a readiness gate is not. */
 export const readinessGate = cause({
@@ -11,22 +12,23 @@ export const readinessGate = cause({
   kind: 'Pod',
   applies(pod, world) {
     if (!isLive(pod, world) || isReady(pod) || conditionOf(pod, 'ContainersReady')?.status !== 'True') return null;
-    const closed = (pod.spec.readinessGates ?? [])
+    const gates = (pod.spec.readinessGates ?? [])
       .map(({ conditionType }) => conditionType)
       .filter((type) => conditionOf(pod, type)?.status !== 'True');
-    if (closed.length === 0) return null;
+    if (gates.length === 0) return null;
     return {
       severity: 'blocks',
-      says: `its containers are ready, but readiness ${closed.length === 1 ? 'gate' : 'gates'} ${listed(closed)} ${closed.length === 1 ? 'is' : 'are'} not True`,
+      says: reason(
+        'ReadinessGatesNotReady',
+        { gates },
+        (p) => `the containers are ready, but readiness ${plural(p.gates, 'gate')} ${listedAre(p.gates)} not True`,
+      ),
       rule: {
-        text: 'A pod with readiness gates is Ready only when somebody outside has set each of these conditions to True.',
+        text: 'A pod with readiness gates is Ready only after an external controller has set each of those conditions to True.',
         source: 'spec.readinessGates, KEP-580',
       },
       ways: [
-        fix(
-          'see the conditions, and whether the controller that sets them runs',
-          kubectl(pod.metadata.namespace, 'describe', 'pod', pod.metadata.name ?? ''),
-        ),
+        describeFix(subjectOf('Pod', pod), 'check the conditions, and that the controller that sets them is running'),
       ],
     };
   },

@@ -1,10 +1,11 @@
 import { cause } from '../../base/cause.ts';
 import { recreatedClaims } from '../../base/facts/claim-facts.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
-import { ageText } from '../../base/text.ts';
-import { RECREATED_RULE, waysBack } from './claim-recreated.ts';
+import { reason } from '../../base/reason.ts';
+import { ageText, listed, namesOf, plural } from '../../base/text.ts';
+import { RECREATED_RULE, recoveryFixes } from './claim-recreated.ts';
 
-/** A claim of the set was deleted and made anew: the member runs on an empty volume. */
+/** A member's claim was deleted and recreated, so the member started on an empty volume. */
 export const recreatedClaim = cause({
   id: 'recreated-claim',
   kind: 'StatefulSet',
@@ -12,12 +13,21 @@ export const recreatedClaim = cause({
     const [first, ...rest] = recreatedClaims(setFacts(set, world), world);
     if (first === undefined) return null;
     const { claim, member, earlier } = first;
-    const more = rest.length === 0 ? '' : ` (and ${rest.map((each) => each.claim.metadata.name).join(', ')} likewise)`;
     return {
       severity: 'warning',
-      says: `claim ${claim.metadata.name} of ${member} was deleted and made anew ${ageText(world.age(claim))} ago, empty${more}`,
+      says: reason(
+        'MemberClaimRecreated',
+        {
+          claim: claim.metadata.name,
+          pod: member,
+          ageMs: world.age(claim),
+          others: namesOf(rest.map((each) => each.claim)),
+        },
+        (p) =>
+          `claim ${p.claim} of ${p.pod} was deleted and recreated empty ${ageText(p.ageMs)} ago${p.others.length === 0 ? '' : `; so ${plural(p.others, 'was', 'were')} ${listed(p.others)}`}`,
+      ),
       rule: RECREATED_RULE,
-      ways: waysBack(claim, member, earlier),
+      ways: recoveryFixes(claim, member, earlier),
     };
   },
 });

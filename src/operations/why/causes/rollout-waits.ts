@@ -1,11 +1,13 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
-import { revisionText, rolloutWaitsAt } from '../../base/facts/rollout.ts';
+import { revisionRef, revisionText, rolloutWaitsAt } from '../../base/facts/rollout.ts';
 import { memberSubject, setFacts } from '../../base/facts/set-facts.ts';
-import { fix, risk } from '../../base/finding.ts';
+import { fix } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
 import { counted } from '../../base/text.ts';
+import { ROLLBACK_RISK } from '../fixes.ts';
 
-/** Parallel: the rollout waits at the highest pod that is updated and not yet available. */
+/** With Parallel, the rollout waits for the highest pod that is updated but not available. */
 export const rolloutWaits = cause({
   id: 'rollout-waits',
   kind: 'StatefulSet',
@@ -13,18 +15,24 @@ export const rolloutWaits = cause({
     const facts = setFacts(set, world);
     const at = rolloutWaitsAt(facts, world);
     if (at === null) return null;
+    const revision = revisionRef(facts, facts.updateRevision, world);
     return {
       severity: 'follows',
-      says: `the rollout to ${revisionText(facts, facts.updateRevision, world)} waits at ordinal ${at.ordinal}: ${at.name} is updated and not available, ${counted(facts.outdated.length, 'pod')} still to update`,
+      says: reason(
+        'RolloutWaiting',
+        { revision, ordinal: at.ordinal, pod: at.name, outdated: facts.outdated.length },
+        (p) =>
+          `the rollout to ${revisionText(p.revision)} is waiting for ${p.pod} to become available; ${counted(p.outdated, 'pod')} left to update`,
+      ),
       rule: {
-        text: 'A rollout replaces pods from the highest ordinal down and waits until each new one is available.',
+        text: 'A rollout replaces pods from the highest ordinal down, and waits for each new pod to become available.',
         source: 'spec.updateStrategy.rollingUpdate',
       },
       ways: [
         fix(
-          `go back to ${revisionText(facts, facts.currentRevision, world)} (with Parallel the broken pod is replaced by itself)`,
+          `roll back to ${revisionText(revisionRef(facts, facts.currentRevision, world))}; with Parallel the broken pod is replaced automatically`,
           kubectl(facts.namespace, 'rollout', 'undo', `sts/${facts.name}`),
-          risk('the volumes stay, but if the new version changed the data on them the old one may not read it'),
+          ROLLBACK_RISK,
         ),
       ],
       next: [memberSubject(facts, at.name)],

@@ -1,33 +1,43 @@
 import { cause } from '../../base/cause.ts';
-import { kubectl } from '../../base/commands.ts';
+import { containersOf } from '../../base/facts/pod-facts.ts';
 import { selectedBy } from '../../base/facts/service-facts.ts';
 import { fix } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
+import { subjectOf } from '../../base/subject.ts';
 import { listed } from '../../base/text.ts';
+import { editCommand } from '../fixes.ts';
 
-/** A port of the service is named after a port that no container has. */
+/** A Service's targetPort names a port that no container declares. */
 export const servicePort = cause({
   id: 'service-port',
   kind: 'Service',
   applies(service, world) {
     const pods = selectedBy(service, world);
-    const names = new Set(
-      pods.flatMap(({ spec }) =>
-        [...(spec.initContainers ?? []), ...spec.containers].flatMap(({ ports = [] }) => ports.map(({ name }) => name)),
-      ),
+    const declared = new Set(
+      pods.flatMap(containersOf).flatMap(({ spec }) => (spec.ports ?? []).map(({ name }) => name)),
     );
-    const lost = (service.spec.ports ?? []).filter(
-      ({ targetPort }) => typeof targetPort === 'string' && !/^\d+$/.test(targetPort) && !names.has(targetPort),
+    const unresolved = (service.spec.ports ?? []).filter(
+      ({ targetPort }) => typeof targetPort === 'string' && !/^\d+$/.test(targetPort) && !declared.has(targetPort),
     );
-    if (pods.length === 0 || lost.length === 0) return null;
-    const { name = '', namespace = '' } = service.metadata;
+    if (pods.length === 0 || unresolved.length === 0) return null;
     return {
       severity: 'blocks',
-      says: `port ${listed(lost.map(({ port }) => String(port)))} leads to a port named ${listed(lost.map(({ targetPort }) => String(targetPort)))}, which no container of its pods has`,
+      says: reason(
+        'TargetPortNotFound',
+        { ports: unresolved.map(({ port, targetPort }) => ({ port, targetPort })) },
+        (p) =>
+          `no selected pod declares ${listed(p.ports.map((each) => `targetPort ${each.targetPort} (of port ${each.port})`))}`,
+      ),
       rule: {
-        text: 'A targetPort by name is looked up among the ports that the containers declare.',
+        text: "A named targetPort must match the name of one of the containers' ports.",
         source: 'spec.ports[].targetPort',
       },
-      ways: [fix('name the port by its number, or as the containers do', kubectl(namespace, 'edit', 'svc', name))],
+      ways: [
+        fix(
+          "set targetPort to the port's number, or to its name in the container",
+          editCommand(subjectOf('Service', service)),
+        ),
+      ],
     };
   },
 });

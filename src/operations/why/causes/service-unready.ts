@@ -1,23 +1,31 @@
 import { cause } from '../../base/cause.ts';
 import { isReady } from '../../base/facts/pod-facts.ts';
 import { selectedBy } from '../../base/facts/service-facts.ts';
+import { reason } from '../../base/reason.ts';
 import { subjectOf } from '../../base/subject.ts';
 import { counted } from '../../base/text.ts';
 
-const MOST_SHOWN = 3;
+const MAX_EXPLAINED = 3;
 
-/** All pods behind the service are there, and none is Ready. */
+/** The Service selects pods, but none is Ready. */
 export const serviceUnready = cause({
   id: 'service-unready',
   kind: 'Service',
   applies(service, world) {
     const pods = selectedBy(service, world);
-    if (pods.length === 0 || pods.some(isReady) || service.spec.publishNotReadyAddresses === true) return null;
+    if (pods.length === 0 || pods.some(isReady)) return null;
+    const published = service.spec.publishNotReadyAddresses === true;
     return {
       severity: 'follows',
-      says: `none of the ${counted(pods.length, 'pod')} it selects is Ready`,
-      rule: { text: 'A service leads to pods that are Ready.', source: 'spec.publishNotReadyAddresses' },
-      next: pods.slice(0, MOST_SHOWN).map((pod) => subjectOf('Pod', pod)),
+      says: reason(
+        'NoReadyEndpoints',
+        { pods: pods.length },
+        (p) => `the Service selects ${counted(p.pods, 'pod')}, but none is Ready`,
+      ),
+      ...(!published && {
+        rule: { text: 'A Service routes traffic only to Ready pods.', source: 'spec.publishNotReadyAddresses' },
+      }),
+      next: pods.slice(0, MAX_EXPLAINED).map((pod) => subjectOf('Pod', pod)),
     };
   },
 });

@@ -1,61 +1,52 @@
-import { cause } from '../../base/cause.ts';
-import { kubectl } from '../../base/commands.ts';
+import { cause, causeForKinds, type Found } from '../../base/cause.ts';
 import { isTerminating } from '../../base/facts/pod-facts.ts';
-import { memberSubject, setFacts } from '../../base/facts/set-facts.ts';
-import { fix, risk } from '../../base/finding.ts';
-import { ageText, counted, listed } from '../../base/text.ts';
+import { OTHER_WORKLOAD_KINDS, podsOfWorkload } from '../../base/facts/workloads.ts';
+import { reason } from '../../base/reason.ts';
+import { type Subject, subjectOf } from '../../base/subject.ts';
+import { ageText, counted } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
+import { findFinalizerOwner, removeFinalizers } from '../fixes.ts';
+import { FINALIZER_RULE, heldByFinalizers } from '../messages.ts';
 
-/** The set was deleted and is held by finalizers. */
+/** The StatefulSet was deleted and is held by finalizers. */
 export const setTerminating = cause({
   id: 'set-terminating',
   kind: 'StatefulSet',
-  applies(set, world) {
-    const { deletionTimestamp, finalizers = [] } = set.metadata;
-    if (deletionTimestamp === undefined) return null;
-    const facts = setFacts(set, world);
-    const pods = [...facts.members.flatMap(({ pod }) => pod ?? []), ...facts.condemned];
-    const foreign = finalizers.filter((name) => name !== 'foregroundDeletion' && name !== 'orphan');
-    const since = ageText(world.since(deletionTimestamp));
-    if (foreign.length === 0 && pods.length > 0) {
-      return {
-        severity: 'follows',
-        says: `it was deleted ${since} ago and waits for ${counted(pods.length, 'pod')} to end`,
-        rule: {
-          text: 'With foreground deletion an object goes when all it owns is gone. While it is being deleted a set neither creates nor updates pods.',
-          source: 'metadata.finalizers (foregroundDeletion)',
-        },
-        next: pods
-          .filter(isTerminating)
-          .slice(0, 2)
-          .map((pod) => memberSubject(facts, pod.metadata.name ?? '')),
-      };
-    }
+  applies: (set, world) => explainDeletion(subjectOf('StatefulSet', set), world),
+});
+
+export const workloadTerminating = causeForKinds(OTHER_WORKLOAD_KINDS, {
+  id: 'workload-terminating',
+  applies: (_, world, subject) => explainDeletion(subject, world),
+});
+
+function explainDeletion(subject: Subject, world: World): Found | null {
+  const { deletionTimestamp, finalizers = [] } = world.find(subject)!.metadata;
+  if (deletionTimestamp === undefined) return null;
+  const pods = podsOfWorkload(subject, world);
+  const ageMs = world.since(deletionTimestamp);
+  if (pods.length === 0 || finalizers.some((name) => name !== 'foregroundDeletion' && name !== 'orphan'))
     return {
       severity: 'blocks',
-      says: `it was deleted ${since} ago and is held by ${finalizers.length === 1 ? 'finalizer' : 'finalizers'} ${listed(finalizers)}`,
-      rule: {
-        text: 'A deleted object stays until whoever set a finalizer takes it off.',
-        source: 'metadata.finalizers',
-      },
-      ways: [
-        fix(
-          'see who set it, and whether that controller runs',
-          kubectl(facts.namespace, 'get', 'sts', facts.name, '-o', 'yaml', '--show-managed-fields'),
-        ),
-        fix(
-          'or take the finalizers off by hand',
-          kubectl(
-            facts.namespace,
-            'patch',
-            'sts',
-            facts.name,
-            '--type=merge',
-            '-p',
-            '{"metadata":{"finalizers":null}}',
-          ),
-          risk('what the finalizer was to clean up is left behind'),
-        ),
-      ],
+      says: heldByFinalizers(subject, finalizers, ageMs),
+      rule: FINALIZER_RULE,
+      ways: [findFinalizerOwner(subject), removeFinalizers(subject)],
     };
-  },
-});
+  return {
+    severity: 'follows',
+    says: reason(
+      'WaitingForDependents',
+      { kind: subject.kind, ageMs, pods: pods.length },
+      (p) =>
+        `the ${p.kind} was deleted ${ageText(p.ageMs)} ago and is waiting for ${counted(p.pods, 'pod')} to terminate`,
+    ),
+    rule: {
+      text: 'With foreground deletion, an object is removed after everything it owns. Until then its controller neither creates nor updates pods.',
+      source: 'metadata.finalizers (foregroundDeletion)',
+    },
+    next: pods
+      .filter(isTerminating)
+      .slice(0, 2)
+      .map((pod) => subjectOf('Pod', pod)),
+  };
+}

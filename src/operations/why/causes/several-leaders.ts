@@ -1,7 +1,8 @@
 import { cause } from '../../base/cause.ts';
+import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
 
-/** By their own word more than one member takes writes: after a failure, or because they never knew of each other. */
+/** Split brain: more than one member accepts writes, after a failover or because they were never joined. */
 export const severalLeaders = cause({
   id: 'several-leaders',
   kind: 'StatefulSet',
@@ -11,12 +12,16 @@ export const severalLeaders = cause({
     if (leaders.length < 2) return null;
     const newest = Math.max(...leaders.map(({ term }) => term ?? 0));
     const stale = leaders.filter(({ term }) => term !== null && term < newest).map(({ name }) => name);
-    const older = stale.length === 0 ? '' : ` (${listed(stale)} of an older term)`;
     return {
       severity: 'warning',
-      says: `${listed(leaders.map(({ name }) => name))} ${leaders.length === 2 ? 'both' : 'all'} say that they lead${older}: what is written to one is missing in the others`,
+      says: reason(
+        'MultipleLeaders',
+        { leaders: leaders.map(({ name }) => name), stale },
+        (p) =>
+          `split brain: ${listed(p.leaders)} each report being the leader${p.stale.length === 0 ? '' : ` (${listed(p.stale)} in an older term)`}, so writes to one do not reach the others`,
+      ),
       rule: {
-        text: 'A database with one leader has to be told, or to agree, who it is. Two histories cannot be joined later: one is given up.',
+        text: 'The members of a single-leader database must agree on the leader. Diverged histories cannot be merged: all but one must be discarded.',
         source: 'docs/why.md, members that keep data',
       },
     };

@@ -2,71 +2,77 @@ import { OPT_IN, optInsOf } from '../../../api/apps/stateful-set-opt-ins.ts';
 import { cause } from '../../base/cause.ts';
 import { deletePod, kubectl } from '../../base/commands.ts';
 import { unreadyFor } from '../../base/facts/pod-facts.ts';
-import { revisionText } from '../../base/facts/rollout.ts';
-import { heldBack, memberSubject, setFacts } from '../../base/facts/set-facts.ts';
+import { revisionRef, revisionText } from '../../base/facts/rollout.ts';
+import { heldBack, heldBackText, memberSubject, setFacts } from '../../base/facts/set-facts.ts';
 import { isBrokenUpdate, neverReady } from '../../base/facts/stuck.ts';
-import { type Fix, fix, risk } from '../../base/finding.ts';
+import { type Fix, fix } from '../../base/finding.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { reason } from '../../base/reason.ts';
 import { ageText } from '../../base/text.ts';
+import { ROLLBACK_RISK } from '../fixes.ts';
 
-/** A pod of the new revision never gets ready. */
+/** A pod of the new revision never becomes Ready. */
 export const stuckRollout = cause({
   id: 'stuck-rollout',
   kind: 'StatefulSet',
   applies(set, world) {
     const facts = setFacts(set, world);
-    const pod = facts.blocker?.pod;
-    if (pod == null || !isBrokenUpdate(facts, world)) return null;
     const { blocker, updateRevision, currentRevision } = facts;
-    const member = blocker!.name;
-    const held = heldBack(facts);
+    if (blocker?.pod == null || !isBrokenUpdate(facts, world)) return null;
     return {
       severity: 'follows',
-      says: `the rollout to ${revisionText(facts, updateRevision, world)} is stuck at ordinal ${blocker!.ordinal}: ${member} runs it and has not been Ready for ${ageText(unreadyFor(pod, world))}${held.length === 0 ? '' : `; ${held.join(', ')}`}`,
+      says: reason(
+        'RolloutStuck',
+        {
+          revision: revisionRef(facts, updateRevision, world),
+          ordinal: blocker.ordinal,
+          pod: blocker.name,
+          unreadyMs: unreadyFor(blocker.pod, world),
+          held: heldBack(facts),
+        },
+        (p) =>
+          `the rollout to ${revisionText(p.revision)} is stuck: ${p.pod} was updated and has not been Ready for ${ageText(p.unreadyMs)}${heldBackText(p.held)}`,
+      ),
       rule: {
-        text: 'A rollout goes from the highest ordinal down and waits for each pod. With OrderedReady it is not even looked at while a pod is not Ready: neither a fix nor an undo of the template replaces that pod, it has to be deleted by hand.',
+        text: 'A rollout goes from the highest ordinal down and waits for each pod. With OrderedReady, neither fixing the template nor rolling back replaces a pod that is not Ready; you must also delete it.',
         source: 'spec.updateStrategy, kubernetes#67250',
       },
-      ways: waysBack(set, pod, revisionText(facts, currentRevision, world)),
+      ways: fixesOf(set, blocker.pod, revisionText(revisionRef(facts, currentRevision, world))),
       instead: true,
-      next: [memberSubject(facts, member)],
+      next: [memberSubject(facts, blocker.name)],
     };
   },
 });
 
-function waysBack(set: StatefulSet, pod: Pod, earlier: string): Fix[] {
+function fixesOf(set: StatefulSet, pod: Pod, previous: string): Fix[] {
   const { name = '', namespace = '' } = set.metadata;
   const member = pod.metadata.name ?? '';
   const undo = kubectl(namespace, 'rollout', 'undo', `sts/${name}`);
-  const data = risk('the volumes stay, but if the new version changed the data on them the old one may not read it');
-  const byItself = optInsOf(set).replaceNeverReady && neverReady(pod);
-  if (byItself)
+  const edit = kubectl(namespace, 'edit', 'sts', name);
+  if (optInsOf(set).replaceNeverReady && neverReady(pod))
     return [
-      fix(`go back to ${earlier}; ${member} is then replaced by itself (${OPT_IN.stuckRollout})`, undo, data),
-      fix('or mend the template', kubectl(namespace, 'edit', 'sts', name)),
+      fix(
+        `roll back to ${previous}; ${member} is then replaced automatically (${OPT_IN.stuckRollout})`,
+        undo,
+        ROLLBACK_RISK,
+      ),
+      fix('fix the template', edit),
     ];
   return [
-    fix(
-      `go back to ${earlier}, and delete ${member} so that it is made anew from it`,
-      [undo, deletePod(namespace, member)],
-      data,
-    ),
-    fix(`or mend the template, and then delete ${member} likewise`, [
-      kubectl(namespace, 'edit', 'sts', name),
-      deletePod(namespace, member),
-    ]),
-    ...automatic(set, pod),
+    fix(`roll back to ${previous}, then delete ${member}`, [undo, deletePod(namespace, member)], ROLLBACK_RISK),
+    fix(`fix the template, then delete ${member}`, [edit, deletePod(namespace, member)]),
+    ...optInFix(set, pod),
   ];
 }
 
-/** The opt-in that spares the deletion by hand, where it would help: it replaces pods only that have never been Ready. */
-export function automatic(set: StatefulSet, pod: Pod): Fix[] {
+/** The opt-in that makes the manual deletion unnecessary. It replaces only pods that have never been Ready. */
+export function optInFix(set: StatefulSet, pod: Pod): Fix[] {
   const { name = '', namespace = '' } = set.metadata;
   if (optInsOf(set).replaceNeverReady || !neverReady(pod)) return [];
   return [
     fix(
-      'where Perdure runs the set, let it replace such pods by itself from now on (a fix or an undo then is enough)',
-      [kubectl(namespace, 'annotate', 'sts', name, `${OPT_IN.stuckRollout}=replace-never-ready`)],
+      'on Perdure, have such pods replaced automatically after a fix or a rollback',
+      kubectl(namespace, 'annotate', 'sts', name, `${OPT_IN.stuckRollout}=replace-never-ready`),
     ),
   ];
 }

@@ -1,29 +1,35 @@
 import { cause } from '../../base/cause.ts';
 import { crashingFollowers } from '../../base/facts/followers.ts';
-import { isReady } from '../../base/facts/pod-facts.ts';
+import { isAvailable } from '../../base/facts/pod-facts.ts';
 import { rolloutWaitsAt } from '../../base/facts/rollout.ts';
-import { memberSubject, setFacts } from '../../base/facts/set-facts.ts';
-import { counted, listed } from '../../base/text.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import type { Pod } from '../../base/observed.ts';
+import { type Reason, reason } from '../../base/reason.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { listedAre, namesOf } from '../../base/text.ts';
 
-const EXPLAINED = 3;
+const MAX_EXPLAINED = 3;
 
-/** Members that are not ready though nothing waits for them: Parallel sets, and those beyond the one that blocks. */
+/** Unavailable members that nothing waits for: those of a Parallel StatefulSet, and those above the blocking ordinal. */
 export const unreadyPods = cause({
   id: 'unready-pods',
   kind: 'StatefulSet',
   applies(set, world) {
     const facts = setFacts(set, world);
-    // Causes of their own tell about these.
-    const told = [facts.blocker, rolloutWaitsAt(facts, world), ...crashingFollowers(facts)];
-    const unready = facts.members.filter(
-      (member) => member.pod !== null && !isReady(member.pod) && !told.includes(member),
-    );
-    if (unready.length === 0) return null;
+    // Other causes report these.
+    const reported = [facts.blocker, rolloutWaitsAt(facts, world), ...crashingFollowers(facts)];
+    const unavailable = facts.members
+      .filter((member) => !reported.includes(member))
+      .flatMap(({ pod }) => (pod === null || isAvailable(pod, facts.minReadySeconds, world.now) ? [] : [pod]));
+    if (unavailable.length === 0) return null;
     return {
       severity: 'follows',
-      says: `${listed(unready.map(({ name }) => name))} ${unready.length === 1 ? 'is' : 'are'} not Ready (${facts.ready} of ${counted(facts.replicas, 'pod')} ready)`,
-      // In an ordered set the reason of the first is the news; the others are one command away.
-      next: unready.slice(0, facts.ordered ? 1 : EXPLAINED).map(({ name }) => memberSubject(facts, name)),
+      says: podsUnavailable(unavailable),
+      // With OrderedReady the blocking member matters most, so one more is enough.
+      next: unavailable.slice(0, facts.ordered ? 1 : MAX_EXPLAINED).map((pod) => subjectOf('Pod', pod)),
     };
   },
 });
+
+export const podsUnavailable = (pods: readonly Pod[]): Reason =>
+  reason('PodsUnavailable', { pods: namesOf(pods) }, (p) => `${listedAre(p.pods)} not available`);

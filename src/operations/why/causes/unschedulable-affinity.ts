@@ -1,45 +1,43 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
-import { nodesText, refusedBy } from '../../base/facts/pod-gates.ts';
+import type { Topology } from '../../base/facts/node-facts.ts';
+import { refusedBy } from '../../base/facts/pod-gates.ts';
 import { fix } from '../../base/finding.ts';
-import type { Pod } from '../../base/observed.ts';
+import { reason } from '../../base/reason.ts';
+import { unschedulableText } from '../messages.ts';
 
-/** Node selector or required node affinity. */
+/** No node matches the nodeSelector or the required node affinity. */
 export const unschedulableAffinity = cause({
   id: 'unschedulable-affinity',
   kind: 'Pod',
   applies(pod) {
     const refused = refusedBy(pod, /Pod's node affinity|requested node name|match node selector/);
     if (refused === null) return null;
-    const wants = wanted(pod);
-    const [label] = Object.entries(pod.spec.nodeSelector ?? {});
+    const nodeSelector = Object.entries(pod.spec.nodeSelector ?? {}).map(([key, value]) => `${key}=${value}`);
+    const terms = (
+      pod.spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []
+    ).map(({ matchExpressions = [], matchFields = [] }) =>
+      [...matchExpressions, ...matchFields].map(({ key, operator, values = [] }) => ({ key, operator, values })),
+    );
     return {
       severity: 'blocks',
-      says: `no node takes it: ${nodesText(refused)} ${refused.count === 1 ? 'does' : 'do'} not match what it asks of nodes (${wants})`,
+      says: reason('NodeAffinityMismatch', { ...refused, nodeSelector, terms }, (p) => {
+        const wanted = [...p.nodeSelector, p.terms.map(termText).join(' or ')].filter((text) => text !== '');
+        return `${unschedulableText(p, 'does', 'do')} not match its node selector or affinity${wanted.length === 0 ? '' : ` (${wanted.join(', ')})`}`;
+      }),
       rule: {
-        text: 'nodeSelector and required node affinity both have to hold for a node.',
+        text: 'A node must match both the nodeSelector and the required node affinity.',
         source: 'spec.nodeSelector, spec.affinity.nodeAffinity',
       },
       ways: [
-        fix('see the labels the nodes have', kubectl(undefined, 'get', 'nodes', '--show-labels')),
-        ...(label === undefined
+        fix('compare with the node labels', kubectl(undefined, 'get', 'nodes', '--show-labels')),
+        ...(nodeSelector.length === 0
           ? []
-          : [
-              fix('label a node that is meant', kubectl(undefined, 'label', 'node', 'NODE', `${label[0]}=${label[1]}`)),
-            ]),
+          : [fix('label a suitable node', kubectl(undefined, 'label', 'node', 'NODE', ...nodeSelector))]),
       ],
     };
   },
 });
 
-function wanted(pod: Pod): string {
-  const selector = Object.entries(pod.spec.nodeSelector ?? {}).map(([key, value]) => `${key}=${value}`);
-  const terms =
-    pod.spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [];
-  const alternatives = terms.map(({ matchExpressions = [], matchFields = [] }) =>
-    [...matchExpressions, ...matchFields]
-      .map(({ key, operator, values = [] }) => `${key} ${operator} ${values.join('|')}`.trim())
-      .join(' and '),
-  );
-  return [...selector, ...(alternatives.length === 0 ? [] : [alternatives.join(' or ')])].join(', ') || 'its node name';
-}
+const termText = (term: Topology): string =>
+  term.map(({ key, operator, values }) => `${key} ${operator} ${values.join('|')}`.trim()).join(' and ');

@@ -1,9 +1,11 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { isCordoned } from '../../base/facts/node-facts.ts';
-import { nodesText, refusedBy } from '../../base/facts/pod-gates.ts';
+import { refusedBy } from '../../base/facts/pod-gates.ts';
 import { fix } from '../../base/finding.ts';
-import { listed } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { listed, namesOf } from '../../base/text.ts';
+import { unschedulableText } from '../messages.ts';
 
 /** Nodes are cordoned. */
 export const unschedulableCordoned = cause({
@@ -12,15 +14,20 @@ export const unschedulableCordoned = cause({
   applies(pod, world) {
     const refused = refusedBy(pod, /were unschedulable/);
     if (refused === null) return null;
-    const names = world.observed.nodes.filter(isCordoned).map(({ metadata }) => metadata.name ?? '');
+    const cordoned = namesOf(world.observed.nodes.filter(isCordoned));
     return {
       severity: 'blocks',
-      says: `no node takes it: ${nodesText(refused)} ${refused.count === 1 ? 'is' : 'are'} cordoned${names.length === 0 ? '' : ` (${listed(names)})`}`,
-      rule: { text: 'A cordoned node keeps its pods and takes no new ones.', source: 'Node spec.unschedulable' },
+      says: reason(
+        'NodesCordoned',
+        { ...refused, cordoned },
+        (p) =>
+          `${unschedulableText(p, 'is', 'are')} cordoned${p.cordoned.length === 0 ? '' : ` (${listed(p.cordoned)})`}`,
+      ),
+      rule: { text: 'A cordoned node keeps its pods and accepts no new ones.', source: 'Node spec.unschedulable' },
       ways:
-        names.length === 0
+        cordoned.length === 0
           ? []
-          : [fix('let it take pods again, once the work on it is done', kubectl(undefined, 'uncordon', ...names))],
+          : [fix(`uncordon ${listed(cordoned)} after the maintenance`, kubectl(undefined, 'uncordon', ...cordoned))],
     };
   },
 });

@@ -1,15 +1,20 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
+import { ZONE_LABEL } from '../../base/facts/node-facts.ts';
 import { setOf } from '../../base/facts/owner.ts';
-import { nodesText, refusedBy } from '../../base/facts/pod-gates.ts';
+import { refusedBy } from '../../base/facts/pod-gates.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
-import { type Fix, fix, keepsData, losesData, risk } from '../../base/finding.ts';
+import { type Fix, fix, losesData, risk } from '../../base/finding.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { listed } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { counted, listed } from '../../base/text.ts';
 import type { World } from '../../base/world.ts';
-import { changedTemplate } from '../changed-template.ts';
+import { addPerdureNode, editCommand, templateFix } from '../fixes.ts';
+import { unschedulableText } from '../messages.ts';
 
-/** Affinity or anti-affinity towards other pods. */
+const MAKE_PREFERRED = 'change the rule from required to preferred';
+
+/** Pod affinity or anti-affinity rules out the nodes. */
 export const unschedulablePeers = cause({
   id: 'unschedulable-peers',
   kind: 'Pod',
@@ -17,76 +22,74 @@ export const unschedulablePeers = cause({
     const refused = refusedBy(pod, /pod (anti-)?affinity rules|existing pods anti-affinity/);
     if (refused === null) return null;
     const { podAntiAffinity, podAffinity } = pod.spec.affinity ?? {};
-    const apart = refused.reasons.some((reason) => reason.includes('anti-affinity'));
-    const terms = (apart ? podAntiAffinity : podAffinity)?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
-    const keys = [...new Set(terms.map(({ topologyKey }) => topologyKey))];
-    const per = keys.length === 0 ? '' : ` (one per ${listed(keys)})`;
+    const isAnti = refused.reasons.some((each) => each.includes('anti-affinity'));
+    const terms = (isAnti ? podAntiAffinity : podAffinity)?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
+    const topologyKeys = [...new Set(terms.map(({ topologyKey }) => topologyKey))];
+    const params = { ...refused, topologyKeys };
+    const keysText = (p: typeof params): string =>
+      p.topologyKeys.length === 0 ? '' : ` (topologyKey ${listed(p.topologyKeys)})`;
+    if (!isAnti)
+      return {
+        severity: 'blocks',
+        says: reason(
+          'PodAffinityMismatch',
+          params,
+          (p) => `${unschedulableText(p, 'lacks', 'lack')} the pods that its affinity requires${keysText(p)}`,
+        ),
+        rule: {
+          text: 'Required pod affinity needs a matching pod in the same topology domain.',
+          source: 'spec.affinity.podAffinity',
+        },
+        ways: templateFix(pod, world, MAKE_PREFERRED, editCommand),
+      };
     const set = setOf(pod, world);
     return {
       severity: 'blocks',
-      says: apart
-        ? `no node takes it: ${nodesText(refused)} ${refused.count === 1 ? 'holds' : 'hold'} a pod it must not be with${per}`
-        : `no node takes it: ${nodesText(refused)} ${refused.count === 1 ? 'lacks' : 'lack'} the pods it must be near${keys.length === 0 ? '' : ` (same ${listed(keys)})`}`,
+      says: reason(
+        'PodAntiAffinityConflict',
+        params,
+        (p) => `${unschedulableText(p, 'is', 'are')} ruled out by pod anti-affinity${keysText(p)}`,
+      ),
       rule: {
-        text: apart
-          ? 'Required anti-affinity keeps pods apart, even when there is nowhere else; it also counts terminating pods.'
-          : 'Required affinity needs a matching pod in the same place.',
-        source: apart ? 'spec.affinity.podAntiAffinity' : 'spec.affinity.podAffinity',
+        text: 'Required anti-affinity keeps pods apart even if no other node is left. Terminating pods count too.',
+        source: 'spec.affinity.podAntiAffinity',
       },
       ways: [
-        ...(apart
-          ? [
-              fix(
-                `add a node${keys.includes('topology.kubernetes.io/zone') ? ' in another zone' : ''}, or uncordon one`,
-                kubectl(undefined, 'get', 'nodes', '-L', 'topology.kubernetes.io/zone'),
-              ),
-            ]
-          : []),
-        ...(set === undefined
-          ? []
-          : apart
-            ? fewerThenAll(set, world)
-            : [
-                changedTemplate(
-                  pod,
-                  set,
-                  'or make it a preference (required… → preferred…)',
-                  kubectl(pod.metadata.namespace, 'edit', 'sts', set.metadata.name ?? ''),
-                ),
-              ]),
+        fix(
+          `add or uncordon a node${topologyKeys.includes(ZONE_LABEL) ? ' in another zone' : ''}`,
+          kubectl(undefined, 'get', 'nodes', '-L', ZONE_LABEL),
+        ),
+        ...addPerdureNode(world, topologyKeys),
+        ...(set === undefined ? [] : scaleDownFixes(set, world)),
       ],
     };
   },
 });
 
 /**
- * Members that run keep others out by the rule they were made with, whatever the template says since
- * (kubernetes#110718): they have to be replaced before there is room for more.
+ * Running members repel new ones by the rule they were created with, whatever the template says now (kubernetes#110718). They
+ * must be replaced before more can be scheduled.
  */
-function fewerThenAll(set: StatefulSet, world: World): Fix[] {
+function scaleDownFixes(set: StatefulSet, world: World): Fix[] {
   const { namespace, name, members, replicas } = setFacts(set, world);
-  const placed = members.findIndex(({ pod }) => pod?.spec.nodeName === undefined);
-  if (placed <= 0) return [];
+  const scheduled = members.findIndex(({ pod }) => pod?.spec.nodeName === undefined);
+  if (scheduled <= 0) return [];
   const scale = (count: number): string => kubectl(namespace, 'scale', 'sts', name, `--replicas=${count}`);
-  const deletes = set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete';
-  const removed = members.slice(placed).map((member) => member.name);
+  const loss =
+    set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete'
+      ? losesData(`the claims of ${listed(members.slice(scheduled).map((member) => member.name))}`)
+      : undefined;
   return [
+    fix(`scale down to the ${counted(scheduled, 'member')} that can be scheduled`, scale(scheduled), loss),
     fix(
-      `or do with ${placed}, as many as there are places`,
-      scale(placed),
-      deletes ? losesData(`the claims of ${listed(removed)}`) : keepsData,
-    ),
-    fix(
-      'or make it a preference (required… → preferred…): scale down to those that run, let all of them be replaced, then scale up again',
+      `${MAKE_PREFERRED}: scale down to the running members, roll out the change, then scale up again`,
       [
-        scale(placed),
+        scale(scheduled),
         kubectl(namespace, 'edit', 'sts', name),
         kubectl(namespace, 'rollout', 'status', `sts/${name}`),
         scale(replicas),
       ],
-      deletes
-        ? losesData(`the claims of ${listed(removed)}`)
-        : risk('members may then share a node and be lost together'),
+      loss ?? risk('members may then share a node and fail together'),
     ),
   ];
 }

@@ -1,41 +1,38 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
-import { setOf } from '../../base/facts/owner.ts';
-import { nodesText, refusedBy } from '../../base/facts/pod-gates.ts';
+import { refusedBy } from '../../base/facts/pod-gates.ts';
 import { fix } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
-import { changedTemplate } from '../changed-template.ts';
+import { addPerdureNode, editCommand, templateFix } from '../fixes.ts';
+import { unschedulableText } from '../messages.ts';
 
-/** Host ports are taken. */
+/** The pod's host ports are in use. */
 export const unschedulablePorts = cause({
   id: 'unschedulable-ports',
   kind: 'Pod',
   applies(pod, world) {
     const refused = refusedBy(pod, /free ports for the requested pod ports/);
     if (refused === null) return null;
-    const ports = pod.spec.containers.flatMap(({ ports: own = [] }) =>
-      own.flatMap(({ hostPort }) => (hostPort === undefined ? [] : [String(hostPort)])),
-    );
-    const set = setOf(pod, world);
+    const ports = pod.spec.containers
+      .flatMap((container) => container.ports ?? [])
+      .flatMap(({ hostPort }) => hostPort ?? []);
     return {
       severity: 'blocks',
-      says: `no node takes it: on ${nodesText(refused)} host port ${listed(ports) || 'asked for'} is taken`,
+      says: reason(
+        'HostPortInUse',
+        { ...refused, ports },
+        (p) =>
+          `${unschedulableText(p, 'has', 'have')} a host port conflict${p.ports.length === 0 ? '' : ` (port ${listed(p.ports.map(String))})`}`,
+      ),
       rule: {
-        text: 'A host port can be had once per node and protocol, so at most one member fits on each node.',
+        text: 'Only one pod per node can use a given host port and protocol, so at most one member fits on each node.',
         source: 'spec.containers[].ports[].hostPort',
       },
       ways: [
         fix('add a node', kubectl(undefined, 'get', 'nodes')),
-        ...(set === undefined
-          ? []
-          : [
-              changedTemplate(
-                pod,
-                set,
-                'or do without the host port',
-                kubectl(pod.metadata.namespace, 'edit', 'sts', set.metadata.name ?? ''),
-              ),
-            ]),
+        ...addPerdureNode(world),
+        ...templateFix(pod, world, 'remove hostPort', editCommand),
       ],
     };
   },

@@ -1,98 +1,79 @@
-import { addQuantity, compareQuantity, formatQuantity, parseQuantity, type Quantity } from '../../../base/quantity.ts';
+import { addQuantity, compareQuantity, formatQuantity, parseQuantity } from '../../../base/quantity.ts';
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { unusable } from '../../base/facts/node-facts.ts';
-import { setOf } from '../../base/facts/owner.ts';
-import { nodesText, refusedBy } from '../../base/facts/pod-gates.ts';
-import { type Fix, fix } from '../../base/finding.ts';
+import { refusedBy } from '../../base/facts/pod-gates.ts';
+import { fix } from '../../base/finding.ts';
 import type { Pod } from '../../base/observed.ts';
+import { reason } from '../../base/reason.ts';
+import { shortName } from '../../base/subject.ts';
 import { listed } from '../../base/text.ts';
 import type { World } from '../../base/world.ts';
-import { changedTemplate } from '../changed-template.ts';
+import { addPerdureNode, templateFix } from '../fixes.ts';
+import { unschedulableText } from '../messages.ts';
 
-const REASON = /^(Insufficient .+|Too many pods)$/;
-
-/** Too little cpu, memory or any other resource is left. */
+/** The nodes have too little CPU, memory or another resource left. */
 export const unschedulableResources = cause({
   id: 'unschedulable-resources',
   kind: 'Pod',
   applies(pod, world) {
-    const refused = refusedBy(pod, REASON);
+    const refused = refusedBy(pod, /^(Insufficient .+|Too many pods)$/);
     if (refused === null) return null;
-    const resources = refused.reasons.map((reason) =>
-      reason.replace(/^Insufficient /, '').replace('Too many pods', 'pods'),
+    const names = refused.reasons.map((each) => each.replace(/^Insufficient /, '').replace('Too many pods', 'pods'));
+    const resources = names.map((resource) => shortage(pod, resource, world));
+    const tooLarge = resources.find(
+      ({ requested, largest }) => requested && largest && compareQuantity(requested, largest) > 0,
     );
-    const texts = resources.map((resource) => shortage(pod, resource, world));
-    const never = texts.find(({ never: hopeless }) => hopeless);
-    const { namespace = '', name = '' } = pod.metadata;
-    const set = setOf(pod, world);
-    const ways: Fix[] = [
-      fix('see what is taken on the nodes', kubectl(undefined, 'describe', 'nodes')),
-      fix(
-        'add a node, or make room on one by moving or scaling down what can spare it',
-        kubectl(undefined, 'get', 'pods', '-A', '-o', 'wide'),
-      ),
-    ];
-    if (set !== undefined)
-      ways.push(
-        changedTemplate(
-          pod,
-          set,
-          'or ask for less',
-          kubectl(
-            namespace,
-            'set',
-            'resources',
-            `sts/${set.metadata.name}`,
-            `--requests=${
-              resources
-                .filter((each) => each !== 'pods')
-                .map((each) => `${each}=LESS`)
-                .join(',') || 'cpu=LESS'
-            }`,
-          ),
-        ),
-      );
+    const requests = names.filter((each) => each !== 'pods').map((each) => `${each}=LESS`);
     return {
       severity: 'blocks',
-      says: `no node takes it: ${nodesText(refused)} ${refused.count === 1 ? 'lacks' : 'lack'} ${listed(texts.map(({ text }) => text))}`,
+      says: reason(
+        'InsufficientResources',
+        { ...refused, resources },
+        (p) => `${unschedulableText(p, 'has', 'have')} insufficient ${listed(p.resources.map(shortageText))}`,
+      ),
       rule: {
         text:
-          never === undefined
-            ? 'The scheduler counts requests, not use: what the pods on a node ask for must fit into its allocatable.'
-            : `No node is large enough, however empty: ${never.text}.`,
-        source: `spec.containers[].resources.requests (pod ${name})`,
+          tooLarge === undefined
+            ? "The scheduler counts requests, not usage. The requests of a node's pods must fit into its allocatable resources."
+            : `The pod requests more ${tooLarge.resource} than any node has, so it would not fit on an empty node either.`,
+        source: 'spec.containers[].resources.requests',
       },
-      ways,
+      ways: [
+        fix('check what is allocated on the nodes', kubectl(undefined, 'describe', 'nodes')),
+        fix(
+          'add a node, or make room by moving or scaling down other pods',
+          kubectl(undefined, 'get', 'pods', '-A', '-o', 'wide'),
+        ),
+        ...(tooLarge === undefined ? addPerdureNode(world) : []),
+        ...(requests.length === 0
+          ? []
+          : templateFix(pod, world, 'lower the requests', (workload) =>
+              kubectl(workload.namespace, 'set', 'resources', shortName(workload), `--requests=${requests.join(',')}`),
+            )),
+      ],
     };
   },
 });
 
-/** What is asked of a resource, and the most any usable node has in all. */
-function shortage(pod: Pod, resource: string, world: World): { readonly text: string; readonly never: boolean } {
-  if (resource === 'pods') return { text: 'a free slot for a pod', never: false };
-  const asked = requestOf(pod, resource);
-  const most = world.observed.nodes
+/** What the pod requests of a resource, and the most that any schedulable node can allocate. */
+function shortage(pod: Pod, resource: string, world: World) {
+  // Init containers are left out: they rarely request more than the others together.
+  const requests = pod.spec.containers.flatMap((container) => container.resources?.requests?.[resource] ?? []);
+  const [largest] = world.observed.nodes
     .filter((node) => unusable(node) === null)
-    .flatMap((node) => quantity(node.status.allocatable?.[resource]) ?? [])
-    .reduce<Quantity | undefined>(
-      (largest, each) => (largest === undefined || compareQuantity(each, largest) > 0 ? each : largest),
-      undefined,
-    );
-  if (asked === undefined) return { text: resource, never: false };
-  const largest = most === undefined ? '' : `, the largest node has ${formatQuantity(most)} in all`;
+    .flatMap((node) => node.status.allocatable?.[resource] ?? [])
+    .sort((a, b) => compareQuantity(b, a));
+  const sum = requests.map((each) => parseQuantity(each));
   return {
-    text: `${resource} (it asks for ${formatQuantity(asked)}${largest})`,
-    never: most !== undefined && compareQuantity(asked, most) > 0,
+    resource,
+    requested: sum.length === 0 ? undefined : formatQuantity(sum.reduce((a, b) => addQuantity(a, b))),
+    largest,
   };
 }
 
-const quantity = (text: string | undefined): Quantity | undefined =>
-  text === undefined ? undefined : parseQuantity(text);
-
-/** Sum over the containers; what init containers ask for beyond that is left out, it is rarely what is short. */
-function requestOf(pod: Pod, resource: string): Quantity | undefined {
-  return pod.spec.containers
-    .flatMap((container) => quantity(container.resources?.requests?.[resource]) ?? [])
-    .reduce<Quantity | undefined>((sum, each) => (sum === undefined ? each : addQuantity(sum, each)), undefined);
+function shortageText({ resource, requested, largest }: ReturnType<typeof shortage>): string {
+  if (resource === 'pods') return 'pod capacity';
+  if (requested === undefined) return resource;
+  return `${resource} (the pod requests ${requested}${largest === undefined ? '' : `, the largest node has ${largest} allocatable`})`;
 }

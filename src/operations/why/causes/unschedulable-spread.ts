@@ -1,52 +1,52 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
-import { setOf } from '../../base/facts/owner.ts';
-import { nodesText, refusedBy } from '../../base/facts/pod-gates.ts';
+import { refusedBy } from '../../base/facts/pod-gates.ts';
 import { fix, risk } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
-import { changedTemplate } from '../changed-template.ts';
+import { addPerdureNode, editCommand, templateFix } from '../fixes.ts';
+import { unschedulableText } from '../messages.ts';
 
-/** Topology spread constraints. */
+/** Topology spread constraints rule out the nodes. */
 export const unschedulableSpread = cause({
   id: 'unschedulable-spread',
   kind: 'Pod',
   applies(pod, world) {
     const refused = refusedBy(pod, /topology spread constraints/);
     if (refused === null) return null;
-    const hard = (pod.spec.topologySpreadConstraints ?? []).filter(
-      ({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule',
-    );
-    const texts = hard.map(
-      ({ topologyKey, maxSkew, minDomains }) =>
-        `${topologyKey}, maxSkew ${maxSkew}${minDomains === undefined ? '' : `, minDomains ${minDomains}`}`,
-    );
-    const unlabelled = refused.reasons.some((reason) => reason.includes('missing required label'));
-    const set = setOf(pod, world);
-    // The API takes minDomains with DoNotSchedule only.
-    const bounded = hard.some(({ minDomains }) => minDomains !== undefined);
+    const constraints = (pod.spec.topologySpreadConstraints ?? [])
+      .filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule')
+      .map(({ topologyKey, maxSkew, minDomains }) => ({ topologyKey, maxSkew, minDomains }));
+    const keys = constraints.map(({ topologyKey }) => topologyKey);
+    const missingLabel = refused.reasons.some((each) => each.includes('missing required label'));
+    // The API accepts minDomains only with DoNotSchedule.
+    const hasMinDomains = constraints.some(({ minDomains }) => minDomains !== undefined);
     return {
       severity: 'blocks',
-      says: `no node takes it: on ${nodesText(refused)} it would break its spread${texts.length === 0 ? '' : ` (${listed(texts)})`}${unlabelled ? '; some lack the label it spreads over' : ''}`,
+      says: reason('TopologySpreadViolated', { ...refused, constraints, missingLabel }, (p) => {
+        const texts = p.constraints.map(
+          ({ topologyKey, maxSkew, minDomains }) =>
+            `${topologyKey}, maxSkew ${maxSkew}${minDomains === undefined ? '' : `, minDomains ${minDomains}`}`,
+        );
+        return `${unschedulableText(p, 'violates', 'violate')} its topology spread constraints${texts.length === 0 ? '' : ` (${listed(texts)})`}${p.missingLabel ? '; some nodes lack the topology label' : ''}`;
+      }),
       rule: {
-        text: 'The place with the fewest matching pods sets the measure: none may have more than maxSkew above it. A place whose nodes are lost or full still counts as the emptiest.',
+        text: 'No domain may have more than maxSkew matching pods above the domain with the fewest. A domain whose nodes are lost or full still counts.',
         source: 'spec.topologySpreadConstraints',
       },
       ways: [
         fix(
-          'see which places there are; the emptiest needs a node with room',
-          kubectl(undefined, 'get', 'nodes', ...hard.flatMap(({ topologyKey }) => ['-L', topologyKey])),
+          'make sure that the domain with the fewest pods has a node with room',
+          kubectl(undefined, 'get', 'nodes', ...keys.flatMap((key) => ['-L', key])),
         ),
-        ...(set === undefined
-          ? []
-          : [
-              changedTemplate(
-                pod,
-                set,
-                `or make it a preference (whenUnsatisfiable: ScheduleAnyway${bounded ? ', without minDomains' : ''})`,
-                kubectl(pod.metadata.namespace, 'edit', 'sts', set.metadata.name ?? ''),
-                risk('members may then share a place and be lost together'),
-              ),
-            ]),
+        ...addPerdureNode(world, keys),
+        ...templateFix(
+          pod,
+          world,
+          `set whenUnsatisfiable: ScheduleAnyway${hasMinDomains ? ' and remove minDomains' : ''}`,
+          editCommand,
+          risk('members may then share a failure domain'),
+        ),
       ],
     };
   },

@@ -1,49 +1,62 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
-import { nodesText, refusedBy } from '../../base/facts/pod-gates.ts';
+import { isPerdure } from '../../base/facts/node-facts.ts';
+import { refusedBy } from '../../base/facts/pod-gates.ts';
 import { type Taint, tolerates } from '../../base/facts/toleration-facts.ts';
 import { fix, risk } from '../../base/finding.ts';
-import { subjectOf } from '../../base/subject.ts';
+import { reason } from '../../base/reason.ts';
+import type { Subject } from '../../base/subject.ts';
 import { listed } from '../../base/text.ts';
+import { restartPerdure } from '../fixes.ts';
+import { unschedulableText } from '../messages.ts';
 
-const taintText = ({ key, value = '', effect }: Taint): string => `${key}${value === '' ? '' : `=${value}`}:${effect}`;
+const MAX_EXPLAINED = 3;
 
-/** Nodes carry taints the pod does not tolerate. */
+/** As `kubectl taint` writes it. */
+const formatTaint = ({ key, value = '', effect }: Taint): string =>
+  `${key}${value === '' ? '' : `=${value}`}:${effect}`;
+
+/** Nodes have taints that the pod does not tolerate. */
 export const unschedulableTaints = cause({
   id: 'unschedulable-taints',
   kind: 'Pod',
   applies(pod, world) {
     const refused = refusedBy(pod, /untolerated taint|had taint.* didn't tolerate/);
     if (refused === null) return null;
-    const tainted = world.observed.nodes.flatMap((node) => {
-      const taints = (node.spec.taints ?? []).filter(
+    const tainted = world.observed.nodes.flatMap(({ metadata, spec }) => {
+      const taints = (spec.taints ?? []).filter(
         (taint) => taint.effect !== 'PreferNoSchedule' && !tolerates(pod, taint),
       );
-      return taints.length === 0 ? [] : [{ node, taints }];
+      return taints.length === 0 ? [] : [{ node: metadata.name ?? '', taints: taints.map(formatTaint) }];
     });
-    const texts = tainted.map(({ node, taints }) => `${node.metadata.name}: ${taints.map(taintText).join(', ')}`);
-    // Taints the control plane sets tell of a node in trouble; that is what to look at, not the taint.
-    const own = tainted.filter(({ taints }) => taints.every(({ key }) => !key.startsWith('node.kubernetes.io/')));
-    const troubled = tainted.filter((each) => !own.includes(each)).map(({ node }) => node);
-    const [first] = own;
+    // A taint that the control plane sets is a symptom: the node is what needs fixing.
+    const unhealthy = tainted.filter(({ taints }) => taints.some((taint) => taint.startsWith('node.kubernetes.io/')));
+    const manual = tainted.find((each) => !unhealthy.includes(each));
     return {
       severity: 'blocks',
-      says: `no node takes it: ${nodesText(refused)} ${refused.count === 1 ? 'has' : 'have'} a taint it does not tolerate${texts.length === 0 ? '' : ` (${listed(texts, 4)})`}`,
+      says: reason('UntoleratedTaints', { ...refused, tainted }, (p) => {
+        const texts = p.tainted.map(({ node, taints }) => `${node}: ${taints.join(', ')}`);
+        return `${unschedulableText(p, 'has', 'have')} a taint that it does not tolerate${texts.length === 0 ? '' : ` (${listed(texts)})`}`;
+      }),
       rule: {
-        text: 'A tainted node takes only pods that tolerate the taint. Taints under node.kubernetes.io/ are set by the control plane while a node is in trouble, and go with it.',
+        text: 'A tainted node accepts only pods that tolerate the taint. The control plane adds and removes the node.kubernetes.io/ taints according to the state of the node.',
         source: 'Node spec.taints, spec.tolerations',
       },
-      ways:
-        first === undefined
+      ways: [
+        ...(manual === undefined
           ? []
           : [
               fix(
-                `take the taint off ${first.node.metadata.name}, if pods of this kind may run there`,
-                kubectl(undefined, 'taint', 'node', first.node.metadata.name ?? '', `${taintText(first.taints[0]!)}-`),
-                risk('any other pod may then come to that node too'),
+                `remove the taint from ${manual.node}, if this pod is meant to run there`,
+                kubectl(undefined, 'taint', 'node', manual.node, `${manual.taints[0]}-`),
+                risk('any other pod can then be scheduled to that node too'),
               ),
-            ],
-      next: troubled.slice(0, 3).map((node) => subjectOf('Node', node)),
+            ]),
+        ...(isPerdure(world) && unhealthy.some(({ taints }) => taints.some((taint) => taint.includes('-pressure:')))
+          ? [restartPerdure('--eviction-hard THRESHOLDS')]
+          : []),
+      ],
+      next: unhealthy.slice(0, MAX_EXPLAINED).map(({ node }): Subject => ({ kind: 'Node', namespace: '', name: node })),
     };
   },
 });

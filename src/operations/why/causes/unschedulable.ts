@@ -2,35 +2,39 @@ import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { unscheduled } from '../../base/facts/pod-gates.ts';
 import { fix } from '../../base/finding.ts';
-import { shortened } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { detail } from '../../base/text.ts';
+import { describePod } from '../fixes.ts';
 
-/** The scheduler found no node, for a reason that has no cause of its own. */
+/** The scheduler found no node, for a reason that no other cause covers. */
 export const unschedulable = cause({
   id: 'unschedulable',
   kind: 'Pod',
   fallback: true,
-  applies(pod) {
+  applies(pod, world) {
     const refused = unscheduled(pod);
     if (refused === null) return null;
-    const none = refused.parsed?.nodes === 0 && refused.parsed.refusal === null;
+    const noNodes = refused.parsed?.nodes === 0 && refused.parsed.refusal === null;
     return {
       severity: 'blocks',
-      says: none ? 'there is no node to run it on' : `no node takes it: ${shortened(reasonsOf(refused), 240)}`,
+      says: noNodes
+        ? reason('NoNodes', {}, () => 'cannot be scheduled: the cluster has no nodes')
+        : reason(
+            'Unschedulable',
+            { message: world.quoteInline(reasonsOf(refused)) },
+            (p) => `cannot be scheduled${detail(p.message)}`,
+          ),
       rule: {
-        text: 'The scheduler tries again whenever something changes that may help.',
+        text: 'The scheduler retries whenever the cluster changes in a way that could help.',
         source: 'status.conditions (PodScheduled)',
       },
-      ways: [
-        none
-          ? fix('see the nodes', kubectl(undefined, 'get', 'nodes'))
-          : fix('see all it says', kubectl(pod.metadata.namespace, 'describe', 'pod', pod.metadata.name ?? '')),
-      ],
+      ways: [noNodes ? fix('list the nodes', kubectl(undefined, 'get', 'nodes')) : describePod(pod)],
     };
   },
 });
 
-/** What stands before the report on preemption, which is of no use to people. */
+/** The scheduler's message without its report on preemption. */
 function reasonsOf({ message, parsed }: NonNullable<ReturnType<typeof unscheduled>>): string {
   if (parsed === null) return message;
-  return parsed.refusal ?? parsed.reasons.map(({ count, reason }) => `${count} ${reason}`).join(', ');
+  return parsed.refusal ?? parsed.reasons.map((each) => `${each.count} ${each.reason}`).join(', ');
 }

@@ -1,18 +1,33 @@
-import { parseTime } from '../../../base/time.ts';
-import { cause } from '../../base/cause.ts';
+import { cause, type Found } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
+import { usersOf } from '../../base/facts/claim-gates.ts';
 import { isUnreachable, OUT_OF_SERVICE } from '../../base/facts/node-facts.ts';
-import { claimNames } from '../../base/facts/pod-facts.ts';
+import { claimsOf } from '../../base/facts/pod-facts.ts';
 import { isLive } from '../../base/facts/pod-gates.ts';
 import { fix, risk } from '../../base/finding.ts';
+import type { PersistentVolumeClaim, Pod } from '../../base/observed.ts';
+import { reason } from '../../base/reason.ts';
 import { subjectOf } from '../../base/subject.ts';
-import { ageText, shortened } from '../../base/text.ts';
+import { ageText } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
+import { describeFix, recreateStrategyFix } from '../fixes.ts';
 
-/** After that a volume is detached without the word of its node. */
-const FORCED_AFTER_MS = 360_000;
-const VOLUME = /for volume "([^"]+)"/;
+/** After this long, a volume is detached without the kubelet confirming the unmount. */
+const FORCE_DETACH_MS = 360_000;
 
-/** The volume is still attached to another node, or cannot be attached. */
+const RULE = {
+  text: 'A ReadWriteOnce volume is attached to one node at a time, and detached once that node has unmounted it. It is force detached after 6 minutes if the node is not ready, or at once if the node is marked out of service.',
+  source: 'spec.accessModes, KEP-2268',
+};
+
+const STILL_MOUNTED_RISK = risk('if the old node is still running, two nodes write to the same volume');
+
+type Volume = { readonly volume: string; readonly claim: string | undefined };
+
+const volumeText = ({ volume, claim }: Volume): string =>
+  `volume ${volume}${claim === undefined ? '' : ` (claim ${claim})`}`;
+
+/** The volume cannot be attached, or is still attached to another node. */
 export const volumeAttach = cause({
   id: 'volume-attach',
   kind: 'Pod',
@@ -21,59 +36,95 @@ export const volumeAttach = cause({
     const { namespace = '', name = '', uid } = pod.metadata;
     const event = world
       .events('Pod', namespace, name, uid)
-      .find(({ reason }) => reason === 'FailedAttachVolume' || reason === 'SuccessfulAttachVolume');
+      .find((each) => each.reason === 'FailedAttachVolume' || each.reason === 'SuccessfulAttachVolume');
     if (event?.reason !== 'FailedAttachVolume') return null;
-    const volume = VOLUME.exec(event.message)?.[1] ?? '';
-    const claim = claimNames(pod).find((each) => world.claim(namespace, each)?.spec.volumeName === volume);
-    const what = `volume ${volume}${claim === undefined ? '' : ` (claim ${claim})`}`;
-    if (!event.message.startsWith('Multi-Attach')) {
-      return {
-        severity: 'blocks',
-        says: `${what} cannot be attached to ${pod.spec.nodeName}: ${shortened(event.message.replace(/^.*? : /, ''))}`,
-        rule: { text: 'Attaching is tried again with growing pauses.', source: 'VolumeAttachment status.attachError' },
-        ways: [fix('see the attachments', kubectl(undefined, 'get', 'volumeattachments'))],
-      };
-    }
-    const held = world.observed.attachments.find(
-      ({ spec }) => spec.source.persistentVolumeName === volume && spec.nodeName !== pod.spec.nodeName,
-    );
-    const node = world.node(held?.spec.nodeName);
-    const dead = node !== undefined && isUnreachable(node);
-    if (held !== undefined && node === undefined && world.sees('nodes')) {
-      const leftMs = FORCED_AFTER_MS - (world.now - parseTime(pod.metadata.creationTimestamp));
-      return {
-        severity: 'waits',
-        says: `${what} is still attached to node ${held.spec.nodeName}, which does not exist any more${leftMs > 0 ? `; it is taken from it in ${ageText(leftMs)} or so` : ''}`,
-        rule: {
-          text: 'Nobody can say that a node which is gone has unmounted its volumes: they are taken from it by force, 6 minutes after the last pod that wanted them there.',
-          source: 'attach-detach controller, maxWaitForUnmountDuration',
-        },
-        ways: [
-          fix(
-            'when that machine is surely off: take the volume from it at once',
-            kubectl(undefined, 'delete', 'volumeattachment', held.metadata.name ?? ''),
-            risk('if it still runs, it writes to a volume that another node has mounted'),
-          ),
-        ],
-      };
-    }
+    const volumeName = /for volume "([^"]+)"/.exec(event.message)?.[1] ?? '';
+    const claim = claimsOf(pod, world).find(({ spec }) => spec.volumeName === volumeName);
+    const volume = { volume: volumeName, claim: claim?.metadata.name };
+    if (event.message.startsWith('Multi-Attach'))
+      return heldByPod(pod, claim, volume, world) ?? heldByNode(pod, volume, world);
     return {
-      severity: node === undefined || !dead ? 'waits' : 'follows',
-      says: `${what} is still attached to ${held === undefined ? 'another node' : `node ${held.spec.nodeName}`}${dead ? ', which does not answer' : ''}`,
-      rule: {
-        text: 'A ReadWriteOnce volume is attached to one node. It is detached when that node says it is unmounted; by force after 6 minutes of a node that is not ready, or at once when the node is marked out of service.',
-        source: 'spec.accessModes, KEP-2268',
-      },
-      ways: dead
-        ? [
-            fix(
-              'when that machine is surely off, say so',
-              kubectl(undefined, 'taint', 'node', held!.spec.nodeName, `${OUT_OF_SERVICE}=nodeshutdown:NoExecute`),
-              risk('if it still runs, it writes to a volume that another node has mounted'),
-            ),
-          ]
-        : [],
-      next: node === undefined ? [] : [subjectOf('Node', node)],
+      severity: 'blocks',
+      says: reason(
+        'AttachFailed',
+        { ...volume, node: pod.spec.nodeName, message: world.quoteInline(event.message.replace(/^.*? : /, '')) },
+        (p) => `${volumeText(p)} cannot be attached to node ${p.node}: ${p.message}`,
+      ),
+      rule: { text: 'A failed attachment is retried with backoff.', source: 'VolumeAttachment status.attachError' },
+      ways: [fix('list the attachments', kubectl(undefined, 'get', 'volumeattachments'))],
     };
   },
 });
+
+/** Another pod is using the volume on a healthy node, and is not about to stop. */
+function heldByPod(pod: Pod, claim: PersistentVolumeClaim | undefined, volume: Volume, world: World): Found | null {
+  const holders = (claim === undefined ? [] : usersOf(claim, world)).filter(
+    (other) => other.spec.nodeName !== pod.spec.nodeName && isLive(other, world),
+  );
+  const holder = holders.find(({ status }) => status.phase === 'Running');
+  if (holder === undefined) return null;
+  const recreate = recreateStrategyFix(pod, holders, world);
+  return {
+    severity: 'blocks',
+    says: reason(
+      'VolumeInUseByPod',
+      { ...volume, pod: holder.metadata.name, node: holder.spec.nodeName },
+      (p) => `Multi-Attach error: ${volumeText(p)} is in use by pod ${p.pod} on node ${p.node}`,
+    ),
+    rule: RULE,
+    ways:
+      recreate.length > 0
+        ? recreate
+        : [describeFix(subjectOf('Pod', holder), 'stop the other pod, or run both on the same node')],
+  };
+}
+
+function heldByNode(pod: Pod, volume: Volume, world: World): Found {
+  const attachment = world.observed.attachments.find(
+    ({ spec }) => spec.source.persistentVolumeName === volume.volume && spec.nodeName !== pod.spec.nodeName,
+  );
+  const nodeName = attachment?.spec.nodeName;
+  const node = world.node(nodeName);
+  if (attachment !== undefined && node === undefined && world.sees('nodes'))
+    return {
+      severity: 'waits',
+      says: reason(
+        'VolumeAttachedToDeletedNode',
+        { ...volume, node: nodeName, remainingMs: Math.max(0, FORCE_DETACH_MS - world.age(pod)) },
+        (p) =>
+          `${volumeText(p)} is still attached to the deleted node ${p.node}${p.remainingMs > 0 ? `; it will be force detached in about ${ageText(p.remainingMs)}` : ''}`,
+      ),
+      rule: {
+        text: 'A deleted node cannot confirm that it has unmounted its volumes. They are force detached 6 minutes after their last pod there is gone.',
+        source: 'attach-detach controller, maxWaitForUnmountDuration',
+      },
+      ways: [
+        fix(
+          'if that node is certainly powered off, detach the volume now',
+          kubectl(undefined, 'delete', 'volumeattachment', attachment.metadata.name ?? ''),
+          STILL_MOUNTED_RISK,
+        ),
+      ],
+    };
+  const unreachable = node !== undefined && isUnreachable(node);
+  return {
+    severity: unreachable ? 'follows' : 'waits',
+    says: reason(
+      'VolumeAttachedElsewhere',
+      { ...volume, node: nodeName, unreachable },
+      (p) =>
+        `${volumeText(p)} is still attached to ${p.node === undefined ? 'another node' : `node ${p.node}`}${p.unreachable ? ', which is unreachable' : ''}`,
+    ),
+    rule: RULE,
+    ways: unreachable
+      ? [
+          fix(
+            'if that node is certainly powered off, mark it out of service',
+            kubectl(undefined, 'taint', 'node', nodeName ?? '', `${OUT_OF_SERVICE}=nodeshutdown:NoExecute`),
+            STILL_MOUNTED_RISK,
+          ),
+        ]
+      : [],
+    next: node === undefined ? [] : [subjectOf('Node', node)],
+  };
+}

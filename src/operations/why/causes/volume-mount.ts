@@ -4,24 +4,27 @@ import { failedMount } from '../../base/facts/mounts.ts';
 import { unreadyFor } from '../../base/facts/pod-facts.ts';
 import { isLive } from '../../base/facts/pod-gates.ts';
 import { fix } from '../../base/finding.ts';
-import { ageText, shortened } from '../../base/text.ts';
+import { reason } from '../../base/reason.ts';
+import { ageText } from '../../base/text.ts';
+import { describePod } from '../fixes.ts';
+import { isHostPathDisabled } from './host-path-disabled.ts';
 
-/** A volume cannot be mounted. What concerns ConfigMaps and Secrets is told by `config-missing`. */
+/** A volume cannot be mounted. `config-missing` reports missing ConfigMaps and Secrets. */
 export const volumeMount = cause({
   id: 'volume-mount',
   kind: 'Pod',
   applies(pod, world) {
     const event = isLive(pod, world) ? failedMount(pod, world) : undefined;
-    if (event === undefined) return null;
-    const { namespace = '', name = '' } = pod.metadata;
+    if (event === undefined || isHostPathDisabled(pod, world)) return null;
     return {
       severity: 'blocks',
-      says: `a volume cannot be mounted on ${pod.spec.nodeName}, ${ageText(unreadyFor(pod, world))} by now: ${shortened(event.message, 400)}`,
-      rule: { text: 'No container starts before all volumes are mounted.', source: 'spec.volumes' },
-      ways: [
-        fix('see what the node says', kubectl(namespace, 'describe', 'pod', name)),
-        fix('see the claims', kubectl(namespace, 'get', 'pvc', '-o', 'wide')),
-      ],
+      says: reason(
+        'MountFailed',
+        { node: pod.spec.nodeName, unreadyMs: unreadyFor(pod, world), message: world.quoteInline(event.message) },
+        (p) => `node ${p.node} has been unable to mount a volume for ${ageText(p.unreadyMs)}: ${p.message}`,
+      ),
+      rule: { text: 'No container starts until all volumes are mounted.', source: 'spec.volumes' },
+      ways: [describePod(pod), fix('list the claims', kubectl(pod.metadata.namespace, 'get', 'pvc', '-o', 'wide'))],
     };
   },
 });

@@ -45,6 +45,7 @@ const hooked = (part: object): Pod =>
     ...part,
   });
 
+const FORBIDDEN_SYSCTL = 'forbidden sysctl: "net.core.somaxconn" not allowlisted';
 const OVER_LIMIT = 'Pod ephemeral local storage usage exceeds the total limit of containers 1Mi. ';
 const removed = (reason: string, message: string, ...seconds: readonly number[]): Observed =>
   changed(healthy(), {
@@ -52,8 +53,6 @@ const removed = (reason: string, message: string, ...seconds: readonly number[])
       event('Pod', 'web-2', reason, message, { involvedObject: { uid: `gone-${age}` }, lastTimestamp: ago(age) }),
     ),
   });
-const evicted = (count: string): string =>
-  `web-2 was evicted by its kubelet ${count} ago: Pod ephemeral local storage usage exceeds the total limit of containers 1Mi`;
 
 export const KUBELET_CASES: readonly Case[] = [
   {
@@ -62,7 +61,8 @@ export const KUBELET_CASES: readonly Case[] = [
     world: withPod(pod(2, creating(300)), NO_ADDRESS),
     path: ['sandbox-fails'],
     state: 'blocked',
-    says: 'node n2 has failed to create its sandbox for 5m (FailedCreatePodSandBox): failed to setup network for sandbox: plugin type="bridge" failed (add): failed to allocate for range 0: no IP addresses available in range set: 10.244.1.1-10.244.1.254',
+    reason: 'SandboxCreationFailed',
+    says: 'node n2 has failed to create the pod\'s sandbox for 5m (FailedCreatePodSandBox): failed to setup network for sandbox: plugin type="bridge" failed (add): failed to allocate for range 0: no IP addresses available in range set: 10.244.1.1-10.244.1.254',
   },
   {
     name: 'a sandbox failure is over once the image is pulled',
@@ -70,7 +70,8 @@ export const KUBELET_CASES: readonly Case[] = [
     world: withPod(pod(2, creating(40)), NO_ADDRESS, about('Pulling', 'Pulling image', 10)),
     path: ['not-ready'],
     state: 'waiting',
-    says: 'db has been starting for 40s',
+    reason: 'ContainersNotStarted',
+    says: 'container db has not started after 40s',
   },
   {
     name: 'a start error between two attempts',
@@ -78,7 +79,8 @@ export const KUBELET_CASES: readonly Case[] = [
     world: withPod(pod(2, unready(300, NOT_FOUND))),
     path: ['container-not-created'],
     state: 'blocked',
-    says: 'db cannot be started (StartError): exec: "/misspelt": stat /misspelt: no such file or directory',
+    reason: 'ContainerStartFailed',
+    says: 'container db cannot be started (StartError): exec: "/misspelt": stat /misspelt: no such file or directory',
     never: 'crash-loop',
   },
   {
@@ -97,7 +99,8 @@ export const KUBELET_CASES: readonly Case[] = [
     ),
     path: ['container-not-created'],
     state: 'blocked',
-    says: 'init cannot be started (StartError): exec: "/misspelt": stat /misspelt: no such file or directory',
+    reason: 'ContainerStartFailed',
+    says: 'container init cannot be started (StartError): exec: "/misspelt": stat /misspelt: no such file or directory',
     never: 'init-container',
   },
   {
@@ -106,6 +109,7 @@ export const KUBELET_CASES: readonly Case[] = [
     world: withPod(hooked(unready(300, KILLED)), about('FailedPostStartHook', 'PostStartHook failed')),
     path: ['post-start-hook'],
     state: 'blocked',
+    reason: 'PostStartHookFailed',
     says: 'the postStart hook of db (exec init.sh) fails, so the kubelet kills the container',
     never: 'crash-loop',
   },
@@ -115,7 +119,8 @@ export const KUBELET_CASES: readonly Case[] = [
     world: withPod(hooked(unready(300, KILLED)), about('FailedPostStartHook', 'PostStartHook failed', 200)),
     path: ['crash-loop'],
     state: 'blocked',
-    says: 'db crashes (exit code 137, killed, SIGKILL): 3 restarts in 24h; its postStart hook failed 3m20s ago; the next start comes after a pause',
+    reason: 'ContainerCrashes',
+    says: 'container db crashes (exit code 137, SIGKILL); 3 restarts in 24h, now in CrashLoopBackOff; its postStart hook failed 3m20s ago',
     never: 'post-start-hook',
   },
   {
@@ -124,15 +129,17 @@ export const KUBELET_CASES: readonly Case[] = [
     world: withPod(hooked(creating(300)), about('Started', 'Started container db', 290)),
     path: ['post-start-hook'],
     state: 'blocked',
+    reason: 'PostStartHookHangs',
     says: 'the postStart hook of db (exec init.sh) has not returned after 4m50s',
   },
   {
-    name: 'a member that is Ready now is evicted again and again',
+    name: 'a member that is Ready now is evicted repeatedly',
     subject: at('sts/web'),
     world: removed('Evicted', OVER_LIMIT, 10, 25, 40),
     path: ['evicted-repeatedly'],
     state: 'blocked',
-    says: evicted('3 times, most recently 10s'),
+    reason: 'PodEvicted',
+    says: 'web-2 was evicted by its kubelet 3 times, most recently 10s ago: Pod ephemeral local storage usage exceeds the total limit of containers 1Mi',
   },
   {
     name: 'evictions that have stopped',
@@ -140,7 +147,8 @@ export const KUBELET_CASES: readonly Case[] = [
     world: removed('Evicted', OVER_LIMIT, 1200, 1215),
     path: ['evicted-repeatedly'],
     state: 'warned',
-    says: evicted('2 times, most recently 20m'),
+    reason: 'PodEvicted',
+    says: 'web-2 was evicted by its kubelet 2 times, most recently 20m ago: Pod ephemeral local storage usage exceeds the total limit of containers 1Mi',
   },
   {
     name: 'evictions under an earlier template do not count',
@@ -152,14 +160,25 @@ export const KUBELET_CASES: readonly Case[] = [
     }),
     path: ['evicted-repeatedly'],
     state: 'fine',
-    says: evicted('10s'),
+    reason: 'PodEvicted',
+    says: 'web-2 was evicted by its kubelet 10s ago: Pod ephemeral local storage usage exceeds the total limit of containers 1Mi',
   },
   {
     name: 'a member that its kubelet rejects in a loop',
     subject: at('sts/web'),
-    world: removed('SysctlForbidden', 'forbidden sysctl: "net.core.somaxconn" not allowlisted', 1, 2),
+    world: changed(removed('SysctlForbidden', FORBIDDEN_SYSCTL, 1, 2), {}, ['web-2']),
     path: ['evicted-repeatedly'],
     state: 'blocked',
+    reason: 'PodRejectedByNode',
+    says: 'web-2 was rejected by its kubelet (SysctlForbidden) 2 times, most recently 1s ago: forbidden sysctl: "net.core.somaxconn" not allowlisted',
+  },
+  {
+    name: 'rejections are over once the member runs',
+    subject: at('sts/web'),
+    world: removed('SysctlForbidden', FORBIDDEN_SYSCTL, 1, 2),
+    path: ['evicted-repeatedly'],
+    state: 'warned',
+    reason: 'PodRejectedByNode',
     says: 'web-2 was rejected by its kubelet (SysctlForbidden) 2 times, most recently 1s ago: forbidden sysctl: "net.core.somaxconn" not allowlisted',
   },
 ];

@@ -24,7 +24,6 @@ const lease = (namespace: string, seconds: number): Lease => ({
 
 const SETTLED = [policy({ phase: 'Settled' })];
 const UPDATING = [policy({ phase: 'Updating', message: 'web-2 is being updated' })];
-const WAITS = 'the update of web-0, web-1 and web-2 to revision 2 (web-new) waits at partition 1000000';
 
 export const OPERATOR_CASES: readonly Case[] = [
   {
@@ -33,7 +32,8 @@ export const OPERATOR_CASES: readonly Case[] = [
     world: { ...updatedAgo(2), policies: SETTLED },
     path: ['no-operator'],
     state: 'waiting',
-    says: `${WAITS} for the operator to start it`,
+    reason: 'UpdateQueued',
+    says: 'the update of web-0, web-1 and web-2 to revision 2 (web-new) waits at partition 1000000 for the operator to start it',
   },
   {
     name: 'an update that no operator starts, where Leases cannot be read',
@@ -41,7 +41,8 @@ export const OPERATOR_CASES: readonly Case[] = [
     world: { ...updatedAgo(300), policies: SETTLED },
     path: ['no-operator'],
     state: 'blocked',
-    says: `${WAITS}: no operator has started it in 5m`,
+    reason: 'UpdateNotStarted',
+    says: 'the update of web-0, web-1 and web-2 to revision 2 (web-new) waits at partition 1000000: no operator has started it in 5m',
     never: '"partition":0',
   },
   {
@@ -50,15 +51,17 @@ export const OPERATOR_CASES: readonly Case[] = [
     world: { ...updatedAgo(300), policies: UPDATING, operatorLeases: [lease('perdure', 120)] },
     path: ['no-operator'],
     state: 'blocked',
-    says: `${WAITS}: no operator has renewed the Lease perdure/perdure-operator for 2m`,
+    reason: 'UpdateOperatorStopped',
+    says: 'the update of web-0, web-1 and web-2 to revision 2 (web-new) waits at partition 1000000: no operator has renewed the Lease perdure/perdure-operator for 2m',
     never: 'held-by-policy',
   },
   {
-    name: 'an expired Lease beside one that is held',
+    name: 'an expired Lease next to one that is held',
     subject,
     world: { ...updatedAgo(300), policies: UPDATING, operatorLeases: [lease('default', 9000), lease('perdure', 1)] },
     path: ['held-by-policy'],
     state: 'waiting',
+    reason: 'HeldByPolicy',
     says: 'web-2 is being updated',
     never: 'no-operator',
   },
@@ -68,7 +71,8 @@ export const OPERATOR_CASES: readonly Case[] = [
     world: { ...healthy(), policies: [policy()] },
     path: ['no-operator'],
     state: 'warned',
-    says: 'its DataPolicy is not being applied: no operator has written its status',
+    reason: 'PolicyNotObserved',
+    says: 'the DataPolicy is not being applied: no operator has written its status',
   },
   {
     name: 'the partition of a policy that was deleted while no operator ran',
@@ -76,8 +80,9 @@ export const OPERATOR_CASES: readonly Case[] = [
     world: updatedAgo(300),
     path: ['no-operator'],
     state: 'blocked',
-    says: `${WAITS}, which the operator sets for a DataPolicy; that policy was deleted, or you may not read it`,
-    never: 'on purpose',
+    reason: 'PartitionWithoutPolicy',
+    says: 'the update of web-0, web-1 and web-2 to revision 2 (web-new) waits at partition 1000000, which the operator sets for a DataPolicy; that policy was deleted, or you may not read it',
+    never: 'partition-holds',
     ways: [['"partition":0', 'risk: members restart without a check of replication']],
   },
 ];

@@ -29,7 +29,8 @@ export const CLAIM_CASES: readonly Case[] = [
     world: changed(healthy(), { nodes: [silent('n2', 600)], classes: [immediate] }),
     path: ['claim-place', 'node-not-ready'],
     state: 'blocked',
-    says: 'it has not answered for 10m (Ready Unknown); 1 pod on it',
+    reason: 'NodeUnreachable',
+    says: 'the node has been unreachable for 10m (Ready is Unknown); it has 1 pod',
     ways: [['label node NODE topology.kubernetes.io/zone=z2', 'keeps data']],
   },
   {
@@ -38,7 +39,8 @@ export const CLAIM_CASES: readonly Case[] = [
     world: changed(healthy(), {}, ['n2']),
     path: ['claim-place'],
     state: 'blocked',
-    says: 'its volume pv-2 can be used in zone z2 only, and there is no node there to take a pod',
+    reason: 'NoNodeForVolume',
+    says: 'volume pv-2 can be used only in zone z2, where no node is schedulable',
   },
   {
     name: 'no class and no default',
@@ -46,7 +48,8 @@ export const CLAIM_CASES: readonly Case[] = [
     world: changed(healthy(), { claims: [pendingClaim(2, { spec: { storageClassName: undefined } })] }, ['pv-2']),
     path: ['claim-no-class'],
     state: 'blocked',
-    says: 'it names no storage class and none of standard is the default',
+    reason: 'NoDefaultStorageClass',
+    says: 'the claim has no storageClassName and there is no default StorageClass (the cluster has standard)',
     ways: [['annotate storageclass standard storageclass.kubernetes.io/is-default-class=true', 'keeps data']],
   },
   {
@@ -55,18 +58,20 @@ export const CLAIM_CASES: readonly Case[] = [
     world: changed(healthy(), { claims: [pendingClaim(2, { spec: { storageClassName: 'fast' } })] }, ['pv-2']),
     path: ['claim-class-missing'],
     state: 'blocked',
-    says: 'its storage class fast does not exist (there is standard)',
+    reason: 'StorageClassNotFound',
+    says: 'StorageClass fast does not exist (the cluster has standard)',
   },
   {
-    name: 'waits for its first consumer, which there is not',
+    name: 'waits for a first consumer that does not exist',
     subject: at('pvc/scratch'),
     world: changed(healthy(), { claims: [pendingClaim(2, { metadata: { name: 'scratch' } })] }),
     path: ['claim-waits-for-consumer'],
     state: 'fine',
-    says: 'no pod uses it yet, and its volume is made for the first one',
+    reason: 'NoConsumer',
+    says: 'no pod uses the claim yet; its volume is provisioned for the first one',
   },
   {
-    name: 'waits for its pod to be placed',
+    name: 'waits for its pod to be scheduled',
     subject: it,
     world: changed(
       healthy(),
@@ -75,7 +80,8 @@ export const CLAIM_CASES: readonly Case[] = [
     ),
     path: ['claim-waits-for-consumer', 'unschedulable-resources'],
     state: 'blocked',
-    says: 'no node takes it: all 3 nodes lack cpu',
+    reason: 'InsufficientResources',
+    says: 'cannot be scheduled: all 3 nodes have insufficient cpu',
   },
   {
     name: 'the provisioner fails',
@@ -98,7 +104,8 @@ export const CLAIM_CASES: readonly Case[] = [
     ),
     path: ['claim-provisioning'],
     state: 'blocked',
-    says: 'provisioner disk.example.com fails to make its volume: rpc error: code = ResourceExhausted desc = disk quota exceeded',
+    reason: 'ProvisioningFailed',
+    says: 'provisioner disk.example.com cannot create the volume: rpc error: code = ResourceExhausted desc = disk quota exceeded',
   },
   {
     name: 'the provisioner is silent',
@@ -106,10 +113,11 @@ export const CLAIM_CASES: readonly Case[] = [
     world: changed(healthy(), { claims: [pendingClaim(2)], classes: [immediate] }, ['pv-2']),
     path: ['claim-provisioning'],
     state: 'blocked',
-    says: 'provisioner disk.example.com has made no volume in 10m and has said nothing: it may not run here',
+    reason: 'ProvisionerSilent',
+    says: 'provisioner disk.example.com has neither created a volume nor reported an error in 10m; it may not be running',
   },
   {
-    name: 'no volume made by hand fits',
+    name: 'no static volume matches',
     subject: it,
     world: changed(
       healthy(),
@@ -125,8 +133,9 @@ export const CLAIM_CASES: readonly Case[] = [
     ),
     path: ['claim-no-volume'],
     state: 'blocked',
-    says: 'none of 2 volumes of class standard is free for it: pv-7 is too small (5Gi of 10Gi) and pv-8 is Released (of shop/data-web-8)',
-    ways: [['patch pv pv-8', 'risk: the member starts on the old data of data-web-8']],
+    reason: 'NoMatchingVolume',
+    says: 'no PersistentVolume of class standard is available: pv-7 is too small (5Gi) and pv-8 was released by shop/data-web-8',
+    ways: [['patch pv pv-8', 'risk: the pod starts on the old data of data-web-8']],
   },
   {
     name: 'the volume it names does not exist',
@@ -134,7 +143,8 @@ export const CLAIM_CASES: readonly Case[] = [
     world: changed(healthy(), { claims: [pendingClaim(2, { spec: { volumeName: 'mine' } })] }),
     path: ['claim-named-volume'],
     state: 'blocked',
-    says: 'the volume mine it names does not exist',
+    reason: 'NamedVolumeNotFound',
+    says: 'the requested PersistentVolume mine does not exist',
   },
   {
     name: 'its volume was deleted',
@@ -142,7 +152,8 @@ export const CLAIM_CASES: readonly Case[] = [
     world: changed(healthy(), { claims: [claim(2, { status: { phase: 'Lost' } })] }, ['pv-2']),
     path: ['claim-lost'],
     state: 'blocked',
-    says: 'its volume pv-2 does not exist any more (Lost): what was on it is out of reach',
+    reason: 'ClaimLost',
+    says: 'PersistentVolume pv-2 no longer exists, so the claim (phase Lost) cannot be mounted',
     ways: [['delete pvc data-web-2 --wait=false', 'loses data of pvc data-web-2']],
   },
   {
@@ -153,14 +164,15 @@ export const CLAIM_CASES: readonly Case[] = [
     }),
     path: ['claim-terminating'],
     state: 'blocked',
-    says: 'it was deleted 10m ago and goes when web-2 no longer exists; its volume pv-2 goes with it',
+    reason: 'ClaimDeletedWhileInUse',
+    says: 'the claim was deleted 10m ago and will be removed once web-2 is gone; its volume pv-2 will be deleted with it',
     ways: [
       ['"persistentVolumeReclaimPolicy":"Retain"', 'keeps data'],
       ['delete pod web-2', 'loses data of pvc data-web-2'],
     ],
   },
   {
-    name: 'grows, and cannot',
+    name: 'cannot be expanded',
     subject: it,
     world: changed(healthy(), {
       claims: [
@@ -172,10 +184,11 @@ export const CLAIM_CASES: readonly Case[] = [
     }),
     path: ['claim-resize'],
     state: 'blocked',
-    says: 'it cannot grow from 10Gi to 90Ti (ControllerResizeInfeasible)',
+    reason: 'ExpansionFailed',
+    says: 'the claim cannot be expanded from 10Gi to 90Ti (ControllerResizeInfeasible)',
   },
   {
-    name: 'made anew, empty',
+    name: 'recreated empty',
     subject: at('pvc/data-web-1'),
     world: changed(healthy(), {
       claims: [claim(1, { metadata: { creationTimestamp: ago(400) } })],
@@ -183,10 +196,11 @@ export const CLAIM_CASES: readonly Case[] = [
     }),
     path: ['claim-recreated'],
     state: 'warned',
-    says: 'it was deleted and made anew 6m40s ago, empty',
+    reason: 'ClaimRecreated',
+    says: 'the claim was deleted and recreated empty 6m40s ago',
   },
   {
-    name: 'made for a volume that was there: restored by hand',
+    name: 'created for an existing volume in a manual restore',
     subject: at('pvc/data-web-1'),
     world: changed(healthy(), { claims: [claim(1, { metadata: { creationTimestamp: ago(400) } })] }),
     path: [],
@@ -195,7 +209,7 @@ export const CLAIM_CASES: readonly Case[] = [
     never: 'empty',
   },
   {
-    name: 'of a class whose provisioner nobody serves',
+    name: 'a provisioner that Perdure does not serve',
     subject: it,
     world: changed(healthy(), {
       claims: [pendingClaim(2, { metadata: { annotations: { 'volume.kubernetes.io/selected-node': 'n2' } } })],
@@ -203,11 +217,12 @@ export const CLAIM_CASES: readonly Case[] = [
     }),
     path: ['claim-provisioning'],
     state: 'blocked',
-    says: 'nobody here makes volumes for provisioner disk.example.com of class standard',
+    reason: 'ProvisionerNotAliased',
+    says: 'Perdure does not serve provisioner disk.example.com of StorageClass standard',
     ways: [['perdure up --detach --alias-provisioner disk.example.com', 'keeps data']],
   },
   {
-    name: 'taken up again after a scale-up',
+    name: 'reused after a scale-up',
     subject: it,
     world: changed(healthy(), {
       pods: [pod(2, { metadata: { creationTimestamp: ago(100) } })],
@@ -219,31 +234,34 @@ export const CLAIM_CASES: readonly Case[] = [
     }),
     path: ['claim-reused'],
     state: 'fine',
-    says: 'web-2 (100s old) came back to it after having been scaled away: it holds data of that time (10d old)',
+    reason: 'ClaimReused',
+    says: 'after a scale-up 100s ago, web-2 reused this claim (10d old) with the data from before the scale-down',
   },
   {
-    name: 'of a member that was scaled away',
+    name: 'left by a scale-down',
     subject: at('pvc/data-web-3'),
     world: changed(healthy(), { claims: [claim(3)], volumes: [zoned(3, 'z0')] }),
     path: ['claim-orphaned'],
     state: 'fine',
-    says: 'nobody uses it: web has no ordinal 3 any more (10Gi, 10d old)',
+    reason: 'ClaimScaledAway',
+    says: 'the claim is unused (10Gi, 10d old): StatefulSet web no longer has ordinal 3',
     ways: [
       ['scale sts web --replicas=4', 'keeps data'],
       ['delete pvc data-web-3', 'loses data of pvc data-web-3'],
     ],
   },
   {
-    name: 'of a set that was deleted',
+    name: 'left by a deleted StatefulSet',
     subject: at('pvc/data-old-0'),
     world: changed(healthy(), { claims: [claim(0, { metadata: { name: 'data-old-0' } })] }),
     path: ['claim-orphaned'],
     state: 'fine',
-    says: 'nobody uses it: no pod names it, and no set makes a claim of this name (10Gi, 10d old)',
+    reason: 'ClaimWithoutStatefulSet',
+    says: 'the claim is unused (10Gi, 10d old): no pod mounts it and no StatefulSet has a matching template',
     ways: [['delete pvc data-old-0', 'loses data of pvc data-old-0']],
   },
   {
-    name: 'pending for a reason of its own',
+    name: 'Pending for an unknown reason',
     subject: it,
     world: changed(
       healthy(),
@@ -255,7 +273,8 @@ export const CLAIM_CASES: readonly Case[] = [
     ),
     path: ['claim-pending'],
     state: 'blocked',
-    says: 'it has been Pending for 10m',
+    reason: 'ClaimPending',
+    says: 'the claim has been Pending for 10m',
   },
 ];
 
@@ -265,37 +284,45 @@ const exhausted = budget({ status: { disruptionsAllowed: 0, currentHealthy: 2, d
 
 export const NODE_CASES: readonly Case[] = [
   {
-    name: 'silent for ten minutes',
+    name: 'unreachable for ten minutes',
     subject: n2,
     world: changed(healthy(), { nodes: [silent('n2', 600)] }),
     path: ['node-not-ready'],
     state: 'blocked',
-    says: 'it has not answered for 10m (Ready Unknown); 1 pod on it',
-    ways: [['delete node n2', 'risk: as above, and volumes bound to this node are lost']],
+    reason: 'NodeUnreachable',
+    says: 'the node has been unreachable for 10m (Ready is Unknown); it has 1 pod',
+    ways: [
+      [
+        'delete node n2',
+        'risk: local volumes on this node are lost, and if it is still running, two pods write as the same member',
+      ],
+    ],
   },
   {
-    name: 'silent, by a failure that is played on it',
+    name: 'unreachable because of a simulated failure',
     subject: n2,
     world: changed(healthy(), {
       nodes: [silent('n2', 60, { metadata: { annotations: { 'perdure.dev/failure': 'cut-off' } } })],
     }),
     path: ['node-not-ready'],
     state: 'blocked',
-    says: 'it has not answered for 60s (Ready Unknown); 1 pod on it',
+    reason: 'NodeUnreachable',
+    says: 'the node has been unreachable for 60s (Ready is Unknown); it has 1 pod',
     ways: [['annotate node n2 perdure.dev/failure-', 'keeps data']],
   },
   {
-    name: 'silent, and about to fence itself',
+    name: 'unreachable and about to fence itself',
     subject: n2,
     world: changed(healthy(), {
       nodes: [silent('n2', 20, { metadata: { annotations: { 'perdure.dev/self-fencing': 'true' } } })],
     }),
     path: ['node-not-ready'],
     state: 'blocked',
-    says: 'it has not answered for 20s (Ready Unknown); 1 pod on it; it was told to end its members by itself',
+    reason: 'NodeUnreachable',
+    says: 'the node has been unreachable for 20s (Ready is Unknown); it has 1 pod; self-fencing is enabled',
   },
   {
-    name: 'not ready by its own word',
+    name: 'reports that it is not ready',
     subject: n2,
     world: changed(healthy(), {
       nodes: [
@@ -310,10 +337,11 @@ export const NODE_CASES: readonly Case[] = [
     }),
     path: ['node-not-ready'],
     state: 'blocked',
-    says: 'it has not been ready for 2m: container runtime is down; 1 pod on it',
+    reason: 'NodeNotReady',
+    says: 'the node has been NotReady for 2m: container runtime is down; it has 1 pod',
   },
   {
-    name: 'back, but still declared out of service',
+    name: 'back, but still marked out of service',
     subject: n2,
     world: changed(healthy(), {
       nodes: [
@@ -324,11 +352,12 @@ export const NODE_CASES: readonly Case[] = [
     }),
     path: ['node-out-of-service'],
     state: 'blocked',
-    says: 'it is back for 24h but still declared out of service: pods that come to it are removed by force',
+    reason: 'OutOfServiceTaintLeft',
+    says: 'the node has been Ready for 24h but is still marked out of service, so it cannot run pods',
     ways: [['taint node n2 node.kubernetes.io/out-of-service-', 'keeps data']],
   },
   {
-    name: 'silent, and fenced by itself',
+    name: 'unreachable and self-fenced',
     subject: n2,
     world: changed(healthy(), {
       nodes: [
@@ -340,11 +369,12 @@ export const NODE_CASES: readonly Case[] = [
     }),
     path: ['node-fenced'],
     state: 'fine',
-    says: 'it could not renew its lease, ended its members by itself, and these were given up: they run elsewhere where their volumes let them',
+    reason: 'NodeSelfFenced',
+    says: 'the node could not renew its Lease and fenced itself; its members are rescheduled wherever their volumes allow',
     ways: [['get node n2 -w', 'keeps data']],
   },
   {
-    name: 'back as a zombie after ten minutes',
+    name: 'back after ten minutes with deleted pods still running',
     subject: n2,
     world: changed(healthy(), {
       nodes: [node('n2', { status: { conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: ago(15) }] } })],
@@ -352,10 +382,11 @@ export const NODE_CASES: readonly Case[] = [
     }),
     path: ['node-returned'],
     state: 'waiting',
-    says: 'it came back 15s ago and ends web-2, which ran on while it was away and had been deleted meanwhile',
+    reason: 'NodeReturned',
+    says: 'the node returned 15s ago and is stopping web-2, which was deleted while it was unreachable',
   },
   {
-    name: 'short of disk space',
+    name: 'under disk pressure',
     subject: n2,
     world: changed(healthy(), {
       nodes: [
@@ -371,37 +402,41 @@ export const NODE_CASES: readonly Case[] = [
     }),
     path: ['node-pressure'],
     state: 'warned',
-    says: 'it is short of disk space for 2m: it takes no new pods of the kind that would make it worse, and evicts some',
+    reason: 'NodePressure',
+    says: 'the node has had DiskPressure for 2m, so it evicts pods and rejects new ones',
   },
   {
-    name: 'a drain that a budget holds up, because another member is not ready',
+    name: 'a budget blocks a drain because another member is not ready',
     subject: n2,
     world: changed(healthy(), { nodes: [cordoned], budgets: [exhausted], pods: [pod(1, unready(300))] }),
     path: ['drain-blocked', 'budget-exhausted', 'not-ready'],
     state: 'blocked',
-    says: 'db runs and has not been ready for 5m',
+    reason: 'ContainersNotReady',
+    says: 'container db has started but not been ready for 5m',
     ways: [
       [
         '"unhealthyPodEvictionPolicy":"AlwaysAllow"',
-        'risk: volumes stay; a member that is recovering may be interrupted',
+        'risk: a member may be evicted while it is recovering; its volumes are kept',
       ],
     ],
   },
   {
-    name: 'a drain that would be held up',
+    name: 'a drain that would be blocked',
     subject: n2,
     world: changed(healthy(), { budgets: [exhausted], pods: [pod(1, unready(300))] }),
     path: ['drain-blocked'],
     state: 'fine',
-    says: 'a drain would stop at web-2 (budget web)',
+    reason: 'DrainWouldBlock',
+    says: 'a drain would be unable to evict web-2 (budget web)',
   },
   {
-    name: 'members that could run nowhere else',
+    name: 'members that cannot run on any other node',
     subject: n2,
     world: healthy(),
     path: ['drain-strands'],
     state: 'fine',
-    says: 'taken off it, web-2 (data-web-2 in zone z2) could run nowhere else: its volume stays here',
+    reason: 'DrainStrandsPods',
+    says: 'after a drain, web-2 (data-web-2 in zone z2) would stay Pending: no other node can use its volumes',
   },
   {
     name: 'cordoned, with pods to move',
@@ -412,7 +447,8 @@ export const NODE_CASES: readonly Case[] = [
     }),
     path: ['drain-leftovers'],
     state: 'fine',
-    says: 'it is cordoned, web-2 is still to leave; web-2 has an emptyDir, which is lost (--delete-emptydir-data)',
+    reason: 'NodeNotDrained',
+    says: 'the node is cordoned and still runs web-2; web-2 would lose emptyDir data (--delete-emptydir-data)',
     ways: [
       ['drain n2 --ignore-daemonsets --delete-emptydir-data', 'loses data of emptyDir volumes and bare pods only'],
     ],
@@ -427,10 +463,11 @@ export const BUDGET_CASES: readonly Case[] = [
     world: changed(healthy(), { budgets: [exhausted], pods: [pod(1, unready(300))] }),
     path: ['budget-exhausted', 'not-ready'],
     state: 'blocked',
-    says: 'db runs and has not been ready for 5m',
+    reason: 'ContainersNotReady',
+    says: 'container db has started but not been ready for 5m',
   },
   {
-    name: 'exhausted by the drain before, which goes on soon',
+    name: 'exhausted by an eviction in progress',
     subject: pdb,
     world: changed(healthy(), {
       budgets: [exhausted],
@@ -438,7 +475,8 @@ export const BUDGET_CASES: readonly Case[] = [
     }),
     path: ['budget-exhausted', 'pod-terminating'],
     state: 'waiting',
-    says: 'it was told to end 10s ago: its processes were told to end (SIGTERM); killed in 20s at the latest',
+    reason: 'PodTerminating',
+    says: 'the pod was deleted 10s ago and is shutting down; it will be killed in 20s at the latest',
   },
   {
     name: 'never allows anything',
@@ -453,8 +491,9 @@ export const BUDGET_CASES: readonly Case[] = [
     }),
     path: ['budget-zero'],
     state: 'blocked',
-    says: 'it never allows an eviction: minAvailable 3 means that all 3 pods must stay, so no node with one of them can be drained',
-    ways: [['"maxUnavailable":1', 'risk: volumes stay; one member at a time is away']],
+    reason: 'BudgetNeverAllowsEviction',
+    says: 'the budget never allows an eviction: minAvailable 3 requires 3 of 3 pods to stay up, so every drain that includes one hangs',
+    ways: [['"maxUnavailable":1', 'risk: one member at a time is down']],
   },
   {
     name: 'selects nothing',
@@ -469,7 +508,8 @@ export const BUDGET_CASES: readonly Case[] = [
     }),
     path: ['budget-empty'],
     state: 'warned',
-    says: 'it protects nothing: no pod in shop matches app=wbe',
+    reason: 'BudgetSelectsNoPods',
+    says: 'the budget protects nothing: no pod in namespace shop matches app=wbe',
   },
   {
     name: 'two budgets for one pod',
@@ -477,10 +517,11 @@ export const BUDGET_CASES: readonly Case[] = [
     world: changed(healthy(), { budgets: [budget(), budget({ metadata: { name: 'all' } })] }),
     path: ['budget-overlap'],
     state: 'blocked',
-    says: 'web-0, web-1 and web-2 have more than one budget (web and all): the eviction API refuses such pods with an error',
+    reason: 'MultipleBudgets',
+    says: 'web-0, web-1 and web-2 are selected by more than one budget (web and all), so the eviction API returns an error',
   },
   {
-    name: 'could not be worked out',
+    name: 'cannot be computed',
     subject: pdb,
     world: changed(healthy(), {
       budgets: [
@@ -500,7 +541,8 @@ export const BUDGET_CASES: readonly Case[] = [
     }),
     path: ['budget-unsynced'],
     state: 'blocked',
-    says: 'it cannot be worked out: found no controller ref for pod "web-0"',
+    reason: 'BudgetSyncFailed',
+    says: 'the budget cannot be computed: found no controller ref for pod "web-0"',
   },
 ];
 
@@ -509,12 +551,13 @@ const named = service({ spec: { ports: [{ port: 5432, targetPort: 'sql' }] } });
 
 export const SERVICE_CASES: readonly Case[] = [
   {
-    name: 'nobody has its labels',
+    name: 'no pod matches its selector',
     subject: svc,
     world: changed(healthy(), { services: [service({ spec: { selector: { app: 'shop' } } })] }),
     path: ['service-without-pods'],
     state: 'blocked',
-    says: 'no pod in shop has the labels it selects (app=shop): connections are refused, and its name has no address',
+    reason: 'ServiceSelectsNoPods',
+    says: 'no pod in namespace shop matches the selector app=shop, so the Service has no endpoints',
     ways: [['get pods --show-labels', 'keeps data']],
   },
   {
@@ -523,14 +566,16 @@ export const SERVICE_CASES: readonly Case[] = [
     world: changed(healthy(), { pods: [0, 1, 2].map((ordinal) => pod(ordinal, unready(300))) }),
     path: ['service-unready', 'not-ready'],
     state: 'blocked',
-    says: 'db runs and has not been ready for 5m',
+    reason: 'ContainersNotReady',
+    says: 'container db has started but not been ready for 5m',
   },
   {
-    name: 'a port named as no container names one',
+    name: 'a targetPort that no container declares',
     subject: svc,
     world: changed(healthy(), { services: [named] }),
     path: ['service-port'],
     state: 'blocked',
-    says: 'port 5432 leads to a port named sql, which no container of its pods has',
+    reason: 'TargetPortNotFound',
+    says: 'no selected pod declares targetPort sql (of port 5432)',
   },
 ];

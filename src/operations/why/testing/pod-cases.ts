@@ -30,21 +30,25 @@ const crashed = (restarts: number, part: object = {}) => ({
 
 export const POD_CASES: readonly Case[] = [
   {
-    name: 'told to end, within its grace',
+    name: 'terminating within its grace period',
     subject: it,
     world: withPod(pod(2, deleted(-20))),
     path: ['pod-terminating'],
     state: 'waiting',
-    says: 'it was told to end 10s ago: its processes were told to end (SIGTERM); killed in 20s at the latest',
+    reason: 'PodTerminating',
+    says: 'the pod was deleted 10s ago and is shutting down; it will be killed in 20s at the latest',
   },
   {
-    name: 'told to end, beyond its grace',
+    name: 'terminating beyond its grace period',
     subject: it,
     world: withPod(pod(2, deleted(120))),
     path: ['pod-terminating'],
     state: 'blocked',
-    says: 'it was told to end 2m30s ago, its grace is over since 2m, and node n2 (which is ready) has not removed it',
-    ways: [['--grace-period=0 --force', 'risk: if a process still runs, two members write as one']],
+    reason: 'GracePeriodExceeded',
+    says: 'the pod was deleted 2m30s ago and its grace period ended 2m ago, but node n2 has not removed it',
+    ways: [
+      ['--grace-period=0 --force', 'risk: if the old process is still running, two pods write as the same member'],
+    ],
   },
   {
     name: 'Terminating and held by a finalizer',
@@ -52,12 +56,10 @@ export const POD_CASES: readonly Case[] = [
     world: withPod(pod(2, { metadata: { deletionTimestamp: ago(120), finalizers: ['example.com/handover'] } })),
     path: ['pod-finalizer'],
     state: 'blocked',
-    says: 'it was deleted 2m ago and is held by finalizer example.com/handover',
+    reason: 'HeldByFinalizers',
+    says: 'Pod web-2 was deleted 2m ago and is held by finalizer example.com/handover',
     ways: [
-      [
-        '"finalizers":null',
-        'risk: what the finalizer was to do before the end (a hand-over, a backup) does not happen',
-      ],
+      ['"finalizers":null', 'risk: the cleanup that a finalizer guards, such as a switchover or a backup, is skipped'],
     ],
   },
   {
@@ -66,28 +68,30 @@ export const POD_CASES: readonly Case[] = [
     world: changed(withPod(pod(2, merge(unready(600), deleted(300)))), { nodes: [silent('n2', 600)] }),
     path: ['node-lost', 'node-not-ready'],
     state: 'blocked',
-    says: 'it has not answered for 10m (Ready Unknown); 1 pod on it, 1 of them Terminating',
+    reason: 'NodeUnreachable',
+    says: 'the node has been unreachable for 10m (Ready is Unknown); it has 1 pod (1 Terminating)',
     ways: [
       [
         'taint node n2 node.kubernetes.io/out-of-service=nodeshutdown:NoExecute',
-        'risk: if it still runs, two members write as one; take the taint off when it is back',
+        'risk: if the old process is still running, two pods write as the same member',
       ],
       [
         'delete pod web-2 --grace-period=0 --force',
-        'risk: if the process still runs there, two members write as one, and data is lost or torn; an attached volume follows only after 6 minutes',
+        'risk: if the old process is still running, two pods write as the same member',
       ],
     ],
   },
   {
-    name: 'deleted with a long grace on a node that has just died',
+    name: 'deleted with a long grace period on a node that has just died',
     subject: it,
     world: changed(withPod(pod(2, merge(unready(60), deleted(-10)))), { nodes: [silent('n2', 60)] }),
     path: ['node-lost'],
     state: 'blocked',
-    says: 'it was deleted 20s ago and stays Terminating: its node n2 does not answer, so nobody can confirm that its processes have ended',
+    reason: 'TerminatingOnLostNode',
+    says: 'the pod was deleted 20s ago and is stuck in Terminating: node n2 is unreachable and cannot confirm that its containers have stopped',
   },
   {
-    name: 'its node does not answer, and its tolerationSeconds are not over yet',
+    name: 'its node is unreachable, within its tolerationSeconds',
     subject: it,
     world: changed(
       withPod(
@@ -117,7 +121,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['node-lost'],
     state: 'blocked',
-    says: 'its node n2 does not answer; it is deleted in 10s (tolerationSeconds 30)',
+    reason: 'NodeLost',
+    says: 'node n2 is unreachable; the pod will be evicted in 10s (tolerationSeconds 30)',
   },
   {
     name: 'its node object is gone',
@@ -125,19 +130,21 @@ export const POD_CASES: readonly Case[] = [
     world: changed(withPod(pod(2)), {}, ['n2']),
     path: ['node-lost'],
     state: 'waiting',
-    says: 'its node n2 does not exist any more; the pod is removed within a minute',
+    reason: 'NodeDeleted',
+    says: 'node n2 no longer exists; the pod will be garbage collected within a minute',
   },
   {
-    name: 'preStop sleeps longer than the grace',
+    name: 'preStop sleeps longer than the grace period',
     subject: it,
     world: withPod(pod(2, db({ lifecycle: { preStop: { exec: { command: ['sh', '-c', 'leave && sleep 60'] } } } }))),
     path: ['prestop-overruns'],
     state: 'warned',
-    says: 'preStop of db sleeps 60s, but its grace is 30s: at its end the process gets no time to shut down and is killed',
+    reason: 'PreStopSleepTooLong',
+    says: 'the preStop hook of db sleeps for 60s and the grace period is 30s, which leaves no time for a clean shutdown',
     ways: [['"terminationGracePeriodSeconds":90', 'keeps data']],
   },
   {
-    name: 'preStop overran its grace',
+    name: 'preStop overran the grace period',
     subject: it,
     world: withPod(
       pod(2, db({ lifecycle: { preStop: { exec: { command: ['/leave.sh'] } } } })),
@@ -145,7 +152,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['prestop-overruns'],
     state: 'warned',
-    says: 'preStop of db did not end within the grace of 30 seconds, and the process was killed',
+    reason: 'PreStopHookFailed',
+    says: 'the preStop hook of db failed or did not finish within the grace period of 30s',
   },
   {
     name: 'evicted by its node',
@@ -163,7 +171,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['pod-failed'],
     state: 'waiting',
-    says: 'it is Failed (Evicted): The node was low on resource: memory; it was made anew 4 times lately',
+    reason: 'PodFailed',
+    says: 'the pod has failed (Evicted): The node was low on resource: memory; it has been recreated 4 times recently',
   },
   {
     name: 'a container that may not restart has failed',
@@ -182,7 +191,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['pod-failed'],
     state: 'waiting',
-    says: 'it is Failed: db ended with exit code 128: "no such file"',
+    reason: 'PodFailed',
+    says: 'the pod has failed: container db terminated with exit code 128: "no such file"',
   },
   {
     name: 'the image cannot be pulled',
@@ -199,7 +209,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['image-pull'],
     state: 'blocked',
-    says: 'image postgres:71 of db cannot be had (ImagePullBackOff): manifest unknown',
+    reason: 'ImagePullFailed',
+    says: 'container db cannot pull image postgres:71 (ImagePullBackOff): manifest unknown',
     ways: [['set image sts/web', 'keeps data']],
   },
   {
@@ -210,7 +221,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['config-missing'],
     state: 'blocked',
-    says: 'it has not been able to start for 5m: ConfigMap db-conf does not exist in shop',
+    reason: 'ConfigNotFound',
+    says: 'the pod has been unable to start for 5m: ConfigMap db-conf does not exist in namespace shop',
   },
   {
     name: 'a Secret to be mounted is missing',
@@ -221,7 +233,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['config-missing'],
     state: 'blocked',
-    says: 'it has not been able to start for 5m: Secret db-tls does not exist in shop',
+    reason: 'ConfigNotFound',
+    says: 'the pod has been unable to start for 5m: Secret db-tls does not exist in namespace shop',
   },
   {
     name: 'the volume is still attached to a dead node',
@@ -249,7 +262,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['volume-attach', 'node-not-ready'],
     state: 'blocked',
-    says: 'it has not answered for 6m40s (Ready Unknown); 1 pod on it',
+    reason: 'NodeUnreachable',
+    says: 'the node has been unreachable for 6m40s (Ready is Unknown); it has 1 pod',
   },
   {
     name: 'a volume cannot be mounted',
@@ -260,7 +274,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['volume-mount'],
     state: 'blocked',
-    says: 'a volume cannot be mounted on n2, 5m by now: MountVolume.SetUp failed for volume "pv-2" : mount failed: exit status 32',
+    reason: 'MountFailed',
+    says: 'node n2 has been unable to mount a volume for 5m: MountVolume.SetUp failed for volume "pv-2" : mount failed: exit status 32',
   },
   {
     name: 'a volume cannot be mounted any more, where containers have run before',
@@ -271,7 +286,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['volume-mount'],
     state: 'blocked',
-    says: 'a volume cannot be mounted on n2, 5m by now: MountVolume.SetUp failed for volume "data" : the data of volume pv-2 is gone',
+    reason: 'MountFailed',
+    says: 'node n2 has been unable to mount a volume for 5m: MountVolume.SetUp failed for volume "data" : the data of volume pv-2 is gone',
   },
   {
     name: 'the command does not exist',
@@ -281,10 +297,11 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['container-not-created'],
     state: 'blocked',
-    says: 'db cannot be started (RunContainerError): exec: "/start": no such file or directory',
+    reason: 'ContainerStartFailed',
+    says: 'container db cannot be started (RunContainerError): exec: "/start": no such file or directory',
   },
   {
-    name: 'an init container waits for ever',
+    name: 'an init container never finishes',
     subject: it,
     world: withPod(
       pod(
@@ -312,7 +329,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['init-container'],
     state: 'blocked',
-    says: 'init container wait runs for 15m and has not ended; if it waits for a peer that waits for this pod, both wait for ever',
+    reason: 'InitContainerRunning',
+    says: 'init container wait is still running after 15m',
   },
   {
     name: 'out of memory',
@@ -328,7 +346,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['out-of-memory'],
     state: 'blocked',
-    says: 'db was killed for using more memory than its limit of 1Gi (OOMKilled, 3 restarts)',
+    reason: 'OOMKilled',
+    says: 'container db was OOMKilled at its memory limit of 1Gi; 3 restarts',
   },
   {
     name: 'killed by its liveness probe while it recovers, without a startupProbe',
@@ -345,11 +364,12 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['liveness-kills'],
     state: 'blocked',
-    says: 'db is killed by its own liveness probe (tcp :5432) after 35s, before it is ready: 7 restarts, and it has no startupProbe',
+    reason: 'LivenessProbeKillsDuringStartup',
+    says: 'container db is killed by its liveness probe (tcp :5432) after 35s, before it is ready, and has no startupProbe; 7 restarts',
     ways: [
       [
         '"startupProbe":{"tcpSocket":{"port":5432},"periodSeconds":10,"failureThreshold":60}',
-        'risk: volumes stay; deleting it in the middle of a recovery makes the recovery begin again',
+        'risk: a crash recovery that is in progress starts over; volumes are kept',
       ],
     ],
   },
@@ -372,7 +392,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['startup-kills'],
     state: 'blocked',
-    says: 'db does not start within the 30s its startupProbe allows (GET :8080/up gets no connection (refused)), and is killed: 4 restarts',
+    reason: 'StartupProbeKills',
+    says: 'container db is killed because its startup probe (GET :8080/up) does not succeed within 30s: Get "http://10.0.0.1:8080/up": dial tcp 10.0.0.1:8080: connect: connection refused; 4 restarts',
   },
   {
     name: 'a crash loop',
@@ -380,10 +401,11 @@ export const POD_CASES: readonly Case[] = [
     world: withPod(pod(2, unready(900, crashed(6, { message: 'FATAL: data directory has wrong ownership' })))),
     path: ['crash-loop'],
     state: 'blocked',
-    says: 'db crashes (exit code 1: "FATAL: data directory has wrong ownership"): 6 restarts in 24h; the next start comes after a pause',
+    reason: 'ContainerCrashes',
+    says: 'container db crashes (exit code 1: "FATAL: data directory has wrong ownership"); 6 restarts in 24h, now in CrashLoopBackOff',
   },
   {
-    name: 'readiness answers 503 for four minutes',
+    name: 'the readiness probe gets 503 for four minutes',
     subject: it,
     world: withPod(
       pod(2, merge(db({ readinessProbe: { httpGet: { port: 'http', path: '/ready' } } }), unready(240))),
@@ -391,7 +413,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['readiness-fails'],
     state: 'blocked',
-    says: 'readiness of db answers 503 for 4m (GET :http/ready)',
+    reason: 'ReadinessProbeFails',
+    says: 'the readiness probe of db (GET :http/ready) has been failing for 4m: HTTP probe failed with statuscode: 503',
   },
   {
     name: 'a readiness gate is closed',
@@ -414,7 +437,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['readiness-gate'],
     state: 'blocked',
-    says: 'its containers are ready, but readiness gate example.com/lb is not True',
+    reason: 'ReadinessGatesNotReady',
+    says: 'the containers are ready, but readiness gate example.com/lb is not True',
   },
   {
     name: 'Ready, but not long enough',
@@ -425,7 +449,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['min-ready'],
     state: 'waiting',
-    says: 'it is Ready and becomes available in 20s (minReadySeconds 30)',
+    reason: 'MinReadySecondsPending',
+    says: 'the pod is Ready and becomes available in 20s (minReadySeconds 30)',
   },
   {
     name: 'being started',
@@ -433,18 +458,20 @@ export const POD_CASES: readonly Case[] = [
     world: withPod(pod(2, creating(5))),
     path: ['not-ready'],
     state: 'waiting',
-    says: 'db has been starting for 5s',
+    reason: 'ContainersNotStarted',
+    says: 'container db has not started after 5s',
   },
   {
-    name: 'not ready since ten minutes, nothing more known',
+    name: 'not ready for ten minutes, for an unknown reason',
     subject: it,
     world: withPod(pod(2, unready(600))),
     path: ['not-ready'],
     state: 'blocked',
-    says: 'db runs and has not been ready for 10m',
+    reason: 'ContainersNotReady',
+    says: 'container db has started but not been ready for 10m',
   },
   {
-    name: 'members wait for names that only Ready ones have',
+    name: 'members wait for DNS names that only Ready pods have',
     subject: it,
     world: changed(healthy(), {
       statefulSets: [set({ spec: { podManagementPolicy: 'Parallel' } })],
@@ -457,11 +484,12 @@ export const POD_CASES: readonly Case[] = [
     }),
     path: ['peers-unnamed'],
     state: 'blocked',
-    says: 'it speaks of its peers by name and has not been Ready for 30s: service web gives names to Ready members only, and there is none, so each may be waiting for the others',
+    reason: 'PeerNamesNotPublished',
+    says: 'the pod refers to its peers by name and has not been Ready for 30s; Service web publishes only Ready pods and there are none, so the members may be deadlocked',
     ways: [['"publishNotReadyAddresses":true', 'keeps data']],
   },
   {
-    name: 'killed by a liveness probe that does not wait for the answer',
+    name: 'killed by a liveness probe that times out',
     subject: it,
     world: withPod(
       pod(
@@ -476,7 +504,8 @@ export const POD_CASES: readonly Case[] = [
     ),
     path: ['liveness-kills'],
     state: 'blocked',
-    says: 'db is killed by its own liveness probe, which waits no longer than timeoutSeconds 1 (exec check): 3 restarts',
+    reason: 'LivenessProbeTimesOut',
+    says: 'container db is killed because its liveness probe (exec check) times out after 1s; 3 restarts',
     never: 'startupProbe',
     ways: [['"livenessProbe":{"timeoutSeconds":5},"readinessProbe":{"timeoutSeconds":5}', 'keeps data']],
   },

@@ -20,7 +20,7 @@ const db = (part: object) => ({ spec: { containers: [{ name: 'db', image: 'postg
 const none = (reasons: string) =>
   `0/3 nodes are available: ${reasons}. no new claims to deallocate, preemption: 0/3 nodes are available: 3 Preemption is not helpful for scheduling.`;
 
-/** Pods that get no node. */
+/** Pods that cannot be scheduled. */
 export const SCHEDULING_CASES: readonly Case[] = [
   {
     name: 'held by a scheduling gate',
@@ -28,7 +28,8 @@ export const SCHEDULING_CASES: readonly Case[] = [
     world: withPod(refused(2, '', { spec: { schedulingGates: [{ name: 'example.com/wait' }] } })),
     path: ['unscheduled-silent'],
     state: 'blocked',
-    says: 'it is held back by scheduling gate example.com/wait',
+    reason: 'SchedulingGated',
+    says: 'the pod is held by scheduling gate example.com/wait',
   },
   {
     name: 'its scheduler does not run',
@@ -36,7 +37,8 @@ export const SCHEDULING_CASES: readonly Case[] = [
     world: withPod({ ...refused(2, '', { spec: { schedulerName: 'batch' } }), status: { phase: 'Pending' } }),
     path: ['unscheduled-silent'],
     state: 'blocked',
-    says: 'scheduler batch has not looked at it in 24h',
+    reason: 'SchedulerSilent',
+    says: 'scheduler batch has not processed the pod in 24h',
   },
   {
     name: 'zone-locked: its volume is in a zone whose node is dead',
@@ -54,7 +56,8 @@ export const SCHEDULING_CASES: readonly Case[] = [
     ),
     path: ['unschedulable-volume', 'claim-place', 'node-not-ready'],
     state: 'blocked',
-    says: 'it has not answered for 10m (Ready Unknown)',
+    reason: 'NodeUnreachable',
+    says: 'the node has been unreachable for 10m (Ready is Unknown)',
     ways: [['delete pvc data-web-2 --wait=false', 'loses data of pvc data-web-2']],
   },
   {
@@ -67,7 +70,8 @@ export const SCHEDULING_CASES: readonly Case[] = [
     ),
     path: ['unschedulable-claims'],
     state: 'blocked',
-    says: 'it waits for its claim data-web-2',
+    reason: 'WaitingForClaims',
+    says: 'cannot be scheduled: waiting for claim data-web-2',
   },
   {
     name: 'its claim does not exist',
@@ -79,7 +83,8 @@ export const SCHEDULING_CASES: readonly Case[] = [
     ),
     path: ['unschedulable-claims'],
     state: 'blocked',
-    says: 'its claim data-web-2 does not exist',
+    reason: 'ClaimNotFound',
+    says: 'cannot be scheduled: claim data-web-2 does not exist',
     ways: [['delete pod web-2', 'keeps data']],
   },
   {
@@ -88,7 +93,8 @@ export const SCHEDULING_CASES: readonly Case[] = [
     world: withPod(refused(2, none('3 Insufficient cpu'), db({ resources: { requests: { cpu: '6' } } }))),
     path: ['unschedulable-resources'],
     state: 'blocked',
-    says: 'no node takes it: all 3 nodes lack cpu (it asks for 6, the largest node has 4 in all)',
+    reason: 'InsufficientResources',
+    says: 'cannot be scheduled: all 3 nodes have insufficient cpu (the pod requests 6, the largest node has 4 allocatable)',
     ways: [['set resources sts/web', 'keeps data']],
   },
   {
@@ -102,8 +108,9 @@ export const SCHEDULING_CASES: readonly Case[] = [
     }),
     path: ['unschedulable-taints'],
     state: 'blocked',
-    says: 'no node takes it: 2 of 3 nodes have a taint it does not tolerate (n0: team=infra:NoSchedule and n1: team=infra:NoSchedule)',
-    ways: [['taint node n0 team=infra:NoSchedule-', 'risk: any other pod may then come to that node too']],
+    reason: 'UntoleratedTaints',
+    says: 'cannot be scheduled: 2 of 3 nodes have a taint that it does not tolerate (n0: team=infra:NoSchedule and n1: team=infra:NoSchedule)',
+    ways: [['taint node n0 team=infra:NoSchedule-', 'risk: any other pod can then be scheduled to that node too']],
   },
   {
     name: 'cordoned nodes',
@@ -113,10 +120,11 @@ export const SCHEDULING_CASES: readonly Case[] = [
     }),
     path: ['unschedulable-cordoned'],
     state: 'blocked',
-    says: 'no node takes it: all 3 nodes are cordoned (n0, n1 and n2)',
+    reason: 'NodesCordoned',
+    says: 'cannot be scheduled: all 3 nodes are cordoned (n0, n1 and n2)',
   },
   {
-    name: 'a node selector nobody matches',
+    name: 'a node selector that no node matches',
     subject: it,
     world: withPod(
       refused(2, none("3 node(s) didn't match Pod's node affinity/selector"), {
@@ -125,7 +133,8 @@ export const SCHEDULING_CASES: readonly Case[] = [
     ),
     path: ['unschedulable-affinity'],
     state: 'blocked',
-    says: 'no node takes it: all 3 nodes do not match what it asks of nodes (disk=ssd)',
+    reason: 'NodeAffinityMismatch',
+    says: 'cannot be scheduled: all 3 nodes do not match its node selector or affinity (disk=ssd)',
   },
   {
     name: 'anti-affinity on two nodes',
@@ -143,7 +152,8 @@ export const SCHEDULING_CASES: readonly Case[] = [
     ),
     path: ['unschedulable-peers'],
     state: 'blocked',
-    says: 'no node takes it: 2 of 3 nodes hold a pod it must not be with (one per kubernetes.io/hostname)',
+    reason: 'PodAntiAffinityConflict',
+    says: 'cannot be scheduled: 2 of 3 nodes are ruled out by pod anti-affinity (topologyKey kubernetes.io/hostname)',
   },
   {
     name: 'a spread that a lost zone breaks',
@@ -159,7 +169,8 @@ export const SCHEDULING_CASES: readonly Case[] = [
     ),
     path: ['unschedulable-spread'],
     state: 'blocked',
-    says: 'no node takes it: on 2 of 3 nodes it would break its spread (topology.kubernetes.io/zone, maxSkew 1)',
+    reason: 'TopologySpreadViolated',
+    says: 'cannot be scheduled: 2 of 3 nodes violate its topology spread constraints (topology.kubernetes.io/zone, maxSkew 1)',
   },
   {
     name: 'host ports are taken',
@@ -173,18 +184,20 @@ export const SCHEDULING_CASES: readonly Case[] = [
     ),
     path: ['unschedulable-ports'],
     state: 'blocked',
-    says: 'no node takes it: on all 3 nodes host port 5432 is taken',
+    reason: 'HostPortInUse',
+    says: 'cannot be scheduled: all 3 nodes have a host port conflict (port 5432)',
   },
   {
-    name: 'refused for something new',
+    name: 'rejected for an unknown reason',
     subject: it,
     world: withPod(refused(2, none('3 node(s) were under the wrong moon'))),
     path: ['unschedulable'],
     state: 'blocked',
-    says: 'no node takes it: 3 node(s) were under the wrong moon',
+    reason: 'Unschedulable',
+    says: 'cannot be scheduled: 3 node(s) were under the wrong moon',
   },
   {
-    name: 'waits for a claim that is used by another pod alone',
+    name: 'waits for a ReadWriteOncePod claim that another pod uses',
     subject: it,
     world: changed(
       withPod(
@@ -210,6 +223,7 @@ export const SCHEDULING_CASES: readonly Case[] = [
     ),
     path: ['unschedulable-claims'],
     state: 'blocked',
-    says: 'its claim may be used by one pod only (ReadWriteOncePod) and tool uses it',
+    reason: 'ClaimInUse',
+    says: 'cannot be scheduled: its ReadWriteOncePod claim is in use by tool',
   },
 ];

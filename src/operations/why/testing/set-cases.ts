@@ -53,7 +53,7 @@ const crashes = (ordinal: number) =>
 
 export const SET_CASES: readonly Case[] = [
   {
-    name: 'a member whose readiness answers 503 holds back the creation of the next ones',
+    name: 'a failing readiness probe blocks the creation of the next members',
     subject: web,
     world: changed(healthy(), {
       statefulSets: [set({ spec: { replicas: 5 } })],
@@ -62,7 +62,8 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['blocked-at-ordinal', 'readiness-fails'],
     state: 'blocked',
-    says: 'readiness of db answers 503 for 4m (GET :8080/ready)',
+    reason: 'ReadinessProbeFails',
+    says: 'the readiness probe of db (GET :8080/ready) has been failing for 4m: HTTP probe failed with statuscode: 503',
     ways: [['kubectl -n shop logs web-2 -c db --tail=50', 'keeps data']],
   },
   {
@@ -75,11 +76,12 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['stuck-rollout', 'not-ready'],
     state: 'blocked',
-    says: 'db runs and has not been ready for 10m',
+    reason: 'ContainersNotReady',
+    says: 'container db has started but not been ready for 10m',
     ways: [],
   },
   {
-    name: 'the same, as the set itself is told',
+    name: 'the same, as reported for the StatefulSet',
     subject: web,
     world: changed(healthy(), {
       statefulSets: [set(rolling)],
@@ -88,11 +90,12 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['stuck-rollout'],
     state: 'blocked',
-    says: 'the rollout to revision 2 (web-new) is stuck at ordinal 2: web-2 runs it and has not been Ready for 10m; web-0 and web-1 are not updated',
+    reason: 'RolloutStuck',
+    says: 'the rollout to revision 2 (web-new) is stuck: web-2 was updated and has not been Ready for 10m; web-0 and web-1 are waiting to be updated',
     ways: [
       [
         'kubectl -n shop rollout undo sts/web',
-        'risk: the volumes stay, but if the new version changed the data on them the old one may not read it',
+        'risk: the old version may be unable to read data that the new version has written',
       ],
       ['kubectl -n shop annotate sts web perdure.dev/stuck-rollout=replace-never-ready', 'keeps data'],
     ],
@@ -107,7 +110,8 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['stuck-rollout-trap'],
     state: 'blocked',
-    says: 'the rollout was undone, but web-2 still runs revision 2 (web-new), has not been Ready for 15m, and so is never replaced by revision 3 (web-old)',
+    reason: 'OutdatedPodBlocksRollout',
+    says: 'the rollout was undone, but web-2 is still at revision 2 (web-new) and has not been Ready for 15m, so it is never updated to revision 3 (web-old)',
     ways: [
       ['kubectl -n shop delete pod web-2', 'keeps data'],
       ['perdure.dev/stuck-rollout=replace-never-ready', 'keeps data'],
@@ -123,12 +127,10 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['rollout-waits'],
     state: 'blocked',
-    says: 'the rollout to revision 2 (web-new) waits at ordinal 2: web-2 is updated and not available, 2 pods still to update',
+    reason: 'RolloutWaiting',
+    says: 'the rollout to revision 2 (web-new) is waiting for web-2 to become available; 2 pods left to update',
     ways: [
-      [
-        'rollout undo sts/web',
-        'risk: the volumes stay, but if the new version changed the data on them the old one may not read it',
-      ],
+      ['rollout undo sts/web', 'risk: the old version may be unable to read data that the new version has written'],
     ],
   },
   {
@@ -140,10 +142,11 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['unready-pods', 'not-ready'],
     state: 'blocked',
-    says: 'db runs and has not been ready for 5m',
+    reason: 'ContainersNotReady',
+    says: 'container db has started but not been ready for 5m',
   },
   {
-    name: 'a scale-down waits for a pod that ends',
+    name: 'a scale-down waits for a terminating pod',
     subject: web,
     world: changed(healthy(), {
       statefulSets: [set({ spec: { replicas: 2 } })],
@@ -151,7 +154,8 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['condemned-wait', 'pod-terminating'],
     state: 'waiting',
-    says: 'it was told to end 10s ago: its processes were told to end (SIGTERM); killed in 20s at the latest',
+    reason: 'PodTerminating',
+    says: 'the pod was deleted 10s ago and is shutting down; it will be killed in 20s at the latest',
   },
   {
     name: 'a scale-down stops at two unhealthy pods',
@@ -162,7 +166,8 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['condemned-wait'],
     state: 'blocked',
-    says: 'the scale-down stops at web-2: it is not healthy, and neither is web-1',
+    reason: 'ScaleDownBlocked',
+    says: 'the scale-down is stuck at web-2 because web-2 and web-1 are unhealthy',
     ways: [['kubectl -n shop delete pod web-2', 'keeps data']],
   },
   {
@@ -175,8 +180,9 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['partition-holds'],
     state: 'fine',
-    says: 'partition 2 keeps web-0 and web-1 at the revision before revision 2 (web-new); the rollout stops there on purpose',
-    ways: [['"partition":0', 'risk: volumes stay, each of these pods is restarted once']],
+    reason: 'HeldByPartition',
+    says: 'partition 2 excludes web-0 and web-1 from the rollout to revision 2 (web-new)',
+    ways: [['"partition":0', 'risk: each of these pods restarts once; volumes are kept']],
   },
   {
     name: 'OnDelete leaves pods of the earlier revision',
@@ -188,7 +194,8 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['on-delete-outdated'],
     state: 'fine',
-    says: 'web-0 and web-1 are not of revision 2 (web-new) and will not be updated by the set',
+    reason: 'OutdatedWithOnDelete',
+    says: 'web-0 and web-1 are not at revision 2 (web-new) and will not be updated automatically',
     ways: [['delete pod web-1', 'keeps data']],
   },
   {
@@ -202,7 +209,8 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['set-terminating', 'pod-terminating'],
     state: 'waiting',
-    says: 'it was told to end 10s ago: its processes were told to end (SIGTERM); killed in 20s at the latest',
+    reason: 'PodTerminating',
+    says: 'the pod was deleted 10s ago and is shutting down; it will be killed in 20s at the latest',
   },
   {
     name: 'a deleted set is held by a finalizer',
@@ -212,20 +220,24 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['set-terminating'],
     state: 'blocked',
-    says: 'it was deleted 10m ago and is held by finalizer example.com/backup',
-    ways: [['"finalizers":null', 'risk: what the finalizer was to clean up is left behind']],
+    reason: 'HeldByFinalizers',
+    says: 'StatefulSet web was deleted 10m ago and is held by finalizer example.com/backup',
+    ways: [
+      ['"finalizers":null', 'risk: the cleanup that a finalizer guards, such as a switchover or a backup, is skipped'],
+    ],
   },
   {
-    name: 'a foreign pod squats a name',
+    name: 'an unrelated pod has the name of a member',
     subject: web,
     world: changed(healthy(), { pods: [pod(2, { metadata: { ownerReferences: [], labels: { app: 'other' } } })] }),
     path: ['squatted-name'],
     state: 'blocked',
-    says: 'blocked at ordinal 2: pod web-2 exists already and belongs to nobody and does not match its selector',
+    reason: 'PodNameTakenByBarePod',
+    says: 'pod web-2 already exists, has no controller and cannot be adopted',
     ways: [['kubectl -n shop delete pod web-2', 'keeps data']],
   },
   {
-    name: 'a quota has no room',
+    name: 'a quota is exceeded',
     subject: web,
     world: changed(
       healthy(),
@@ -240,7 +252,8 @@ export const SET_CASES: readonly Case[] = [
     ),
     path: ['quota-exceeded'],
     state: 'blocked',
-    says: 'blocked at ordinal 2: pod web-2 cannot be created: quota small has no room (pods: 1 more asked for, 2 of 2 used)',
+    reason: 'QuotaExceeded',
+    says: 'pod web-2 cannot be created: ResourceQuota small is exceeded (pods: 1 requested, 2 of 2 used)',
     ways: [['describe quota small', 'keeps data']],
   },
   {
@@ -259,7 +272,8 @@ export const SET_CASES: readonly Case[] = [
     ),
     path: ['service-account-missing'],
     state: 'blocked',
-    says: 'blocked at ordinal 2: pod web-2 cannot be created: service account dba does not exist in shop',
+    reason: 'ServiceAccountNotFound',
+    says: 'pod web-2 cannot be created: ServiceAccount dba does not exist in namespace shop',
     ways: [['create serviceaccount dba', 'keeps data']],
   },
   {
@@ -272,7 +286,8 @@ export const SET_CASES: readonly Case[] = [
     ),
     path: ['priority-class-missing'],
     state: 'blocked',
-    says: 'blocked at ordinal 2: pod web-2 cannot be created: priority class gold does not exist (there is none but the built-in ones)',
+    reason: 'PriorityClassNotFound',
+    says: 'pod web-2 cannot be created: PriorityClass gold does not exist (the cluster has only the built-in classes)',
     ways: [['create priorityclass gold', 'keeps data']],
   },
   {
@@ -291,7 +306,8 @@ export const SET_CASES: readonly Case[] = [
     ),
     path: ['creation-refused'],
     state: 'blocked',
-    says: 'blocked at ordinal 2: pod web-2 cannot be created: it violates the Pod Security level restricted:latest of namespace shop: runAsNonRoot != true (pod or container "db" must set securityContext.runAsNonRoot=true)',
+    reason: 'PodSecurityViolation',
+    says: 'pod web-2 cannot be created: the template violates Pod Security level restricted:latest of namespace shop: runAsNonRoot != true (pod or container "db" must set securityContext.runAsNonRoot=true)',
   },
   {
     name: 'the claim of the next pod is being deleted',
@@ -301,7 +317,8 @@ export const SET_CASES: readonly Case[] = [
     ]),
     path: ['claim-blocks-creation', 'claim-terminating'],
     state: 'waiting',
-    says: 'it was deleted 30s ago and is about to go; its volume pv-2 goes with it',
+    reason: 'ClaimTerminating',
+    says: 'the claim was deleted 30s ago and is about to be removed; its volume pv-2 will be deleted with it',
   },
   {
     name: 'whenScaled Delete: the claim still belongs to the earlier pod',
@@ -322,19 +339,21 @@ export const SET_CASES: readonly Case[] = [
     ),
     path: ['claim-blocks-creation'],
     state: 'waiting',
-    says: 'blocked at ordinal 2: claim data-web-2 still belongs to the earlier web-2 and is to be collected; the pod comes after that, with a new and empty one',
+    reason: 'MemberClaimStale',
+    says: 'claim data-web-2 is owned by the deleted pod web-2 and is about to be garbage collected; the new pod will get an empty claim',
     ways: [
       ['/metadata/ownerReferences', 'keeps data'],
       ['delete pvc data-web-2', 'loses data of pvc data-web-2'],
     ],
   },
   {
-    name: 'no controller looks at the set',
+    name: 'no controller processes the StatefulSet',
     subject: web,
     world: changed(healthy(), { statefulSets: [set({ metadata: { generation: 2 } })] }, ['web-2']),
     path: ['missing-pod'],
     state: 'blocked',
-    says: "pod web-2 is to be created, but no controller has looked at the set's last change (set made 10d ago, generation 2, observed 1)",
+    reason: 'GenerationNotObserved',
+    says: 'pod web-2 does not exist, and the controller has not processed the latest change (generation 2, observedGeneration 1)',
   },
   {
     name: 'followers of a Parallel set crash because there is no leader yet',
@@ -345,12 +364,10 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['parallel-crash-loop', 'crash-loop'],
     state: 'blocked',
-    says: 'db crashes (exit code 1): 5 restarts in 24h; the next start comes after a pause',
+    reason: 'ContainerCrashes',
+    says: 'container db crashes (exit code 1); 5 restarts in 24h, now in CrashLoopBackOff',
     ways: [
-      [
-        'delete sts web --cascade=orphan',
-        'risk: volumes stay; between the last two commands nobody replaces a member that fails',
-      ],
+      ['delete sts web --cascade=orphan', 'risk: between the last two commands, a member that fails is not replaced'],
     ],
   },
   {
@@ -364,19 +381,22 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['blocked-at-ordinal', 'node-lost', 'node-not-ready'],
     state: 'blocked',
-    says: 'it has not answered for 10m (Ready Unknown); 1 pod on it, 1 of them Terminating',
+    reason: 'NodeUnreachable',
+    says: 'the node has been unreachable for 10m (Ready is Unknown); it has 1 pod (1 Terminating)',
     ways: [],
   },
   {
-    name: 'an empty set of objects beside it changes nothing',
+    name: 'a StatefulSet with no replicas and no other objects',
     subject: web,
-    world: world({ statefulSets: [set({ spec: { replicas: 0, serviceName: '' } })] }),
+    world: world({
+      statefulSets: [set({ spec: { replicas: 0, serviceName: '' }, status: { replicas: 0, availableReplicas: 0 } })],
+    }),
     path: [],
     state: 'fine',
     says: '',
   },
   {
-    name: 'a rollout to an image that cannot be had is stuck at once, and only its own ways are offered',
+    name: 'a rollout to an image that cannot be pulled is stuck at once, and its fixes replace the deeper ones',
     subject: web,
     world: changed(healthy(), {
       statefulSets: [set(rolling)],
@@ -385,7 +405,8 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['stuck-rollout', 'image-pull'],
     state: 'blocked',
-    says: 'image postgres:17 of db cannot be had (ErrImagePull): manifest unknown',
+    reason: 'ImagePullFailed',
+    says: 'container db cannot pull image postgres:17 (ErrImagePull): manifest unknown',
     ways: [['delete pod web-2', 'keeps data']],
     never: 'set image',
   },
@@ -399,7 +420,8 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['stuck-rollout-trap'],
     state: 'waiting',
-    says: 'the rollout was undone, and web-2, which still runs revision 2 (web-new) and has never been Ready, is about to be replaced by itself',
+    reason: 'ReplacingNeverReadyPod',
+    says: 'the rollout was undone; web-2 is still at revision 2 (web-new), has never been Ready, and is about to be replaced',
   },
   {
     name: 'reserved ordinals are neither missing nor in range',
@@ -415,10 +437,11 @@ export const SET_CASES: readonly Case[] = [
     ),
     path: ['orphaned-claims'],
     state: 'fine',
-    says: 'a claim of members it no longer has: data-web-1 (10Gi, 10d old)',
+    reason: 'OrphanedClaims',
+    says: '1 claim is left over from a scale-down: data-web-1 (10Gi, 10d old)',
   },
   {
-    name: 'a partition raised behind a member that a rollout has reached',
+    name: 'a partition raised above an updated member',
     subject: web,
     world: changed(healthy(), {
       statefulSets: [
@@ -429,16 +452,12 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['partition-ahead'],
     state: 'fine',
-    says: 'web-2 runs revision 2 (web-new) although partition 3 would keep it at the one before: raising a partition takes no member back',
-    ways: [
-      [
-        'delete pod web-2',
-        'risk: the volumes stay, but if the new version changed the data on them the old one may not read it',
-      ],
-    ],
+    reason: 'UpdatedBelowPartition',
+    says: 'web-2 is below partition 3 but already at revision 2 (web-new)',
+    ways: [['delete pod web-2', 'risk: the old version may be unable to read data that the new version has written']],
   },
   {
-    name: 'a partition that keeps nobody back, because the set was scaled to 0',
+    name: 'a partition without effect, because the StatefulSet was scaled to 0',
     subject: web,
     world: changed(healthy(), {
       statefulSets: [set({ spec: { updateStrategy: { rollingUpdate: { partition: 2 } } } })],
@@ -448,11 +467,12 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['partition-void'],
     state: 'fine',
-    says: 'partition 2 keeps nobody back: web-0 and web-1 run revision 1 (web-old) already',
+    reason: 'PartitionHasNoEffect',
+    says: 'partition 2 has no effect: web-0 and web-1 are already at revision 1 (web-old)',
     ways: [['rollout undo sts/web', 'keeps data']],
   },
   {
-    name: 'an image whose tag moves',
+    name: 'a floating image tag',
     subject: web,
     world: changed(healthy(), {
       statefulSets: [
@@ -474,7 +494,8 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['floating-image'],
     state: 'fine',
-    says: 'registry.example.com:5000/db:latest and fluentd may be another version tomorrow: a member that starts anew would then run it beside its peers, and on their data',
+    reason: 'FloatingImage',
+    says: 'registry.example.com:5000/db:latest and fluentd are floating tags: a restarted member may run a different version on its existing data',
     ways: [['set image sts/web db=registry.example.com:5000/db:VERSION', 'keeps data']],
   },
   {
@@ -485,7 +506,8 @@ export const SET_CASES: readonly Case[] = [
     }),
     path: ['no-readiness'],
     state: 'fine',
-    says: 'no container has a readiness probe: a member counts as Ready as soon as its process runs, and a rollout goes on to the next while it still recovers',
+    reason: 'NoReadinessProbe',
+    says: 'no container has a readiness probe, so a rollout restarts the next member while the previous one is still recovering',
   },
   {
     name: 'no disruption budget',
@@ -493,11 +515,12 @@ export const SET_CASES: readonly Case[] = [
     world: { ...healthy(), budgets: [] },
     path: ['no-budget'],
     state: 'fine',
-    says: 'it has no disruption budget: drains of several nodes may take several members at once',
+    reason: 'NoDisruptionBudget',
+    says: 'no PodDisruptionBudget selects the pods, so node drains can evict several members at once',
     ways: [['create pdb web --selector=app=web --max-unavailable=1', 'keeps data']],
   },
   {
-    name: 'a webhook whose program is gone',
+    name: 'a webhook whose server is gone',
     subject: web,
     world: changed(
       healthy(),
@@ -530,11 +553,12 @@ export const SET_CASES: readonly Case[] = [
     ),
     path: ['creation-refused'],
     state: 'blocked',
-    says: 'blocked at ordinal 2: pod web-2 cannot be created: webhook check.example.com has to be asked first, and does not answer: failed to call webhook: service "check" not found',
+    reason: 'WebhookUnreachable',
+    says: 'pod web-2 cannot be created: the call to admission webhook check.example.com fails: failed to call webhook: service "check" not found',
     ways: [
       [
         'delete validatingwebhookconfiguration check',
-        'risk: volumes stay; what the webhook was to check or add is then missing from new objects',
+        'risk: new objects are no longer validated or mutated by this webhook',
       ],
     ],
   },

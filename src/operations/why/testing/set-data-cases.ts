@@ -19,8 +19,8 @@ import { at, type Case } from './cases.ts';
 
 const web = at('sts/web');
 
-/** What the members say of their data: role, term and the end of the log. */
-const said = (...members: readonly (readonly ['leader' | 'follower', number, number])[]): SetDataFacts => ({
+/** What the members report: role, term and log position. */
+const reported = (...members: readonly (readonly ['leader' | 'follower', number, number])[]): SetDataFacts => ({
   set: 'web',
   namespace: 'shop',
   profile: 'postgresql',
@@ -34,7 +34,7 @@ const said = (...members: readonly (readonly ['leader' | 'follower', number, num
 
 const DAY = 86_400;
 
-/** The set, whose `spec.replicas` was last written so many seconds ago. */
+/** The StatefulSet, with `spec.replicas` last written this many seconds ago. */
 const scaled = (seconds: number): ReturnType<typeof set> =>
   set({
     metadata: {
@@ -50,7 +50,7 @@ const scaled = (seconds: number): ReturnType<typeof set> =>
     },
   });
 
-/** Names, places and data of a set. */
+/** DNS names, placement and data of a StatefulSet. */
 export const SET_DATA_CASES: readonly Case[] = [
   {
     name: 'the governing service does not exist',
@@ -58,7 +58,8 @@ export const SET_DATA_CASES: readonly Case[] = [
     world: { ...healthy(), services: [] },
     path: ['governing-service'],
     state: 'warned',
-    says: 'service web does not exist, so the members have no names of their own (web-0.web.shop.svc is unknown to DNS)',
+    reason: 'GoverningServiceNotFound',
+    says: 'Service web does not exist, so member names such as web-0.web.shop.svc do not resolve',
     ways: [['"clusterIP":"None"', 'keeps data']],
   },
   {
@@ -67,23 +68,26 @@ export const SET_DATA_CASES: readonly Case[] = [
     world: changed(healthy(), { services: [service({ spec: { clusterIP: '10.96.0.7' } })] }),
     path: ['governing-service'],
     state: 'warned',
-    says: 'service web is not headless (clusterIP 10.96.0.7): it has one address for all, and web-0.web.shop.svc is unknown to DNS',
+    reason: 'GoverningServiceNotHeadless',
+    says: 'Service web is not headless (clusterIP 10.96.0.7), so member names such as web-0.web.shop.svc are not guaranteed to resolve',
   },
   {
     name: 'a leader whose newest data no follower has',
     subject: web,
-    world: { ...healthy(), data: said(['leader', 1, 5000], ['follower', 1, 4000], ['follower', 1, 4000]) },
+    world: { ...healthy(), data: reported(['leader', 1, 5000], ['follower', 1, 4000], ['follower', 1, 4000]) },
     path: ['may-not-stop'],
     state: 'fine',
-    says: 'web-0 may not stop now: it holds the only copy of the last 1000 bytes',
+    reason: 'MemberNotSafeToStop',
+    says: 'web-0 cannot be stopped safely now: it holds the only copy of the last 1000 bytes',
   },
   {
     name: 'a former leader that does not know of the new one',
     subject: web,
-    world: { ...healthy(), data: said(['leader', 1, 5000], ['leader', 2, 6000], ['follower', 2, 6000]) },
+    world: { ...healthy(), data: reported(['leader', 1, 5000], ['leader', 2, 6000], ['follower', 2, 6000]) },
     path: ['several-leaders'],
     state: 'warned',
-    says: 'web-0 and web-1 both say that they lead (web-0 of an older term): what is written to one is missing in the others',
+    reason: 'MultipleLeaders',
+    says: 'split brain: web-0 and web-1 each report being the leader (web-0 in an older term), so writes to one do not reach the others',
   },
   {
     name: 'a rollout that a DataPolicy holds',
@@ -106,6 +110,7 @@ export const SET_DATA_CASES: readonly Case[] = [
     },
     path: ['held-by-policy'],
     state: 'blocked',
+    reason: 'MemberNotReady',
     says: 'held by its DataPolicy: cannot update web-2: web-1 is not Ready',
     never: '"partition":0',
     ways: [['kubectl annotate it', 'risk: it skips this check, so writes may stop or be lost']],
@@ -116,7 +121,8 @@ export const SET_DATA_CASES: readonly Case[] = [
     world: changed(healthy(), { statefulSets: [set({ metadata: { name: 'cache', uid: 'other' } })] }),
     path: ['overlapping-selectors'],
     state: 'warned',
-    says: "its selector overlaps with that of cache: services and budgets count both sets' pods as one",
+    reason: 'OverlappingSelectors',
+    says: 'the selector overlaps with that of cache, so Services and budgets treat their pods as one group',
   },
   {
     name: 'all replicas on one node',
@@ -124,11 +130,12 @@ export const SET_DATA_CASES: readonly Case[] = [
     world: changed(healthy(), { pods: [0, 1, 2].map((ordinal) => pod(ordinal, { spec: { nodeName: 'n1' } })) }),
     path: ['replicas-together'],
     state: 'fine',
-    says: 'all 3 pods are on node n1: its loss is the loss of all members',
+    reason: 'MajorityOnOneNode',
+    says: 'all 3 pods are on node n1, so a node failure takes down every member',
     ways: [
       [
         'topologySpreadConstraints',
-        'risk: volumes stay, but a member whose volume is bound to its node or zone cannot move and would stay Pending',
+        'risk: a member whose volume is tied to its node or zone cannot move, and may stay Pending',
       ],
     ],
   },
@@ -140,7 +147,8 @@ export const SET_DATA_CASES: readonly Case[] = [
     }),
     path: ['replicas-together'],
     state: 'fine',
-    says: '2 of 3 pods are in zone z0: its loss is the loss of the majority',
+    reason: 'MajorityInOneZone',
+    says: '2 of 3 pods are in zone z0, so a zone outage takes down the majority',
   },
   {
     name: 'after a scale-down and a scale-up members start on their old data',
@@ -151,11 +159,12 @@ export const SET_DATA_CASES: readonly Case[] = [
     }),
     path: ['reused-claim'],
     state: 'fine',
-    says: 'scaled up again, web-2 (4m59s old) on data-web-2 (10d old) started with the data of the time before, not empty',
+    reason: 'MemberClaimsReused',
+    says: 'a scale-up started web-2 (4m59s old) on data-web-2 (10d old) with the data from before the scale-down',
     ways: [['delete pvc data-web-2 --wait=false', 'loses data of pvc data-web-2']],
   },
   {
-    name: 'a member replaced some time after the last scaling was not brought by it',
+    name: 'a member replaced long after the last scale-up was not added by it',
     subject: web,
     world: changed(healthy(), {
       statefulSets: [scaled(3000)],
@@ -167,7 +176,7 @@ export const SET_DATA_CASES: readonly Case[] = [
     never: 'data-web',
   },
   {
-    name: 'nor were those that a rollout back to an older revision replaced right after it',
+    name: 'members replaced by a rollback right after a scale-up were not added by it',
     subject: web,
     world: changed(healthy(), {
       statefulSets: [scaled(300)],
@@ -180,7 +189,7 @@ export const SET_DATA_CASES: readonly Case[] = [
     never: 'data-web',
   },
   {
-    name: 'a claim was deleted and made anew, its volume retained',
+    name: 'a claim was deleted and recreated, and its volume retained',
     subject: web,
     world: changed(healthy(), {
       claims: [claim(1, { metadata: { uid: 'second', creationTimestamp: ago(400) }, spec: { volumeName: 'pv-9' } })],
@@ -188,20 +197,22 @@ export const SET_DATA_CASES: readonly Case[] = [
     }),
     path: ['recreated-claim'],
     state: 'warned',
-    says: 'claim data-web-1 of web-1 was deleted and made anew 6m40s ago, empty',
-    ways: [['patch pv pv-1', 'loses data of the new pvc data-web-1, what was written since']],
+    reason: 'MemberClaimRecreated',
+    says: 'claim data-web-1 of web-1 was deleted and recreated empty 6m40s ago',
+    ways: [['patch pv pv-1', 'loses data of the new pvc data-web-1']],
   },
   {
-    name: 'claims of members it no longer has',
+    name: 'claims left by a scale-down',
     subject: web,
     world: changed(healthy(), { claims: [claim(3), claim(4, { status: { capacity: { storage: '20Gi' } } })] }),
     path: ['orphaned-claims'],
     state: 'fine',
-    says: '2 claims of members it no longer has: data-web-3 (10Gi, 10d old) and data-web-4 (20Gi, 10d old)',
+    reason: 'OrphanedClaims',
+    says: '2 claims are left over from a scale-down: data-web-3 (10Gi, 10d old) and data-web-4 (20Gi, 10d old)',
     ways: [['delete pvc data-web-3 data-web-4', 'loses data of these 2 claims']],
   },
   {
-    name: 'the same, told by the events of the set alone',
+    name: 'a reused claim, detected from events alone',
     subject: web,
     world: changed(healthy(), {
       pods: [pod(2, { metadata: { creationTimestamp: ago(100) } })],
@@ -213,7 +224,8 @@ export const SET_DATA_CASES: readonly Case[] = [
     }),
     path: ['reused-claim'],
     state: 'fine',
-    says: 'scaled up again, web-2 (100s old) on data-web-2 (10d old) started with the data of the time before, not empty',
+    reason: 'MemberClaimsReused',
+    says: 'a scale-up started web-2 (100s old) on data-web-2 (10d old) with the data from before the scale-down',
   },
   {
     name: 'a rollout that reached the member explains that its pod is younger than its claim',
@@ -233,7 +245,7 @@ export const SET_DATA_CASES: readonly Case[] = [
     never: 'data-web',
   },
   {
-    name: 'nor was a member scaled away whose broken pod was deleted by hand after a rollout',
+    name: 'a pod deleted manually after a rollout was not scaled away',
     subject: web,
     world: changed(healthy(), {
       pods: [pod(2, { metadata: { creationTimestamp: ago(100) } })],
@@ -253,7 +265,7 @@ export const SET_DATA_CASES: readonly Case[] = [
     never: 'data-web',
   },
   {
-    name: 'the claim of the highest member was made anew, by the events of the set',
+    name: 'the claim of the highest member was recreated, detected from events',
     subject: web,
     world: changed(healthy(), {
       claims: [claim(2, { metadata: { creationTimestamp: ago(90) } })],
@@ -272,6 +284,7 @@ export const SET_DATA_CASES: readonly Case[] = [
     }),
     path: ['recreated-claim'],
     state: 'warned',
-    says: 'claim data-web-2 of web-2 was deleted and made anew 90s ago, empty',
+    reason: 'MemberClaimRecreated',
+    says: 'claim data-web-2 of web-2 was deleted and recreated empty 90s ago',
   },
 ];

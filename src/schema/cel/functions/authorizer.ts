@@ -19,7 +19,7 @@ export interface Decision {
   readonly reason: string;
 }
 
-export type Ask = (verb: string, question: Question) => Decision;
+type Ask = (verb: string, question: Question) => Decision;
 
 /** The authorizer, or a check on the way to being complete. */
 export class Check implements Value {

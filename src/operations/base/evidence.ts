@@ -1,0 +1,59 @@
+import type { Subject } from './subject.ts';
+
+/** The end of the log of one run of a container, as read from the API, or why it could not be read. */
+export type ContainerLog = {
+  readonly namespace: string;
+  readonly pod: string;
+  readonly container: string;
+  /** The run before the last restart. */
+  readonly previous: boolean;
+} & ({ readonly text: string } | { readonly error: string });
+
+/** A mounted claim in a kubelet's summary API. File systems without a fixed number of inodes report none. */
+export interface VolumeUsage {
+  readonly namespace: string;
+  readonly claim: string;
+  readonly capacityBytes: number;
+  readonly availableBytes: number;
+  readonly inodes?: number | undefined;
+  readonly inodesFree?: number | undefined;
+}
+
+type Item =
+  | {
+      readonly kind: 'log';
+      readonly container: string;
+      readonly previous: boolean;
+      readonly lines: readonly string[];
+      /** Lines before `lines` that look like errors. A stack trace or a shutdown message can push the cause out of the tail. */
+      readonly earlierErrors: readonly string[];
+    }
+  | {
+      readonly kind: 'termination';
+      readonly container: string;
+      readonly exitCode: number;
+      readonly reason: string;
+      readonly message: string;
+      readonly time?: string;
+    }
+  | {
+      readonly kind: 'event';
+      readonly reason: string;
+      readonly message: string;
+      readonly count: number;
+      readonly time: string;
+      /** The event is about a pod that has since been deleted. */
+      readonly deletedPod: boolean;
+    }
+  /** A message in the object's status: a condition, a waiting container, or why a pod failed. */
+  | { readonly kind: 'status'; readonly field: string; readonly reason: string; readonly message: string }
+  /** Evidence that could not be read, or that exceeds the limits. */
+  | {
+      readonly kind: 'unavailable';
+      readonly what: 'log' | 'events' | 'pods';
+      readonly container?: string;
+      readonly message: string;
+    };
+
+/** Something that an object or its containers reported, quoted with secrets masked. */
+export type Evidence = Item & { readonly subject: Subject };

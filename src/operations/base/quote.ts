@@ -1,0 +1,100 @@
+import type { Observed } from './observed.ts';
+
+const MASK = '***';
+
+/** The kubelet's limit for a termination message. Events are shorter, so only log lines can exceed it. */
+const MAX_QUOTE_LENGTH = 4096;
+
+/** Masking shorter values would hit every `1` and `on`. */
+const MIN_SECRET_LENGTH = 4;
+/** Shorter values are masked only as whole words. */
+const MIN_SUBSTRING_LENGTH = 8;
+
+const SECRET_WORD =
+  'password|passwd|passphrase|pwd|[_.-]pass|secret|token|credentials?|(?:api|access|private|secret)[_-]?key';
+const SECRET_VARIABLE = new RegExp(`(?:${SECRET_WORD})$`, 'i');
+const VALUE = String.raw`(?:\\"[^"\n]*\\"|"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|[^\s"'][^\s"'&]*)`;
+/** Words that follow `password:` or `token:` in an error message. */
+const PROSE = String.raw`(?!(?:no|not|yes|is|was|must|cannot|can't|could|unable|failed|error|invalid|missing|empty|expired|required|permission|open|read|secrets?)[\s):,]|(?:expired|required|missing|invalid|empty)$)`;
+
+/** In each, the first group is kept and the rest of the match is masked. */
+const PATTERNS: readonly RegExp[] = [
+  /(-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----)[\s\S]*?(?=-----END |$)/g,
+  /(:\/\/[^\s:/@]{0,256}:)[^\s/]{1,512}(?=@)/g,
+  /(\b(?:authorization|x-auth-token)["']?[:=] ?["']?(?:(?:bearer|basic|token) )?)[^\s"']+/gi,
+  /(\bBearer )[\w.~+/=-]{16,}/g,
+  new RegExp(`((?:${SECRET_WORD})(?:\\\\?["'])? ?=>? ?)${VALUE}`, 'gi'),
+  new RegExp(`((?:${SECRET_WORD})(?:\\\\?["'])? ?: ?)${PROSE}${VALUE}`, 'gi'),
+  new RegExp(`((?:--(?:[a-z]{1,16}-)?(?:password|pass|token)|\\brequirepass|\\bmasterauth) )(?!-)${VALUE}`, 'gi'),
+  new RegExp(`(\\b(?:redis|valkey)-cli\\b[^\\n]{0,200}? -a )${VALUE}`, 'g'),
+  /(\b(?:mysql|mariadb)[a-z-]{0,8} (?:[^\n]{0,200}? )?-p)[^\s]+/g,
+  /(\b(?:PASSWORD|IDENTIFIED BY) )'[^'\n]*'/gi,
+  /()\beyJ[\w-]{8,2048}\.[\w-]{8,8192}\.[\w-]*/g,
+  /()\b(?:(?:AKIA|ASIA)[A-Z0-9]{16}\b|gh[pousr]_\w{30,})/g,
+];
+
+// biome-ignore lint/suspicious/noControlCharactersInRegex: matches colour codes in order to remove them
+const COLOUR = /\u001b\[[0-9;]*m/g;
+
+/** Replaces control characters, other than newline and tab, and the characters that reorder text on screen. */
+export const neutralised = (text: string): string =>
+  text.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069\u2028\u2029]/gu, '\ufffd');
+
+/** Removes the middle of a text that is too long, because an error's cause can be at either end. */
+export function bounded(text: string, limit = MAX_QUOTE_LENGTH): string {
+  if (text.length <= limit) return text;
+  const half = Math.floor(limit / 2);
+  return `${text.slice(0, half)}[… ${text.length - 2 * half} characters omitted …]${text.slice(-half)}`;
+}
+
+/** The values of Secrets, and of variables that are named like one, in the forms in which programs print them. */
+function secretsOf({ secretValues = [], pods }: Observed): readonly string[] {
+  const containers = pods.flatMap(({ spec }) => [...(spec.initContainers ?? []), ...spec.containers]);
+  const literals = containers.flatMap(({ env = [] }) =>
+    env.flatMap(({ name, value }) =>
+      SECRET_VARIABLE.test(name) && !/^(true|false)$/.test(value ?? '') ? (value ?? []) : [],
+    ),
+  );
+  // A Secret often holds a user or database name such as "postgres", which the output shows anyway as an object's name.
+  const names = new Set(
+    [
+      ...pods.flatMap(({ metadata }) => [metadata.namespace, metadata.name, metadata.ownerReferences?.[0]?.name]),
+      ...containers.flatMap(({ name, image }) => [name, image?.replace(/^.*\//, '').replace(/[:@].*$/, '')]),
+    ].filter((name) => name !== undefined),
+  );
+  const forms = [...secretValues, ...literals].flatMap((value) => {
+    const lines = value.trim().split(/\s*\n\s*/);
+    if (lines.length > 1) return lines.filter(({ length }) => length >= MIN_SUBSTRING_LENGTH);
+    const [line = ''] = lines;
+    if (line.length < MIN_SECRET_LENGTH || names.has(line)) return [];
+    const bytes = Buffer.from(line);
+    return [line, encodeURIComponent(bytes.toString()), JSON.stringify(line).slice(1, -1), bytes.toString('base64')];
+  });
+  return [...new Set(forms)].sort((a, b) => b.length - a.length);
+}
+
+const isWordCharacter = (character: string | undefined): boolean => /[A-Za-z0-9]/.test(character ?? '');
+
+function withoutSecret(text: string, secret: string): string {
+  return text.replaceAll(secret, (_, at: number) =>
+    secret.length < MIN_SUBSTRING_LENGTH && (isWordCharacter(text[at - 1]) || isWordCharacter(text[at + secret.length]))
+      ? secret
+      : MASK,
+  );
+}
+
+/** Returns the function that masks secrets in a text, neutralises its control characters and bounds each of its lines. */
+export function quoter(observed: Observed): (text: string) => string {
+  const secrets = secretsOf(observed);
+  return (text) => {
+    const plain = text.replace(COLOUR, '').replaceAll('\r\n', '\n');
+    const masked = PATTERNS.reduce(
+      (result, pattern) => result.replace(pattern, `$1${MASK}`),
+      secrets.reduce(withoutSecret, plain),
+    );
+    return neutralised(masked)
+      .split('\n')
+      .map((line) => bounded(line))
+      .join('\n');
+  };
+}

@@ -1,0 +1,86 @@
+import { cause, causeForKinds } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
+import {
+  isAboutEarlierPod,
+  isRecentWarning,
+  isRemoval,
+  onePerPod,
+  recentRemovals,
+} from '../../base/facts/pod-history.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import { lacksPods, OTHER_WORKLOAD_KINDS } from '../../base/facts/workloads.ts';
+import { fix } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
+import { ageText } from '../../base/text.ts';
+import { removalReason } from '../messages.ts';
+
+const WINDOW_MS = 180_000;
+/** With this many pods in the window, it is a loop and not a coincidence. */
+const LOOP_PODS = 3;
+
+/** Kubelets have recently evicted or rejected pods of a workload other than a StatefulSet. */
+export const podsRemoved = causeForKinds(OTHER_WORKLOAD_KINDS, {
+  id: 'pods-removed',
+  applies(_, world, subject) {
+    const removals = recentRemovals(subject, world);
+    const [last] = removals;
+    if (last === undefined) return null;
+    const recent = removals.filter(({ at }) => world.now - at < WINDOW_MS).length;
+    return {
+      severity: recent >= LOOP_PODS && lacksPods(subject, world) ? 'blocks' : recent > 0 ? 'warning' : 'note',
+      says: removalReason(last, removals.length, world, subject),
+      rule: {
+        text: 'A controller replaces an evicted or rejected pod with one that has the same spec. It fails again until the limit, the usage or the node changes.',
+        source: 'resources.limits, emptyDir.sizeLimit, node-pressure eviction',
+      },
+      ways: [
+        fix(
+          'list these events',
+          kubectl(subject.namespace, 'get', 'events', '--field-selector', `reason=${last.reason}`),
+        ),
+      ],
+    };
+  },
+});
+
+/**
+ * Several pods with a member's name have come and gone with Warning events, for a reason that `evicted-repeatedly` does not know.
+ * The current pod may be absent or too new to show anything.
+ */
+export const recreatedRepeatedly = cause({
+  id: 'recreated-repeatedly',
+  kind: 'StatefulSet',
+  applies(set, world) {
+    const { members, namespace } = setFacts(set, world);
+    for (const { name, pod } of members) {
+      const events = world
+        .events('Pod', namespace, name)
+        .filter((event) => world.now - event.at < WINDOW_MS && isAboutEarlierPod(event, pod ?? undefined));
+      const warnings = onePerPod(events.filter((event) => isRecentWarning(event, world)));
+      const [last] = warnings;
+      if (last === undefined || warnings.length < LOOP_PODS || events.some(isRemoval)) continue;
+      return {
+        severity: pod?.status.phase === 'Running' ? 'warning' : 'blocks',
+        says: reason(
+          'PodRecreatedRepeatedly',
+          {
+            pod: name,
+            count: warnings.length,
+            windowMs: WINDOW_MS,
+            reason: last.reason,
+            message: world.quoteInline(last.message),
+          },
+          (p) =>
+            `${p.pod} was deleted and recreated ${p.count} times within ${ageText(p.windowMs)}; its last warning was ${p.reason}: ${p.message}`,
+        ),
+        ways: [
+          fix(
+            'list its events',
+            kubectl(namespace, 'get', 'events', '--field-selector', `involvedObject.name=${name}`),
+          ),
+        ],
+      };
+    }
+    return null;
+  },
+});
