@@ -1,20 +1,22 @@
-import { posix } from 'node:path';
+import { isWithin, mountHolding } from '../base/facts/lasting.ts';
 import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
+import { databaseOf, knownImageOf } from '../databases/identify.ts';
 import { containerFor } from '../members/query.ts';
 import { gate } from './reasons.ts';
 import { type PolicySnapshot, reportOf } from './snapshot.ts';
 
-const isBelow = (path: string, folder: string): boolean => !`${posix.relative(folder, path)}/`.startsWith('../');
-
-/** Whether files at this path of the database container outlive the pod. */
-function outlivesPod(directory: string, pod: Pod, { facts, profile }: PolicySnapshot): boolean {
-  const { volumeMounts = [] } = containerFor(facts.set, profile, pod.spec.containers) ?? {};
-  const [mount] = volumeMounts
-    .filter(({ mountPath }) => isBelow(directory, posix.resolve('/', mountPath)))
-    .toSorted((a, b) => b.mountPath.length - a.mountPath.length);
+/** Whether files at this path of the database container outlive the pod. Null if that depends on an image that we do not know. */
+function outlivesPod(directory: string, pod: Pod, { facts, profile }: PolicySnapshot): boolean | null {
+  const container = containerFor(facts.set, profile, pod.spec.containers);
+  const mount = container && mountHolding(directory, container);
   const volume = pod.spec.volumes?.find(({ name }) => name === mount?.name);
-  return volume !== undefined && !('emptyDir' in volume) && !('ephemeral' in volume);
+  if (!container || !mount || volume === undefined || 'emptyDir' in volume || 'ephemeral' in volume) return false;
+  // The runtime mounts an anonymous volume for an image's VOLUME that lies below the claim's mount path.
+  const database = databaseOf(facts.set)?.database;
+  const image = database && knownImageOf(database, container, '');
+  if (!image?.volumes?.some((path) => isWithin(directory, path) && !isWithin(mount.mountPath, path))) return true;
+  return image.exact ? false : null;
 }
 
 /**
@@ -27,8 +29,7 @@ export function lossOnRestart(pod: Pod, snapshot: PolicySnapshot): Reason | null
   const { role, persistent, directory } = reportOf(pod.metadata.name ?? '', snapshot) ?? {};
   if (spec.allowDataLoss || role !== 'leader' || (data?.votes === true && hasFollowers)) return null;
   if (persistent === false) return gate.LeaderNotPersistent({ hasFollowers });
-  if (persistent === null) return gate.LeaderPersistenceUnknown({ hasFollowers });
-  if (directory?.startsWith('/') && !outlivesPod(directory, pod, snapshot))
-    return gate.LeaderDataNotOnVolume({ hasFollowers, directory });
-  return null;
+  const isKept = directory?.startsWith('/') ? outlivesPod(directory, pod, snapshot) : true;
+  if (persistent === null || isKept === null) return gate.LeaderPersistenceUnknown({ hasFollowers });
+  return isKept ? null : gate.LeaderDataNotOnVolume({ hasFollowers, directory: directory ?? '' });
 }

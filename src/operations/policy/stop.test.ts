@@ -434,6 +434,20 @@ describe('a leader that cannot be switched over', () => {
     expect(judge(leading(facts, volume, { allowDataLoss: true }), 0).kind).toBe('allowed');
   });
 
+  it.each([
+    ['postgres:17', '/var/lib/postgresql', 'LeaderDataNotOnVolume'],
+    ['registry.example/team/postgres:17', '/var/lib/postgresql', 'LeaderPersistenceUnknown'],
+    ['postgres:17', '/var/lib/postgresql/data', undefined],
+  ])("takes the image's VOLUME into account: %s with its claim at %s", (image, mountPath, reason) => {
+    const spec = {
+      containers: [container({ image, volumeMounts: [{ name: 'v', mountPath }] })],
+      volumes: [{ name: 'v', ...claim }],
+    };
+    const change = { spec: { replicas: 1, template: { spec } } };
+    const members = { 'web-0': { directory: '/var/lib/postgresql/data' } };
+    expect(judge(see({ profile, change, members, pods: [pod(0, { spec })] }), 0).why?.reason).toBe(reason);
+  });
+
   it('may restart with its data on a claim', () => {
     expect(judge(leading({ persistent: true, directory: '/data/db' }), 0).kind).toBe('allowed');
   });
