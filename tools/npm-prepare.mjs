@@ -11,6 +11,8 @@ function run(command, args, env) {
   if (status !== 0) process.exit(status ?? 1);
 }
 
+const isTemporaryClone = /[/]_cacache[/]tmp[/]git-clone[^/]*$/.test(root);
+
 /**
  * To build a git dependency, npm runs `npm install` in a temporary clone, and then this script once more before it packs the clone.
  * Under `npm install -g` that inner install inherits -g, and replaces the package's new global directory with a link to the clone.
@@ -19,7 +21,7 @@ function run(command, args, env) {
  */
 function undoGlobalLink() {
   const { npm_config_global_prefix: prefix, _PACOTE_NO_PREPARE_: isInnerInstall } = process.env;
-  if (prefix === undefined || isInnerInstall || !/[/]_cacache[/]tmp[/]git-clone[^/]*$/.test(root)) return;
+  if (prefix === undefined || isInnerInstall || !isTemporaryClone) return;
   const target = join(prefix, 'lib', 'node_modules', 'perdure');
   if (!lstatSync(target, { throwIfNoEntry: false })?.isSymbolicLink() || !existsSync(target)) return;
   if (realpathSync(target) !== realpathSync(root)) return;
@@ -28,6 +30,7 @@ function undoGlobalLink() {
 }
 
 undoGlobalLink();
+if (isTemporaryClone && existsSync(join(root, 'dist', 'types'))) process.exit(0);
 // A fresh clone has no build tools.
 if (!existsSync(join(root, 'node_modules', 'esbuild'))) {
   const inherited = /^npm_config_(global|location|prefix|dry_run|omit|production)$/i;

@@ -3,7 +3,7 @@ import { systemClock } from '../base/clock.ts';
 import { ManualClock } from './testing/manual-clock.ts';
 import { WorkQueue } from './work-queue.ts';
 
-function queueWith(workers: number | (() => number)) {
+function queueWith(workers: number | (() => number), started = true) {
   const clock = new ManualClock();
   const handled: string[] = [];
   const open = new Map<string, () => void>();
@@ -15,7 +15,7 @@ function queueWith(workers: number | (() => number)) {
       return new Promise((resolve) => open.set(key, resolve));
     },
   });
-  queue.start();
+  if (started) queue.start();
   const finish = async (key: string) => {
     open.get(key)?.();
     await clock.settle();
@@ -71,29 +71,31 @@ describe('WorkQueue', () => {
   });
 
   it('waits longer after each failure, up to 1000 s, until told to forget', async () => {
-    const { clock, queue, finish } = queueWith(1);
-    const began = clock.now();
-    const waits: number[] = [];
+    const { clock, queue, handled, finish } = queueWith(1);
     for (let failure = 0; failure < 20; failure++) {
-      const before = clock.now();
       queue.addRateLimited('a');
-      await clock.advance(Math.min(1_000_000, 5 * 2 ** failure));
-      waits.push(clock.now() - before);
+      await clock.advance(Math.min(1_000_000, 5 * 2 ** failure) - 1);
+      expect(handled).toHaveLength(failure);
+      await clock.advance(1);
+      expect(handled).toHaveLength(failure + 1);
       await finish('a');
     }
-    expect(waits.slice(0, 4)).toEqual([5, 10, 20, 40]);
-    expect(waits.at(-1)).toBe(1_000_000);
-    expect(clock.now()).toBeGreaterThan(began);
     queue.forget('a');
     expect(queue.failures('a')).toBe(0);
   });
 
   it('starts nothing before start and nothing after stop', async () => {
-    const { clock, queue, handled } = queueWith(1);
-    queue.stop();
+    const { clock, queue, handled, finish } = queueWith(1, false);
     queue.add('a');
     await clock.advance(10);
     expect(handled).toEqual([]);
+    queue.start();
+    await clock.settle();
+    await finish('a');
+    queue.stop();
+    queue.add('b');
+    await clock.advance(10);
+    expect(handled).toEqual(['a']);
   });
 });
 

@@ -39,7 +39,16 @@ it('installs globally, with the manual, the chart and the kubectl plug-in', () =
     expect(readFileSync(join(prefix, 'lib/node_modules/perdure', file), 'utf8')).toBe(
       run('git', '-C', repository, 'show', `HEAD:${file}`),
     );
-});
+}, 600_000);
+
+it('installs from a tarball, globally and locally', () => {
+  const tarball = join(project, run('npm', 'pack', '--silent', './node_modules/perdure').trim());
+  const [global, local] = [join(project, 'from-tarball'), join(project, 'other-project')];
+  run('npm', 'install', '-g', '--prefix', global, '--no-fund', '--no-audit', tarball);
+  run('npm', 'install', '--prefix', local, '--no-fund', '--no-audit', tarball);
+  for (const bin of [join(global, 'bin'), join(local, 'node_modules', '.bin')])
+    expect(run(join(bin, 'perdure'), 'crds', 'backups')).toContain('name: backups.perdure.dev');
+}, 300_000);
 
 it('exports the operations', () => {
   expect(run('node', '-p', "Object.keys(require('perdure/operations')).join()")).toMatch(
@@ -95,7 +104,7 @@ it('runs in jest as the manual says', () => {
   const [, settings] = /```json\n([\s\S]*?)```/.exec(page)!;
   const ours = JSON.parse(readFileSync(join(project, 'package.json'), 'utf8'));
   writeFileSync(join(project, 'package.json'), JSON.stringify({ ...ours, ...JSON.parse(settings!) }));
-  run('npm', 'install', '--no-fund', '--no-audit', '--loglevel=error', 'jest@30');
+  run('npm', 'install', '--no-fund', '--no-audit', '--loglevel=error', '--allow-git=all', 'jest@30');
   writeFileSync(
     join(project, 'cluster.test.js'),
     `import { startCluster } from 'perdure/testing';

@@ -46,9 +46,10 @@ const installed = join(prefix, 'lib/node_modules/perdure');
 beforeAll(() => {
   chmodSync(work, 0o755);
   // The files that `npm pack` takes. It would also rebuild dist/, which other suites are using.
-  const { files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  const { files, bundleDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const tarball = join(work, 'perdure.tgz');
-  execFileSync('tar', ['-czf', tarball, '--transform=s,^,package/,S', '-C', root, 'package.json', ...files]);
+  const paths = ['package.json', ...files, ...bundleDependencies.map((name) => `node_modules/${name}`)];
+  execFileSync('tar', ['-czf', tarball, '--transform=s,^,package/,S', '-C', root, ...paths]);
   execFileSync('npm', ['install', '-g', '--prefix', prefix, '--prefer-offline', '--no-fund', '--no-audit', tarball]);
   if (kubectl !== undefined) copyFileSync(kubectl.path, join(prefix, 'bin/kubectl'));
 }, 300_000);

@@ -16,9 +16,9 @@ kind: StatefulSet
 metadata:
   name: db
   annotations:
-    perdure.dev/stuck-rollout: recover
+    perdure.dev/stuck-rollout: replace-never-ready
     perdure.dev/conditions: "true"
-    perdure.dev/ordinal-backoff: "true"
+    perdure.dev/ordinal-backoff: 10s..5m
     perdure.dev/progress-deadline-seconds: "600"
     perdure.dev/reserved-ordinals: "1"
 spec:
@@ -58,6 +58,9 @@ for path in /healthz /readyz /livez /version /api /apis /api/v1 /apis/apps/v1 /o
   ask "$path" > /dev/null || { echo "GET $path" >&2; exit 1; }
 done
 has "$(ask /api/v1/namespaces/default/pods)" '"db-2"'
+events=$(ask /api/v1/namespaces/default/events)
+has "$events" SuccessfulCreate
+case "$events" in *InvalidAnnotation*) echo "an annotation is no longer valid: $events" >&2; exit 1 ;; esac
 
 has "$("$perdure" down --data-dir "$data" -o json)" '"stopped"'
 "$perdure" up --data-dir "$data" --runtime simulated --nodes 2 --detach > /dev/null

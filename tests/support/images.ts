@@ -136,7 +136,7 @@ export function saved(names: readonly string[], image: TestImage): Buffer {
 
 /** A zstd frame that holds its bytes as they are (RFC 8878: blocks of type 0). */
 export function zstd(bytes: Buffer): Buffer {
-  const parts = [Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0x00, 0x38])];
+  const parts: Buffer[] = [Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0x00, 0x38])];
   for (let at = 0; at === 0 || at < bytes.length; at += 100_000) {
     const block = bytes.subarray(at, at + 100_000);
     const header = Buffer.alloc(3);

@@ -17,7 +17,7 @@ const authority = (): KeyPair => issue({ commonName: 'envtest', use: 'authority'
 /** Status of a GET without credentials, as health checks are made: whatever the certificate. */
 function status(url: string): Promise<number> {
   return new Promise((resolve, reject) => {
-    const answer = (response: { statusCode?: number; resume(): void }): void => {
+    const answer = (response: { statusCode?: number | undefined; resume(): void }): void => {
       response.resume();
       resolve(response.statusCode ?? 0);
     };
@@ -108,6 +108,7 @@ export class EnvtestPlane {
       certificateAuthority: this.servers.certificate,
       clientCertificate: own.certificate,
       clientKey: own.key,
+      namespace: 'default',
     });
   }
 

@@ -90,8 +90,8 @@ describe.skipIf(missing.length > 0)('the world of a container', () => {
     session.kill();
   });
 
-  it.runIf(root)('has its limits where programs look for them', async () => {
-    if (!runtime.conditions.some(({ reason }) => reason === 'ControlGroups')) return;
+  it.runIf(root)('has its limits where programs look for them', async ({ skip }) => {
+    skip(!runtime.conditions.some(({ reason }) => reason === 'ControlGroups'), 'cgroups are not writable');
     const script =
       'cat /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes 2>/dev/null; ls /sys/fs/cgroup | head -1 | wc -l; ' +
       'cat /sys/fs/cgroup/cpu.weight /sys/fs/cgroup/cpu/cpu.shares 2>/dev/null; ' +

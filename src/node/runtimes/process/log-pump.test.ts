@@ -20,8 +20,8 @@ afterEach(() => {
 
 const canMount = process.getuid?.() === 0;
 describe.skipIf(!canMount)(`the log of a container on a full disk${canMount ? '' : ' (needs root)'}`, () => {
-  it('goes on where it stopped once there is room, with each line once', async () => {
-    if (!mounted) return;
+  it('goes on where it stopped once there is room, with each line once', async ({ skip }) => {
+    skip(!mounted, 'cannot mount a tmpfs');
     const clock = new ManualClock();
     const logPath = join(root, 'small', 'log');
     const pump = () => new LogPump({ directory: root, logPath, positionFile: join(root, 'small', 'at'), clock });
