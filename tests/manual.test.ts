@@ -1,7 +1,8 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { parse } from 'yaml';
 import { createProgram } from '../src/cli/program.ts';
 import { parseImagesFile } from '../src/node/images/user-images.ts';
@@ -160,6 +161,17 @@ describe('the manual', () => {
       const missing = lines.map(plain).filter((line) => !['', '…'].includes(line.trim()) && !output.has(line));
       expect([command, missing]).toEqual([command, []]);
     }
+  });
+
+  it('shows what check prints', async () => {
+    const [manifest, shown] = ['yaml', 'console'].map(
+      (wanted) => blocks.find(({ page, language }) => page === 'docs/check.md' && language === wanted).text,
+    );
+    const folder = mkdtempSync(join(tmpdir(), 'perdure-manual-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    writeFileSync(join(folder, 'db.yaml'), manifest);
+    const output = await printed(['check', '-f', join(folder, 'db.yaml')]);
+    expect(`$ perdure check -f db.yaml\n${output.replace(/[^\s(]*db\.yaml/, 'db.yaml')}`).toBe(shown);
   });
 
   it('shows a test that runs', async () => {

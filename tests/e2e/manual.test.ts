@@ -33,7 +33,9 @@ const snippets = [...guides.map((name) => `docs/${name}`), 'README.md'].flatMap(
       // A workflow: what its steps run.
       if (/^jobs:/.test(text))
         return { page, text: [...text.matchAll(/- run: (.*)/g)].map(([, line]) => line).join('\n') };
-      return /^apiVersion:/.test(text) ? { page, text: `kubectl apply -f - <<'YAML'\n${text}YAML` } : [];
+      // A StatefulSet would collide with the one that other pages use, so the server only validates it.
+      const flags = /^kind: StatefulSet$/m.test(text) ? ' --dry-run=server -n kube-public' : '';
+      return /^apiVersion:/.test(text) ? { page, text: `kubectl apply${flags} -f - <<'YAML'\n${text}YAML` } : [];
     },
   ),
 );

@@ -6,6 +6,7 @@ import {
   chmodSync,
   chownSync,
   copyFileSync,
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -45,11 +46,12 @@ const installed = join(prefix, 'lib/node_modules/perdure');
 
 beforeAll(() => {
   chmodSync(work, 0o755);
-  // The files that `npm pack` takes. It would also rebuild dist/, which other suites are using.
-  const { files, bundleDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  const tarball = join(work, 'perdure.tgz');
-  const paths = ['package.json', ...files, ...bundleDependencies.map((name) => `node_modules/${name}`)];
-  execFileSync('tar', ['-czf', tarball, '--transform=s,^,package/,S', '-C', root, ...paths]);
+  // Pack a copy: in the checkout, `npm pack` would rebuild dist/, which other suites are using.
+  const { files, bundleDependencies = [] } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  const copy = join(work, 'package');
+  for (const path of ['package.json', ...files, ...bundleDependencies.map((name: string) => `node_modules/${name}`)])
+    cpSync(join(root, path), join(copy, path), { recursive: true });
+  const tarball = join(copy, execFileSync('npm', ['pack', '--silent'], { cwd: copy, encoding: 'utf8' }).trim());
   execFileSync('npm', ['install', '-g', '--prefix', prefix, '--prefer-offline', '--no-fund', '--no-audit', tarball]);
   if (kubectl !== undefined) copyFileSync(kubectl.path, join(prefix, 'bin/kubectl'));
 }, 300_000);
