@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Reads a script and its arguments from stdin, one word a line, so that the URL of the exec request stays short.
-# This subshell outlives all other processes and exits with 0, for the reason given at `supervised` in data/shell/script.ts.
+# This subshell outlives all other processes and exits with 0, for the reason given at `supervised` in databases/shell/script.ts.
 (
   trap : HUP INT PIPE TERM
   read -r perdure_left || exit 0

@@ -25,6 +25,8 @@ fi
 # A runtime may drop output that is unread when the process exits (kubernetes#124571), so this waits for the client's receipt.
 if ! read -r _; then
   # The client is gone. containerd then keeps stdout open without reading it, so the command would block for ever.
-  read -r perdure_word 2>/dev/null <"/proc/$!/comm" && [ "$perdure_word" = cat ] && kill $!
+  # The last `cat` may have exited, or not have been executed yet. So its PID is checked by its parent, not by its name.
+  read -r perdure_self _ </proc/self/stat
+  read -r _ _ _ perdure_parent _ 2>/dev/null <"/proc/$!/stat" && [ "$perdure_parent" = "$perdure_self" ] && kill -KILL $!
 fi
 wait 2>/dev/null

@@ -3,15 +3,16 @@ import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Readable, Writable } from 'node:stream';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { contextOf } from '../../base/context.ts';
 import { shell } from '../../databases/shell/script.ts';
+import measure from './measure.sh?raw';
 import { CommandFailed, transfer } from './transfer.ts';
 
 const sha256 = (bytes: Buffer) => createHash('sha256').update(bytes).digest('hex');
 const where = { namespace: 'a', pod: 'b', container: 'c' };
 
-/** Exec on this host. `lose` plays containerd, which drops the output that is unread when the process exits. */
+/** Exec on this host. `lose` imitates containerd, which drops the output that is unread when the process exits. */
 function local({ lose = false, onSpawn = (_child) => {} } = {}) {
   const exec = ({ command: [program, ...args] }, { input, output, errors, signal }) =>
     new Promise<void>((resolve, reject) => {
@@ -102,12 +103,21 @@ describe.skipIf(process.platform !== 'linux')('a transfer', () => {
     );
     await expect.poll(() => isRunning(pid)).toBe(false);
   });
+
+  it('ends a command whose client has gone before the pipeline has started its programs', async () => {
+    // As a function, the last `cat` stays a forked shell, which is what it is until its exec.
+    const script = `cat() { while read -r line; do echo "$line"; done; }\n${measure}`;
+    const child = spawn('sh', ['-c', script, 'sh', 'tag', 'out', 'yes'], { stdio: ['ignore', 'pipe', 'ignore'] });
+    child.stdout.pause();
+    onTestFinished(() => void child.stdout.destroy());
+    await expect.poll(() => child.exitCode, { timeout: 10_000 }).not.toBeNull();
+  });
 });
 
 it.skipIf(process.platform !== 'linux')(
   'a script that is killed leaves only a process that exits with 0 or 1',
   async () => {
-    // Plays PostgreSQL as process 1: it adopts orphans, and prints how each one ended.
+    // Imitates PostgreSQL as process 1: it adopts orphans, and prints how each one ended.
     const reaper = `import ctypes, os, subprocess, sys
 ctypes.CDLL(None).prctl(36, 1)
 child = subprocess.Popen(sys.argv[1:], stdout=subprocess.PIPE)
