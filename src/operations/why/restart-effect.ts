@@ -1,5 +1,5 @@
 import { withPodSpec } from '../base/facts/lasting.ts';
-import { setOf } from '../base/facts/owner.ts';
+import { ordinalIn, setOf } from '../base/facts/owner.ts';
 import { type Fix, losesData, risk } from '../base/finding.ts';
 import type { Pod } from '../base/observed.ts';
 import { listed } from '../base/text.ts';
@@ -8,26 +8,32 @@ import { dataLossOf } from '../databases/data-loss.ts';
 
 /** A kubectl command: its namespace, verb, kind, name and remaining arguments. */
 const COMMAND =
-  /^kubectl (?:-n (\S+) )?(delete|drain|edit|patch|scale|set \w+|rollout (?:restart|undo)) (?:(\w+)[ /])?([\w.-]+)(.*)$/s;
+  /^kubectl (?:-n (\S+) )?(delete|drain|taint|edit|patch|scale|set \w+|rollout (?:restart|undo)) (?:(\w+)[ /])?(\w[\w.-]*)(.*)$/s;
 
-/** Whether a command on a StatefulSet may delete or replace its pods. */
+/** Whether a command on a StatefulSet may delete or replace any of its pods, other than by scaling down. */
 function replacesPods(verb: string, rest: string): boolean {
+  if (verb === 'scale') return false;
   if (verb === 'delete') return !rest.includes('--cascade=orphan');
-  return verb !== 'patch' || /template"|\/template\/|partition|RollingUpdate|replicas/.test(rest);
+  return verb !== 'patch' || /template"|\/template\/|partition|RollingUpdate/.test(rest);
 }
 
 /** The pods that a command may delete, directly or through their controller. */
 function podsReplacedBy(command: string, world: World): readonly Pod[] {
   const { pods } = world.observed;
   const [, namespace, verb = '', kind, name, rest = ''] = COMMAND.exec(command) ?? [];
-  if (verb === 'drain') return pods.filter(({ spec }) => spec.nodeName === (kind ?? name));
+  const emptiesNode = verb === 'drain' || (kind === 'node' && (verb === 'delete' || rest.endsWith(':NoExecute')));
+  if (emptiesNode) return pods.filter(({ spec }) => spec.nodeName === name);
   const local = pods.filter(({ metadata }) => metadata.namespace === namespace);
   if (kind === 'pod' && verb === 'delete') {
     const names = [name, ...rest.split(' ')];
     return local.filter(({ metadata }) => names.includes(metadata.name));
   }
-  if (kind !== 'sts' || !replacesPods(verb, rest)) return [];
-  return local.filter((pod) => setOf(pod, world)?.metadata.name === name);
+  const set = kind === 'sts' ? world.statefulSet(namespace ?? '', name ?? '') : undefined;
+  if (set === undefined) return [];
+  const own = local.filter((pod) => setOf(pod, world) === set);
+  if (replacesPods(verb, rest)) return own;
+  const end = (set.spec.ordinals?.start ?? 0) + Number(/replicas(?:=|":)(\d+)/.exec(rest)?.[1]);
+  return own.filter(({ metadata }) => ordinalIn(set, metadata.name ?? '') >= end);
 }
 
 /** A pod that never started has no data to lose. */

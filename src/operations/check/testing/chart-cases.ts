@@ -163,6 +163,11 @@ export const CHART_FALSE_ALARMS: typeof FALSE_ALARMS = [
 ];
 
 export const CHART_CASES: readonly CheckCase[] = [
+  {
+    check: 'governing-service',
+    severity: 'risk',
+    others: [object('v1', 'Service', 'db', { spec: { selector: { app: 'db' }, ports: [{ port: 5432 }] } })],
+  },
   { check: 'liveness-of-cluster', severity: 'warning', reason: 'LivenessNeedsQuorum', set: running(3, etcdHealth) },
   {
     check: 'spread-of-others',
