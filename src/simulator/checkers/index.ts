@@ -48,6 +48,7 @@ import { W3 } from './w03-daemons.ts';
 import { W4 } from './w04-replicas.ts';
 import { W5 } from './w05-removal.ts';
 import { W6 } from './w06-autoscalers.ts';
+import { Y1, Y2 } from './y01-explained.ts';
 
 /** All invariants that are watched, in the order of the reference. */
 export const CHECKERS: readonly CheckerDefinition[] = [
@@ -98,6 +99,8 @@ export const CHECKERS: readonly CheckerDefinition[] = [
   J3,
   J4,
   R1,
+  Y1,
+  Y2,
   ...OPT_IN_CHECKERS,
   ...DATA_CHECKERS,
 ];

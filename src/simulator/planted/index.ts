@@ -14,6 +14,7 @@ import { SERVICE_BUGS } from './services.ts';
 import { CLAIM_BUGS, ORDER_BUGS, UPDATE_BUGS } from './statefulset.ts';
 import { API_SERVER_BUGS, STORE_BUGS } from './store.ts';
 import { VOLUME_BUGS } from './volumes.ts';
+import { WHY_BUGS } from './why.ts';
 import { WORKLOAD_BUGS } from './workloads.ts';
 
 export { type PlantedBug, withBug } from './bug.ts';
@@ -39,5 +40,6 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...only('workloads', [...WORKLOAD_BUGS, ...REPLICA_BUGS]),
   ...only('jobs', JOB_BUGS),
   ...FORGOTTEN_BUGS,
+  ...WHY_BUGS,
   ...only('database', DATA_BUGS),
 ];

@@ -15,12 +15,13 @@ const LISTS: readonly (readonly [keyof Objects, string])[] = [
   ['endpointSlices', 'discovery.k8s.io/endpointslices'],
   ['priorityClasses', 'scheduling.k8s.io/priorityclasses'],
   ['attachments', 'storage.k8s.io/volumeattachments'],
+  ['networkPolicies', 'networking.k8s.io/networkpolicies'],
   ['validating', 'admissionregistration.k8s.io/validatingwebhookconfigurations'],
   ['mutating', 'admissionregistration.k8s.io/mutatingwebhookconfigurations'],
 ];
 
-/** All of the world that an explanation may rest on, as it is now. */
-export function observedIn(world: World): Observed {
+/** The current objects that an explanation of a StatefulSet can use. */
+export function observedIn(world: Pick<World, 'history'>): Observed {
   const lists = Object.fromEntries(LISTS.map(([list, resource]) => [list, [...world.history.all(resource).values()]]));
   // The API server vouches for the shape of what it stores.
   return {

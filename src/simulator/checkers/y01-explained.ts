@@ -1,0 +1,103 @@
+import { type Chain, explain, summary } from '../../operations/why/index.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { observedIn } from '../what-if/observed.ts';
+import { livingSets, membersOf, revisionOf, shortcomings } from './at-rest.ts';
+import type { Checker, CheckerContext, CheckerDefinition } from './checker.ts';
+import { described } from './facts.ts';
+
+const SAMPLE_MS = 30_000;
+const UNSETTLED_MS = 60_000;
+/** A StatefulSet whose state has not changed is judged again only this often, which keeps the checkers cheap. */
+const REPEAT_MS = 600_000;
+
+type Explain = typeof explain;
+
+/** How a StatefulSet differs from its spec, without asking `why`. A DataPolicy's partition delays an update but does not waive it. */
+function differences(context: CheckerContext, set: KubeObject): readonly string[] {
+  const { namespace, name } = set.metadata;
+  const policy = context.history.now(`perdure.dev/datapolicies/${namespace}/${name}`);
+  const found = shortcomings(context, set);
+  if (policy === null || policy.spec?.paused === true) return found;
+  const isOutdated = membersOf(context, set).some((pod) => revisionOf(pod) !== set.status?.updateRevision);
+  if (isOutdated && set.spec.updateStrategy?.type !== 'OnDelete') found.push('its DataPolicy has pods to update');
+  if ((policy.status?.phase ?? 'Settled') !== 'Settled') found.push(`its DataPolicy is ${policy.status.phase}`);
+  return found;
+}
+
+/**
+ * Samples every StatefulSet as virtual time passes. It sets no timer, so it does not change the run. `judge` is called for those
+ * that `applies` has held for at every sample of the last `forMs`.
+ */
+function sampler(
+  context: CheckerContext,
+  explainWith: Explain,
+  { applies, forMs }: { applies(found: readonly string[]): boolean; readonly forMs: number },
+  judge: (chain: Chain, set: KubeObject, found: readonly string[]) => void,
+): Checker {
+  const tracked = new Map<string | undefined, { readonly since: number; judgedAt: number; state: string }>();
+  let sampledAt = Number.NEGATIVE_INFINITY;
+  const sample = (): void => {
+    const now = context.clock.now();
+    sampledAt = now;
+    for (const set of livingSets(context)) {
+      const { uid, namespace = '', name = '', resourceVersion } = set.metadata;
+      const found = differences(context, set);
+      if (!applies(found)) {
+        tracked.delete(uid);
+        continue;
+      }
+      const entry = tracked.get(uid) ?? { since: now, judgedAt: Number.NEGATIVE_INFINITY, state: '' };
+      tracked.set(uid, entry);
+      const state = `${resourceVersion} ${found.join()}`;
+      if (now - entry.since < forMs || (state === entry.state && now - entry.judgedAt < REPEAT_MS)) continue;
+      Object.assign(entry, { judgedAt: now, state });
+      context.evaluated();
+      judge(explainWith({ kind: 'StatefulSet', namespace, name }, observedIn(context), now), set, found);
+    }
+  };
+  return {
+    on() {
+      if (context.clock.now() - sampledAt >= SAMPLE_MS) sample();
+    },
+    settled: sample,
+  };
+}
+
+/** Admitting that no cause is known does not name one. */
+const namesCause = ({ findings }: Chain): boolean =>
+  findings.some(
+    ({ severity, reason }) => (severity === 'blocks' || severity === 'waits') && reason !== 'DesiredStateNotReached',
+  );
+
+const quotesEvidence = ({ state, evidence }: Chain): boolean =>
+  state !== 'fine' && evidence.some(({ kind }) => kind !== 'unavailable');
+
+export const unsettledExplained = (explainWith: Explain): CheckerDefinition => ({
+  id: 'Y1',
+  title: 'for a StatefulSet that has been unsettled for a minute, `why` names a cause or quotes evidence',
+  create: (context) =>
+    sampler(
+      context,
+      explainWith,
+      { applies: (found) => found.length > 0, forMs: UNSETTLED_MS },
+      (chain, set, found) => {
+        if (!namesCause(chain) && !quotesEvidence(chain))
+          context.violated(
+            `${described(set)} is unsettled (${found.join('; ')}), but why reports only: ${summary(chain)}`,
+          );
+      },
+    ),
+});
+
+export const settledUnblocked = (explainWith: Explain): CheckerDefinition => ({
+  id: 'Y2',
+  title: 'for a settled StatefulSet, `why` reports no blocker',
+  create: (context) =>
+    sampler(context, explainWith, { applies: (found) => found.length === 0, forMs: 0 }, (chain, set) => {
+      if (chain.state === 'blocked' || chain.state === 'waiting')
+        context.violated(`${described(set)} is settled, but why reports: ${summary(chain)}`);
+    }),
+});
+
+export const Y1 = unsettledExplained(explain);
+export const Y2 = settledUnblocked(explain);
