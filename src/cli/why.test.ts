@@ -67,6 +67,23 @@ it('reports everything unhealthy in the namespace when there is no argument', as
   await expect(run('-n', 'absent')).rejects.toThrow('there is no Namespace absent');
 });
 
+it('explains the StatefulSet of a member that does not exist', async () => {
+  const labels = { app: 'db' };
+  const template = {
+    metadata: { labels },
+    spec: { serviceAccountName: 'absent', containers: [{ name: 'db', image: 'db:1' }] },
+  };
+  const metadata = { name: 'db', namespace: 'kube-node-lease' };
+  await cluster.apply({
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata,
+    spec: { selector: { matchLabels: labels }, template },
+  });
+  const chain = JSON.parse(await run('pod/db-0', '-n', metadata.namespace, '-o', 'json'));
+  expect(chain.subject).toEqual({ kind: 'StatefulSet', ...metadata });
+});
+
 it('says what to do about a missing object or an unsupported kind', async () => {
   await expect(run('pvc/date')).rejects.toThrow(
     'there is no PersistentVolumeClaim date in namespace default. Found: data. Use -n to select another namespace.',

@@ -1,6 +1,8 @@
 import { contextOf, failedTo, type OperationContext, OperationError, unlessCancelled } from './base/context.ts';
+import { setFacts } from './base/facts/set-facts.ts';
 import { listOf } from './base/subject.ts';
 import { listed, namesOf } from './base/text.ts';
+import { World } from './base/world.ts';
 import { explainWithChecks } from './check/findings.ts';
 import { querySet } from './members/query-set.ts';
 import { type Chain, inspect, type Observed, parseSubject, type Subject } from './why/index.ts';
@@ -23,12 +25,23 @@ export async function explain(options: ExplainOptions, given: OperationContext):
   const objects = await unlessCancelled(signal, inspect(client, subject, clock)).catch(
     failedTo(context, 'cannot query the cluster'),
   );
+  // A member that is being recreated in a loop may not exist at this moment.
+  const owner = ownerOfAbsentPod(subject, objects);
+  if (owner !== undefined) return explain({ subject: `sts/${owner}`, namespace: subject.namespace }, given);
   const data = await unlessCancelled(signal, querySet(subject, objects, context));
   const observed = data === undefined ? objects : { ...objects, data };
   return forUser(
     () => explainWithChecks(subject, observed, clock.now()),
     () => hint(subject, observed),
   );
+}
+
+/** The StatefulSet that should have a pod with the subject's name, if that pod does not exist. */
+function ownerOfAbsentPod({ kind, namespace, name }: Subject, observed: Observed): string | undefined {
+  const world = new World(observed, 0);
+  if (kind !== 'Pod' || !world.sees('pods') || world.pod(namespace, name) !== undefined) return undefined;
+  return observed.statefulSets.find((set) => setFacts(set, world).members.some((member) => member.name === name))
+    ?.metadata.name;
 }
 
 /** Turns a RangeError, whose message is meant for the user, into an OperationError. */

@@ -149,7 +149,7 @@ export class Stage {
     let healthy = false;
     while (cluster.now() < end) {
       chain = await cluster.explain(subject, space).catch((error: Error) => {
-        if (/^there is no/.test(error.message)) return undefined;
+        if (error instanceof RangeError) return undefined;
         throw error;
       });
       if (chain === undefined && situation.gone === true) return;

@@ -36,7 +36,7 @@ const movedFrom = (uid: string) =>
 it('stops the members of a partitioned node, reschedules them, and does not restart them there', async () => {
   const node = await start();
   const before = await uidOf(cluster, 'db-1');
-  const mend = cluster.node(node).partition();
+  const heal = cluster.node(node).partition();
   await cluster.advance(30_000);
   expect(cluster.node(node).running()).toContain('default/db-1');
   await cluster.advance(30_000);
@@ -49,7 +49,7 @@ it('stops the members of a partitioned node, reschedules them, and does not rest
   expect(causes(await cluster.explain(`node/${node}`))).toContain('node-fenced');
 
   await cluster.advance(10 * MINUTE);
-  mend();
+  heal();
   await cluster.advance(5 * MINUTE);
   expect(cluster.node(node).running()).not.toContain('default/db-1');
   const { metadata } = await cluster.client.get(LEASES, node);
@@ -61,10 +61,10 @@ it('stops the members of a partitioned node, reschedules them, and does not rest
 it('restarts them in place after a shorter partition', async () => {
   const node = await start();
   const before = await uidOf(cluster, 'db-1');
-  const mend = cluster.node(node).partition();
+  const heal = cluster.node(node).partition();
   await cluster.advance(MINUTE);
   expect(cluster.node(node).running()).not.toContain('default/db-1');
-  mend();
+  heal();
   await ready(cluster, 3);
   await cluster.advance(5 * MINUTE);
   expect([await uidOf(cluster, 'db-1'), cluster.node(node).running()]).toEqual([before, ['default/db-1']]);
@@ -86,9 +86,9 @@ it('holds when the node agent is dead', async () => {
 it('replaces no member after an outage of the control plane', async () => {
   await start();
   const before = await Promise.all(['db-0', 'db-1', 'db-2'].map((name) => uidOf(cluster, name)));
-  const mends = ['node-1', 'node-2', 'node-3'].map((name) => cluster.node(name).partition());
+  const heals = ['node-1', 'node-2', 'node-3'].map((name) => cluster.node(name).partition());
   await cluster.advance(10 * MINUTE);
-  for (const mend of mends) mend();
+  for (const heal of heals) heal();
   await cluster.advance(5 * MINUTE);
   await ready(cluster, 3);
   expect(await Promise.all(['db-0', 'db-1', 'db-2'].map((name) => uidOf(cluster, name)))).toEqual(before);
@@ -100,11 +100,11 @@ it('never has a second writer, whenever the network comes and goes', async () =>
     const node = await start(seed);
     const directions = ['both', 'to-server', 'from-server'] as const;
     for (let round = 0; round < 4; round++) {
-      const mend = cluster.node(node).partition(directions[(seed + round) % 3]!);
+      const heal = cluster.node(node).partition(directions[(seed + round) % 3]!);
       // Around the moment when the members are released, 75 s after the last heartbeat.
       await cluster.advance(70_000 + ((seed * 7 + round * 3) % 16) * 1_000);
       if (round % 2 === 1) cluster.node(node).restartAgent();
-      mend();
+      heal();
       await cluster.advance(20_000);
     }
     await cluster.advance(3 * MINUTE);

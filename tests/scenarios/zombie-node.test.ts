@@ -6,18 +6,18 @@ import { causes, commands, finding, MINUTE, NODES, nodeOf, PODS, ready, stateful
 let cluster: TestCluster;
 afterEach(() => cluster.stop());
 
-const start = async (): Promise<{ readonly node: string; readonly uid: string; readonly mend: () => void }> => {
+const start = async (): Promise<{ readonly node: string; readonly uid: string; readonly heal: () => void }> => {
   cluster = await startCluster({ nodes: 3 });
   const pod = { terminationGracePeriodSeconds: 60 };
   await cluster.apply(statefulSet({ pod, annotations: { 'simulate.perdure.dev/stop-delay': '20s' } }));
   await ready(cluster, 3);
   const node = await nodeOf(cluster, 'db-1');
   const uid = await uidOf(cluster, 'db-1');
-  return { node, uid, mend: cluster.node(node).partition() };
+  return { node, uid, heal: cluster.node(node).partition() };
 };
 
 it('keeps its members until it returns and stops them, and only then are they rescheduled', async () => {
-  const { node, uid, mend } = await start();
+  const { node, uid, heal } = await start();
   await cluster.advance(10 * MINUTE);
   // Whatever the API says, the container is still running.
   expect(cluster.node(node).running()).toContain('default/db-1');
@@ -32,7 +32,7 @@ it('keeps its members until it returns and stops them, and only then are they re
     'risk',
   ]);
 
-  mend();
+  heal();
   await cluster.waitFor(NODES, node, ({ status }) =>
     status?.conditions?.some(
       ({ type, status: is }: { type: string; status: string }) => type === 'Ready' && is === 'True',
@@ -47,14 +47,14 @@ it('keeps its members until it returns and stops them, and only then are they re
 });
 
 it('has two writers if a running node is wrongly declared powered off', async () => {
-  const { node, mend } = await start();
+  const { node, heal } = await start();
   await cluster.advance(6 * MINUTE);
   await cluster.client.delete(PODS, 'db-1', { gracePeriodSeconds: 0 });
   await ready(cluster, 3);
   expect(cluster.doubles).toEqual([
     expect.stringMatching(new RegExp(`default/db-1 started on node-\\d while it ran on ${node}$`)),
   ]);
-  mend();
+  heal();
   await cluster.advance(2 * MINUTE);
   // The returning node stops the pods that no longer exist in the API.
   expect(cluster.node(node).running()).not.toContain('default/db-1');

@@ -9,7 +9,7 @@ import type { World } from './world.ts';
 export interface Found {
   /** `follows`: the worst severity found under `next`, or `blocks` if nothing is found there. */
   readonly severity: Severity | 'follows';
-  readonly says: Reason | string;
+  readonly says: Reason;
   /** The command that overrides a hold once. */
   readonly override?: string;
   readonly rule?: Rule;

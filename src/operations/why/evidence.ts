@@ -58,9 +58,10 @@ const unique = (subjects: readonly Subject[]): Subject[] => [
 /** The pods of a workload that are in trouble, or were until they were deleted. */
 function troubledPods(subject: Subject, world: World): readonly Subject[] {
   const pods = podsOfSubject(subject, world).filter((pod) => isTroubled(pod, world));
-  const removed = isWorkload(subject)
-    ? recentRemovals(subject, world).map(({ event }) => event.involvedObject.name ?? '')
-    : [];
+  const removed =
+    isWorkload(subject) || subject.kind === 'Pod'
+      ? recentRemovals(subject, world).map(({ event }) => event.involvedObject.name ?? '')
+      : [];
   const isSuspect = (name: string): boolean => {
     const pod = world.pod(subject.namespace, name);
     const warnings = world
@@ -94,7 +95,7 @@ export function evidenceSubjects(roots: readonly Subject[], findings: readonly F
   return {
     pods,
     others: unique([...named.filter(({ kind }) => kind !== 'Pod'), ...controllers]),
-    omitted: unique([...namedPods, ...troubled.flat()]).length - pods.length,
+    omitted: unique([...namedPods, ...troubled.flat()]).filter((pod) => !pods.some((each) => sameSubject(each, pod))),
   };
 }
 
@@ -248,7 +249,12 @@ export function evidenceOf(
   const { events } = world.observed.unseen;
   if (events !== undefined && pods.length + others.length > 0)
     items.push({ subject, kind: 'unavailable', what: 'events', message: events });
-  if (omitted > 0)
-    items.push({ subject, kind: 'unavailable', what: 'pods', message: `${counted(omitted, 'more pod')} not shown` });
+  if (omitted.length > 0)
+    items.push({
+      subject,
+      kind: 'unavailable',
+      what: 'pods',
+      message: `${counted(omitted.length, 'more pod')} not shown`,
+    });
   return items;
 }

@@ -94,13 +94,9 @@ function toFinding(
     cause: id,
     severity,
     subject,
-    ...(typeof found.says === 'string'
-      ? {
-          reason: id.replace(/(?:^|-)(\w)/g, (_, letter: string) => letter.toUpperCase()),
-          params: {},
-          says: found.says,
-        }
-      : { reason: found.says.reason, params: found.says.params, says: found.says.message }),
+    reason: found.says.reason,
+    params: found.says.params,
+    says: found.says.message,
     ...(found.override === undefined ? {} : { override: found.override }),
     ...(found.rule === undefined ? {} : { rule: found.rule }),
     ways: withRestartEffect(found.ways ?? [], world),
@@ -120,6 +116,9 @@ function findingsOfRoot(subject: Subject, world: World): readonly Finding[] {
   return [...findings, ...evaluate(SUBJECT_CAUSES, subject, world, [], findings)].sort(bySeverity);
 }
 
+/** Causes of a claim that its StatefulSet reports too. */
+const REPORTED_BY_SET: readonly string[] = ['claims-smaller', 'claim-recreated'];
+
 /** The objects that are explained for a subject, and their findings. A live namespace stands for its content. */
 export function analyse(
   subject: Subject,
@@ -132,7 +131,8 @@ export function analyse(
   );
   const unhealthy = content
     .flatMap((each) => findingsOfRoot(each, world))
-    .filter((finding) => isUnsolved(finding) || finding.severity === 'warning');
+    .filter((finding) => isUnsolved(finding) || finding.severity === 'warning')
+    .filter(({ cause, subject: { kind } }) => kind !== 'PersistentVolumeClaim' || !REPORTED_BY_SET.includes(cause));
   return { roots: content, findings: withoutRepeats(unhealthy.sort(bySeverity)) };
 }
 

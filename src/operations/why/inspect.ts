@@ -125,17 +125,18 @@ export async function inspect(client: InspectClient, subject: Subject, clock: Cl
   const observed = await observe(client, subject);
   const world = new World(observed, clock.now());
   const { roots, findings } = analyse(subject, world);
-  const { pods, others } = evidenceSubjects(roots, findings, world);
+  const { pods, others, omitted } = evidenceSubjects(roots, findings, world);
   const troubled = pods.flatMap(({ namespace, name }) => world.pod(namespace, name) ?? []);
-  // A workload's template stands in for its deleted pods, whose events are still quoted.
+  // A workload's template names the Secrets of its deleted pods, whose events are still quoted.
   const workloads =
     pods.length > troubled.length
       ? [...roots, ...others].filter(isWorkload).flatMap((each) => world.find(each) ?? [])
       : [];
   const mounting = [...troubled, ...roots.flatMap((root) => podsOfSubject(root, world))];
+  // Findings can quote the termination message of a pod that is omitted from the evidence, so its Secrets are read too.
   const reachesKubelets = client.logs !== undefined;
   const [secrets, logs, volumes] = await Promise.all([
-    readSecrets(client, [...troubled, ...workloads]),
+    readSecrets(client, [...troubled, ...workloads, ...omitted.flatMap((each) => world.find(each) ?? [])]),
     reachesKubelets ? readLogs(client as PodLogs, clock, troubled, world) : undefined,
     reachesKubelets ? readVolumeUsage(client, clock, mounting, world) : undefined,
   ]);

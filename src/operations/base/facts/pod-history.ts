@@ -31,6 +31,7 @@ const GENERATED_SUFFIX = /^(\d+-)?[a-z0-9]{5}$/;
 /** The names that a workload's pods have or had, as far as events mention them. */
 export function podNamesInEvents(workload: Subject, world: World): readonly string[] {
   const { kind, namespace, name } = workload;
+  if (kind === 'Pod') return [name];
   const set = kind === 'StatefulSet' ? world.statefulSet(namespace, name) : undefined;
   if (set !== undefined) return setFacts(set, world).members.map((member) => member.name);
   const prefixes = podControllersOf(workload, world).map((controller) => `${controller.name}-`);
@@ -53,9 +54,9 @@ export function onePerPod(events: readonly TimedEvent[]): readonly TimedEvent[] 
   return [...byPod.values()];
 }
 
-/** One event for each of a workload's pods that a kubelet recently evicted or rejected, newest first. */
+/** One event for each pod of a workload, or each pod with the subject's name, that a kubelet recently evicted or rejected. Newest first. */
 export function recentRemovals(workload: Subject, world: World): readonly TimedEvent[] {
-  const createdAt = parseTime(world.find(workload)?.metadata.creationTimestamp);
+  const createdAt = workload.kind === 'Pod' ? 0 : parseTime(world.find(workload)?.metadata.creationTimestamp);
   return podNamesInEvents(workload, world)
     .flatMap((pod) => onePerPod(world.events('Pod', workload.namespace, pod).filter(isRemoval)))
     .filter(({ at }) => world.now - at < RECENT_MS && !(at < createdAt))

@@ -1,3 +1,4 @@
+import type { KubeObject } from '../../../schema/object.ts';
 import { cause, causeForKinds } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import {
@@ -18,17 +19,20 @@ const WINDOW_MS = 180_000;
 /** With this many pods in the window, it is a loop and not a coincidence. */
 const LOOP_PODS = 3;
 
-/** Kubelets have recently evicted or rejected pods of a workload other than a StatefulSet. */
-export const podsRemoved = causeForKinds(OTHER_WORKLOAD_KINDS, {
+/** Kubelets have recently evicted or rejected a pod's predecessors, or pods of a workload other than a StatefulSet. */
+export const podsRemoved = causeForKinds([...OTHER_WORKLOAD_KINDS, 'Pod'], {
   id: 'pods-removed',
-  applies(_, world, subject) {
+  applies(object: KubeObject, world, subject) {
     const removals = recentRemovals(subject, world);
     const [last] = removals;
-    if (last === undefined) return null;
+    const isPod = subject.kind === 'Pod';
+    // `pod-failed` reports a single removal of the pod itself.
+    if (last === undefined || (isPod && removals.length === 1 && object.status.phase === 'Failed')) return null;
+    const isDown = isPod ? object.status.phase !== 'Running' : lacksPods(subject, world);
     const recent = removals.filter(({ at }) => world.now - at < WINDOW_MS).length;
     return {
-      severity: recent >= LOOP_PODS && lacksPods(subject, world) ? 'blocks' : recent > 0 ? 'warning' : 'note',
-      says: removalReason(last, removals.length, world, subject),
+      severity: recent >= LOOP_PODS && isDown ? 'blocks' : recent > 0 ? 'warning' : 'note',
+      says: removalReason(last, removals.length, world, isPod ? undefined : subject),
       rule: {
         text: 'A controller replaces an evicted or rejected pod with one that has the same spec. It fails again until the limit, the usage or the node changes.',
         source: 'resources.limits, emptyDir.sizeLimit, node-pressure eviction',

@@ -349,6 +349,17 @@ export const SURROUNDING_CASES: readonly Case[] = [
     says: 'container db of web-2 has restarted 2 times, most recently 90s ago (exit code 139, SIGSEGV)',
   },
   {
+    name: 'the predecessor of a Ready pod was evicted',
+    subject: at('pod/web-2'),
+    world: changed(healthy(), {
+      events: [event('Pod', 'web-2', 'Evicted', 'out of disk', { involvedObject: { uid: 'a' } })],
+    }),
+    path: ['pods-removed'],
+    state: 'warned',
+    reason: 'PodEvicted',
+    says: 'web-2 was evicted by its kubelet 20s ago: out of disk',
+  },
+  {
     name: 'a member is recreated in a loop for a reason that no cause knows',
     subject: web,
     world: changed(
