@@ -150,17 +150,16 @@ describe('the manual', () => {
     expect(read(`docs/${page}.md`).toLowerCase()).toContain(term.toLowerCase());
   });
 
-  it('shows what simulations print', async () => {
-    const shown = blocks.filter(({ text }) => text.startsWith('$ perdure simulate '));
-    expect(shown.length).toBeGreaterThan(2);
-    for (const { text } of shown) {
-      const [command, ...lines] = text.trimEnd().split('\n');
-      // UIDs change whenever a run draws one more random number.
-      const plain = (line) => line.trimEnd().replace(/[0-9a-f-]{36}/g, 'UID');
-      const output = new Set((await printed(words(command).slice(2))).split('\n').map(plain));
-      const missing = lines.map(plain).filter((line) => !['', '…'].includes(line.trim()) && !output.has(line));
-      expect([command, missing]).toEqual([command, []]);
-    }
+  const simulations = blocks.filter(({ text }) => text.startsWith('$ perdure simulate '));
+  it('shows several simulations', () => expect(simulations.length).toBeGreaterThan(2));
+
+  it.for(simulations)('shows what simulation %$ prints', async ({ text }) => {
+    const [command, ...lines] = text.trimEnd().split('\n');
+    // UIDs change whenever a run draws one more random number.
+    const plain = (line) => line.trimEnd().replace(/[0-9a-f-]{36}/g, 'UID');
+    const output = new Set((await printed(words(command).slice(2))).split('\n').map(plain));
+    const missing = lines.map(plain).filter((line) => !['', '…'].includes(line.trim()) && !output.has(line));
+    expect([command, missing]).toEqual([command, []]);
   });
 
   it('shows what check prints', async () => {
