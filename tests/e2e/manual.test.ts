@@ -123,6 +123,7 @@ describe.skipIf(kubectl === undefined)('commands of the manual', () => {
       kubectl config set-context prod --cluster="$(kubectl config view -o jsonpath='{.contexts[0].context.cluster}')" \\
         --user="$(kubectl config view -o jsonpath='{.contexts[0].context.user}')"
       kubectl create namespace shop
+      kubectl -n shop create deployment api --image registry.k8s.io/pause
       kubectl apply -f db.yaml`);
   });
   afterAll(async () => {
