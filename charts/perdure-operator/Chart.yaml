@@ -1,6 +1,6 @@
 apiVersion: v2
 name: perdure-operator
-description: Updates, shrinks and drains StatefulSets only as far as their data allow
+description: Replication-aware rollouts, drains and scale-downs for StatefulSets
 type: application
 version: 0.2.0
 appVersion: 0.2.0

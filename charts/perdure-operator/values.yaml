@@ -1,11 +1,11 @@
 image:
-  # Required: where you pushed the image of examples/operator/Dockerfile.
+  # Required: the repository of the image that you built from examples/operator/Dockerfile.
   repository: ""
   # Default: the version of Perdure that the chart came with.
   tag: ""
 imagePullSecrets: []
 
-# Where members may be asked, over pods/exec and pods/proxy. Empty: everywhere.
+# The namespaces in which the operator may query members through pods/exec and pods/proxy. Empty means all.
 namespaces: []
 
 # Install and upgrade the CustomResourceDefinitions. They outlive the release.

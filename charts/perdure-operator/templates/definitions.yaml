@@ -1,4 +1,4 @@
-{{- /* Not in crds/, which Helm never upgrades. Kept at removal: with them would go all policies, and their Services. */}}
+{{- /* Not in crds/, which Helm never upgrades. Kept on uninstall, because deleting them would delete all policies and their Services. */}}
 {{- if .Values.definitions }}
 {{- range $path, $_ := .Files.Glob "definitions/*.yaml" }}
 {{- $definition := $.Files.Get $path | fromYaml }}

@@ -19,11 +19,11 @@ spec:
           command: [perdure, operator, --webhook, "9443"]
           ports: [{ name: webhook, containerPort: 9443 }]
           readinessProbe: { httpGet: { scheme: HTTPS, port: webhook, path: /readyz }, periodSeconds: 5, timeoutSeconds: 5 }
-          # It answers until the Service leads here no more.
+          # Keep serving until the pod has left the Service's endpoints.
           lifecycle: { preStop: { sleep: { seconds: 5 } } }
           {{- include "perdure.container" . | nindent 10 }}
 ---
-# A drain must not take away all who could refuse it.
+# A drain must not evict every replica that could deny it.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: perdure-operator, namespace: {{ quote $.Release.Namespace }} }

@@ -1,4 +1,4 @@
-# Once the operator is gone, updates of its sets are given back to Kubernetes.
+# After the operator is removed, this returns the rollouts of its StatefulSets to Kubernetes.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

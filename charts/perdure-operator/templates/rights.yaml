@@ -22,7 +22,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, patch, delete]
-  # Those that a policy asks for, and owns.
+  # The role Services that a policy owns.
   - apiGroups: [""]
     resources: [services]
     verbs: [get, list, create, update, delete]

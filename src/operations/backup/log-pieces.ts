@@ -3,7 +3,7 @@ import type { Backup } from './format.ts';
 import { isAfter, type LogPlace, type LogSpan, startOf } from './log.ts';
 import { type BackupStore, DESCRIPTION, isOwnFile } from './stores/store.ts';
 
-/** With its uid: a set that was restored never writes to the log of its source. */
+/** The UID is included, so a restored set never writes to its source's log. */
 export type SetOfLog = Pick<Backup['spec'], 'statefulSet' | 'uid'>;
 
 interface Piece extends LogPlace {
@@ -15,7 +15,7 @@ interface Piece extends LogPlace {
 const prefixOf = ({ statefulSet, uid }: SetOfLog): string => `log.${statefulSet}.${uid}.`;
 const REST = /^(\w+)\.(\d+)-(\d+)-[0-9a-f]{4}$/;
 
-/** Says where it ends, so that a listing orders a log without any clock. Two that are taken at once differ. */
+/** The name contains the end position, so a listing is in log order without any clock. Concurrent pieces get different names. */
 export const pieceName = (set: SetOfLog, { database, term, to }: LogSpan, random: Random): string =>
   `${prefixOf(set)}${database}.${term}-${to}-${Buffer.from(random.bytes(2)).toString('hex')}`;
 
@@ -28,7 +28,7 @@ async function allPieces(store: BackupStore, set: SetOfLog): Promise<Piece[]> {
   return pieces.sort((a, b) => a.term - b.term || a.to - b.to);
 }
 
-/** The whole pieces of the log that a backup belongs to, the oldest first. */
+/** The complete pieces of a backup's log, oldest first. */
 export async function piecesOfLog(store: BackupStore, { spec, status }: Backup): Promise<readonly Piece[]> {
   if (status.log === undefined) return [];
   return (await allPieces(store, spec)).filter(
@@ -36,7 +36,7 @@ export async function piecesOfLog(store: BackupStore, { spec, status }: Backup):
   );
 }
 
-/** Deletes the pieces that lead on from none of these backups, and counts them. */
+/** Deletes the pieces that none of these backups needs, and returns their number. */
 export async function pruneLog(store: BackupStore, set: SetOfLog, kept: readonly Backup[]): Promise<number> {
   const spans = kept.flatMap(({ status }) => status.log ?? []);
   const old = (await allPieces(store, set)).filter(

@@ -1,29 +1,29 @@
 import { parseTime } from '../../base/time.ts';
 
-/** A place in a log. After a failover a position may have been written in two terms. */
+/** A point in a log. After a failover, the same position may exist in two terms. */
 export interface LogPlace {
   readonly term: number;
   readonly to: number;
 }
 
-/** What the leader says after it wrote the time into its log. */
+/** What the leader reports after writing the current time into its log. */
 export interface Mark {
-  /** The same in all members, and another once positions count anew. */
+  /** The same on all members. It changes when the database is recreated and positions start over. */
   readonly database: string;
   readonly time: string;
-  /** Who replays the log until `position` gets at least this far. */
+  /** A replay up to `position` reaches at least this point. */
   readonly marked: number;
   readonly position: number;
   readonly term: number;
-  /** Where each term ended that this one descends from. */
+  /** The end position of each ancestor term. */
   readonly termEnds: Readonly<Record<string, number>>;
-  /** Where the log begins that it still has. */
+  /** The start of the log that the member still retains. */
   readonly oldest: number;
-  /** How much it is sure to keep. */
+  /** How much log it is configured to retain. */
   readonly keeps?: number;
 }
 
-/** What a piece of the log holds; of a backup, where the log stood before and after the copy. */
+/** The range of a log piece. For a backup, the log positions before and after the copy. */
 export interface LogSpan extends LogPlace, Pick<Mark, 'database' | 'time' | 'marked' | 'termEnds'> {
   readonly from: number;
 }
@@ -42,15 +42,15 @@ export const isAfter = (a: LogPlace, b: LogPlace): boolean => (a.term - b.term |
 
 export const startOf = ({ term, from }: LogSpan): LogPlace => ({ term, to: from });
 
-/** How much of the log up to a place is also in a later one; -1 where that does not descend from it. */
+/** The length of the history that a later log shares with an earlier point; -1 if it does not descend from it. */
 const shared = ({ term, to }: LogPlace, later: LogSpan): number =>
   Math.min(to, term === later.term ? later.to : (later.termEnds[term] ?? -1));
 
-/** False where a failover gave up something that the backup has. */
+/** False if a failover discarded writes that the backup contains. */
 const follows = (backup: LogSpan, later: LogSpan): boolean => shared(backup, later) === backup.to;
 
 type NextPiece =
-  /** `skips`: what lies between the last piece and the newest backup cannot be had. */
+  /** `skips`: the log between the last piece and the newest backup is no longer available. */
   { readonly after: LogPlace; readonly skips: boolean } | { readonly broken: 'dropped' | 'diverged' | 'rewound' };
 
 /** Where the next piece begins: at the end of the last, else at the newest backup. */
@@ -66,18 +66,18 @@ export function nextPiece(backup: LogSpan, last: LogPlace | undefined, mark: Mar
 interface Chain {
   /** How many of the pieces are replayed. */
   readonly count: number;
-  /** What ends it: the moment is within, no piece is left, or the next one does not fit. */
+  /** Why it ends: the target time is reached, no piece is left, or there is a gap. */
   readonly endsAt: 'moment' | 'end' | 'gap';
 }
 
-/** How far pieces lead on from a backup. They are those that end after it began, in their order. */
+/** How far the log continues a backup. The pieces are those that end after it began, in order. */
 export function chainOf(backup: LogSpan, pieces: readonly LogSpan[], moment?: string): Chain {
   let reach = startOf(backup);
   let count = 0;
   for (const [index, piece] of pieces.entries()) {
     if (piece.from > shared(reach, piece)) return { count, endsAt: 'gap' };
     reach = piece;
-    // Taken while the backup was: of use only with a later one.
+    // Saved while the backup was running, so it is useful only together with a later piece.
     if (!isAfter(piece, backup)) continue;
     if (!follows(backup, piece)) return { count, endsAt: 'gap' };
     count = index + 1;

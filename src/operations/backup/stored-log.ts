@@ -8,8 +8,8 @@ import { piecesOfLog } from './log-pieces.ts';
 import { openBackup, type StoredBackup } from './stored.ts';
 
 /**
- * The pieces of the log that lead from a backup to a moment, or as far as the store goes; none where no log is kept.
- * @throws OperationError if they do not reach it, with the last time that they do
+ * The log pieces from a backup up to a point in time, or to the end of the archive. Empty if no log is archived.
+ * @throws OperationError if they do not reach it; the message gives the latest time that they do
  */
 export async function logAfter(
   stored: StoredBackup,
@@ -22,7 +22,7 @@ export async function logAfter(
   if (log === undefined || all.length === 0) return [];
   const pieces: StoredBackup[] = [];
   const spans: LogSpan[] = [];
-  // No further than needed: what is damaged after the moment does not matter.
+  // Damage after the target time does not matter, so later pieces are not opened.
   for (const { name } of all.filter((each) => isAfter(each, startOf(log)))) {
     const piece = await openBackup(store, name, keyFile);
     const { metadata, status } = piece.backup;

@@ -33,3 +33,6 @@ export function recreateSet(namespace: string, set: string, policy: 'OrderedRead
 /** A JSON merge patch. */
 export const mergePatch = (namespace: string | undefined, kind: string, name: string, patch: object): string =>
   kubectl(namespace, 'patch', kind, name, '--type=merge', '-p', JSON.stringify(patch));
+
+/** Whether one of the commands that we suggest only inspects the cluster. */
+export const isReadOnly = (command: string): boolean => /^kubectl (-n \S+ )?(logs|describe|get|exec) /.test(command);

@@ -1,4 +1,5 @@
 import type { Cause, Found } from '../base/cause.ts';
+import { isReadOnly } from '../base/commands.ts';
 import { policyOf } from '../base/facts/policy.ts';
 import { controllerSubject, objectsIn } from '../base/facts/workloads.ts';
 import { bySeverity, type Chain, type Finding, isUnsolved, type Severity, stateOf } from '../base/finding.ts';
@@ -104,10 +105,8 @@ function toFinding(
   };
 }
 
-const READ_ONLY = /^kubectl (-n \S+ )?(logs|describe|get|exec) /;
-
 function withReadOnlyFixes(finding: Finding): Finding {
-  const ways = finding.ways.filter(({ commands }) => commands.every((command) => READ_ONLY.test(command)));
+  const ways = finding.ways.filter(({ commands }) => commands.every(isReadOnly));
   return { ...finding, ways, because: finding.because.map(withReadOnlyFixes) };
 }
 

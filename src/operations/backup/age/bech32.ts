@@ -12,7 +12,7 @@ function polymod(values: readonly number[]): number {
 }
 
 /**
- * The bytes of a text such as `age1…`, and what stands before them; null where its checksum is another.
+ * Decodes a string such as `age1…` into its prefix and bytes; null if the checksum does not match.
  * https://github.com/bitcoin/bips/blob/master/bip-0173.mediawiki
  */
 export function fromBech32(text: string): { readonly kind: string; readonly bytes: Buffer } | null {
@@ -33,7 +33,7 @@ export function fromBech32(text: string): { readonly kind: string; readonly byte
     bits -= 8;
     bytes.push((held >> bits) & 0xff);
   }
-  // What is left fills the last letter.
+  // The remaining bits are padding.
   if (bits > 4 || (held & ((1 << bits) - 1)) !== 0) return null;
   return { kind, bytes: Buffer.from(bytes) };
 }

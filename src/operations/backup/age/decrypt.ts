@@ -6,7 +6,7 @@ import { CHUNK, macOf, nonceOf, payloadKey, TAG, unseal, wrappingKey } from './p
 const MOST_HEADER = 64 * 1024;
 const NONCE = 16;
 const INTRO = 'age-encryption.org/v1\n';
-/** Lines of 64 letters, then one that is shorter. */
+/** Lines of 64 characters, then a shorter one. */
 const STANZA = /-> ([!-~]+(?: [!-~]+)*)\n((?:[\w+/]{64}\n)*[\w+/]{0,63})\n/y;
 
 const damagedHeader = (): Error => new Error('its header is damaged');
@@ -18,12 +18,12 @@ interface Stanza {
 
 interface Header {
   readonly stanzas: readonly Stanza[];
-  /** All that the sum at the end is made of. */
+  /** The input of the header's MAC. */
   readonly text: string;
   readonly mac: Buffer;
 }
 
-/** Null where it is no canonical text: two that differ must not say the same. */
+/** Null unless the encoding is canonical, as the format requires. */
 function fromBase64(base64: string): Buffer | null {
   const found = Buffer.from(base64, 'base64');
   return found.toString('base64').replace(/=+$/, '') === base64 ? found : null;
@@ -44,7 +44,7 @@ function parseHeader(text: string): Header | null {
   return mac?.length === 32 ? { stanzas, text: text.slice(0, end + 3), mac } : null;
 }
 
-/** Null where it is for another key. */
+/** Null if it is for another key. */
 function fileKeyFor({ words: [type, share = '', ...more], body }: Stanza, identity: Identity): Buffer | null {
   if (type !== 'X25519') return null;
   const bytes = fromBase64(share);
@@ -53,7 +53,7 @@ function fileKeyFor({ words: [type, share = '', ...more], body }: Stanza, identi
   try {
     key = wrappingKey(identity.secret, bytes, bytes, identity.recipient);
   } catch {
-    // A share that would lead everybody to the same key.
+    // A low-order point, which would give every recipient the same key.
     throw damagedHeader();
   }
   return unseal(key, nonceOf(0, false), body);
@@ -87,8 +87,8 @@ async function split(content: AsyncIterable<Buffer>): Promise<readonly [Buffer, 
 }
 
 /**
- * What `encrypt` or the `age` tool encrypted, each chunk once it is known to be as it was.
- * @throws Error where none of the keys opens it, or anything was changed
+ * Decrypts the output of `encrypt` or the `age` tool. Each chunk is authenticated before it is yielded.
+ * @throws Error if no key matches, or the data was modified
  */
 export async function* decrypt(
   content: AsyncIterable<Buffer>,
@@ -106,7 +106,7 @@ export async function* decrypt(
   let index = 0;
   for await (const { bytes, isLast } of piecesOf(rest, () => CHUNK + TAG)) {
     const plain = unseal(key, nonceOf(index, isLast), bytes);
-    // Who encrypts ends with an empty chunk only where there is no other.
+    // The last chunk may be empty only if it is the only one.
     if (plain === null || (plain.length === 0 && index > 0)) throw new Error('it is damaged');
     index++;
     yield plain;

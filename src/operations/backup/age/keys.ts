@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { OperationError } from '../../base/context.ts';
 import { fromBech32 } from './bech32.ts';
 
-/** RFC 8410: what stands before the 32 bytes of a key. */
+/** The DER prefix of a 32-byte key (RFC 8410). */
 const PUBLIC = Buffer.from('302a300506032b656e032100', 'hex');
 const PRIVATE = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
@@ -18,9 +18,9 @@ export interface Identity {
 }
 
 export interface Keys {
-  /** Who can read what is encrypted from now on. */
+  /** The public keys to encrypt for. */
   readonly recipients: readonly Buffer[];
-  /** What reads; none in a file of public keys. */
+  /** The secret keys. Empty for a file of public keys. */
   readonly identities: readonly Identity[];
 }
 
@@ -34,7 +34,7 @@ export function readKeys(file: string): Keys {
   return parseKeys(text, file);
 }
 
-/** A file of `age-keygen`, or public keys, one a line. @throws OperationError that says what the file lacks, and nothing of a key */
+/** Reads the output of `age-keygen`, or one public key per line. @throws OperationError, which never quotes a key */
 export function parseKeys(text: string, file: string): Keys {
   const recipients: Buffer[] = [];
   const identities: Identity[] = [];

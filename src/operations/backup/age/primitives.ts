@@ -4,7 +4,7 @@ import { publicKey } from './keys.ts';
 const CIPHER = 'chacha20-poly1305';
 export const TAG = 16;
 const NONCE = 12;
-/** What is encrypted at once. */
+/** The size of a chunk. */
 export const CHUNK = 64 * 1024;
 
 export const derive = (key: Buffer, salt: Buffer, purpose: string): Buffer =>
@@ -15,7 +15,7 @@ export function seal(key: Buffer, nonce: Buffer, plain: Buffer): Buffer {
   return Buffer.concat([cipher.update(plain), cipher.final(), cipher.getAuthTag()]);
 }
 
-/** Null where a byte was changed, or the key is another. */
+/** Null if the data was modified or the key is wrong. */
 export function unseal(key: Buffer, nonce: Buffer, sealed: Buffer): Buffer | null {
   if (sealed.length < TAG) return null;
   const decipher = createDecipheriv(CIPHER, key, nonce, { authTagLength: TAG });
@@ -29,7 +29,7 @@ export function unseal(key: Buffer, nonce: Buffer, sealed: Buffer): Buffer | nul
   }
 }
 
-/** Each chunk has its number, and the last one says that it is. */
+/** The nonce holds the chunk's number, and a flag for the last chunk. */
 export function nonceOf(index: number, isLast: boolean): Buffer {
   const nonce = Buffer.alloc(NONCE);
   nonce.writeUIntBE(index, NONCE - 7, 6);
@@ -37,7 +37,7 @@ export function nonceOf(index: number, isLast: boolean): Buffer {
   return nonce;
 }
 
-/** Wraps a file key. Both sides find it: one with the secret of the share, the other with that of the recipient. */
+/** The key that wraps a file key. The sender derives it from the ephemeral secret, and the recipient from its own. */
 export function wrappingKey(secret: KeyObject, other: Buffer, share: Buffer, recipient: Buffer): Buffer {
   const common = diffieHellman({ privateKey: secret, publicKey: publicKey(other) });
   return derive(common, Buffer.concat([share, recipient]), 'age-encryption.org/v1/X25519');

@@ -3,7 +3,7 @@ interface Piece {
   readonly isLast: boolean;
 }
 
-/** Cuts a stream into pieces of these sizes. Only the last may be shorter; it is empty where nothing came. */
+/** Cuts a stream into pieces of these sizes. Only the last may be shorter; it is empty for an empty stream. */
 export async function* piecesOf(
   content: AsyncIterable<Buffer>,
   sizeOf: (index: number) => number,
@@ -13,7 +13,7 @@ export async function* piecesOf(
   let used = 0;
   for await (const chunk of content) {
     for (let at = 0; at < chunk.length; ) {
-      // That a full one is not the last shows by what follows it.
+      // A full piece is known not to be the last only once more data arrives.
       if (used === bytes.length) {
         yield { bytes, isLast: false };
         bytes = Buffer.allocUnsafeSlow(sizeOf(++index));

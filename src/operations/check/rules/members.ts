@@ -135,7 +135,7 @@ export const membersApart = check({
         editSet(target, `configure replication, or use a ${database.name} operator`),
         patchSet(
           target,
-          'or run one replica',
+          'run one replica instead',
           { spec: { replicas: 1 } },
           risk('data written to the other replicas stays on their volumes and becomes unreachable'),
         ),

@@ -1,3 +1,4 @@
+import { isReadOnly } from '../../../operations/base/commands.ts';
 import type { Chain, Finding, Fix } from '../../../operations/why/index.ts';
 
 /** One line of an explanation; `depth` 0 is what is stuck, each further what it rests on. */
@@ -6,7 +7,7 @@ interface ChainLine {
   readonly text: string;
 }
 
-/** An explanation in few lines: what blocks, on what it rests, the rule that makes it so, and the first way out. */
+/** An explanation in few lines: what blocks, on what it rests, the rule that makes it so, and the first fix. */
 interface Condensed {
   /** Ids of the causes: equal ones are the same story at another time. */
   readonly causes: string;
@@ -29,18 +30,15 @@ export function condensed({ findings, headline }: Chain): Condensed {
   if (holding.length === 0) return { causes: '', lines: [{ depth: 0, text: headline }], rule: null, way: null };
   const causes = holding.flatMap(withCauses);
   const rule = [...holding, ...causes].find((finding) => finding.rule !== undefined)?.rule;
-  // What only looks is no way out.
+  // A command that only inspects is not a fix.
   const acts =
     holding.flatMap((finding) => finding.ways).find(changes) ?? causes.flatMap(({ ways }) => ways).find(changes);
   return {
     causes: causes.map(({ cause, subject }) => `${cause} ${subject.name}`).join(),
     lines: holding.flatMap((finding) => linesOf(finding, 0)),
     rule: rule === undefined ? null : `${rule.text} [${rule.source}]`,
-    // It stands alone here.
-    way: acts === undefined ? null : { ...acts, does: acts.does.replace(/^or,? /, '') },
+    way: acts ?? null,
   };
 }
 
-const LOOKS = /^kubectl (-n \S+ )?(logs|describe|get|exec) /;
-const changes = ({ commands }: Fix): boolean =>
-  commands.length === 0 || !commands.every((command) => LOOKS.test(command));
+const changes = ({ commands }: Fix): boolean => commands.length === 0 || !commands.every(isReadOnly);
