@@ -25,6 +25,8 @@ function differencesOf(subject: Subject, object: KubeObject, world: World): read
   const pods = set !== undefined && world.sees('pods') ? setFacts(set, world) : undefined;
   const partition: number = object.spec.updateStrategy?.rollingUpdate?.partition ?? 0;
   // A StatefulSet's pods are more current than its status.
+  const existing =
+    pods === undefined ? counts.current : pods.members.filter(({ pod }) => pod).length + pods.condemned.length;
   const outdated = pods?.updateRevision ? pods.outdated.length : Math.max(0, desired - partition - counts.updated);
   return [
     {
@@ -35,8 +37,7 @@ function differencesOf(subject: Subject, object: KubeObject, world: World): read
     {
       field: 'replicas',
       desired,
-      observed:
-        pods === undefined ? counts.current : pods.members.filter(({ pod }) => pod).length + pods.condemned.length,
+      observed: existing === desired ? counts.current : existing,
     },
     { field: 'available', desired, observed: counts.available },
     ...(isHeld ? [] : [{ field: 'updated', desired, observed: desired - outdated }]),

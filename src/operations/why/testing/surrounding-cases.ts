@@ -377,6 +377,15 @@ export const SURROUNDING_CASES: readonly Case[] = [
     says: 'web-2 was deleted and recreated 3 times within 3m; its last warning was VendorCheckFailed: the license has expired',
   },
   {
+    name: 'the status still counts a pod that is gone',
+    subject: web,
+    world: changed(healthy(), { statefulSets: [set({ status: { replicas: 4 } })] }),
+    path: ['state-differs'],
+    state: 'blocked',
+    reason: 'StatusOutOfDate',
+    says: 'all pods are available, but the controller has not updated the status (replicas: 4, want 3)',
+  },
+  {
     name: 'all members are Ready, but the controller does not scale down',
     subject: web,
     world: changed(healthy(), { statefulSets: [set({ spec: { replicas: 2 } })] }),
