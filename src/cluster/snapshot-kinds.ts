@@ -30,15 +30,15 @@ const fixed = (schema: Schema): Schema => ({
   'x-kubernetes-validations': [{ rule: 'self == oldSelf', message: 'it cannot be changed' }],
 });
 const error = about(
-  'Last error; it is tried again.',
-  object({ message: about('What went wrong.', text), time: about('When it went wrong.', time) }),
+  'Last error; the operation is retried.',
+  object({ message: about('Error message.', text), time: about('When the error occurred.', time) }),
 );
-const policy: Schema = about('`Delete` or `Retain`: whether the data goes when the VolumeSnapshot is deleted.', {
+const policy: Schema = about('`Delete` or `Retain`: whether the snapshot data is deleted with the VolumeSnapshot.', {
   type: 'string',
   enum: ['Delete', 'Retain'],
 });
 const parameters: Schema = about('Parameters of the driver.', { type: 'object', additionalProperties: text });
-const READY = 'Whether a claim can start from it.';
+const READY = 'Whether the snapshot is ready to be restored.';
 const either = (a: string, b: string): Schema => ({ oneOf: [{ required: [a] }, { required: [b] }] });
 
 interface Column {
@@ -63,7 +63,7 @@ interface Kind {
 const SNAPSHOT: Kind = {
   kind: 'VolumeSnapshot',
   description:
-    'A copy of what a volume held at one moment. A claim whose dataSource names it starts with that content. Pods that use the volume are held while it is taken.',
+    'A point-in-time snapshot of a volume. A claim whose dataSource names it is populated with its content. Pods that use the volume are paused while it is taken.',
   plural: 'volumesnapshots',
   shortNames: ['vs'],
   scope: 'Namespaced',
@@ -81,15 +81,15 @@ const SNAPSHOT: Kind = {
   schema: object(
     {
       spec: about(
-        'What is to be copied, and how.',
+        'Source and class of the snapshot.',
         object(
           {
             source: about(
-              'What it is a copy of: exactly one of the two. Cannot be changed.',
+              'Source of the snapshot; set exactly one field. Cannot be changed.',
               fixed({
                 ...object({
-                  persistentVolumeClaimName: about('A claim of the namespace, whose volume is copied now.', text),
-                  volumeSnapshotContentName: about('A VolumeSnapshotContent that is there already.', text),
+                  persistentVolumeClaimName: about('A claim in the same namespace to take a new snapshot of.', text),
+                  volumeSnapshotContentName: about('An existing VolumeSnapshotContent.', text),
                 }),
                 ...either('persistentVolumeClaimName', 'volumeSnapshotContentName'),
               }),
@@ -100,13 +100,13 @@ const SNAPSHOT: Kind = {
         ),
       ),
       status: about(
-        'The copy.',
+        'Observed state of the snapshot.',
         object({
-          boundVolumeSnapshotContentName: about('The VolumeSnapshotContent that stands for the copy.', text),
-          creationTime: about('The moment it shows.', time),
+          boundVolumeSnapshotContentName: about('The VolumeSnapshotContent that the snapshot is bound to.', text),
+          creationTime: about('When the snapshot was taken.', time),
           error,
           readyToUse: about(READY, flag),
-          restoreSize: about('The least size of a claim that starts from it.', quantity),
+          restoreSize: about('Minimum size of a claim restored from the snapshot.', quantity),
           volumeGroupSnapshotName: about('Group it was taken with.', text),
         }),
       ),
@@ -117,7 +117,8 @@ const SNAPSHOT: Kind = {
 
 const CONTENT: Kind = {
   kind: 'VolumeSnapshotContent',
-  description: 'The copy behind a VolumeSnapshot. Made by the controller, or by hand for a copy that is there already.',
+  description:
+    'The stored snapshot behind a VolumeSnapshot. Created by the controller, or manually for an existing snapshot.',
   plural: 'volumesnapshotcontents',
   shortNames: ['vsc', 'vscs'],
   scope: 'Cluster',
@@ -135,32 +136,32 @@ const CONTENT: Kind = {
   schema: object(
     {
       spec: about(
-        'Which copy, and what it is for.',
+        'Source, driver and binding of the snapshot.',
         object(
           {
             deletionPolicy: policy,
-            driver: about('Driver that has the copy.', text),
+            driver: about('Driver that manages the snapshot.', text),
             source: about(
-              'What it is: exactly one of the two. Cannot be changed.',
+              'Source of the snapshot; set exactly one field. Cannot be changed.',
               fixed({
                 ...object({
-                  snapshotHandle: about('A copy the driver has already, as it calls it.', text),
-                  volumeHandle: about('The volume to copy, as the driver calls it.', text),
+                  snapshotHandle: about('Driver ID of an existing snapshot.', text),
+                  volumeHandle: about('Driver ID of the volume to take a snapshot of.', text),
                 }),
                 ...either('volumeHandle', 'snapshotHandle'),
               }),
             ),
-            sourceVolumeMode: about('volumeMode of the volume that was copied.', text),
-            volumeSnapshotClassName: about('VolumeSnapshotClass it was made with.', text),
+            sourceVolumeMode: about('volumeMode of the source volume.', text),
+            volumeSnapshotClassName: about('VolumeSnapshotClass it was taken with.', text),
             volumeSnapshotRef: about(
-              'The VolumeSnapshot it belongs to; by hand, the one that may have it.',
+              'The VolumeSnapshot that it is bound to or, if created manually, reserved for.',
               object({
                 apiVersion: about('Its group and version.', text),
                 fieldPath: about('Not used.', text),
                 kind: about('VolumeSnapshot.', text),
                 name: about('Its name.', text),
                 namespace: about('Its namespace.', text),
-                resourceVersion: about('Its revision when it was bound.', text),
+                resourceVersion: about('Its resource version when it was bound.', text),
                 uid: about('Its uid. Empty until it is bound.', text),
               }),
             ),
@@ -172,14 +173,17 @@ const CONTENT: Kind = {
         ),
       ),
       status: about(
-        'The copy.',
+        'Observed state of the snapshot.',
         object({
-          creationTime: about('The moment it shows, in nanoseconds since 1970.', whole),
+          creationTime: about('When the snapshot was taken, in nanoseconds since 1970.', whole),
           error,
           readyToUse: about(READY, flag),
-          restoreSize: about('The least size of a volume made of it, in bytes.', { ...whole, minimum: 0 }),
-          snapshotHandle: about('What the driver calls the copy.', text),
-          volumeGroupSnapshotHandle: about('What the driver calls the group it was taken with.', text),
+          restoreSize: about('Minimum size of a volume restored from the snapshot, in bytes.', {
+            ...whole,
+            minimum: 0,
+          }),
+          snapshotHandle: about('Driver ID of the snapshot.', text),
+          volumeGroupSnapshotHandle: about('Driver ID of the group snapshot that it belongs to.', text),
         }),
       ),
     },
@@ -197,7 +201,7 @@ const CLASS: Kind = {
   status: false,
   columns: [column('Driver', '.driver'), column('DeletionPolicy', '.deletionPolicy'), AGE],
   schema: object(
-    { deletionPolicy: policy, driver: about('Driver that takes them.', text), parameters },
+    { deletionPolicy: policy, driver: about('Driver that takes the snapshots.', text), parameters },
     'deletionPolicy',
     'driver',
   ),

@@ -1,11 +1,11 @@
 import { CLIENT_CONFIG, SERVICE_REFERENCE } from './apiextensions.ts';
 import { CONDITION, type Texts } from './texts.ts';
 
-const NOT_RUN = 'Perdure stores and validates this kind but does not act on it: requests pass as if it were not there.';
+const NOT_RUN = 'Perdure stores and validates this kind but does not act on it: requests pass as if it did not exist.';
 const FAILURE_POLICY =
-  'When it cannot be evaluated or reached: `Fail` (default) refuses the request, `Ignore` lets it pass.';
+  'When it cannot be evaluated or reached: `Fail` (default) rejects the request, `Ignore` admits it.';
 const MATCH_POLICY =
-  '`Equivalent` (default): also the same object by another version or group. `Exact`: only as written.';
+  '`Equivalent` (default): also matches requests for the same resource through another version or group. `Exact`: matches only the listed ones.';
 const RULES = {
   operations: '`CREATE`, `UPDATE`, `DELETE`, `CONNECT`, or `*`.',
   apiGroups: 'Groups; `""` is the core group, `*` all.',
@@ -15,33 +15,33 @@ const RULES = {
 };
 const NAMESPACES = 'Only objects of namespaces with these labels. Default: all.';
 const OBJECTS = 'Only objects with these labels. Default: all.';
-const CONDITIONS = 'CEL conditions that must all be true for it to be asked.';
+const CONDITIONS = 'CEL conditions that must all be true for it to be invoked.';
 const VARIABLES = 'Named expressions that others can use as `variables.NAME`.';
 const PARAM_KIND = 'Kind of the parameters it takes. Default: none.';
 const WEBHOOK = {
-  name: 'Full name, such as `check.example.com`.',
-  clientConfig: 'How it is called.',
-  rules: 'For which requests.',
+  name: 'Fully qualified name, such as `check.example.com`.',
+  clientConfig: 'How to connect to the webhook.',
+  rules: 'Requests to match.',
   failurePolicy: FAILURE_POLICY,
   matchPolicy: MATCH_POLICY,
   namespaceSelector: NAMESPACES,
   objectSelector: OBJECTS,
-  sideEffects: '`None`, or `NoneOnDryRun`: what it does besides answering.',
-  timeoutSeconds: 'How long it is waited for; 1 to 30, default 10.',
-  admissionReviewVersions: 'Versions of AdmissionReview it understands, the best first.',
+  sideEffects: '`None`, or `NoneOnDryRun`: whether the webhook has side effects.',
+  timeoutSeconds: 'Timeout in seconds; 1 to 30, default 10.',
+  admissionReviewVersions: 'Versions of AdmissionReview that the webhook supports, in order of preference.',
   matchConditions: CONDITIONS,
 };
-const REINVOCATION = '`Never` (default), or `IfNeeded`: again when later ones changed the object.';
+const REINVOCATION = '`Never` (default), or `IfNeeded`: invoked again if later admission steps changed the object.';
 const BINDING = {
   policyName: 'The policy.',
   paramRef: 'Its parameters.',
-  matchResources: 'Narrows what the policy is for.',
+  matchResources: 'Further restricts the resources that the policy applies to.',
 };
 
 export const ADMISSION_REGISTRATION: Texts = {
   prefix: 'io.k8s.api.admissionregistration.v1',
   texts: {
-    ValidatingWebhookConfiguration: { '': `Webhooks that may refuse requests. ${NOT_RUN}`, webhooks: 'The webhooks.' },
+    ValidatingWebhookConfiguration: { '': `Webhooks that may reject requests. ${NOT_RUN}`, webhooks: 'The webhooks.' },
     ValidatingWebhook: WEBHOOK,
     MutatingWebhookConfiguration: {
       '': `Webhooks that may change objects. ${NOT_RUN}`,
@@ -56,61 +56,61 @@ export const ADMISSION_REGISTRATION: Texts = {
     MatchResources: {
       namespaceSelector: NAMESPACES,
       objectSelector: OBJECTS,
-      resourceRules: 'For which requests; one rule is enough.',
-      excludeResourceRules: 'But not for these.',
+      resourceRules: 'Requests to match; any one rule is enough.',
+      excludeResourceRules: 'Requests to exclude.',
       matchPolicy: MATCH_POLICY,
     },
-    ParamKind: { apiVersion: 'Its group and version.', kind: 'Its kind.' },
+    ParamKind: { apiVersion: 'Group and version of the referenced object.', kind: 'Its kind.' },
     ParamRef: {
       name: 'Object by name. Either this or selector.',
       namespace: 'Its namespace. Default: that of the request.',
       selector: 'Objects by labels.',
-      parameterNotFoundAction: 'When there is none: `Allow` or `Deny`.',
+      parameterNotFoundAction: 'Action if no parameter object is found: `Allow` or `Deny`.',
     },
     Variable: { name: 'Name of the variable.', expression: 'CEL expression.' },
     ValidatingAdmissionPolicy: {
-      '': `Rules in CEL that requests must keep. A binding puts it to use. ${NOT_RUN}`,
+      '': `Rules in CEL that requests must satisfy. It takes effect through a binding. ${NOT_RUN}`,
       spec: 'The rules.',
-      status: 'What was found when checking them.',
+      status: 'Results of checking the rules.',
     },
     ValidatingAdmissionPolicySpec: {
       paramKind: PARAM_KIND,
-      matchConstraints: 'For which requests.',
+      matchConstraints: 'Requests to match.',
       validations: 'The rules.',
       failurePolicy: FAILURE_POLICY,
-      auditAnnotations: 'What is noted in the audit log.',
+      auditAnnotations: 'Annotations added to the audit event.',
       matchConditions: CONDITIONS,
       variables: VARIABLES,
     },
     Validation: {
       expression: 'CEL expression that must be true.',
-      message: 'What is said when it is false.',
-      reason: 'Reason of the refusal: Unauthorized, Forbidden, Invalid, RequestEntityTooLarge.',
-      messageExpression: 'CEL expression for what is said; wins over message.',
+      message: 'Message returned when the expression is false.',
+      reason: 'Reason for the rejection: Unauthorized, Forbidden, Invalid, RequestEntityTooLarge.',
+      messageExpression: 'CEL expression that produces the message; takes precedence over message.',
     },
     AuditAnnotation: { key: 'Key of the annotation.', valueExpression: 'CEL expression for its value.' },
     ValidatingAdmissionPolicyStatus: {
       observedGeneration: 'metadata.generation this status was computed from.',
-      typeChecking: 'Mistakes of type in expressions.',
-      conditions: 'Conditions others have set.',
+      typeChecking: 'Type errors in expressions.',
+      conditions: 'Conditions set by controllers.',
     },
-    TypeChecking: { expressionWarnings: 'The mistakes.' },
-    ExpressionWarning: { fieldRef: 'Path of the expression.', warning: 'What is wrong.' },
+    TypeChecking: { expressionWarnings: 'The type-checking warnings.' },
+    ExpressionWarning: { fieldRef: 'Path of the expression.', warning: 'Description of the error.' },
     ValidatingAdmissionPolicyBinding: {
-      '': `Puts a ValidatingAdmissionPolicy to use. ${NOT_RUN}`,
-      spec: 'Which, and where.',
+      '': `Binds a ValidatingAdmissionPolicy to resources. ${NOT_RUN}`,
+      spec: 'The policy and the resources that it applies to.',
     },
     ValidatingAdmissionPolicyBindingSpec: {
       ...BINDING,
-      validationActions: 'What happens on a breach: `Deny`, `Warn`, `Audit`.',
+      validationActions: 'Actions when validation fails: `Deny`, `Warn`, `Audit`.',
     },
     MutatingAdmissionPolicy: {
-      '': `Changes objects by CEL expressions. A binding puts it to use. ${NOT_RUN}`,
+      '': `Changes objects by CEL expressions. It takes effect through a binding. ${NOT_RUN}`,
       spec: 'The changes.',
     },
     MutatingAdmissionPolicySpec: {
       paramKind: PARAM_KIND,
-      matchConstraints: 'For which requests.',
+      matchConstraints: 'Requests to match.',
       variables: VARIABLES,
       mutations: 'The changes, in order.',
       failurePolicy: FAILURE_POLICY,
@@ -122,11 +122,11 @@ export const ADMISSION_REGISTRATION: Texts = {
       applyConfiguration: 'Fields to apply, as by server-side apply.',
       jsonPatch: 'A JSON patch.',
     },
-    ApplyConfiguration: { expression: 'CEL expression that makes the object to apply.' },
-    JSONPatch: { expression: 'CEL expression that makes the list of operations.' },
+    ApplyConfiguration: { expression: 'CEL expression that produces the object to apply.' },
+    JSONPatch: { expression: 'CEL expression that produces the list of operations.' },
     MutatingAdmissionPolicyBinding: {
-      '': `Puts a MutatingAdmissionPolicy to use. ${NOT_RUN}`,
-      spec: 'Which, and where.',
+      '': `Binds a MutatingAdmissionPolicy to resources. ${NOT_RUN}`,
+      spec: 'The policy and the resources that it applies to.',
     },
     MutatingAdmissionPolicyBindingSpec: BINDING,
   },
@@ -136,20 +136,24 @@ export const API_REGISTRATION: Texts = {
   prefix: 'io.k8s.kube-aggregator.pkg.apis.apiregistration.v1',
   texts: {
     APIService: {
-      '': 'A group-version of the API and who serves it. Perdure serves its own; requests are not passed on to others.',
-      spec: 'Who serves it.',
+      '': 'A group-version of the API and the server that provides it. Perdure serves its built-in groups and does not proxy requests to other servers.',
+      spec: 'Location of the API server.',
       status: 'Whether it can be reached.',
     },
     APIServiceSpec: {
-      service: 'Service of the server. Empty: this one.',
+      service: 'Service of the server. Empty: served locally.',
       group: 'The group.',
       version: 'The version.',
       insecureSkipTLSVerify: 'True: the certificate of the server is not checked. Default false.',
-      caBundle: 'Certificates it is checked against.',
-      groupPriorityMinimum: 'Place of the group among groups; more is further up.',
-      versionPriority: 'Place of the version within the group; more is further up.',
+      caBundle: 'CA bundle used to verify the server certificate.',
+      groupPriorityMinimum: 'Priority of the group among groups; higher values sort first.',
+      versionPriority: 'Priority of the version within the group; higher values sort first.',
     },
-    ServiceReference: { namespace: 'Namespace of the Service.', name: 'Its name.', port: 'Its port; default 443.' },
+    ServiceReference: {
+      namespace: 'Namespace of the Service.',
+      name: 'Name of the referenced object.',
+      port: 'Its port; default 443.',
+    },
     APIServiceStatus: { conditions: 'Available.' },
     APIServiceCondition: CONDITION,
   },

@@ -2,65 +2,72 @@ import { CONDITION, type Texts } from './texts.ts';
 
 const USER = {
   username: 'Name of the user.',
-  uid: 'Id of the user.',
+  uid: 'ID of the user.',
   groups: 'Groups of the user.',
-  extra: 'What else is known.',
+  extra: 'Additional attributes of the user.',
 };
 const RESOURCE = 'Access to a resource. Either this or nonResourceAttributes.';
-const NON_RESOURCE = 'Access to a path that is no resource.';
-const ANSWER = 'The answer.';
+const NON_RESOURCE = 'Access to a non-resource URL.';
+const ANSWER = 'Result, set by the server.';
 
 export const AUTHENTICATION: Texts = {
   prefix: 'io.k8s.api.authentication.v1',
   texts: {
-    SelfSubjectReview: { '': 'Asks who you are (`kubectl auth whoami`).', status: ANSWER },
-    SelfSubjectReviewStatus: { userInfo: 'You.' },
+    SelfSubjectReview: { '': 'Returns the identity of the caller (`kubectl auth whoami`).', status: ANSWER },
+    SelfSubjectReviewStatus: { userInfo: 'Identity of the caller.' },
     UserInfo: USER,
-    TokenReview: { '': 'Asks whether a token is good.', spec: 'The token.', status: ANSWER },
-    TokenReviewSpec: { token: 'The token.', audiences: 'Who wants to accept it. Default: the API server.' },
+    TokenReview: { '': 'Checks whether a token is valid.', spec: 'The token.', status: ANSWER },
+    TokenReviewSpec: {
+      token: 'The token.',
+      audiences: 'Audiences that the token must be valid for. Default: the API server.',
+    },
     TokenReviewStatus: {
-      authenticated: 'Whether it is good.',
-      user: 'Whose it is.',
-      audiences: 'For whom it is good.',
-      error: 'Why it is not.',
+      authenticated: 'Whether the token is valid.',
+      user: 'User that the token belongs to.',
+      audiences: 'Audiences that the token is valid for.',
+      error: 'Why authentication failed.',
     },
     TokenRequest: {
-      '': 'Asks for a token of a service account, at serviceaccounts/NAME/token.',
-      spec: 'Which.',
+      '': 'Requests a token for a service account, at serviceaccounts/NAME/token.',
+      spec: 'Parameters of the token.',
       status: ANSWER,
     },
     TokenRequestSpec: {
-      audiences: 'Who shall accept it. Default: the API server.',
-      expirationSeconds: 'For how long; at least 600, default 3600.',
-      boundObjectRef: 'A Pod, Secret or Node with which it ends.',
+      audiences: 'Intended audiences of the token. Default: the API server.',
+      expirationSeconds: 'Lifetime in seconds; at least 600, default 3600.',
+      boundObjectRef: 'A Pod, Secret or Node whose deletion invalidates the token.',
     },
     BoundObjectReference: {
       kind: '`Pod`, `Secret` or `Node`.',
-      apiVersion: 'Its version.',
-      name: 'Its name.',
-      uid: 'Its uid.',
+      apiVersion: 'Version of the referenced object.',
+      name: 'Name of the referenced object.',
+      uid: 'UID of the referenced object.',
     },
-    TokenRequestStatus: { token: 'The token.', expirationTimestamp: 'When it ends.' },
+    TokenRequestStatus: { token: 'The token.', expirationTimestamp: 'When the token expires.' },
   },
 };
 
 export const AUTHORIZATION: Texts = {
   prefix: 'io.k8s.api.authorization.v1',
   texts: {
-    SubjectAccessReview: { '': 'Asks whether somebody may do something.', spec: 'Who, and what.', status: ANSWER },
+    SubjectAccessReview: {
+      '': 'Checks whether a user or group may perform an action.',
+      spec: 'The subject and the action.',
+      status: ANSWER,
+    },
     LocalSubjectAccessReview: {
-      '': 'Asks whether somebody may do something in one namespace.',
-      spec: 'Who, and what.',
+      '': 'Checks whether a user or group may perform an action in one namespace.',
+      spec: 'The subject and the action.',
       status: ANSWER,
     },
     SelfSubjectAccessReview: {
-      '': 'Asks whether you may do something (`kubectl auth can-i`).',
-      spec: 'What.',
+      '': 'Checks whether the caller may perform an action (`kubectl auth can-i`).',
+      spec: 'The action.',
       status: ANSWER,
     },
     SelfSubjectRulesReview: {
-      '': 'Asks what you may do in a namespace (`kubectl auth can-i --list`).',
-      spec: 'Which namespace.',
+      '': 'Lists the permissions of the caller in a namespace (`kubectl auth can-i --list`).',
+      spec: 'The namespace to evaluate.',
       status: ANSWER,
     },
     SubjectAccessReviewSpec: {
@@ -68,13 +75,13 @@ export const AUTHORIZATION: Texts = {
       nonResourceAttributes: NON_RESOURCE,
       user: 'The user.',
       groups: 'The groups of the user.',
-      extra: 'What else is known of the user.',
-      uid: 'Id of the user.',
+      extra: 'Additional attributes of the user.',
+      uid: 'ID of the user.',
     },
     SelfSubjectAccessReviewSpec: { resourceAttributes: RESOURCE, nonResourceAttributes: NON_RESOURCE },
     SelfSubjectRulesReviewSpec: { namespace: 'The namespace.' },
     ResourceAttributes: {
-      namespace: 'The namespace. Empty: all, or a kind of the cluster.',
+      namespace: 'The namespace. Empty: all, or a cluster-scoped kind.',
       verb: 'The verb, such as `get`; `*` for all.',
       group: 'The group; `*` for all.',
       version: 'The version; `*` for all.',
@@ -84,20 +91,26 @@ export const AUTHORIZATION: Texts = {
       fieldSelector: 'Only objects with these fields.',
       labelSelector: 'Only objects with these labels.',
     },
-    FieldSelectorAttributes: { rawSelector: 'The selector as text.', requirements: 'Or as requirements.' },
-    LabelSelectorAttributes: { rawSelector: 'The selector as text.', requirements: 'Or as requirements.' },
+    FieldSelectorAttributes: {
+      rawSelector: 'The selector as text.',
+      requirements: 'The selector as parsed requirements, instead of rawSelector.',
+    },
+    LabelSelectorAttributes: {
+      rawSelector: 'The selector as text.',
+      requirements: 'The selector as parsed requirements, instead of rawSelector.',
+    },
     NonResourceAttributes: { path: 'The path.', verb: 'The verb, such as `get`.' },
     SubjectAccessReviewStatus: {
       allowed: 'Whether it is allowed.',
-      denied: 'True: forbidden for good. False and not allowed: nobody allows it.',
-      reason: 'Why.',
-      evaluationError: 'What went wrong when finding out.',
+      denied: 'True: explicitly denied. If both denied and allowed are false, no authorizer allowed the action.',
+      reason: 'Reason for the decision.',
+      evaluationError: 'Error that occurred during the authorization check.',
     },
     SubjectRulesReviewStatus: {
-      resourceRules: 'What is allowed with resources.',
-      nonResourceRules: 'What is allowed with other paths.',
-      incomplete: 'True: there may be more.',
-      evaluationError: 'What went wrong when finding out.',
+      resourceRules: 'Permitted actions on resources.',
+      nonResourceRules: 'Permitted actions on non-resource URLs.',
+      incomplete: 'True: the list may be incomplete.',
+      evaluationError: 'Error that occurred during the authorization check.',
     },
     ResourceRule: {
       verbs: 'The verbs.',
@@ -113,19 +126,19 @@ export const CERTIFICATES: Texts = {
   prefix: 'io.k8s.api.certificates.v1',
   texts: {
     CertificateSigningRequest: {
-      '': 'Asks for a certificate. Somebody approves it (`kubectl certificate approve`), a signer signs it; Perdure has no signer of its own.',
-      spec: 'What is asked for. Cannot be changed.',
-      status: 'What became of it.',
+      '': 'A request for a certificate. Once it is approved (`kubectl certificate approve`), a signer issues the certificate.',
+      spec: 'The certificate request. Cannot be changed.',
+      status: 'Approval state and the issued certificate.',
     },
     CertificateSigningRequestSpec: {
       request: 'The request, PEM in base64.',
-      signerName: 'Who shall sign, such as `kubernetes.io/kube-apiserver-client`.',
-      expirationSeconds: 'For how long it should be valid; at least 600.',
-      usages: 'What it is for, such as `client auth`.',
-      username: 'Who asks; filled in by the server.',
-      uid: 'Id of who asks; filled in by the server.',
-      groups: 'Groups of who asks; filled in by the server.',
-      extra: 'What else is known of who asks; filled in by the server.',
+      signerName: 'Requested signer, such as `kubernetes.io/kube-apiserver-client`.',
+      expirationSeconds: 'Requested lifetime in seconds; at least 600.',
+      usages: 'Requested key usages, such as `client auth`.',
+      username: 'Name of the requester; set by the server.',
+      uid: 'ID of the requester; set by the server.',
+      groups: 'Groups of the requester; set by the server.',
+      extra: 'Additional attributes of the requester; set by the server.',
     },
     CertificateSigningRequestStatus: {
       conditions: 'Approved, Denied or Failed.',

@@ -1,19 +1,19 @@
 import { CONDITION, type Texts } from './texts.ts';
 
 const TARGET_REF = {
-  kind: 'Its kind.',
-  name: 'Its name.',
-  apiVersion: 'Its group and version.',
+  kind: 'Kind of the referenced object.',
+  name: 'Name of the referenced object.',
+  apiVersion: 'Group and version of the referenced object.',
 };
-const MIN = 'The fewest replicas; default 1.';
-const MAX = 'The most replicas.';
+const MIN = 'Minimum number of replicas; default 1.';
+const MAX = 'Maximum number of replicas.';
 const SCALE_TARGET =
-  'What is scaled, such as a StatefulSet or Deployment. Scaling a StatefulSet down removes members: mind where their data goes.';
+  'The workload to scale, such as a StatefulSet or Deployment. Scaling a StatefulSet down deletes pods: consider what happens to their data.';
 const STATUS = {
   observedGeneration: 'metadata.generation this status was computed from.',
-  lastScaleTime: 'When it last changed the number.',
-  currentReplicas: 'How many there are.',
-  desiredReplicas: 'How many it wants.',
+  lastScaleTime: 'When the autoscaler last changed the replica count.',
+  currentReplicas: 'Current number of replicas.',
+  desiredReplicas: 'Desired number of replicas.',
 };
 const SOURCES = {
   type: '`Resource`, `ContainerResource`, `Pods`, `Object` or `External`; the field of that name is set.',
@@ -23,57 +23,59 @@ const SOURCES = {
   object: 'A metric of one object.',
   external: 'A metric from outside the cluster.',
 };
-const METRIC = 'Which metric.';
-const CURRENT = 'Its value.';
+const METRIC = 'Identifies the metric.';
+const CURRENT = 'Current value of the metric.';
 
 export const AUTOSCALING_V2: Texts = {
   prefix: 'io.k8s.api.autoscaling.v2',
   texts: {
     HorizontalPodAutoscaler: {
       '': 'Scales a workload by metrics.',
-      spec: 'What is scaled, by what, how far.',
-      status: 'What it sees and wants.',
+      spec: 'Scale target, metrics and replica limits.',
+      status: 'Current metrics and replica counts.',
     },
     HorizontalPodAutoscalerSpec: {
       scaleTargetRef: SCALE_TARGET,
       minReplicas: MIN,
       maxReplicas: MAX,
-      metrics: 'What decides; the metric that wants most replicas wins. Default: cpu at 80% of the requests.',
-      behavior: 'How fast.',
+      metrics:
+        'Metrics used to compute the replica count; the highest result is used. Default: cpu at 80% of the requests.',
+      behavior: 'Limits on the rate of scaling.',
     },
     CrossVersionObjectReference: TARGET_REF,
     MetricSpec: SOURCES,
     MetricStatus: SOURCES,
-    ObjectMetricSource: { describedObject: 'The object.', target: 'What it should be.', metric: METRIC },
-    PodsMetricSource: { metric: METRIC, target: 'What it should be on average.' },
-    ResourceMetricSource: { name: '`cpu` or `memory`.', target: 'What it should be.' },
+    ObjectMetricSource: { describedObject: 'The object.', target: 'Target value.', metric: METRIC },
+    PodsMetricSource: { metric: METRIC, target: 'Target average value.' },
+    ResourceMetricSource: { name: '`cpu` or `memory`.', target: 'Target value.' },
     ContainerResourceMetricSource: {
       name: '`cpu` or `memory`.',
-      target: 'What it should be.',
+      target: 'Target value.',
       container: 'The container.',
     },
-    ExternalMetricSource: { metric: METRIC, target: 'What it should be.' },
+    ExternalMetricSource: { metric: METRIC, target: 'Target value.' },
     MetricIdentifier: { name: 'Name of the metric.', selector: 'Labels of the metric.' },
     MetricTarget: {
       type: '`Utilization`, `Value` or `AverageValue`.',
-      value: 'The value as a whole.',
-      averageValue: 'The value for each pod.',
-      averageUtilization: 'Percent of what the pods request.',
+      value: 'Total value.',
+      averageValue: 'Average value per pod.',
+      averageUtilization: 'Average usage as a percentage of the pod requests.',
     },
     HorizontalPodAutoscalerBehavior: {
-      scaleUp: 'Upwards. Default: at once, doubling or 4 pods within 15 s.',
-      scaleDown: 'Downwards. Default: the largest wish of the last 300 s, all at once.',
+      scaleUp: 'Rules for scaling up. Default: immediately, by 100% or 4 pods per 15 s.',
+      scaleDown: 'Rules for scaling down. Default: to the highest recommendation of the last 300 s, in one step.',
     },
     HPAScalingRules: {
-      stabilizationWindowSeconds: 'Seconds over which wishes are looked back at before following them; 0 to 3600.',
-      selectPolicy: '`Max` (default), `Min`, or `Disabled`: which policy counts.',
-      policies: 'How much may change in how long.',
-      tolerance: 'By which part the metric may be off before anything is done; default 0.1. Behind a feature gate.',
+      stabilizationWindowSeconds: 'Seconds of past recommendations considered before scaling; 0 to 3600.',
+      selectPolicy: '`Max` (default), `Min`, or `Disabled`: which policy applies.',
+      policies: 'Limits on the change per period.',
+      tolerance:
+        'Fraction by which the metric may deviate from the target without scaling; default 0.1. Behind a feature gate.',
     },
     HPAScalingPolicy: {
       type: '`Pods` or `Percent`.',
-      value: 'How much may change.',
-      periodSeconds: 'Within how many seconds.',
+      value: 'Maximum change per period.',
+      periodSeconds: 'Length of the period in seconds.',
     },
     HorizontalPodAutoscalerStatus: {
       ...STATUS,
@@ -87,9 +89,9 @@ export const AUTOSCALING_V2: Texts = {
     ContainerResourceMetricStatus: { name: '`cpu` or `memory`.', current: CURRENT, container: 'The container.' },
     ExternalMetricStatus: { metric: METRIC, current: CURRENT },
     MetricValueStatus: {
-      value: 'The value as a whole.',
-      averageValue: 'The value for each pod.',
-      averageUtilization: 'Percent of what the pods request.',
+      value: 'Total value.',
+      averageValue: 'Average value per pod.',
+      averageUtilization: 'Average usage as a percentage of the pod requests.',
     },
   },
 };
@@ -98,9 +100,9 @@ export const AUTOSCALING_V1: Texts = {
   prefix: 'io.k8s.api.autoscaling.v1',
   texts: {
     HorizontalPodAutoscaler: {
-      '': 'Scales a workload by cpu; autoscaling/v2 can do more.',
-      spec: 'What is scaled, how far.',
-      status: 'What it sees and wants.',
+      '': 'Scales a workload by cpu; autoscaling/v2 supports more metrics.',
+      spec: 'Scale target and replica limits.',
+      status: 'Current metrics and replica counts.',
     },
     HorizontalPodAutoscalerSpec: {
       scaleTargetRef: SCALE_TARGET,
@@ -114,11 +116,11 @@ export const AUTOSCALING_V1: Texts = {
       currentCPUUtilizationPercentage: 'Percent of the requested cpu the pods use.',
     },
     Scale: {
-      '': 'How many replicas of something there are and should be: what /scale reads and writes.',
-      spec: 'How many there should be.',
-      status: 'How many there are.',
+      '': 'Desired and current replica counts of a resource, read and written through /scale.',
+      spec: 'Desired number of replicas.',
+      status: 'Current number of replicas.',
     },
-    ScaleSpec: { replicas: 'The wanted number; 0 or more.' },
-    ScaleStatus: { replicas: 'The present number.', selector: 'Selector of the pods, as text.' },
+    ScaleSpec: { replicas: 'Desired number of replicas; 0 or more.' },
+    ScaleStatus: { replicas: 'Current number of replicas.', selector: 'Selector of the pods, as text.' },
   },
 };

@@ -3,38 +3,40 @@ import type { Texts } from './texts.ts';
 const CONTAINER = {
   name: 'Name of the container, unique in the pod; a DNS label. Cannot be changed.',
   image:
-    'Image to run, such as `postgres:17` or `REGISTRY/NAME@sha256:DIGEST`. Without a tag: latest. Changing it in a running pod restarts the container. With the process runtime the name stands for a program of the image catalog on this machine; nothing is downloaded.',
+    'Image to run, such as `postgres:17` or `REGISTRY/NAME@sha256:DIGEST`. Without a tag: latest. Changing it in a running pod restarts the container. With the process runtime the image catalog maps the name to a binary on the host; nothing is downloaded.',
   command:
-    'What to run instead of the entry point of the image, as a list of arguments; no shell. `$(NAME)` stands for environment variables, `$$(NAME)` for the text itself.',
+    'Command that overrides the image entrypoint, as a list of arguments; no shell. `$(NAME)` expands an environment variable; `$$(NAME)` escapes it.',
   args: 'Arguments of the command, instead of those of the image. `$(NAME)` as in command.',
   workingDir: 'Working directory. Default: that of the image.',
-  ports: 'Ports the container listens on. For information and for names: leaving one out closes nothing.',
-  envFrom: 'ConfigMaps and Secrets whose keys all become environment variables. Later ones win, env wins over all.',
+  ports:
+    'Ports that the container listens on. Used for documentation and for named ports; unlisted ports are still reachable.',
+  envFrom:
+    'ConfigMaps and Secrets whose keys all become environment variables. Later sources override earlier ones, and env overrides all of them.',
   env: 'Environment variables. Fixed when the container starts.',
-  resources: 'What the container needs and may use.',
+  resources: 'Resource requests and limits of the container.',
   resizePolicy: 'Which resources can be resized without a restart. Default: all.',
   restartPolicy:
     'For this container alone: `Always`, `OnFailure` or `Never`. Default: that of the pod. On an init container, `Always` makes it a sidecar.',
   restartPolicyRules:
-    'What to do on particular exit codes; the first rule that fits wins, then restartPolicy. Needs restartPolicy.',
+    'What to do on particular exit codes; the first matching rule applies, otherwise restartPolicy. Requires restartPolicy.',
   volumeMounts: 'Volumes of the pod and where they appear in the container.',
   volumeDevices: 'Volumes with volumeMode Block and where they appear as devices.',
   livenessProbe:
-    'Restarts the container when it fails failureThreshold times in a row. Default none: only the end of the process counts. Make it slow and narrow: a database that recovers must not be killed for it.',
+    'Restarts the container when it fails failureThreshold times in a row. Default none: only a process exit causes a restart. Use a minimal check and generous thresholds, so that a database is not killed during recovery.',
   readinessProbe:
-    'Decides whether the container is ready: whether the pod gets traffic of Services, and whether a rollout goes on. Default none: ready once it runs. It never restarts anything.',
+    'Decides whether the container is ready: whether the pod receives Service traffic and whether a rollout continues. Default none: ready once it runs. It never restarts anything.',
   startupProbe:
-    'Holds the other probes back until it succeeds once; restarts the container when it fails failureThreshold times. For slow starts: give it periodSeconds x failureThreshold of time.',
-  lifecycle: 'What to do right after the start and before the end.',
+    'Delays the other probes until it succeeds once; restarts the container when it fails failureThreshold times. A slow container has periodSeconds x failureThreshold to start.',
+  lifecycle: 'Hooks that run after the container starts and before it is terminated.',
   terminationMessagePath:
-    'File whose end becomes the message in the status when the container ends; default `/dev/termination-log`.',
+    'File whose tail becomes the termination message in the container status; default `/dev/termination-log`.',
   terminationMessagePolicy:
     '`File` (default), or `FallbackToLogsOnError`: the end of the log, when the file is empty and the container failed.',
   imagePullPolicy:
     '`Always`, `IfNotPresent` or `Never`. Default: Always when the tag is latest or missing, else IfNotPresent.',
-  securityContext: 'User, rights and limits of this container; they win over those of the pod.',
+  securityContext: 'Security settings of this container; they take precedence over those of the pod.',
   stdin: 'True: a standard input is kept open, for `kubectl attach -i`. Default false.',
-  stdinOnce: 'True: standard input closes for good after the first client has left. Default false.',
+  stdinOnce: 'True: standard input closes permanently after the first client disconnects. Default false.',
   tty: 'True: a terminal is allocated; standard error joins standard output. Default false.',
 } as const;
 
@@ -46,29 +48,29 @@ export const CORE_CONTAINER: Texts = {
     Container: CONTAINER,
     EphemeralContainer: {
       ...CONTAINER,
-      '': 'A container added to a running pod to look at it. Ports, probes, resources and lifecycle are not allowed.',
-      targetContainerName: 'Container whose processes it sees.',
+      '': 'A container added to a running pod for debugging. Ports, probes, resources and lifecycle are not allowed.',
+      targetContainerName: 'Container whose process namespace it shares.',
     },
     ContainerPort: {
       name: 'Name of the port, unique in the pod, which Services and probes can use; up to 15 characters.',
-      hostPort: 'Port of the node that leads here. Only one pod a node can have it. Mostly not needed.',
+      hostPort: 'Port on the node that is forwarded to this port. Only one pod per node can use it. Rarely needed.',
       containerPort: 'The port, 1 to 65535.',
       protocol: '`TCP` (default), `UDP` or `SCTP`.',
       hostIP: 'Address of the node hostPort listens on. Default: all.',
     },
     EnvVar: {
       name: 'Name of the variable.',
-      value: 'Its value; `$(NAME)` stands for variables defined before. Default empty.',
-      valueFrom: 'Where its value comes from. Not together with value.',
+      value: 'Its value; `$(NAME)` expands a variable defined earlier. Default empty.',
+      valueFrom: 'Where its value comes from. Mutually exclusive with value.',
     },
     EnvVarSource: {
       '': 'Exactly one is set.',
       fieldRef:
-        "A field of the pod: metadata.name, .namespace, .uid, .labels['KEY'], .annotations['KEY'], spec.nodeName, spec.serviceAccountName, status.hostIP(s), status.podIP(s). The ordinal of a StatefulSet member is metadata.labels['apps.kubernetes.io/pod-index'].",
+        "A field of the pod: metadata.name, .namespace, .uid, .labels['KEY'], .annotations['KEY'], spec.nodeName, spec.serviceAccountName, status.hostIP(s), status.podIP(s). The ordinal of a StatefulSet pod is metadata.labels['apps.kubernetes.io/pod-index'].",
       resourceFieldRef: 'A request or limit of a container.',
       configMapKeyRef: 'A key of a ConfigMap.',
       secretKeyRef: 'A key of a Secret.',
-      fileKeyRef: 'A key of a file in a volume, such as an init container writes.',
+      fileKeyRef: 'A key of a file in a volume, for example one written by an init container.',
     },
     FileKeySelector: {
       volumeName: 'The volume, an emptyDir.',
@@ -82,7 +84,8 @@ export const CORE_CONTAINER: Texts = {
     },
     ResourceFieldSelector: {
       containerName: 'The container; in environment variables default this one.',
-      resource: '`limits.cpu`, `requests.memory` and so on. A limit that is not set is what the node has.',
+      resource:
+        '`limits.cpu`, `requests.memory` and so on. An unset limit defaults to the allocatable amount of the node.',
       divisor: 'Unit to divide by, rounding up; default 1. `1m` gives CPUs in thousandths, `1Mi` memory in MiB.',
     },
     ConfigMapKeySelector: {
@@ -96,7 +99,7 @@ export const CORE_CONTAINER: Texts = {
       optional: 'True: it may be missing. Default false: the container waits (CreateContainerConfigError).',
     },
     EnvFromSource: {
-      prefix: 'Put before every key.',
+      prefix: 'Prefix added to every key.',
       configMapRef: 'The ConfigMap.',
       secretRef: 'The Secret.',
     },
@@ -104,8 +107,9 @@ export const CORE_CONTAINER: Texts = {
     SecretEnvSource: { name: 'Name of the Secret.', optional: 'True: it may be missing. Default false.' },
     ResourceRequirements: {
       requests:
-        'What is set aside when scheduling. Default: the limits, where those are set. cpu in cores (`500m` is half a one), memory in bytes (`512Mi`).',
-      limits: 'What may be used at most: beyond it cpu is throttled, and memory ends the container (OOMKilled).',
+        'Resources reserved for the container during scheduling. Default: the limits, where those are set. cpu in cores (`500m` is half a core), memory in bytes (`512Mi`).',
+      limits:
+        'Maximum usage. Above the limit, cpu is throttled; exceeding the memory limit kills the container (OOMKilled).',
       claims: 'Devices of spec.resourceClaims that the container uses.',
     },
     ResourceClaim: {
@@ -123,38 +127,39 @@ export const CORE_CONTAINER: Texts = {
     ContainerRestartRuleOnExitCodes: { operator: ON_LISTED, values: 'The exit codes.' },
     VolumeMount: {
       name: 'Name of the volume, or of the claim template.',
-      readOnly: 'True: no writing. Default false.',
+      readOnly: 'True: mounted read-only. Default false.',
       recursiveReadOnly:
         'With readOnly: `Disabled` (default), `IfPossible` or `Enabled`, whether mounts below are read-only too.',
       mountPath: 'Where it appears in the container; an absolute path without `:`.',
       subPath:
         'Directory or file in the volume to mount instead of its root. Such mounts do not follow changes of ConfigMaps and Secrets.',
-      subPathExpr: 'The same with `$(NAME)` of environment variables. Not both.',
+      subPathExpr: 'The same with `$(NAME)` of environment variables. Mutually exclusive with subPath.',
       mountPropagation:
-        '`None` (default), `HostToContainer`, or `Bidirectional` (privileged only): whether mounts made later are seen on the other side.',
+        '`None` (default), `HostToContainer`, or `Bidirectional` (privileged only): whether later mounts propagate between host and container.',
     },
     VolumeDevice: {
       name: 'Name of the volume, a claim with volumeMode Block.',
       devicePath: 'Path of the device in the container.',
     },
     Probe: {
-      '': 'A question asked to the container again and again. Exactly one of exec, httpGet, tcpSocket and grpc is set.',
+      '': 'A periodic health check of the container. Exactly one of exec, httpGet, tcpSocket and grpc is set.',
       exec: 'Runs a command in the container; exit code 0 is success.',
       httpGet: 'Sends a GET; status 200 to 399 is success.',
-      tcpSocket: 'Opens a connection; that it opens is success.',
-      grpc: 'Asks the gRPC health service; SERVING is success.',
+      tcpSocket: 'Opens a connection; succeeds if the connection is established.',
+      grpc: 'Calls the gRPC health service; SERVING is success.',
       initialDelaySeconds:
-        'Seconds after the start before the first question; default 0. A startupProbe is mostly better.',
-      timeoutSeconds: 'Seconds after which no answer is a failure; default 1.',
-      periodSeconds: 'Seconds between questions; default 10.',
-      successThreshold: 'Successes in a row that make it good again; default 1. Must be 1 for liveness and startup.',
-      failureThreshold: 'Failures in a row that count as failed; default 3.',
+        'Seconds after the start before the first probe; default 0. A startupProbe is usually better.',
+      timeoutSeconds: 'Seconds after which the probe times out and fails; default 1.',
+      periodSeconds: 'Seconds between probes; default 10.',
+      successThreshold:
+        'Consecutive successes required to pass after a failure; default 1. Must be 1 for liveness and startup.',
+      failureThreshold: 'Consecutive failures after which the probe is considered failed; default 3.',
       terminationGracePeriodSeconds:
-        'Time to end when this probe kills the container, instead of that of the pod. For liveness and startup.',
+        'Grace period when this probe kills the container, instead of that of the pod. For liveness and startup.',
     },
     ExecAction: { command: 'The command as a list of arguments; no shell, so `sh -c` if you need one.' },
     HTTPGetAction: {
-      path: 'Path to ask for; default `/`.',
+      path: 'Path to request; default `/`.',
       port: 'Port by number or by name.',
       host: 'Host to connect to; default the address of the pod.',
       scheme: '`HTTP` (default) or `HTTPS`, whose certificate is not checked.',
@@ -167,36 +172,36 @@ export const CORE_CONTAINER: Texts = {
     },
     GRPCAction: {
       port: 'The port, a number.',
-      service: 'Name of the service to ask about; default empty, the server as a whole.',
+      service: 'Name of the service to check; default empty, the server as a whole.',
     },
     SleepAction: { seconds: 'Seconds to wait; 0 up to terminationGracePeriodSeconds.' },
     Lifecycle: {
       postStart:
-        'Done right after the start, beside the process. Until it is over the container does not count as running; when it fails the container is killed.',
+        'Runs right after the container starts, concurrently with its process. The container is not reported as running until the hook finishes; if the hook fails, the container is killed.',
       preStop:
-        'Done before SIGTERM when the pod is ended or a probe kills the container, not when it ends by itself. Its time counts against terminationGracePeriodSeconds. The place to hand over leadership or to let connections drain.',
+        'Runs before SIGTERM when the pod is terminated or a probe kills the container, but not when the container exits by itself. Its duration counts against terminationGracePeriodSeconds. Use it for a switchover or to drain connections.',
       stopSignal:
-        'The signal that asks to end, instead of that of the image. Behind a feature gate that is off by default.',
+        'Signal that stops the container, instead of that of the image. Behind a feature gate that is off by default.',
     },
     LifecycleHandler: {
       '': 'Exactly one is set.',
       exec: 'Runs a command in the container.',
-      httpGet: 'Sends a GET; any answer is good.',
+      httpGet: 'Sends a GET; any response counts as success.',
       tcpSocket: 'Not supported any more; it always fails.',
-      sleep: 'Waits, without any program in the image.',
+      sleep: 'Sleeps; needs no binary in the image.',
     },
     SecurityContext: {
       '': 'Security settings of one container.',
       capabilities: 'Linux capabilities to add and to drop.',
-      privileged: 'True: nearly the rights of root on the node. Default false.',
+      privileged: 'True: nearly all privileges of root on the node. Default false.',
       seLinuxOptions: 'SELinux label.',
       windowsOptions: 'Settings for Windows.',
-      runAsUser: 'User id of the process. Default: that of the pod, then of the image.',
-      runAsGroup: 'Group id of the process. Default: that of the pod, then of the image.',
+      runAsUser: 'User ID of the process. Default: that of the pod, then of the image.',
+      runAsGroup: 'Group ID of the process. Default: that of the pod, then of the image.',
       runAsNonRoot: 'True: it is not started as root (uid 0). Default: that of the pod.',
       readOnlyRootFilesystem: 'True: only volumes can be written. Default false.',
       allowPrivilegeEscalation:
-        'False: set-uid programs and the like gain nothing. Default true; always true when privileged.',
+        'False: a process cannot gain privileges, for example through setuid binaries. Default true; always true when privileged.',
       procMount: '`Default`, or `Unmasked`: all of /proc, which needs hostUsers false.',
       seccompProfile: 'Which system calls are allowed. Default: that of the pod.',
       appArmorProfile: 'AppArmor profile. Default: that of the pod.',

@@ -4,196 +4,202 @@ export const CORE_POD: Texts = {
   prefix: 'io.k8s.api.core.v1',
   texts: {
     Pod: {
-      '': 'Containers that run together on one node, with one address and shared volumes. A pod never moves: when it is lost, whoever made it makes another one. Mostly made by a StatefulSet, Deployment or Job rather than by hand.',
-      spec: 'What runs, and where. Once created only images, tolerations (more of them), activeDeadlineSeconds (shorter) and, through /resize, resources can be changed.',
+      '': 'A group of containers that run on one node and share an IP address and volumes. A pod never moves: if it is lost, its controller creates a replacement. Usually created by a StatefulSet, Deployment or Job.',
+      spec: 'Desired state. After creation, only images, tolerations (additions), activeDeadlineSeconds (decreases) and, through /resize, resources can be changed.',
       status: 'What the node reports: phase, conditions, addresses, state of each container.',
     },
-    PodTemplate: { '': 'A template of pods on its own; nothing makes pods of it.', template: 'The template.' },
+    PodTemplate: { '': 'A standalone pod template; no controller creates pods from it.', template: 'The template.' },
     PodTemplateSpec: {
-      '': 'What pods are made of. Changing it does not touch pods that exist; the workload replaces them as its update strategy says.',
+      '': 'Template for creating pods. Changes do not modify existing pods; the workload replaces them according to its update strategy.',
       metadata: 'Labels, annotations and finalizers the pods get. The labels must match the selector of the workload.',
       spec: 'The specification the pods get.',
     },
     PodSpec: {
       volumes:
-        'Volumes that containers of the pod can mount, by name. Cannot be changed. Those of claim templates of a StatefulSet need not be listed.',
+        'Volumes that containers of the pod can mount, by name. Cannot be changed. Volumes from the volumeClaimTemplates of a StatefulSet need not be listed.',
       initContainers:
-        'Run one after the other before the containers; each must end with exit code 0 before the next begins. One with `restartPolicy: Always` is a sidecar: it goes on running, and the next begins once it has started.',
+        'Containers that run in order before the main containers; each must exit with code 0 before the next starts. One with `restartPolicy: Always` is a sidecar: it keeps running, and the next starts once it has started.',
       containers:
         'The containers, at least one. They start together after the init containers. Cannot be added or removed later.',
       ephemeralContainers:
-        'Containers added to a running pod to look at it (`kubectl debug`). They are never restarted and cannot be removed; only the subresource ephemeralcontainers takes them.',
+        'Containers added to a running pod for debugging (`kubectl debug`). They are never restarted and cannot be removed; they are added through the ephemeralcontainers subresource.',
       restartPolicy:
-        'When containers that ended are started again in place: `Always` (default), `OnFailure` (exit code not 0), `Never`. Restarts back off from 10 s, doubling up to 5 min. Workloads other than Jobs allow Always only.',
+        'When exited containers are restarted in place: `Always` (default), `OnFailure` (exit code not 0), `Never`. Restarts back off from 10 s, doubling up to 5 min. Workloads other than Jobs allow Always only.',
       terminationGracePeriodSeconds:
-        'Seconds between the request to end (preStop, then SIGTERM) and SIGKILL; default 30. The time preStop takes counts. Databases often need more. 0 kills at once: not with stateful pods.',
+        'Seconds between the start of termination (preStop, then SIGTERM) and SIGKILL; default 30. Includes the time spent in preStop. Databases often need more. 0 kills immediately and is unsafe for stateful pods.',
       activeDeadlineSeconds:
-        'Seconds after its start at which the pod is ended and becomes Failed with DeadlineExceeded; default never. May be shortened later. Not in StatefulSets, Deployments and DaemonSets.',
+        'Seconds after its start at which the pod is terminated and becomes Failed with DeadlineExceeded; default never. May be shortened later. Not allowed in StatefulSets, Deployments and DaemonSets.',
       dnsPolicy:
-        '`ClusterFirst` (default): names of the cluster, and what its DNS forwards. `ClusterFirstWithHostNet`: the same for pods with hostNetwork. `Default`: as the node resolves. `None`: dnsConfig alone.',
-      nodeSelector:
-        'Labels a node must have, all of them, for the pod to be scheduled there. Checked when scheduling only.',
-      serviceAccountName: 'Service account the pod acts as towards the API; default `default`. It must exist.',
-      serviceAccount: 'Old name of serviceAccountName; the two are kept equal.',
+        '`ClusterFirst` (default): use the cluster DNS, which forwards other names. `ClusterFirstWithHostNet`: the same for pods with hostNetwork. `Default`: use the resolver of the node. `None`: dnsConfig alone.',
+      nodeSelector: 'Labels that a node must all have for the pod to be scheduled there. Checked when scheduling only.',
+      serviceAccountName:
+        'Service account that the pod uses to authenticate to the API server; default `default`. It must exist.',
+      serviceAccount: 'Deprecated alias of serviceAccountName; the two are kept equal.',
       automountServiceAccountToken:
-        'Whether a token for the API is mounted at /var/run/secrets/kubernetes.io/serviceaccount. Default: as the service account says, and if it says nothing, yes.',
+        'Whether a token for the API is mounted at /var/run/secrets/kubernetes.io/serviceaccount. Default: the setting of the service account, otherwise true.',
       nodeName:
-        'The node the pod is on. Set by the scheduler; set by hand, it passes the scheduler by, and claims that wait for their first consumer are not bound.',
+        'Node that the pod is assigned to. Set by the scheduler; setting it manually bypasses the scheduler, and WaitForFirstConsumer claims are then not bound.',
       hostNetwork: 'True: the pod uses the network of the node, with its addresses and ports. Default false.',
       hostPID: 'True: processes of the node are visible to the containers. Default false.',
       hostIPC: 'True: shared memory and semaphores of the node are used. Default false.',
       shareProcessNamespace:
-        "True: containers of the pod see and can signal each other's processes. Default false. Not with hostPID.",
-      securityContext: 'Users, groups and limits for all containers; those of a container win where both speak.',
+        "True: containers of the pod see and can signal each other's processes. Default false. Not allowed with hostPID.",
+      securityContext: 'Security settings for all containers; container-level settings take precedence.',
       imagePullSecrets:
         'Secrets with the credentials for registries. Those of the service account are used when none are given.',
-      hostname: 'Host name inside the pod; default its name. StatefulSets set it to the name of the member.',
+      hostname: 'Host name inside the pod; default its name. StatefulSets set it to the pod name.',
       subdomain:
         'Together with hostname and a headless Service of this name, the pod gets the DNS name HOSTNAME.SUBDOMAIN.NAMESPACE.svc.ZONE. StatefulSets set it to serviceName.',
-      affinity: 'Which nodes, and the company of which pods, the pod wants or avoids.',
-      schedulerName: 'Who schedules the pod; default `default-scheduler`. Pods of other schedulers are left alone.',
+      affinity: 'Node affinity, pod affinity and pod anti-affinity rules for scheduling.',
+      schedulerName:
+        'Scheduler responsible for the pod; default `default-scheduler`, which ignores pods that name another scheduler.',
       tolerations:
-        'Taints of nodes the pod puts up with. Added by default: 300 s on nodes that are not ready or unreachable.',
-      hostAliases: 'Further lines for /etc/hosts of the containers. Not with hostNetwork.',
+        'Node taints that the pod tolerates. Added by default: 300 s on nodes that are not ready or unreachable.',
+      hostAliases: 'Additional entries for /etc/hosts of the containers. Not allowed with hostNetwork.',
       priorityClassName:
-        'Priority class of the pod, which must exist. It decides who is scheduled first, who may be preempted, and who goes last when a node runs out of something.',
-      priority: 'The number of the priority class; filled in by the server.',
+        'Priority class of the pod, which must exist. It determines the order of scheduling, preemption and node-pressure eviction.',
+      priority: 'Value of the priority class; set by the server.',
       dnsConfig: 'Name servers, search domains and options in addition to those of dnsPolicy.',
       readinessGates:
-        'Conditions that others must set to True in status.conditions before the pod is Ready, besides its containers.',
+        'Additional conditions in status.conditions that must be True for the pod to be Ready. Other controllers set them.',
       runtimeClassName: 'RuntimeClass whose handler runs the pod. Default: the runtime of the node.',
       enableServiceLinks:
         'Whether the Services of the namespace appear as environment variables (NAME_SERVICE_HOST and so on). Default true; set it to false in namespaces with many Services.',
       preemptionPolicy:
-        '`PreemptLowerPriority` (default) or `Never`: whether pods of lower priority may be removed to make room. From the priority class.',
-      overhead: 'What running the pod costs besides its containers; from the RuntimeClass. Counts when scheduling.',
+        '`PreemptLowerPriority` (default) or `Never`: whether pods of lower priority may be preempted for this pod. Set from the priority class.',
+      overhead:
+        'Resources that the pod uses in addition to its containers; set from the RuntimeClass and included in scheduling.',
       topologySpreadConstraints:
-        'How evenly pods are spread over zones, nodes or the like. All constraints must be met.',
+        'How evenly pods are spread over zones, nodes or other topology domains. All constraints must be met.',
       setHostnameAsFQDN:
         'True: the host name of the kernel is the full DNS name, which may then have 64 characters at most. Default false.',
-      os: 'Operating system the pod is for. Fields of the other system must be left out then.',
+      os: 'Operating system the pod is for. Fields specific to another operating system must then be omitted.',
       hostUsers:
-        'False: the pod runs in a user namespace of its own, where its root is nobody on the node. Default true.',
+        'False: the pod runs in a separate user namespace, so its root user is unprivileged on the node. Default true.',
       schedulingGates:
-        'While there is any, the pod is not scheduled (SchedulingGated). Gates can be removed later, not added.',
+        'The pod is not scheduled while any gate is present (SchedulingGated). Gates can be removed later, not added.',
       resourceClaims: 'Devices the pod uses, by ResourceClaims. Containers name them under resources.claims.',
       resources:
-        'Requests and limits of cpu, memory and hugepages for the pod as a whole; they win over the sum of its containers.',
+        'Requests and limits of cpu, memory and hugepages for the pod as a whole; they take precedence over the sum of its containers.',
       hostnameOverride:
-        'Host name inside the pod, whatever hostname and subdomain say; no DNS record is made for it. Not with hostNetwork or setHostnameAsFQDN.',
+        'Host name inside the pod, overriding hostname and subdomain; no DNS record is created for it. Not allowed with hostNetwork or setHostnameAsFQDN.',
       schedulingGroup: 'Pods that are scheduled together or not at all. Behind a feature gate that is off by default.',
     },
     PodSchedulingGroup: { podGroupName: 'Name of the PodGroup in the same namespace.' },
     Affinity: {
-      nodeAffinity: 'Which nodes, by their labels.',
-      podAffinity: 'Near which pods.',
+      nodeAffinity: 'Constrains the pod to nodes by their labels.',
+      podAffinity: 'Schedules the pod near other pods.',
       podAntiAffinity:
-        'Away from which pods. To keep members of a StatefulSet on different nodes: their labels with topologyKey `kubernetes.io/hostname`.',
+        'Schedules the pod away from other pods. To keep the pods of a StatefulSet on different nodes, select their labels with topologyKey `kubernetes.io/hostname`.',
     },
     NodeAffinity: {
       requiredDuringSchedulingIgnoredDuringExecution:
-        'Must hold when the pod is scheduled. Later changes of the node do not move it.',
-      preferredDuringSchedulingIgnoredDuringExecution: 'Wishes: nodes that meet more weight are preferred.',
+        'Must be met when the pod is scheduled. Later changes of the node do not move it.',
+      preferredDuringSchedulingIgnoredDuringExecution:
+        'Soft rules: nodes with a higher total weight of matching terms are preferred.',
     },
     NodeSelector: {
-      '': 'Selects nodes. It is enough that one of the terms holds.',
+      '': 'Selects nodes. At least one term must match.',
       nodeSelectorTerms: 'The terms, at least one.',
     },
     NodeSelectorTerm: {
-      '': 'All requirements of a term must hold. An empty term selects nothing.',
+      '': 'All requirements of a term must match. An empty term selects nothing.',
       matchExpressions: 'Requirements on labels of the node.',
-      matchFields: 'Requirements on fields of the node; only metadata.name is known.',
+      matchFields: 'Requirements on fields of the node; only metadata.name is supported.',
     },
     NodeSelectorRequirement: {
       key: 'Key of the label, or the field.',
       operator:
-        '`In`, `NotIn`, `Exists`, `DoesNotExist`, `Gt`, `Lt`. NotIn and DoesNotExist hold where the label is missing; Gt and Lt compare whole numbers.',
+        '`In`, `NotIn`, `Exists`, `DoesNotExist`, `Gt`, `Lt`. NotIn and DoesNotExist match if the label is missing; Gt and Lt compare integers.',
       values: 'Values: one or more for In and NotIn, none for Exists and DoesNotExist, exactly one for Gt and Lt.',
     },
     PreferredSchedulingTerm: {
-      weight: 'From 1 to 100; weights of the terms that hold are added up.',
+      weight: 'From 1 to 100; weights of matching terms are summed.',
       preference: 'The term.',
     },
     PodAffinity: {
       requiredDuringSchedulingIgnoredDuringExecution:
-        'Must hold when the pod is scheduled, all of them. A pod that matches its own term may be the first of its kind anywhere.',
-      preferredDuringSchedulingIgnoredDuringExecution: 'Wishes: places that meet more weight are preferred.',
+        'All terms must be met when the pod is scheduled. A pod that matches its own term may be the first of its kind anywhere.',
+      preferredDuringSchedulingIgnoredDuringExecution:
+        'Soft rules: topology domains with a higher total weight of matching terms are preferred.',
     },
     PodAntiAffinity: {
       requiredDuringSchedulingIgnoredDuringExecution:
-        'No such pod may be in the same place when the pod is scheduled. It holds both ways: later pods that match are kept away from this one too.',
-      preferredDuringSchedulingIgnoredDuringExecution: 'Wishes: places that meet more weight are avoided.',
+        'No matching pod may be in the same topology domain when the pod is scheduled. The rule is symmetric: later pods that match are kept away from this one too.',
+      preferredDuringSchedulingIgnoredDuringExecution:
+        'Soft rules: topology domains with a higher total weight of matching terms are avoided.',
     },
     PodAffinityTerm: {
-      '': 'Pods, and what counts as the same place.',
-      labelSelector: 'Labels of the pods meant. Left out: none.',
+      '': 'Selects pods and defines the topology domain for co-location.',
+      labelSelector: 'Selects the pods. If omitted, no pods match.',
       namespaces:
-        'Namespaces of the pods meant, in addition to namespaceSelector. Both left out: the namespace of the pod.',
+        'Namespaces to search for pods, in addition to namespaceSelector. If both are omitted: the namespace of the pod.',
       topologyKey:
-        'Label of nodes; nodes with the same value are one place. `kubernetes.io/hostname` for a node, `topology.kubernetes.io/zone` for a zone. Required.',
-      namespaceSelector: 'Namespaces of the pods meant, by labels. `{}` means all.',
+        'Node label key; nodes with the same value form one topology domain. `kubernetes.io/hostname` for a node, `topology.kubernetes.io/zone` for a zone. Required.',
+      namespaceSelector: 'Namespaces to search for pods, by labels. `{}` means all.',
       matchLabelKeys:
         'Keys whose value in the pod itself is added to labelSelector, such as `pod-template-hash` or `controller-revision-hash`: only pods of the same template count.',
       mismatchLabelKeys: 'Keys whose value must differ from that of the pod itself.',
     },
     WeightedPodAffinityTerm: {
-      weight: 'From 1 to 100; weights of the terms that hold are added up.',
+      weight: 'From 1 to 100; weights of matching terms are summed.',
       podAffinityTerm: 'The term.',
     },
     TopologySpreadConstraint: {
-      '': 'Keeps the number of matching pods even among the values of a label of nodes.',
-      maxSkew: 'By how many pods a place may be ahead of the emptiest one; 1 or more.',
-      topologyKey: 'Label of nodes; nodes with the same value are one place. Nodes without it are left out.',
+      '': 'Spreads matching pods evenly across topology domains.',
+      maxSkew: 'Maximum difference in matching pods between a domain and the domain with the fewest; 1 or more.',
+      topologyKey: 'Node label key; nodes with the same value form one topology domain. Nodes without it are ignored.',
       whenUnsatisfiable:
-        '`DoNotSchedule`: the pod stays Pending. `ScheduleAnyway`: uneven places are only less preferred.',
+        '`DoNotSchedule`: the pod stays Pending. `ScheduleAnyway`: domains that increase the skew get a lower score.',
       labelSelector:
-        'Which pods of the namespace are counted. Mostly the labels of the pod itself; left out, none are.',
+        'Which pods of the namespace are counted. Usually the labels of the pod itself; if omitted, none are.',
       minDomains:
-        'While there are fewer places than this, the emptiest counts as having no pods, so that new places are waited for. Default 1; only with DoNotSchedule.',
+        'While there are fewer domains than this, the global minimum is treated as 0, so pods wait for new domains. Default 1; only with DoNotSchedule.',
       nodeAffinityPolicy:
-        '`Honor` (default): only nodes that fit nodeSelector and nodeAffinity count as places. `Ignore`: all nodes.',
+        '`Honor` (default): only nodes that match nodeSelector and nodeAffinity are counted. `Ignore`: all nodes.',
       nodeTaintsPolicy:
         '`Honor`: nodes whose taints the pod does not tolerate do not count. `Ignore` (default): they do.',
       matchLabelKeys:
-        'Keys whose value in the pod itself is added to labelSelector, so that every revision is spread for itself (`controller-revision-hash`, `pod-template-hash`).',
+        'Keys whose value in the pod itself is added to labelSelector, so that every revision is spread independently (`controller-revision-hash`, `pod-template-hash`).',
     },
     Toleration: {
-      '': 'Puts up with taints that it matches.',
+      '': 'Allows the pod on nodes with matching taints.',
       key: 'Key of the taint. Empty with Exists: any.',
       operator: '`Equal` (default): key and value are the same. `Exists`: the key is enough.',
       value: 'Value of the taint; only with Equal.',
       effect: '`NoSchedule`, `PreferNoSchedule` or `NoExecute`. Empty: any.',
       tolerationSeconds:
-        'How long the pod stays on the node once a NoExecute taint has appeared. Left out: for good. The default of 300 s for nodes not ready or unreachable can be set here; a StatefulSet member still comes back only when the old pod is really gone.',
+        'How long the pod stays on the node once a NoExecute taint has appeared. If omitted: indefinitely. The default of 300 s for nodes not ready or unreachable can be set here; a StatefulSet pod is still recreated only after the old pod object is removed.',
     },
     PodReadinessGate: { conditionType: 'Type of the condition in status.conditions that must be True.' },
     PodSchedulingGate: { name: 'Name of the gate, as a qualified name such as `example.com/quota`.' },
     PodOS: { name: '`linux` or `windows`.' },
     HostAlias: { ip: 'The address.', hostnames: 'Names for it.' },
     PodDNSConfig: {
-      nameservers: 'Addresses of name servers; three at most in all.',
-      searches: 'Search domains, after those of dnsPolicy; 32 at most in all.',
-      options: 'Options of the resolver, such as `ndots`; they win over those of dnsPolicy.',
+      nameservers: 'Addresses of name servers; three at most in total.',
+      searches: 'Search domains, after those of dnsPolicy; 32 at most in total.',
+      options: 'Options of the resolver, such as `ndots`; they take precedence over those of dnsPolicy.',
     },
     PodDNSConfigOption: { name: 'Name of the option.', value: 'Its value, where it takes one.' },
     PodResourceClaim: {
       name: 'Name of the claim within the pod.',
       resourceClaimName: 'A ResourceClaim of the namespace. Either this or the template.',
-      resourceClaimTemplateName: 'A ResourceClaimTemplate; a claim is made of it for this pod and deleted with it.',
+      resourceClaimTemplateName:
+        'A ResourceClaimTemplate; a claim is created from it for this pod and deleted with it.',
     },
     PodSecurityContext: {
       '': 'Security settings of all containers of the pod.',
-      runAsUser: 'User id of the processes. Default: that of the image.',
-      runAsGroup: 'Group id of the processes. Default: that of the image.',
+      runAsUser: 'User ID of the processes. Default: that of the image.',
+      runAsGroup: 'Group ID of the processes. Default: that of the image.',
       runAsNonRoot:
         'True: a container that would run as root (uid 0) is not started (CreateContainerConfigError). Default false.',
-      supplementalGroups: 'Further groups of the processes.',
+      supplementalGroups: 'Additional groups of the processes.',
       supplementalGroupsPolicy:
         '`Merge` (default): groups the image gives the user are added. `Strict`: only those named here.',
       fsGroup:
-        'Group that owns the files of volumes: they are made readable and writable for it when mounted, and it is added to the groups of the processes. Linux. hostPath is left alone.',
+        'Group that owns the files of volumes: they are made readable and writable for it when mounted, and it is added to the groups of the processes. Linux only. hostPath volumes are not changed.',
       fsGroupChangePolicy:
-        '`Always` (default): ownership is set at every start, which takes long with many files. `OnRootMismatch`: only when the top directory has another one.',
+        '`Always` (default): ownership is set at every start, which is slow with many files. `OnRootMismatch`: only when the top directory has different ownership.',
       sysctls: 'Kernel parameters of the pod.',
       seLinuxOptions: 'SELinux label of the containers.',
       seLinuxChangePolicy: '`MountOption` or `Recursive`: how volumes get their SELinux label.',
@@ -220,11 +226,11 @@ export const CORE_POD: Texts = {
       gmsaCredentialSpecName: 'Name of the GMSA credential specification.',
       gmsaCredentialSpec: 'The specification itself.',
       runAsUserName: 'User of the processes.',
-      hostProcess: 'True: the containers run on the host itself. All of a pod or none.',
+      hostProcess: 'True: the containers run on the host itself. Must be the same for all containers of a pod.',
     },
-    LocalObjectReference: { '': 'An object of the same namespace.', name: 'Its name.' },
+    LocalObjectReference: { '': 'An object of the same namespace.', name: 'Name of the referenced object.' },
     Binding: {
-      '': 'Puts a pod on a node. What a scheduler sends to pods/NAME/binding.',
+      '': 'Assigns a pod to a node. A scheduler sends it to pods/NAME/binding.',
       target: 'The node: kind Node and its name.',
     },
   },

@@ -1,13 +1,13 @@
 import type { Texts } from './texts.ts';
 
 const GONE =
-  'The built-in driver was removed; claims of a class do the same through a CSI driver. Nodes of Perdure cannot mount it.';
-const ELSEWHERE = 'Nodes of Perdure do not have this type; a pod with it does not start.';
+  'The in-tree driver was removed; use a claim with a CSI storage class instead. Perdure nodes cannot mount it.';
+const ELSEWHERE = 'Perdure nodes do not support this type; a pod that uses it does not start.';
 const FS_TYPE = 'File system of the volume, such as `ext4` or `xfs`.';
-const READ_ONLY = 'True: no writing. Default false.';
-const OPTIONAL = 'True: it, and keys of it, may be missing. Default false: the pod waits.';
+const READ_ONLY = 'True: mounted read-only. Default false.';
+const OPTIONAL = 'True: the object or its keys may be missing. Default false: the pod waits for them.';
 const DEFAULT_MODE =
-  'Permissions of the files where items say nothing; default 0644. YAML takes octal, JSON decimal (420).';
+  'Permissions of the files unless items set a mode; default 0644. YAML takes octal, JSON decimal (420).';
 const ITEMS = 'Which keys become files, and where. Default: all, each under its own name.';
 const SECRET = 'Secret with the credentials.';
 
@@ -22,11 +22,11 @@ const CEPH = {
 const ISCSI = {
   targetPortal: 'Address of the target, with the port unless it is 3260.',
   iqn: 'Qualified name of the target.',
-  lun: 'Number of the unit.',
+  lun: 'Logical unit number.',
   iscsiInterface: 'Interface to use; default `default`.',
   fsType: FS_TYPE,
   readOnly: READ_ONLY,
-  portals: 'Further addresses of the target.',
+  portals: 'Additional addresses of the target.',
   chapAuthDiscovery: 'True: CHAP when discovering.',
   chapAuthSession: 'True: CHAP for the session.',
   secretRef: SECRET,
@@ -66,7 +66,7 @@ const GLUSTER = {
   path: 'Name of the volume.',
   readOnly: READ_ONLY,
 };
-const CINDER = { volumeID: 'Id of the volume.', fsType: FS_TYPE, readOnly: READ_ONLY, secretRef: SECRET };
+const CINDER = { volumeID: 'ID of the volume.', fsType: FS_TYPE, readOnly: READ_ONLY, secretRef: SECRET };
 const AZURE_FILE = { secretName: 'Secret with account and key.', shareName: 'Name of the share.', readOnly: READ_ONLY };
 const FLEX = {
   driver: 'Name of the driver on the node.',
@@ -79,7 +79,7 @@ const FLEX = {
 /** Sources that volumes of pods and PersistentVolumes both have. */
 export const SOURCES = {
   hostPath:
-    'A path of the node itself. Data stays on that node and is shared by all that mount it. Nodes of Perdure allow it with `perdure up --allow-host-path`.',
+    'A path on the node. Data stays on that node and is shared by all pods that mount it. Perdure nodes allow it with `perdure up --allow-host-path`.',
   nfs: `A directory of an NFS server. ${ELSEWHERE}`,
   iscsi: `An iSCSI unit. ${ELSEWHERE}`,
   fc: `A Fibre Channel unit. ${ELSEWHERE}`,
@@ -109,26 +109,26 @@ export const CORE_VOLUMES: Texts = {
       '': 'A volume by name, with exactly one source; with none it is an emptyDir.',
       name: 'Name of the volume, unique in the pod; volumeMounts refer to it. A DNS label.',
       emptyDir:
-        'An empty directory that lives as long as the pod: it survives restarts of containers, not the replacement of the pod. Not for data that matters.',
-      secret: 'Files made of a Secret. They follow its changes within a minute or so.',
-      configMap: 'Files made of a ConfigMap. They follow its changes within a minute or so.',
-      downwardAPI: 'Files made of fields of the pod.',
+        'An empty directory that lives as long as the pod: it survives restarts of containers, not the replacement of the pod. Do not use it for persistent data.',
+      secret: 'Files populated from a Secret. Changes appear within about a minute.',
+      configMap: 'Files populated from a ConfigMap. Changes appear within about a minute.',
+      downwardAPI: 'Files populated from fields of the pod.',
       projected: 'Files of several sources in one directory.',
       persistentVolumeClaim:
-        'A claim of the namespace. For one claim a member, use volumeClaimTemplates of a StatefulSet.',
-      ephemeral: 'A claim made for this pod and deleted with it, named POD-VOLUME.',
-      csi: 'A volume a CSI driver makes for this pod alone. Nodes of Perdure do not have such drivers.',
+        'A claim of the namespace. For one claim per pod, use volumeClaimTemplates of a StatefulSet.',
+      ephemeral: 'A claim created for this pod and deleted with it, named POD-VOLUME.',
+      csi: 'A volume a CSI driver creates for this pod alone. Perdure nodes have no such drivers.',
       image: 'Files of an image, read-only.',
       gitRepo: 'A clone of a repository. Disabled; clone in an init container instead.',
     },
     EmptyDirVolumeSource: {
       medium:
-        'Empty (default): on the disk of the node. `Memory`: in memory, which counts as memory of the containers.',
-      sizeLimit: 'How much it may hold: more, and the pod is evicted. Default: no limit of its own.',
+        'Empty (default): on the disk of the node. `Memory`: in memory, which counts toward the memory usage of the containers.',
+      sizeLimit: 'Maximum size; the pod is evicted if it is exceeded. Default: no separate limit.',
     },
     HostPathVolumeSource: {
       path: 'Path on the node.',
-      type: 'What is checked before: empty (default) nothing, `Directory`, `File`, `Socket`, `CharDevice`, `BlockDevice` that it is there, `DirectoryOrCreate`, `FileOrCreate` that it is made if missing.',
+      type: 'Check made before mounting. Empty (default): none. `Directory`, `File`, `Socket`, `CharDevice`, `BlockDevice`: the path must exist with that type. `DirectoryOrCreate`, `FileOrCreate`: it is created if missing.',
     },
     SecretVolumeSource: {
       secretName: 'Name of the Secret.',
@@ -166,25 +166,25 @@ export const CORE_VOLUMES: Texts = {
       downwardAPI: 'Fields of the pod.',
       serviceAccountToken: 'A token of the service account, renewed before it expires.',
       clusterTrustBundle: 'Certificates of ClusterTrustBundles.',
-      podCertificate: 'A key and a certificate made for this pod.',
+      podCertificate: 'A key and a certificate created for this pod.',
     },
     ServiceAccountTokenProjection: {
-      audience: 'Who shall accept the token. Default: the API server.',
+      audience: 'Intended audience of the token. Default: the API server.',
       expirationSeconds:
-        'For how long it is valid; default 3600, at least 600. It is replaced when 80% are over; programs must read it again.',
+        'Lifetime of the token in seconds; default 3600, at least 600. It is rotated after 80% of its lifetime; applications must reload it.',
       path: 'Path of the file.',
     },
     ClusterTrustBundleProjection: {
       name: 'One bundle by name. Either this or signerName.',
       signerName: 'All bundles of this signer.',
-      labelSelector: 'Those of them with these labels. Left out: none; `{}`: all.',
+      labelSelector: 'Selects among those bundles by label. If omitted: none; `{}`: all.',
       optional: 'True: there may be none. Default false.',
       path: 'Path of the file.',
     },
     PodCertificateProjection: {
-      signerName: 'Who signs.',
+      signerName: 'Name of the signer.',
       keyType: 'Type of the key, such as `ED25519`, `ECDSAP256` or `RSA3072`.',
-      maxExpirationSeconds: 'For how long the certificate may be valid at most.',
+      maxExpirationSeconds: 'Maximum lifetime of the certificate in seconds.',
       credentialBundlePath: 'File for key and certificates together.',
       keyPath: 'File for the key.',
       certificateChainPath: 'File for the certificates.',
@@ -196,7 +196,7 @@ export const CORE_VOLUMES: Texts = {
     },
     EphemeralVolumeSource: {
       volumeClaimTemplate:
-        'What the claim is made of. A claim of that name that is not of this pod keeps the pod from starting.',
+        'Template for the claim. An existing claim of that name that this pod does not own prevents the pod from starting.',
     },
     PersistentVolumeClaimTemplate: {
       metadata: 'Labels and annotations of the claim.',
@@ -218,7 +218,7 @@ export const CORE_VOLUMES: Texts = {
     ISCSIPersistentVolumeSource: ISCSI,
     FCVolumeSource: {
       targetWWNs: 'World wide names of the target, together with lun.',
-      lun: 'Number of the unit.',
+      lun: 'Logical unit number.',
       fsType: FS_TYPE,
       readOnly: READ_ONLY,
       wwids: 'World wide ids of the volume, instead of targetWWNs and lun.',
@@ -230,7 +230,7 @@ export const CORE_VOLUMES: Texts = {
       readOnly: READ_ONLY,
     },
     AWSElasticBlockStoreVolumeSource: {
-      volumeID: 'Id of the disk.',
+      volumeID: 'ID of the disk.',
       fsType: FS_TYPE,
       partition: 'Number of the partition; default the whole disk.',
       readOnly: READ_ONLY,
@@ -261,14 +261,14 @@ export const CORE_VOLUMES: Texts = {
     },
     FlexVolumeSource: FLEX,
     FlexPersistentVolumeSource: FLEX,
-    FlockerVolumeSource: { datasetName: 'Name of the data set.', datasetUUID: 'Id of the data set.' },
+    FlockerVolumeSource: { datasetName: 'Name of the data set.', datasetUUID: 'ID of the data set.' },
     GitRepoVolumeSource: {
       repository: 'Address of the repository.',
       revision: 'Commit.',
       directory: 'Directory to clone into.',
     },
-    PhotonPersistentDiskVolumeSource: { pdID: 'Id of the disk.', fsType: FS_TYPE },
-    PortworxVolumeSource: { volumeID: 'Id of the volume.', fsType: FS_TYPE, readOnly: READ_ONLY },
+    PhotonPersistentDiskVolumeSource: { pdID: 'ID of the disk.', fsType: FS_TYPE },
+    PortworxVolumeSource: { volumeID: 'ID of the volume.', fsType: FS_TYPE, readOnly: READ_ONLY },
     QuobyteVolumeSource: {
       registry: 'Addresses of the registry.',
       volume: 'Name of the volume.',
@@ -285,21 +285,21 @@ export const CORE_VOLUMES: Texts = {
       volumePath: 'Path of the disk.',
       fsType: FS_TYPE,
       storagePolicyName: 'Name of the storage policy.',
-      storagePolicyID: 'Id of the storage policy.',
+      storagePolicyID: 'ID of the storage policy.',
     },
     LocalVolumeSource: { path: 'Directory, disk or partition on the node.', fsType: FS_TYPE },
     CSIPersistentVolumeSource: {
-      driver: 'Name of the driver; `csi.perdure.dev` is that of volumes of a zone or of the cluster here.',
-      volumeHandle: 'What the driver calls the volume.',
+      driver: 'Name of the driver; `csi.perdure.dev` is the Perdure driver for zone- and cluster-scoped volumes.',
+      volumeHandle: 'ID of the volume in the driver.',
       readOnly: READ_ONLY,
       fsType: FS_TYPE,
-      volumeAttributes: 'What the driver wants to know of the volume.',
+      volumeAttributes: 'Driver-specific attributes of the volume.',
       controllerPublishSecretRef: 'Secret for attaching.',
       nodeStageSecretRef: 'Secret for mounting on the node.',
       nodePublishSecretRef: 'Secret for mounting into the pod.',
-      controllerExpandSecretRef: 'Secret for growing.',
-      nodeExpandSecretRef: 'Secret for growing on the node.',
+      controllerExpandSecretRef: 'Secret for volume expansion.',
+      nodeExpandSecretRef: 'Secret for volume expansion on the node.',
     },
-    SecretReference: { name: 'Name of the Secret.', namespace: 'Its namespace.' },
+    SecretReference: { name: 'Name of the Secret.', namespace: 'Namespace of the referenced object.' },
   },
 };

@@ -68,14 +68,14 @@ const byDefinition = new Map(
 /** What every object and every list has. Programs know the fields of custom resources by how these texts begin. */
 const COMMON: Readonly<Record<string, string>> = {
   apiVersion:
-    'APIVersion defines group and version of the kind, `GROUP/VERSION` (`v1` alone for the core group). Always needed when writing.',
-  kind: 'Which kind of object this is, in CamelCase. It must fit the address that is written to; it never changes.',
-  metadata: "Standard object's metadata: name, namespace, labels, owners and bookkeeping.",
+    'APIVersion defines group and version of the kind, `GROUP/VERSION` (`v1` alone for the core group). Required in write requests.',
+  kind: 'Kind of the object, in CamelCase. Must match the request URL; cannot be changed.',
+  metadata: "Standard object's metadata: name, namespace, labels, owners and system fields.",
 };
 const LIST: Readonly<Record<string, string>> = {
   ...COMMON,
   items: 'The objects, ordered by namespace and name.',
-  metadata: 'The revision the list was read at, and how to go on when it is only a part.',
+  metadata: 'The resource version of the list, and the continue token if it is paginated.',
 };
 
 function common(definition: string, field: string | undefined): string | undefined {

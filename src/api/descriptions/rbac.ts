@@ -1,24 +1,26 @@
 import type { Texts } from './texts.ts';
 
-const RULES = 'What is allowed; nothing is ever forbidden by a rule.';
-const SUBJECTS = 'Who gets the role.';
-const ROLE_REF = 'The role. Cannot be changed: make another binding.';
-const GRANT = 'You can only grant what you may do yourself.';
+const RULES = 'Permissions granted. Rules are additive; there are no deny rules.';
+const SUBJECTS = 'Users, groups and service accounts that are granted the role.';
+const ROLE_REF = 'The role. Cannot be changed: create a new binding instead.';
+const GRANT = 'You can grant only permissions that you hold.';
 
 export const RBAC: Texts = {
   prefix: 'io.k8s.api.rbac.v1',
   texts: {
-    Role: { '': `Rights within one namespace. ${GRANT}`, rules: RULES },
+    Role: { '': `Permissions within one namespace. ${GRANT}`, rules: RULES },
     ClusterRole: {
-      '': `Rights in the whole cluster or, by a RoleBinding, in one namespace. ${GRANT}`,
+      '': `Permissions in the whole cluster or, by a RoleBinding, in one namespace. ${GRANT}`,
       rules: RULES,
       aggregationRule:
-        'Names other ClusterRoles whose rules this one should have. Perdure stores it but does not collect them: fill in rules as well.',
+        'Selects other ClusterRoles whose rules this one should include. Perdure stores it but does not aggregate them: set rules as well.',
     },
-    AggregationRule: { clusterRoleSelectors: 'ClusterRoles whose rules are collected; one that matches any is in.' },
-    RoleBinding: { '': 'Gives a role to somebody within its namespace.', subjects: SUBJECTS, roleRef: ROLE_REF },
+    AggregationRule: {
+      clusterRoleSelectors: 'ClusterRoles whose rules are aggregated; matching any selector is enough.',
+    },
+    RoleBinding: { '': 'Grants a role to subjects within its namespace.', subjects: SUBJECTS, roleRef: ROLE_REF },
     ClusterRoleBinding: {
-      '': 'Gives a ClusterRole to somebody in all namespaces.',
+      '': 'Grants a ClusterRole to subjects in all namespaces.',
       subjects: SUBJECTS,
       roleRef: ROLE_REF,
     },
@@ -27,18 +29,18 @@ export const RBAC: Texts = {
         'get, list, watch, create, update, patch, delete, deletecollection, and special ones such as bind, escalate, impersonate; `*` for all.',
       apiGroups: 'Groups of the resources; `""` is the core group, `*` all.',
       resources: 'Resources in the plural, also `pods/log`, `statefulsets/scale`; `*` for all.',
-      resourceNames: 'Only objects of these names. Not of use for create, list and deletecollection.',
-      nonResourceURLs: 'Paths that are no resources, such as `/metrics`; a `*` may end one. In ClusterRoles only.',
+      resourceNames: 'Only objects of these names. Not useful for create, list and deletecollection.',
+      nonResourceURLs: 'Non-resource URLs, such as `/metrics`; a trailing `*` is allowed. In ClusterRoles only.',
     },
     RoleRef: {
       apiGroup: 'Always `rbac.authorization.k8s.io`.',
       kind: '`Role` of the same namespace, or `ClusterRole`.',
-      name: 'Its name.',
+      name: 'Name of the referenced object.',
     },
     Subject: {
       kind: '`User`, `Group` or `ServiceAccount`.',
       apiGroup: '`rbac.authorization.k8s.io` for users and groups, empty for service accounts.',
-      name: 'Its name.',
+      name: 'Name of the referenced object.',
       namespace: 'Namespace of a service account.',
     },
   },

@@ -1,41 +1,44 @@
 import type { Texts } from './texts.ts';
 
 const NOT_ALLOCATED = 'Perdure stores and validates this kind; its scheduler allocates no devices.';
-const SELECTORS = 'What devices must be like; all must hold.';
-const MODE = '`ExactCount` (default), or `All` that fit.';
-const COUNT = 'How many, with ExactCount; default 1.';
-const TOLERATIONS = 'Taints of devices that are put up with.';
-const CAPACITY = 'How much of a device that can be shared.';
+const SELECTORS = 'Criteria that a device must all satisfy.';
+const MODE = '`ExactCount` (default), or `All` that match.';
+const COUNT = 'Number of devices, with ExactCount; default 1.';
+const TOLERATIONS = 'Device taints that are tolerated.';
+const CAPACITY = 'Capacity requested from a shareable device.';
 const CLASS = 'DeviceClass of the devices.';
-const REQUESTS = 'Requests it is for. Empty: all.';
+const REQUESTS = 'Requests that this applies to. Empty: all.';
 const OPAQUE = 'Parameters for the driver.';
 const NODES = {
-  nodeName: 'On one node.',
-  nodeSelector: 'On nodes with these labels.',
-  allNodes: 'True: on all nodes.',
+  nodeName: 'Available on this node.',
+  nodeSelector: 'Available on nodes with these labels.',
+  allNodes: 'True: available on all nodes.',
 };
 
 export const RESOURCE: Texts = {
   prefix: 'io.k8s.api.resource.v1',
   texts: {
-    DeviceClass: { '': `A kind of devices that claims can ask for. ${NOT_ALLOCATED}`, spec: 'Which devices.' },
+    DeviceClass: {
+      '': `A class of devices that claims can request. ${NOT_ALLOCATED}`,
+      spec: 'Selectors and configuration of the class.',
+    },
     DeviceClassSpec: {
       selectors: SELECTORS,
       config: 'Configuration for all its devices.',
-      extendedResourceName: 'Name under which pods can ask for it in resources.requests.',
+      extendedResourceName: 'Name under which pods can request the class in resources.requests.',
     },
     DeviceSelector: { cel: 'A condition in CEL.' },
     CELDeviceSelector: { expression: 'CEL expression over `device`.' },
     DeviceClassConfiguration: { opaque: OPAQUE },
     OpaqueDeviceConfiguration: { driver: 'Name of the driver.', parameters: 'The parameters.' },
     ResourceClaim: {
-      '': `Asks for devices, for pods to use. ${NOT_ALLOCATED}`,
-      spec: 'Which. Cannot be changed.',
-      status: 'What it got.',
+      '': `A request for devices that pods can use. ${NOT_ALLOCATED}`,
+      spec: 'The requested devices. Cannot be changed.',
+      status: 'Allocation result.',
     },
     ResourceClaimSpec: { devices: 'The devices.' },
     ResourceClaimTemplate: {
-      '': `What claims of pods are made of, one a pod. ${NOT_ALLOCATED}`,
+      '': `Template from which one claim per pod is created. ${NOT_ALLOCATED}`,
       spec: 'Cannot be changed.',
     },
     ResourceClaimTemplateSpec: {
@@ -43,26 +46,26 @@ export const RESOURCE: Texts = {
       spec: 'Specification of the claims.',
     },
     DeviceClaim: {
-      requests: 'What is asked for; all of it is needed.',
-      constraints: 'What must hold among the devices.',
+      requests: 'Device requests; all must be satisfied.',
+      constraints: 'Constraints across the allocated devices.',
       config: 'Configuration for the devices.',
     },
     DeviceRequest: {
       name: 'Name of the request.',
-      exactly: 'One kind of devices. Either this or firstAvailable.',
-      firstAvailable: 'Several possibilities; the first that can be had.',
+      exactly: 'A request for one class of devices. Either this or firstAvailable.',
+      firstAvailable: 'Alternative requests; the first that can be satisfied is used.',
     },
     ExactDeviceRequest: {
       deviceClassName: CLASS,
       selectors: SELECTORS,
       allocationMode: MODE,
       count: COUNT,
-      adminAccess: 'True: to look at devices that others use. Default false.',
+      adminAccess: 'True: administrative access to devices that other claims use. Default false.',
       tolerations: TOLERATIONS,
       capacity: CAPACITY,
     },
     DeviceSubRequest: {
-      name: 'Name of the possibility.',
+      name: 'Name of the alternative.',
       deviceClassName: CLASS,
       selectors: SELECTORS,
       allocationMode: MODE,
@@ -81,12 +84,12 @@ export const RESOURCE: Texts = {
       operator: '`Equal` (default) or `Exists`.',
       value: 'Value of the taint; only with Equal.',
       effect: '`NoSchedule` or `NoExecute`. Empty: any.',
-      tolerationSeconds: 'For how long, with NoExecute. Default: for good.',
+      tolerationSeconds: 'Seconds for which a NoExecute taint is tolerated. Default: indefinitely.',
     },
-    CapacityRequirements: { requests: 'How much, by name of the capacity.' },
+    CapacityRequirements: { requests: 'Requested amounts by capacity name.' },
     ResourceClaimStatus: {
       allocation: 'What was allocated.',
-      reservedFor: 'Who uses it, 256 at most.',
+      reservedFor: 'Consumers of the claim, 256 at most.',
       devices: 'What drivers report of the devices.',
     },
     AllocationResult: {
@@ -100,11 +103,11 @@ export const RESOURCE: Texts = {
       driver: 'Its driver.',
       pool: 'Its pool.',
       device: 'The device.',
-      adminAccess: 'Whether it is only looked at.',
+      adminAccess: 'Whether the device was allocated for administrative access.',
       tolerations: TOLERATIONS,
       bindingConditions: 'Conditions that must be True before a pod is bound.',
       bindingFailureConditions: 'Conditions of which none may be True.',
-      shareID: 'Id of the share of a device that is shared.',
+      shareID: 'ID of the share of a device that is shared.',
       consumedCapacity: 'How much of it is used.',
     },
     DeviceAllocationConfiguration: {
@@ -115,17 +118,17 @@ export const RESOURCE: Texts = {
     ResourceClaimConsumerReference: {
       apiGroup: 'Its group; empty for the core group.',
       resource: 'Its resource, such as `pods`.',
-      name: 'Its name.',
-      uid: 'Its uid.',
+      name: 'Name of the referenced object.',
+      uid: 'UID of the referenced object.',
     },
     AllocatedDeviceStatus: {
       driver: 'Its driver.',
       pool: 'Its pool.',
       device: 'The device.',
-      shareID: 'Id of the share of a device that is shared.',
+      shareID: 'ID of the share of a device that is shared.',
       conditions: 'Conditions of the device.',
-      data: 'What the driver has to say.',
-      networkData: 'Of a network device.',
+      data: 'Driver-specific data.',
+      networkData: 'Details of a network device.',
     },
     NetworkDeviceData: {
       interfaceName: 'Name of the interface in the pod.',
@@ -138,56 +141,60 @@ export const RESOURCE: Texts = {
       pool: 'The pool they belong to.',
       ...NODES,
       devices: 'The devices.',
-      perDeviceNodeSelection: 'True: every device says itself where it is.',
+      perDeviceNodeSelection: 'True: each device specifies its nodes.',
       sharedCounters: 'Amounts that devices share.',
     },
     ResourcePool: {
       name: 'Name of the pool.',
-      generation: 'Grows with every change; only slices of the highest count.',
-      resourceSliceCount: 'How many slices it has in all.',
+      generation: 'Incremented on every change; only slices with the highest generation are used.',
+      resourceSliceCount: 'How many slices it has in total.',
     },
     CounterSet: { name: 'Name of the set.', counters: 'The amounts by name.' },
     Counter: { value: 'The amount.' },
     Device: {
       ...NODES,
       name: 'Name of the device within the pool.',
-      attributes: 'What selectors can ask about.',
-      capacity: 'What it has, by name.',
-      consumesCounters: 'What it takes of sharedCounters.',
-      taints: 'What keeps claims away.',
+      attributes: 'Attributes that selectors can match.',
+      capacity: 'Capacities of the device, by name.',
+      consumesCounters: 'Amounts consumed from sharedCounters.',
+      taints: 'Taints that repel claims without a matching toleration.',
       bindsToNode: 'True: once allocated it is tied to the node.',
       bindingConditions: 'Conditions that must be True before a pod is bound.',
       bindingFailureConditions: 'Conditions of which none may be True.',
-      allowMultipleAllocations: 'True: several claims can have it. Default false.',
-      nodeAllocatableResourceMappings: 'What it takes of the resources of the node.',
+      allowMultipleAllocations: 'True: several claims can share the device. Default false.',
+      nodeAllocatableResourceMappings: 'Node resources that the device consumes.',
     },
     NodeAllocatableResourceMapping: {
       capacityKey: 'Capacity of the device that is counted. Default: the device itself.',
-      allocationMultiplier: 'How much one of it takes.',
+      allocationMultiplier: 'Amount of the node resource consumed per unit.',
     },
     DeviceAttribute: {
       int: 'A number.',
-      bool: 'True or false.',
-      string: 'Text.',
+      bool: 'A boolean.',
+      string: 'A string.',
       version: 'A semantic version.',
       ints: 'Numbers.',
-      bools: 'Truth values.',
-      strings: 'Texts.',
+      bools: 'Booleans.',
+      strings: 'Strings.',
       versions: 'Semantic versions.',
     },
-    DeviceCapacity: { value: 'How much there is.', requestPolicy: 'How much can be asked for at once.' },
+    DeviceCapacity: { value: 'Total capacity.', requestPolicy: 'Amounts allowed in one request.' },
     CapacityRequestPolicy: {
-      default: 'How much is given when nothing is said.',
-      validValues: 'Amounts that can be asked for.',
-      validRange: 'Or a range.',
+      default: 'Amount used if the request specifies none.',
+      validValues: 'Amounts that can be requested.',
+      validRange: 'Range of allowed amounts, instead of validValues.',
     },
-    CapacityRequestPolicyRange: { min: 'The least.', max: 'The most.', step: 'In steps of.' },
-    DeviceCounterConsumption: { counterSet: 'The set.', counters: 'How much of which counter.' },
+    CapacityRequestPolicyRange: {
+      min: 'Minimum amount.',
+      max: 'Maximum amount.',
+      step: 'Step between allowed amounts.',
+    },
+    DeviceCounterConsumption: { counterSet: 'The set.', counters: 'Amount consumed from each counter.' },
     DeviceTaint: {
       key: 'Key of the taint.',
       value: 'Its value.',
       effect: '`None`, `NoSchedule` or `NoExecute`.',
-      timeAdded: 'When it appeared.',
+      timeAdded: 'When the taint was added.',
     },
   },
 };

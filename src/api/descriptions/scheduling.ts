@@ -4,11 +4,13 @@ export const SCHEDULING: Texts = {
   prefix: 'io.k8s.api.scheduling.v1',
   texts: {
     PriorityClass: {
-      '': 'How important pods are: who is scheduled first, who may push others off a node, who is evicted last.',
-      value: 'The priority, up to 1000000000; more is more important. Cannot be changed.',
-      globalDefault: 'True: for pods that name no class. Only one class. Default false; then those have 0.',
-      description: 'When to use it, for people.',
-      preemptionPolicy: '`PreemptLowerPriority` (default), or `Never`: such pods wait for room. Cannot be changed.',
+      '': 'Defines a pod priority, which determines the order of scheduling, preemption and eviction.',
+      value: 'The priority, up to 1000000000; a higher value takes precedence. Cannot be changed.',
+      globalDefault:
+        'True: applies to pods that name no class. Only one class can be the default. Default false; without a default class, such pods have priority 0.',
+      description: 'Human-readable guidance on when to use the class.',
+      preemptionPolicy:
+        '`PreemptLowerPriority` (default), or `Never`: such pods wait for resources instead of preempting. Cannot be changed.',
     },
   },
 };
@@ -17,10 +19,10 @@ export const NODE: Texts = {
   prefix: 'io.k8s.api.node.v1',
   texts: {
     RuntimeClass: {
-      '': 'A way to run containers, by the name pods use.',
+      '': 'A container runtime configuration that pods select by name.',
       handler: 'Handler of the runtime of the node. Cannot be changed.',
-      overhead: 'What a pod costs besides its containers.',
-      scheduling: 'Which nodes have it.',
+      overhead: 'Resources that a pod uses in addition to its containers.',
+      scheduling: 'Restricts pods to nodes that support the class.',
     },
     Overhead: { podFixed: 'Resources for each pod.' },
     Scheduling: {

@@ -10,9 +10,9 @@ export interface Texts {
 
 /** Of conditions of any kind. */
 export const CONDITION = {
-  type: 'Which aspect the condition speaks of. A list of conditions has each type once.',
-  status: 'Whether it holds: `True`, `False` or `Unknown`.',
-  lastTransitionTime: 'When status last changed to another value; a new reason or message does not move it.',
-  reason: 'One word in CamelCase for programs: why the status is what it is.',
-  message: 'The same for people; it may be empty.',
+  type: 'Type of the condition. Each type appears at most once in a list.',
+  status: 'Status of the condition: `True`, `False` or `Unknown`.',
+  lastTransitionTime: 'When status last changed; a new reason or message does not update it.',
+  reason: 'Machine-readable CamelCase reason for the status.',
+  message: 'Human-readable explanation; may be empty.',
 } as const;

@@ -25,7 +25,7 @@ const NODES: MeasuredKind = {
   families: [
     [
       'info',
-      'What machine it is.',
+      'Information about the node.',
       ({ spec, status }) => {
         const { kernelVersion, osImage, containerRuntimeVersion, kubeletVersion, systemUUID } = status?.nodeInfo ?? {};
         return labelled({
@@ -45,24 +45,24 @@ const NODES: MeasuredKind = {
     deletion,
     [
       'role',
-      'Its roles.',
+      'Roles of the node.',
       ({ metadata }) =>
         Object.keys(metadata.labels ?? {})
           .filter((name) => name.startsWith(ROLE))
           .flatMap((name) => labelled({ role: name.slice(ROLE.length) })),
     ],
-    ['spec_unschedulable', 'Whether it takes no new pods.', ({ spec }) => truth(spec?.unschedulable)],
+    ['spec_unschedulable', 'Whether the node is unschedulable.', ({ spec }) => truth(spec?.unschedulable)],
     [
       'spec_taint',
-      'Its taints.',
+      'Taints of the node.',
       ({ spec }) =>
         (spec?.taints ?? []).flatMap(({ key, value, effect }: { key: string; value?: string; effect: string }) =>
           labelled({ key, value, effect }),
         ),
     ],
-    ['status_condition', 'Its conditions.', conditions],
-    ['status_capacity', 'What it has.', ({ status }) => resources(status?.capacity)],
-    ['status_allocatable', 'What pods may have of it.', ({ status }) => resources(status?.allocatable)],
+    ['status_condition', 'Status conditions.', conditions],
+    ['status_capacity', 'Total resources of the node.', ({ status }) => resources(status?.capacity)],
+    ['status_allocatable', 'Node resources available to pods.', ({ status }) => resources(status?.allocatable)],
   ],
 };
 
@@ -74,10 +74,22 @@ const BUDGETS: MeasuredKind = {
   families: [
     created,
     ['status_current_healthy', 'Pods that are healthy.', ({ status }) => count(status?.currentHealthy)],
-    ['status_desired_healthy', 'Pods that have to be.', ({ status }) => count(status?.desiredHealthy)],
-    ['status_pod_disruptions_allowed', 'Evictions it allows now.', ({ status }) => count(status?.disruptionsAllowed)],
-    ['status_expected_pods', 'Pods it counts on.', ({ status }) => count(status?.expectedPods)],
-    ['status_observed_generation', 'Generation acted on.', ({ status }) => one(status?.observedGeneration)],
+    [
+      'status_desired_healthy',
+      'Minimum number of healthy pods required.',
+      ({ status }) => count(status?.desiredHealthy),
+    ],
+    [
+      'status_pod_disruptions_allowed',
+      'Evictions currently allowed.',
+      ({ status }) => count(status?.disruptionsAllowed),
+    ],
+    ['status_expected_pods', 'Expected number of pods.', ({ status }) => count(status?.expectedPods)],
+    [
+      'status_observed_generation',
+      'Generation last observed by the controller.',
+      ({ status }) => one(status?.observedGeneration),
+    ],
   ],
 };
 
@@ -92,7 +104,7 @@ const QUOTAS: MeasuredKind = {
   families: [
     [
       '',
-      'What it allows, and what is used.',
+      'Hard limits and usage of the quota.',
       ({ status }) =>
         (['hard', 'used'] as const).flatMap((type) =>
           Object.entries((status?.[type] ?? {}) as Record<string, string>).map(([resource, text]): Samples[number] => [
@@ -113,7 +125,7 @@ const info = (group: string, plural: string, name: string, ...families: Measured
   families: [...families, created],
 });
 
-const known = ['info', 'That it is there.', () => labelled({})] as const;
+const known = ['info', 'Information about the object; always 1.', () => labelled({})] as const;
 
 /** Kinds other than workloads, pods and storage. */
 export const CLUSTER: readonly MeasuredKind[] = [
@@ -124,8 +136,12 @@ export const CLUSTER: readonly MeasuredKind[] = [
     '',
     'namespaces',
     'namespace',
-    ['status_phase', 'Its phase.', oneOf('phase', ['Active', 'Terminating'], ({ status }) => status?.phase)],
-    ['status_condition', 'Its conditions.', conditions],
+    [
+      'status_phase',
+      'Phase of the namespace.',
+      oneOf('phase', ['Active', 'Terminating'], ({ status }) => status?.phase),
+    ],
+    ['status_condition', 'Status conditions.', conditions],
   ),
   info(
     '',
@@ -133,7 +149,7 @@ export const CLUSTER: readonly MeasuredKind[] = [
     'service',
     [
       'info',
-      'Its addresses.',
+      'Addresses of the Service.',
       ({ spec, status }) =>
         labelled({
           cluster_ip: spec.clusterIP,
@@ -141,27 +157,27 @@ export const CLUSTER: readonly MeasuredKind[] = [
           load_balancer_ip: status?.loadBalancer?.ingress?.[0]?.ip,
         }),
     ],
-    ['spec_type', 'Its type.', ({ spec }) => labelled({ type: spec.type })],
+    ['spec_type', 'Type of the object.', ({ spec }) => labelled({ type: spec.type })],
   ),
   info('', 'configmaps', 'configmap', known),
-  info('', 'secrets', 'secret', known, ['type', 'Its type.', ({ type }) => labelled({ type })]),
+  info('', 'secrets', 'secret', known, ['type', 'Type of the object.', ({ type }) => labelled({ type })]),
   info('', 'serviceaccounts', 'serviceaccount', known),
   info('discovery.k8s.io', 'endpointslices', 'endpointslice', [
     'info',
-    'Its kind of addresses.',
+    'Address type of the EndpointSlice.',
     ({ addressType }) => labelled({ addresstype: addressType }),
   ]),
   info('networking.k8s.io', 'ingresses', 'ingress', [
     'info',
-    'Its class.',
+    'Class of the Ingress.',
     ({ spec }) => labelled({ ingressclass: spec.ingressClassName ?? '_default' }),
   ]),
   info(
     'networking.k8s.io',
     'networkpolicies',
     'networkpolicy',
-    ['spec_ingress_rules', 'Rules for what comes in.', ({ spec }) => count(spec.ingress?.length)],
-    ['spec_egress_rules', 'Rules for what goes out.', ({ spec }) => count(spec.egress?.length)],
+    ['spec_ingress_rules', 'Number of ingress rules.', ({ spec }) => count(spec.ingress?.length)],
+    ['spec_egress_rules', 'Number of egress rules.', ({ spec }) => count(spec.egress?.length)],
   ),
   {
     group: 'coordination.k8s.io',
@@ -171,10 +187,10 @@ export const CLUSTER: readonly MeasuredKind[] = [
     families: [
       [
         'owner',
-        'Who holds it.',
+        'Holder of the Lease.',
         ({ spec }) => (spec.holderIdentity ? labelled({ lease_holder: spec.holderIdentity }) : NOTHING),
       ],
-      ['renew_time', 'When it was renewed, in seconds since the epoch.', ({ spec }) => seconds(spec.renewTime)],
+      ['renew_time', 'Last renewal time, in seconds since the epoch.', ({ spec }) => seconds(spec.renewTime)],
     ],
   },
 ];

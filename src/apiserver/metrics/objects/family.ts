@@ -31,7 +31,7 @@ export const seconds = (time: string | null | undefined): Samples =>
 
 export const created: Family = [
   'created',
-  'When it was made, in seconds since the epoch.',
+  'Creation time, in seconds since the epoch.',
   ({ metadata }) => seconds(metadata.creationTimestamp),
 ];
 export const generation: Family = [
@@ -41,12 +41,12 @@ export const generation: Family = [
 ];
 export const deletion: Family = [
   'deletion_timestamp',
-  'When it was asked to go, in seconds since the epoch.',
+  'Deletion timestamp, in seconds since the epoch.',
   ({ metadata }) => seconds(metadata.deletionTimestamp),
 ];
 export const owner: Family = [
   'owner',
-  'Who it belongs to.',
+  'Owners of the object.',
   ({ metadata }) =>
     metadata.ownerReferences === undefined || metadata.ownerReferences.length === 0
       ? labelled({ owner_kind: '', owner_name: '', owner_is_controller: '' })

@@ -40,7 +40,7 @@ const reason = (text: string | undefined): Samples => (text === undefined ? NOTH
 const OF_CONTAINERS: readonly (readonly [string, string, Of, 'counter'?])[] = [
   [
     'info',
-    'Its image.',
+    'Image of the container.',
     ({ name, image, imageID, containerID }, { spec }) =>
       labelled({
         image,
@@ -49,29 +49,36 @@ const OF_CONTAINERS: readonly (readonly [string, string, Of, 'counter'?])[] = [
         image_spec: [...(spec.initContainers ?? []), ...spec.containers].find((each) => each.name === name)?.image,
       }),
   ],
-  ['status_waiting', 'Whether it waits to start.', ({ state }) => value(state?.waiting === undefined ? 0 : 1)],
-  ['status_waiting_reason', 'Why it waits.', ({ state }) => reason(state?.waiting?.reason)],
-  ['status_running', 'Whether it runs.', ({ state }) => value(state?.running === undefined ? 0 : 1)],
-  ['status_terminated', 'Whether it has ended.', ({ state }) => value(state?.terminated === undefined ? 0 : 1)],
-  ['status_terminated_reason', 'Why it ended.', ({ state }) => reason(state?.terminated?.reason)],
-  ['status_last_terminated_reason', 'Why it ended before.', ({ lastState }) => reason(lastState?.terminated?.reason)],
+  ['status_waiting', 'Whether the container is waiting.', ({ state }) => value(state?.waiting === undefined ? 0 : 1)],
+  ['status_waiting_reason', 'Reason why the container is waiting.', ({ state }) => reason(state?.waiting?.reason)],
+  ['status_running', 'Whether the container is running.', ({ state }) => value(state?.running === undefined ? 0 : 1)],
+  [
+    'status_terminated',
+    'Whether the container has terminated.',
+    ({ state }) => value(state?.terminated === undefined ? 0 : 1),
+  ],
+  [
+    'status_terminated_reason',
+    'Reason why the container terminated.',
+    ({ state }) => reason(state?.terminated?.reason),
+  ],
+  [
+    'status_last_terminated_reason',
+    'Reason for the previous termination of the container.',
+    ({ lastState }) => reason(lastState?.terminated?.reason),
+  ],
   [
     'status_last_terminated_exitcode',
-    'With what it ended before.',
+    'Exit code of the previous termination of the container.',
     ({ lastState }) => (lastState?.terminated === undefined ? NOTHING : value(lastState.terminated.exitCode ?? 0)),
   ],
   [
     'state_started',
-    'When it began, in seconds since the epoch.',
+    'Start time of the container, in seconds since the epoch.',
     ({ state }) => seconds(state?.running?.startedAt ?? state?.terminated?.startedAt),
   ],
-  ['status_ready', 'Whether it is ready.', ({ ready }) => value(ready === true ? 1 : 0)],
-  [
-    'status_restarts_total',
-    'How often it was started again.',
-    ({ restartCount }) => value(restartCount ?? 0),
-    'counter',
-  ],
+  ['status_ready', 'Whether the container is ready.', ({ ready }) => value(ready === true ? 1 : 0)],
+  ['status_restarts_total', 'Number of container restarts.', ({ restartCount }) => value(restartCount ?? 0), 'counter'],
 ];
 
 const ofContainers = (prefix: string, field: string): Family[] =>
@@ -115,7 +122,7 @@ export const PODS: MeasuredKind = {
   families: [
     [
       'info',
-      'Where it is, and who made it.',
+      'Node, addresses and controller of the pod.',
       ({ metadata, spec, status }) => {
         const maker = metadata.ownerReferences?.find(({ controller }) => controller === true);
         return labelled({
@@ -132,19 +139,19 @@ export const PODS: MeasuredKind = {
     created,
     deletion,
     owner,
-    ['start_time', 'When its node took it, in seconds since the epoch.', ({ status }) => seconds(status?.startTime)],
+    ['start_time', 'Start time of the pod, in seconds since the epoch.', ({ status }) => seconds(status?.startTime)],
     [
       'status_phase',
-      'Its phase.',
+      'Phase of the pod.',
       oneOf('phase', ['Pending', 'Succeeded', 'Failed', 'Unknown', 'Running'], ({ status }) => status?.phase),
     ],
-    ['status_ready', 'Whether it serves.', conditionIs('Ready')],
-    ['status_scheduled', 'Whether it has a node.', conditionIs('PodScheduled')],
-    ['status_scheduled_time', 'When it got its node.', since('PodScheduled')],
-    ['status_ready_time', 'Since when it serves.', since('Ready')],
+    ['status_ready', 'Whether the pod is ready.', conditionIs('Ready')],
+    ['status_scheduled', 'Whether the pod is scheduled.', conditionIs('PodScheduled')],
+    ['status_scheduled_time', 'When the pod was scheduled, in seconds since the epoch.', since('PodScheduled')],
+    ['status_ready_time', 'When the pod became ready, in seconds since the epoch.', since('Ready')],
     [
       'status_unschedulable',
-      'That no node takes it.',
+      'Set if the pod is unschedulable.',
       ({ status }) =>
         (status?.conditions ?? []).some(
           ({ type, reason: why }: { type: string; reason?: string }) =>
@@ -155,7 +162,7 @@ export const PODS: MeasuredKind = {
     ],
     [
       'status_reason',
-      'Why it failed.',
+      'Reason why the pod failed.',
       oneOf(
         'reason',
         ['Evicted', 'NodeAffinity', 'NodeLost', 'Shutdown', 'UnexpectedAdmissionError'],
@@ -164,17 +171,25 @@ export const PODS: MeasuredKind = {
     ],
     [
       'status_qos_class',
-      'How well it is served.',
+      'QoS class of the pod.',
       oneOf('qos_class', ['BestEffort', 'Burstable', 'Guaranteed'], ({ status }) => status?.qosClass),
     ],
-    ['restart_policy', 'Whether it is started again.', ({ spec }) => labelled({ type: spec.restartPolicy })],
-    ['service_account', 'Who it is.', ({ spec }) => labelled({ service_account: spec.serviceAccountName })],
-    ['spec_volumes_persistentvolumeclaims_info', 'Its claims.', claims],
+    ['restart_policy', 'Restart policy of the pod.', ({ spec }) => labelled({ type: spec.restartPolicy })],
+    [
+      'service_account',
+      'Service account of the pod.',
+      ({ spec }) => labelled({ service_account: spec.serviceAccountName }),
+    ],
+    ['spec_volumes_persistentvolumeclaims_info', 'PersistentVolumeClaims that the pod uses.', claims],
     ...ofContainers('container', 'containerStatuses'),
     ...ofContainers('init_container', 'initContainerStatuses'),
-    ['container_resource_requests', 'What its containers ask for.', asked('containers', 'requests')],
-    ['container_resource_limits', 'What its containers may use.', asked('containers', 'limits')],
-    ['init_container_resource_requests', 'What its init containers ask for.', asked('initContainers', 'requests')],
-    ['init_container_resource_limits', 'What its init containers may use.', asked('initContainers', 'limits')],
+    ['container_resource_requests', 'Resource requests of the containers.', asked('containers', 'requests')],
+    ['container_resource_limits', 'Resource limits of the containers.', asked('containers', 'limits')],
+    [
+      'init_container_resource_requests',
+      'Resource requests of the init containers.',
+      asked('initContainers', 'requests'),
+    ],
+    ['init_container_resource_limits', 'Resource limits of the init containers.', asked('initContainers', 'limits')],
   ],
 };

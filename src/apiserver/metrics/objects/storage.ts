@@ -12,7 +12,7 @@ export const STORAGE: readonly MeasuredKind[] = [
       deletion,
       [
         'info',
-        'Class, volume and mode.',
+        'Storage class, volume and volume mode of the claim.',
         ({ spec }) =>
           labelled({
             storageclass: spec.storageClassName ?? '<none>',
@@ -20,20 +20,20 @@ export const STORAGE: readonly MeasuredKind[] = [
             volumemode: spec.volumeMode,
           }),
       ],
-      ['status_phase', 'Its phase.', oneOf('phase', ['Lost', 'Bound', 'Pending'], ({ status }) => status?.phase)],
+      ['status_phase', 'Current phase.', oneOf('phase', ['Lost', 'Bound', 'Pending'], ({ status }) => status?.phase)],
       [
         'resource_requests_storage_bytes',
-        'Size asked for.',
+        'Requested storage in bytes.',
         ({ spec }) => one(quantityValue(spec.resources?.requests?.storage ?? '0')),
       ],
       [
         'access_mode',
-        'Its access modes.',
+        'Access modes of the claim.',
         ({ spec }) => (spec.accessModes ?? []).map((mode: string) => [{ access_mode: mode }, 1]),
       ],
       [
         'status_condition',
-        'Its conditions.',
+        'Status conditions.',
         ({ status }) =>
           (status?.conditions ?? []).map(({ type, status: is }: { type: string; status: string }) => [
             { type, status: is.toLowerCase() },
@@ -48,19 +48,23 @@ export const STORAGE: readonly MeasuredKind[] = [
     prefix: 'kube_persistentvolume_',
     label: 'persistentvolume',
     families: [
-      ['capacity_bytes', 'Its size.', ({ spec }) => one(quantityValue(spec.capacity?.storage ?? '0'))],
+      [
+        'capacity_bytes',
+        'Capacity of the volume in bytes.',
+        ({ spec }) => one(quantityValue(spec.capacity?.storage ?? '0')),
+      ],
       [
         'status_phase',
-        'Its phase.',
+        'Current phase.',
         oneOf('phase', ['Pending', 'Available', 'Bound', 'Released', 'Failed'], ({ status }) => status?.phase),
       ],
       [
         'claim_ref',
-        'The claim it is for.',
+        'Claim that the volume is bound to.',
         ({ spec: { claimRef } }) =>
           claimRef === undefined ? NOTHING : labelled({ name: claimRef.name, claim_namespace: claimRef.namespace }),
       ],
-      ['info', 'Its class.', ({ spec }) => labelled({ storageclass: spec.storageClassName })],
+      ['info', 'Storage class of the volume.', ({ spec }) => labelled({ storageclass: spec.storageClassName })],
       created,
     ],
   },
@@ -72,7 +76,7 @@ export const STORAGE: readonly MeasuredKind[] = [
     families: [
       [
         'info',
-        'Who makes its volumes, and what becomes of them.',
+        'Provisioner and policies of the storage class.',
         ({ provisioner, reclaimPolicy, volumeBindingMode }) =>
           labelled({ provisioner, reclaim_policy: reclaimPolicy, volume_binding_mode: volumeBindingMode }),
       ],
@@ -85,13 +89,17 @@ export const STORAGE: readonly MeasuredKind[] = [
     prefix: 'kube_volumeattachment_',
     label: 'volumeattachment',
     families: [
-      ['info', 'Which node it is for.', ({ spec }) => labelled({ attacher: spec.attacher, node: spec.nodeName })],
+      [
+        'info',
+        'Attacher and node of the attachment.',
+        ({ spec }) => labelled({ attacher: spec.attacher, node: spec.nodeName }),
+      ],
       [
         'spec_source_persistentvolume',
-        'The volume.',
+        'PersistentVolume of the attachment.',
         ({ spec }) => labelled({ volumename: spec.source?.persistentVolumeName }),
       ],
-      ['status_attached', 'Whether it is attached.', ({ status }) => truth(status?.attached)],
+      ['status_attached', 'Whether the volume is attached.', ({ status }) => truth(status?.attached)],
       created,
     ],
   },

@@ -17,7 +17,7 @@ import {
 
 const observed: Family = [
   'status_observed_generation',
-  'Generation acted on.',
+  'Generation last observed by the controller.',
   ({ status }) => one(status?.observedGeneration),
 ];
 /** A count of the status, 0 while it is not written. */
@@ -35,20 +35,20 @@ const STATEFUL_SETS: MeasuredKind = {
   label: 'statefulset',
   families: [
     created,
-    ['replicas', 'Members asked for.', ({ spec }) => one(spec.replicas)],
+    ['replicas', 'Desired number of pods.', ({ spec }) => one(spec.replicas)],
     ['ordinals_start', 'First ordinal.', ({ spec }) => one(spec.ordinals?.start)],
     generation,
     observed,
-    counted('status_replicas', 'Members there are.', 'replicas'),
-    counted('status_replicas_current', 'Members of the current revision.', 'currentReplicas'),
-    counted('status_replicas_ready', 'Members that are ready.', 'readyReplicas'),
-    counted('status_replicas_available', 'Members that have been ready for long enough.', 'availableReplicas'),
-    counted('status_replicas_updated', 'Members of the update revision.', 'updatedReplicas'),
+    counted('status_replicas', 'Current number of pods.', 'replicas'),
+    counted('status_replicas_current', 'Pods at the current revision.', 'currentReplicas'),
+    counted('status_replicas_ready', 'Pods that are ready.', 'readyReplicas'),
+    counted('status_replicas_available', 'Pods that are available.', 'availableReplicas'),
+    counted('status_replicas_updated', 'Pods at the update revision.', 'updatedReplicas'),
     ['status_current_revision', 'The current revision.', ({ status }) => revision(status?.currentRevision)],
     ['status_update_revision', 'The update revision.', ({ status }) => revision(status?.updateRevision)],
     [
       'persistentvolumeclaim_retention_policy',
-      'What becomes of claims.',
+      'PersistentVolumeClaim retention policy.',
       ({ spec }) => {
         const { whenDeleted = 'Retain', whenScaled = 'Retain' } = spec.persistentVolumeClaimRetentionPolicy ?? {};
         return labelled({ when_deleted: whenDeleted, when_scaled: whenScaled });
@@ -71,35 +71,35 @@ const DEPLOYMENTS: MeasuredKind = {
   label: 'deployment',
   families: [
     created,
-    ['spec_replicas', 'Pods asked for.', ({ spec }) => one(spec.replicas)],
-    ['spec_paused', 'Whether it is paused.', ({ spec }) => truth(spec.paused)],
+    ['spec_replicas', 'Desired number of pods.', ({ spec }) => one(spec.replicas)],
+    ['spec_paused', 'Whether the Deployment is paused.', ({ spec }) => truth(spec.paused)],
     [
       'spec_strategy_rollingupdate_max_unavailable',
-      'Pods that may be missing in a rollout.',
+      'Maximum number of unavailable pods during a rollout.',
       (object) => scaled(object.spec.strategy?.rollingUpdate?.maxUnavailable, object),
     ],
     [
       'spec_strategy_rollingupdate_max_surge',
-      'Pods that may be too many in a rollout.',
+      'Maximum number of surge pods during a rollout.',
       (object) => scaled(object.spec.strategy?.rollingUpdate?.maxSurge, object),
     ],
     generation,
     observed,
-    counted('status_replicas', 'Pods there are.', 'replicas'),
+    counted('status_replicas', 'Current number of pods.', 'replicas'),
     counted('status_replicas_ready', 'Pods that are ready.', 'readyReplicas'),
-    counted('status_replicas_available', 'Pods that have been ready for long enough.', 'availableReplicas'),
+    counted('status_replicas_available', 'Pods that are available.', 'availableReplicas'),
     counted('status_replicas_unavailable', 'Pods that are missing or not available.', 'unavailableReplicas'),
     counted('status_replicas_updated', 'Pods of the newest template.', 'updatedReplicas'),
-    ['status_condition', 'Its conditions.', conditions],
+    ['status_condition', 'Status conditions.', conditions],
   ],
 };
 
 const replicaCounts: readonly Family[] = [
   created,
-  ['spec_replicas', 'Pods asked for.', ({ spec }) => one(spec.replicas)],
+  ['spec_replicas', 'Desired number of pods.', ({ spec }) => one(spec.replicas)],
   generation,
   observed,
-  counted('status_replicas', 'Pods there are.', 'replicas'),
+  counted('status_replicas', 'Current number of pods.', 'replicas'),
   counted('status_fully_labeled_replicas', 'Pods with all labels of the template.', 'fullyLabeledReplicas'),
   counted('status_ready_replicas', 'Pods that are ready.', 'readyReplicas'),
   owner,
@@ -115,10 +115,10 @@ const DAEMON_SETS: MeasuredKind = {
     generation,
     observed,
     counted('status_desired_number_scheduled', 'Nodes that should have a pod.', 'desiredNumberScheduled'),
-    counted('status_current_number_scheduled', 'Of those, how many have one.', 'currentNumberScheduled'),
-    counted('status_number_misscheduled', 'Nodes that have one and should not.', 'numberMisscheduled'),
+    counted('status_current_number_scheduled', 'Nodes that should have a pod and have one.', 'currentNumberScheduled'),
+    counted('status_number_misscheduled', 'Nodes that have a pod and should not.', 'numberMisscheduled'),
     counted('status_number_ready', 'Pods that are ready.', 'numberReady'),
-    counted('status_number_available', 'Pods that have been ready for long enough.', 'numberAvailable'),
+    counted('status_number_available', 'Pods that are available.', 'numberAvailable'),
     counted('status_number_unavailable', 'Nodes without an available pod.', 'numberUnavailable'),
     counted('status_updated_number_scheduled', 'Nodes with a pod of the newest template.', 'updatedNumberScheduled'),
   ],
@@ -142,17 +142,21 @@ const JOBS: MeasuredKind = {
   prefix: 'kube_job_',
   label: 'job_name',
   families: [
-    ['info', 'That it is there.', () => labelled({})],
+    ['info', 'Information about the Job; always 1.', () => labelled({})],
     created,
     owner,
-    ['spec_parallelism', 'Pods that may run at once.', ({ spec }) => one(spec.parallelism)],
+    ['spec_parallelism', 'Maximum number of pods running in parallel.', ({ spec }) => one(spec.parallelism)],
     ['spec_completions', 'Pods that have to succeed.', ({ spec }) => one(spec.completions)],
-    ['spec_active_deadline_seconds', 'How long it may run.', ({ spec }) => one(spec.activeDeadlineSeconds)],
-    counted('status_active', 'Pods that run.', 'active'),
+    [
+      'spec_active_deadline_seconds',
+      'Active deadline of the Job in seconds.',
+      ({ spec }) => one(spec.activeDeadlineSeconds),
+    ],
+    counted('status_active', 'Active pods.', 'active'),
     counted('status_succeeded', 'Pods that succeeded.', 'succeeded'),
     [
       'status_failed',
-      'Pods that failed, by the reason why the job did, if it did.',
+      'Failed pods, labeled with the failure reason of the Job, if any.',
       ({ status }) => {
         const failed = ((status?.conditions ?? []) as readonly { type: string; reason?: string }[]).find(
           ({ type }) => type === 'Failed',
@@ -160,14 +164,18 @@ const JOBS: MeasuredKind = {
         return [[{ reason: failed?.reason ?? '' }, status?.failed ?? 0]];
       },
     ],
-    ['status_start_time', 'When it began, in seconds since the epoch.', ({ status }) => seconds(status?.startTime)],
+    [
+      'status_start_time',
+      'Start time of the Job, in seconds since the epoch.',
+      ({ status }) => seconds(status?.startTime),
+    ],
     [
       'status_completion_time',
-      'When it was done, in seconds since the epoch.',
+      'Completion time of the Job, in seconds since the epoch.',
       ({ status }) => seconds(status?.completionTime),
     ],
-    ['complete', 'Whether it is done.', finished('Complete')],
-    ['failed', 'Whether it has failed.', finished('Failed')],
+    ['complete', 'Whether the Job is complete.', finished('Complete')],
+    ['failed', 'Whether the Job has failed.', finished('Failed')],
   ],
 };
 
@@ -179,7 +187,7 @@ const CRON_JOBS: MeasuredKind = {
   families: [
     [
       'info',
-      'Its schedule.',
+      'Schedule of the CronJob.',
       ({ spec }) =>
         labelled({
           schedule: spec.schedule,
@@ -188,15 +196,23 @@ const CRON_JOBS: MeasuredKind = {
         }),
     ],
     created,
-    ['status_active', 'Jobs that run.', ({ status }) => count(status?.active?.length)],
-    ['status_last_schedule_time', 'When it last began a job.', ({ status }) => seconds(status?.lastScheduleTime)],
+    ['status_active', 'Active Jobs.', ({ status }) => count(status?.active?.length)],
+    [
+      'status_last_schedule_time',
+      'When a Job was last scheduled, in seconds since the epoch.',
+      ({ status }) => seconds(status?.lastScheduleTime),
+    ],
     [
       'status_last_successful_time',
-      'When a job of it last succeeded.',
+      'When a Job last succeeded, in seconds since the epoch.',
       ({ status }) => seconds(status?.lastSuccessfulTime),
     ],
-    ['spec_suspend', 'Whether it is suspended.', ({ spec }) => truth(spec.suspend)],
-    ['spec_starting_deadline_seconds', 'How late it may begin.', ({ spec }) => one(spec.startingDeadlineSeconds)],
+    ['spec_suspend', 'Whether the CronJob is suspended.', ({ spec }) => truth(spec.suspend)],
+    [
+      'spec_starting_deadline_seconds',
+      'Deadline in seconds for starting a missed Job.',
+      ({ spec }) => one(spec.startingDeadlineSeconds),
+    ],
     ['spec_successful_job_history_limit', 'Successful jobs kept.', ({ spec }) => one(spec.successfulJobsHistoryLimit)],
     ['spec_failed_job_history_limit', 'Failed jobs kept.', ({ spec }) => one(spec.failedJobsHistoryLimit)],
   ],
@@ -210,7 +226,7 @@ const AUTOSCALERS: MeasuredKind = {
   families: [
     [
       'info',
-      'What it scales.',
+      'Scale target of the autoscaler.',
       ({ spec: { scaleTargetRef = {} } }) =>
         labelled({
           scaletargetref_api_version: scaleTargetRef.apiVersion,
@@ -220,11 +236,11 @@ const AUTOSCALERS: MeasuredKind = {
     ],
     created,
     generation,
-    ['spec_min_replicas', 'Fewest pods.', ({ spec }) => one(spec.minReplicas)],
-    ['spec_max_replicas', 'Most pods.', ({ spec }) => one(spec.maxReplicas)],
-    counted('status_current_replicas', 'Pods there are.', 'currentReplicas'),
-    counted('status_desired_replicas', 'Pods it wants.', 'desiredReplicas'),
-    ['status_condition', 'Its conditions.', conditions],
+    ['spec_min_replicas', 'Minimum number of replicas.', ({ spec }) => one(spec.minReplicas)],
+    ['spec_max_replicas', 'Maximum number of replicas.', ({ spec }) => one(spec.maxReplicas)],
+    counted('status_current_replicas', 'Current number of pods.', 'currentReplicas'),
+    counted('status_desired_replicas', 'Desired number of replicas.', 'desiredReplicas'),
+    ['status_condition', 'Status conditions.', conditions],
   ],
 };
 
