@@ -1,7 +1,6 @@
 import { CLIENT_CONFIG, SERVICE_REFERENCE } from './apiextensions.ts';
 import { CONDITION, type Texts } from './texts.ts';
 
-const NOT_RUN = 'Perdure stores and validates this kind but does not act on it: requests pass as if it did not exist.';
 const FAILURE_POLICY =
   'When it cannot be evaluated or reached: `Fail` (default) rejects the request, `Ignore` admits it.';
 const MATCH_POLICY =
@@ -41,10 +40,10 @@ const BINDING = {
 export const ADMISSION_REGISTRATION: Texts = {
   prefix: 'io.k8s.api.admissionregistration.v1',
   texts: {
-    ValidatingWebhookConfiguration: { '': `Webhooks that may reject requests. ${NOT_RUN}`, webhooks: 'The webhooks.' },
+    ValidatingWebhookConfiguration: { '': 'Webhooks that may reject requests.', webhooks: 'The webhooks.' },
     ValidatingWebhook: WEBHOOK,
     MutatingWebhookConfiguration: {
-      '': `Webhooks that may change objects. ${NOT_RUN}`,
+      '': 'Webhooks that may change objects.',
       webhooks: 'The webhooks, called in order.',
     },
     MutatingWebhook: { ...WEBHOOK, reinvocationPolicy: REINVOCATION },
@@ -69,7 +68,7 @@ export const ADMISSION_REGISTRATION: Texts = {
     },
     Variable: { name: 'Name of the variable.', expression: 'CEL expression.' },
     ValidatingAdmissionPolicy: {
-      '': `Rules in CEL that requests must satisfy. It takes effect through a binding. ${NOT_RUN}`,
+      '': 'Rules in CEL that requests must satisfy. It takes effect through a binding.',
       spec: 'The rules.',
       status: 'Results of checking the rules.',
     },
@@ -97,7 +96,7 @@ export const ADMISSION_REGISTRATION: Texts = {
     TypeChecking: { expressionWarnings: 'The type-checking warnings.' },
     ExpressionWarning: { fieldRef: 'Path of the expression.', warning: 'Description of the error.' },
     ValidatingAdmissionPolicyBinding: {
-      '': `Binds a ValidatingAdmissionPolicy to resources. ${NOT_RUN}`,
+      '': 'Binds a ValidatingAdmissionPolicy to resources.',
       spec: 'The policy and the resources that it applies to.',
     },
     ValidatingAdmissionPolicyBindingSpec: {
@@ -105,7 +104,7 @@ export const ADMISSION_REGISTRATION: Texts = {
       validationActions: 'Actions when validation fails: `Deny`, `Warn`, `Audit`.',
     },
     MutatingAdmissionPolicy: {
-      '': `Changes objects by CEL expressions. It takes effect through a binding. ${NOT_RUN}`,
+      '': 'Changes objects by CEL expressions. It takes effect through a binding.',
       spec: 'The changes.',
     },
     MutatingAdmissionPolicySpec: {
@@ -125,7 +124,7 @@ export const ADMISSION_REGISTRATION: Texts = {
     ApplyConfiguration: { expression: 'CEL expression that produces the object to apply.' },
     JSONPatch: { expression: 'CEL expression that produces the list of operations.' },
     MutatingAdmissionPolicyBinding: {
-      '': `Binds a MutatingAdmissionPolicy to resources. ${NOT_RUN}`,
+      '': 'Binds a MutatingAdmissionPolicy to resources.',
       spec: 'The policy and the resources that it applies to.',
     },
     MutatingAdmissionPolicyBindingSpec: BINDING,
@@ -136,7 +135,7 @@ export const API_REGISTRATION: Texts = {
   prefix: 'io.k8s.kube-aggregator.pkg.apis.apiregistration.v1',
   texts: {
     APIService: {
-      '': 'A group-version of the API and the server that provides it. Perdure serves its built-in groups and does not proxy requests to other servers.',
+      '': 'A group-version of the API and the server that provides it. If it names a Service, requests for the group-version are proxied to that Service.',
       spec: 'Location of the API server.',
       status: 'Whether it can be reached.',
     },

@@ -67,8 +67,7 @@ export const APIEXTENSIONS: Texts = {
     },
     SelectableField: { jsonPath: 'Path of the field, such as `.spec.color`.' },
     CustomResourceConversion: {
-      strategy:
-        '`None` (default): only apiVersion changes. `Webhook`: a webhook converts objects; Perdure does not call it.',
+      strategy: '`None` (default): only apiVersion changes. `Webhook`: a webhook converts objects.',
       webhook: 'Settings of the conversion webhook.',
     },
     WebhookConversion: {

@@ -126,7 +126,7 @@ export const CERTIFICATES: Texts = {
   prefix: 'io.k8s.api.certificates.v1',
   texts: {
     CertificateSigningRequest: {
-      '': 'A request for a certificate. Once it is approved (`kubectl certificate approve`), a signer issues the certificate.',
+      '': 'A request for a certificate. Once it is approved (`kubectl certificate approve`), a signer issues the certificate. Perdure signs for kube-apiserver-client, kube-apiserver-client-kubelet, kubelet-serving and legacy-unknown under kubernetes.io/.',
       spec: 'The certificate request. Cannot be changed.',
       status: 'Approval state and the issued certificate.',
     },

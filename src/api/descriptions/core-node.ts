@@ -104,7 +104,7 @@ export const CORE_NODE: Texts = {
     },
     NamespaceStatus: {
       phase: '`Active` or `Terminating`; nothing can be created in the latter.',
-      conditions: 'While it is terminating: what is left, and why.',
+      conditions: 'During termination: which resources remain, and why.',
     },
     NamespaceCondition: CONDITION,
   },

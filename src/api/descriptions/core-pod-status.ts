@@ -82,7 +82,7 @@ export const CORE_POD_STATUS: Texts = {
       reason: '`Completed`, `Error`, `OOMKilled`, `StartError`, `ContainerStatusUnknown`.',
       message: 'Contents of terminationMessagePath, or the error.',
       startedAt: 'When this run began.',
-      finishedAt: 'When it ended. Backoff counts from here.',
+      finishedAt: 'When the container terminated. The restart backoff is measured from this time.',
       containerID: 'ID of the container in the runtime.',
     },
     ContainerUser: { linux: 'User and groups on Linux.' },

@@ -31,7 +31,7 @@ export const CORE_POD: Texts = {
         'Seconds after its start at which the pod is terminated and becomes Failed with DeadlineExceeded; default never. May be shortened later. Not allowed in StatefulSets, Deployments and DaemonSets.',
       dnsPolicy:
         '`ClusterFirst` (default): use the cluster DNS, which forwards other names. `ClusterFirstWithHostNet`: the same for pods with hostNetwork. `Default`: use the resolver of the node. `None`: dnsConfig alone.',
-      nodeSelector: 'Labels that a node must all have for the pod to be scheduled there. Checked when scheduling only.',
+      nodeSelector: 'The pod is scheduled only on nodes that have all of these labels. Checked only during scheduling.',
       serviceAccountName:
         'Service account that the pod uses to authenticate to the API server; default `default`. It must exist.',
       serviceAccount: 'Deprecated alias of serviceAccountName; the two are kept equal.',

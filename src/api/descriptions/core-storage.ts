@@ -83,7 +83,7 @@ export const CORE_STORAGE: Texts = {
       storageClassName: 'Class it belongs to; only claims of that class get it. Empty: those without one.',
       mountOptions: 'Mount options. They are not validated; an invalid option makes the mount fail.',
       volumeMode: '`Filesystem` (default) or `Block`. Cannot be changed.',
-      nodeAffinity: 'Which nodes can reach it; pods with it are scheduled only there. Can be set once.',
+      nodeAffinity: 'Nodes that can access the volume; pods that use it are scheduled only on them. Can be set once.',
       volumeAttributesClassName: 'VolumeAttributesClass of the volume.',
       csi: 'A volume of a CSI driver.',
       local: 'A path of one node; needs nodeAffinity.',

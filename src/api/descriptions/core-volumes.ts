@@ -56,7 +56,7 @@ const SCALE_IO = {
 };
 const STORAGE_OS = {
   volumeName: 'Name of the volume.',
-  volumeNamespace: 'Its namespace there.',
+  volumeNamespace: 'Namespace of the volume in StorageOS.',
   fsType: FS_TYPE,
   readOnly: READ_ONLY,
   secretRef: SECRET,
@@ -178,7 +178,7 @@ export const CORE_VOLUMES: Texts = {
       name: 'One bundle by name. Either this or signerName.',
       signerName: 'All bundles of this signer.',
       labelSelector: 'Selects among those bundles by label. If omitted: none; `{}`: all.',
-      optional: 'True: there may be none. Default false.',
+      optional: 'True: the bundles may be missing. Default false.',
       path: 'Path of the file.',
     },
     PodCertificateProjection: {

@@ -52,7 +52,7 @@ export const META: Texts = {
       selfLink: 'Always empty.',
       resourceVersion: 'Revision of the store that the list shows. A watch that starts from it misses nothing.',
       continue:
-        'Set when there is more: send it back as the parameter `continue` for the next page of the same snapshot. It expires after some minutes (410).',
+        'Set when more results are available: send it back as the parameter `continue` for the next page of the same snapshot. It expires after some minutes (410).',
       remainingItemCount: 'How many objects are left after this page, when that is known (not with selectors).',
       shardInfo: 'The shard that the list covers, if one was requested.',
     },

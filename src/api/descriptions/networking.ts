@@ -72,7 +72,7 @@ export const NETWORKING: Texts = {
     ServiceCIDRSpec: { cidrs: 'The range, one per IP family. Cannot be changed.' },
     ServiceCIDRStatus: { conditions: 'Ready.' },
     NetworkPolicy: {
-      '': 'Specifies the traffic allowed for pods. Once a policy selects a pod, traffic that no policy allows is denied. Requires a network plugin that enforces it; Perdure does not.',
+      '': 'Specifies the traffic allowed for pods. Once a policy selects a pod, traffic that no policy allows is denied. Perdure enforces it in the namespace network mode on hosts with nftables; see the Node condition NetworkPolicyEnforced.',
       spec: 'The selected pods and the allowed traffic.',
     },
     NetworkPolicySpec: {

@@ -13,7 +13,7 @@ export const RBAC: Texts = {
       '': `Permissions in the whole cluster or, by a RoleBinding, in one namespace. ${GRANT}`,
       rules: RULES,
       aggregationRule:
-        'Selects other ClusterRoles whose rules this one should include. Perdure stores it but does not aggregate them: set rules as well.',
+        'Selects other ClusterRoles whose rules this one should include. The aggregation controller then manages the rules field.',
     },
     AggregationRule: {
       clusterRoleSelectors: 'ClusterRoles whose rules are aggregated; matching any selector is enough.',

@@ -1,7 +1,7 @@
 import type { Texts } from './texts.ts';
 
 const NOT_ALLOCATED = 'Perdure stores and validates this kind; its scheduler allocates no devices.';
-const SELECTORS = 'Criteria that a device must all satisfy.';
+const SELECTORS = 'Selectors for devices; a device must match all of them.';
 const MODE = '`ExactCount` (default), or `All` that match.';
 const COUNT = 'Number of devices, with ExactCount; default 1.';
 const TOLERATIONS = 'Device taints that are tolerated.';
@@ -88,9 +88,9 @@ export const RESOURCE: Texts = {
     },
     CapacityRequirements: { requests: 'Requested amounts by capacity name.' },
     ResourceClaimStatus: {
-      allocation: 'What was allocated.',
+      allocation: 'Result of the allocation.',
       reservedFor: 'Consumers of the claim, 256 at most.',
-      devices: 'What drivers report of the devices.',
+      devices: 'Device status reported by the drivers.',
     },
     AllocationResult: {
       devices: 'The devices.',
