@@ -479,7 +479,7 @@ describe('kinds that nothing acts on', () => {
   });
 
   it('are made with a word to who typed the command, and to nobody else', async () => {
-    const text = 'Perdure keeps this ResourceClaim but does not act on it: no devices are set aside for it';
+    const text = 'Perdure stores this ResourceClaim but does not act on it: no devices are allocated for it';
     expect(await create('kubectl/v1.36.0 (linux/amd64)', 'typed')).toEqual([201, `299 - "${text}"`]);
     expect(await create('operator/v1', 'programmed')).toEqual([201, undefined]);
   });

@@ -11,7 +11,7 @@ function run(what, command, args) {
   const result = spawnSync(command, args, { cwd: root, stdio: ['ignore', 'inherit', 'inherit'] });
   if (result.status !== 0) {
     process.stderr.write(
-      `perdure: ${what} failed (${command} ${args.join(' ')}). Mend the cause above and run the command again.\n`,
+      `perdure: ${what} failed (${command} ${args.join(' ')}). Fix the error above and run the command again.\n`,
     );
     process.exit(result.status ?? 1);
   }

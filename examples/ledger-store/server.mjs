@@ -35,7 +35,7 @@ function readiness() {
   if (draining) return 'draining';
   if (follower === null) return null;
   if (follower.lag === null) return `no contact with ${leaderName} yet`;
-  if (performance.now() - follower.lastHeardMs > LEADER_SILENCE_MS) return `nothing heard from ${leaderName}`;
+  if (performance.now() - follower.lastHeardMs > LEADER_SILENCE_MS) return `lost contact with ${leaderName}`;
   return follower.lag > 0 ? `${follower.lag} entries behind` : null;
 }
 

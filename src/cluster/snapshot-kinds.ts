@@ -27,7 +27,7 @@ const object = (properties: Record<string, Schema>, ...required: string[]): Sche
 });
 const fixed = (schema: Schema): Schema => ({
   ...schema,
-  'x-kubernetes-validations': [{ rule: 'self == oldSelf', message: 'it cannot be changed' }],
+  'x-kubernetes-validations': [{ rule: 'self == oldSelf', message: 'field is immutable' }],
 });
 const error = about(
   'Last error; the operation is retried.',

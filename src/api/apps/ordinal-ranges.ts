@@ -6,7 +6,7 @@ export interface OrdinalRange {
 
 /** Keeps what comes beyond the reserved ones within int32, as pod names need it. */
 const MAX_ORDINAL = 1_000_000_000;
-const ADVICE = `write ordinals from 0 to ${MAX_ORDINAL} and ranges of them joined by commas, as in "1,4-6"`;
+const ADVICE = `use comma-separated ordinals from 0 to ${MAX_ORDINAL} or ranges, for example "1,4-6"`;
 
 /**
  * `1,4-6` as ranges, ascending and merged; an empty text has none.

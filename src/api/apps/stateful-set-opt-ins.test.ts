@@ -56,6 +56,6 @@ describe('opt-ins of a StatefulSet', () => {
     expect([rest, none]).toEqual([off, []]);
     expect(problems).toHaveLength(1);
     expect(problems[0]).toContain(`metadata.annotations[${OPT_IN[key]}]: "${text}" is ignored: `);
-    expect(problems[0]).toMatch(/write /);
+    expect(problems[0]).toMatch(/use /);
   });
 });

@@ -102,24 +102,25 @@ export function readOptIns(annotations: Annotations, templates: ClaimTemplates):
 
 function word(wanted: string): (text: string) => boolean {
   return (text) => {
-    if (text !== wanted) throw new Error(`write "${wanted}", or remove the annotation for upstream's behaviour`);
+    if (text !== wanted)
+      throw new Error(`use "${wanted}", or remove the annotation for the standard Kubernetes behaviour`);
     return true;
   };
 }
 
 function truth(text: string): boolean {
-  if (text !== 'true' && text !== 'false') throw new Error('write "true" or "false"');
+  if (text !== 'true' && text !== 'false') throw new Error('use "true" or "false"');
   return text === 'true';
 }
 
 function seconds(text: string): number {
   const value = /^[0-9]+$/.test(text) ? Number(text) : 0;
-  if (value < 1 || value > MAX_INT32) throw new Error('write a whole number of seconds from 1 on, as in "600"');
+  if (value < 1 || value > MAX_INT32) throw new Error('use a positive integer number of seconds, for example "600"');
   return value * 1000;
 }
 
 function backoffRange(text: string): BackoffRange {
-  const advice = 'write the first and the longest delay, as in "10s..5m"';
+  const advice = 'use INITIAL..MAXIMUM delays, for example "10s..5m"';
   const parts = text.split('..');
   if (parts.length !== 2) throw new Error(advice);
   const [initialMs, maxMs] = parts.map((part) => {
@@ -130,22 +131,23 @@ function backoffRange(text: string): BackoffRange {
     }
   }) as [number, number];
   if (initialMs <= 0 || maxMs < initialMs) {
-    throw new Error(`the first delay has to be above zero and no longer than the longest; ${advice}`);
+    throw new Error(`the initial delay must be greater than zero and must not exceed the maximum; ${advice}`);
   }
   return { initialMs, maxMs };
 }
 
 function growthSizes(text: string, templates: ClaimTemplates): ReadonlyMap<string, string> {
-  const advice = 'write NAME=SIZE of claim templates joined by commas, as in "data=20Gi"';
+  const advice = 'use comma-separated TEMPLATE=SIZE pairs, for example "data=20Gi"';
   const sizes = new Map<string, string>();
   for (const part of text.split(',')) {
     const [name = '', size = '', ...rest] = part.split('=').map((side) => side.trim());
     if (name === '' || size === '' || rest.length > 0 || sizes.has(name)) throw new Error(advice);
     const template = templates.find((candidate) => candidate.metadata?.name === name);
-    if (template === undefined) throw new Error(`the set has no claim template ${JSON.stringify(name)}; ${advice}`);
+    if (template === undefined)
+      throw new Error(`the StatefulSet has no volumeClaimTemplate ${JSON.stringify(name)}; ${advice}`);
     const from = template.spec?.resources?.requests?.storage ?? '0';
     if (compareSizes(size, from, advice) < 0) {
-      throw new Error(`claims never shrink, and template ${JSON.stringify(name)} asks for ${from}; write that or more`);
+      throw new Error(`claims cannot shrink; use at least ${from}, which template ${JSON.stringify(name)} requests`);
     }
     sizes.set(name, size);
   }

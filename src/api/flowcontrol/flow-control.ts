@@ -48,7 +48,7 @@ function missingLevel(object: KubeObject): string {
 export const flowSchema = defineKind({
   ...COMMON,
   kind: 'FlowSchema',
-  unheeded: 'no request waits by it',
+  unheeded: 'requests are not queued or limited by it',
   plural: 'flowschemas',
   defaults(draft) {
     draft.spec ??= {};
@@ -77,7 +77,7 @@ export const flowSchema = defineKind({
 export const priorityLevelConfiguration = defineKind({
   ...COMMON,
   kind: 'PriorityLevelConfiguration',
-  unheeded: 'no request waits by it',
+  unheeded: 'requests are not queued or limited by it',
   plural: 'prioritylevelconfigurations',
   defaults: defaultLevel,
   create: {

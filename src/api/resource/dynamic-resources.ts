@@ -45,7 +45,7 @@ export const deviceClass = defineKind({
 export const resourceClaim = defineKind({
   ...COMMON,
   kind: 'ResourceClaim',
-  unheeded: 'no devices are set aside for it',
+  unheeded: 'no devices are allocated for it',
   plural: 'resourceclaims',
   namespaced: true,
   defaults: (draft) => defaultClaimRequests(draft.spec),

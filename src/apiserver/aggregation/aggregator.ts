@@ -41,7 +41,7 @@ const PASSED: Availability = { status: 'True', reason: 'Passed', message: 'all c
 const STAND_IN: Availability = {
   status: 'True',
   reason: 'SimulatedPods',
-  message: 'the pods of the service are simulated: this server answers in their place',
+  message: 'the pods of the service are simulated: the API server responds on their behalf',
 };
 
 const failed = (reason: string, message: string): Availability => ({ status: 'False', reason, message });

@@ -84,9 +84,9 @@ export function bootstrapObjects(address: string, port: number, clusterIP: strin
     priorityClass(
       'system-cluster-critical',
       2_000_000_000,
-      'For pods the cluster cannot do without; they may move to another node.',
+      'For pods that are critical to the cluster and may be rescheduled to another node.',
     ),
-    priorityClass('system-node-critical', 2_000_001_000, 'For pods their node cannot do without.'),
+    priorityClass('system-node-critical', 2_000_001_000, 'For pods that are critical to their node.'),
     ...rbac('clusterroles', clusterRoles),
     ...rbac('clusterrolebindings', clusterRoleBindings),
     ...apiService(address, port, clusterIP),

@@ -206,6 +206,6 @@ export function readBody(exchange: Exchange): Promise<Buffer> {
       } else resolve(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks, size));
     });
     exchange.input.once('error', reject);
-    exchange.input.once('aborted', () => reject(new Error('the client went away')));
+    exchange.input.once('aborted', () => reject(new Error('the client disconnected')));
   });
 }

@@ -37,7 +37,7 @@ export function health(path: string, query: URLSearchParams, wellbeing: Wellbein
     if (!checks.includes(single)) return null;
     return passes(single, wellbeing)
       ? { code: 200, text: 'ok' }
-      : { code: 500, text: 'internal server error: not well\n' };
+      : { code: 500, text: 'internal server error: check failed\n' };
   }
   return overall(probe as Probe, checks, query, wellbeing);
 }

@@ -37,7 +37,11 @@ const HTTP2_OPTIONS = {
 /** Why a connection on which no request could be read is ended. */
 function unreadable({ code, message }: NodeJS.ErrnoException): StatusError {
   if (code !== 'HPE_HEADER_OVERFLOW') return badRequest(`malformed HTTP request: ${message}`);
-  return new StatusError(431, '', `Request Header Fields Too Large: URL and headers may have ${MAX_HEAD_BYTES} bytes`);
+  return new StatusError(
+    431,
+    '',
+    `Request Header Fields Too Large: URL and headers are limited to ${MAX_HEAD_BYTES} bytes`,
+  );
 }
 
 /**

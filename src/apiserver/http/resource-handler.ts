@@ -231,7 +231,7 @@ export class ResourceHandler {
   #send(kind: ServedKind, request: ApiRequest, answer: Answer): void {
     const { kind: name, unheeded } = kind.definition;
     if (unheeded !== undefined && answer.code === 201 && isTyped(request.exchange.headers['user-agent'])) {
-      request.warnings.add(`Perdure keeps this ${name} but does not act on it: ${unheeded}`);
+      request.warnings.add(`Perdure stores this ${name} but does not act on it: ${unheeded}`);
     }
     const format = formatFor(kind, request);
     const asIs = format.transform === null || (answer.foreign === true && answer.columns === undefined);

@@ -181,7 +181,7 @@ export class StreamingHandler {
     this.#resources.get(kind, '', name);
     const endpoint = this.#nodes(name);
     if (endpoint === null) {
-      const why = `no node agent of this control plane serves node ${JSON.stringify(name)}`;
+      const why = `no kubelet in this control plane serves node ${JSON.stringify(name)}`;
       throw new StatusError(503, 'ServiceUnavailable', `error trying to reach service: ${why}`);
     }
     if (exchange.method !== 'GET' && exchange.method !== 'HEAD') {

@@ -55,7 +55,7 @@ export function httpsPost(clock: Clock): Post {
         let size = 0;
         answer.on('data', (part: Buffer) => {
           size += part.length;
-          if (size > MAX_ANSWER_BYTES) sent.destroy(new Error(`the answer has more than ${MAX_ANSWER_BYTES} bytes`));
+          if (size > MAX_ANSWER_BYTES) sent.destroy(new Error(`the response exceeds ${MAX_ANSWER_BYTES} bytes`));
           else parts.push(part);
         });
         answer.on('end', () => {

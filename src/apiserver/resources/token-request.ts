@@ -73,7 +73,7 @@ export async function issueToken(core: Core, authentication: Authentication, cal
     { group: TOKEN_REQUEST.group, kind: TOKEN_REQUEST.kind },
   );
   const { accounts } = authentication;
-  if (accounts === null) throw internalError('this server has no key to sign service account tokens with');
+  if (accounts === null) throw internalError('no service account token signing key is configured');
   const audiences: readonly string[] = (spec.audiences ?? []).length > 0 ? spec.audiences : [authentication.issuer];
   const bound = (spec.boundObjectRef ?? null) === null ? null : boundObject(core, call, spec.boundObjectRef);
   const issuedAt = Math.floor(core.clock.now() / 1000);

@@ -65,6 +65,6 @@ export function unreachableNode(node: string): StatusError {
   return new StatusError(
     500,
     '',
-    `error dialing backend: no node agent of this control plane serves node ${JSON.stringify(node)}`,
+    `error dialing backend: no kubelet in this control plane serves node ${JSON.stringify(node)}`,
   );
 }

@@ -66,7 +66,7 @@ export function spdyChannels(
     });
     void connection.closed.then(() => {
       timer.cancel();
-      reject(new Error('the client left before it had opened its streams'));
+      reject(new Error('the client disconnected before opening its streams'));
     });
   });
 }

@@ -38,7 +38,7 @@ export function openWebSocket(
 /** The same for whoever has nothing to do without it. Throws Error. */
 export function acceptWebSocket(request: IncomingMessage, socket: Duplex, head: Buffer, protocol: string): WebSocket {
   const opened = openWebSocket(request, socket, head, protocol);
-  if (opened === null) throw new Error('the client left during the WebSocket handshake');
+  if (opened === null) throw new Error('the client disconnected during the WebSocket handshake');
   return opened;
 }
 

@@ -136,7 +136,7 @@ export function createPersistentVolumeController({
       const claim = await client.get<PersistentVolumeClaim>(target, claimRef?.name ?? '');
       const elsewhere = (claim.spec.volumeName ?? '') !== '' && claim.spec.volumeName !== metadata.name;
       if (claim.metadata.uid === claimRef?.uid && !elsewhere)
-        throw new StaleCache(`claim ${keyOf(claim)} of volume ${metadata.name} is there after all`);
+        throw new StaleCache(`claim ${keyOf(claim)} of volume ${metadata.name} still exists`);
     } catch (error) {
       if (!isStatus(error, 'NotFound')) throw error;
     }

@@ -181,7 +181,7 @@ class Provisioner {
     if (provisioner === PROVISIONER) return;
     const ignored = Object.keys(parameters).filter((parameter) => !OUR_PARAMETERS.includes(parameter));
     const without = ignored.length === 0 ? '' : `; its parameters ${ignored.join(', ')} have no effect`;
-    const message = `StorageClass "${metadata.name}" names ${provisioner}, which is served here by ${PROVISIONER}${without}`;
+    const message = `StorageClass "${metadata.name}" names ${provisioner}, which is an alias for ${PROVISIONER}${without}`;
     this.#recorder.event(claim, 'Warning', 'ProvisionerAliased', message);
   }
 

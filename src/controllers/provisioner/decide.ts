@@ -112,7 +112,7 @@ function claimSource(claim: PersistentVolumeClaim, name: string, world: Provisio
   if (from.status?.phase !== 'Bound' || volume === undefined) return `source claim "${name}" is not bound`;
   if (volume.metadata.annotations?.[PROVISIONED_BY] !== PROVISIONER)
     return `source claim "${name}" has a volume that was not provisioned by ${PROVISIONER}`;
-  if (modeOf(from) !== modeOf(claim)) return `source claim "${name}" has another volume mode`;
+  if (modeOf(from) !== modeOf(claim)) return `source claim "${name}" has a different volume mode`;
   if (compareQuantity(sizeOf(claim), from.status.capacity?.storage ?? '0') < 0)
     return `requested size is smaller than that of source claim "${name}"`;
   return { kind: 'copy', of: volume.metadata.name ?? '' };
@@ -128,9 +128,9 @@ function snapshotSource(
   const bound = content !== null && content.spec.volumeSnapshotRef.uid === snapshot.metadata.uid;
   if (snapshot.metadata.deletionTimestamp !== undefined) return `snapshot ${name} is currently being deleted`;
   if (!bound || handle === undefined || snapshot.status?.readyToUse !== true) return `snapshot ${name} is not Ready`;
-  if (content.spec.driver !== DRIVER) return `snapshot ${name} is not one of ${DRIVER}`;
+  if (content.spec.driver !== DRIVER) return `snapshot ${name} was not created by ${DRIVER}`;
   if ((content.spec.sourceVolumeMode ?? modeOf(claim)) !== modeOf(claim))
-    return `snapshot ${name} is of a volume of another mode`;
+    return `snapshot ${name} has a different volume mode`;
   const size = snapshot.status.restoreSize ?? '0';
   if (compareQuantity(sizeOf(claim), size) < 0)
     return `requested volume size ${sizeOf(claim)} is less than the size ${size} for the source snapshot ${name}`;

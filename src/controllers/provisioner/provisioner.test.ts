@@ -144,7 +144,7 @@ describe('a claim that starts with a snapshot', () => {
     expect(decide(from(true, { size: '2Gi' }))).toBe(
       'requested volume size 1Gi is less than the size 2Gi for the source snapshot s',
     );
-    expect(decide(from(true, { mode: 'Block' }))).toMatch(/another mode$/);
+    expect(decide(from(true, { mode: 'Block' }))).toMatch(/different volume mode$/);
   });
 
   it('never makes a new volume for a claim that selects one that is there', () => {

@@ -81,7 +81,7 @@ describe('annotations that cannot be read', () => {
     await world.ready('web-0');
     const told = (await world.events()).filter((event) => event.startsWith('InvalidAnnotation'));
     expect(told).toEqual([
-      `InvalidAnnotation: metadata.annotations[${OPT_IN.reserved}]: "zero" is ignored: "zero" is not an ordinal; write ordinals from 0 to 1000000000 and ranges of them joined by commas, as in "1,4-6"`,
+      `InvalidAnnotation: metadata.annotations[${OPT_IN.reserved}]: "zero" is ignored: "zero" is not an ordinal; use comma-separated ordinals from 0 to 1000000000 or ranges, for example "1,4-6"`,
     ]);
     expect(world.client.log.filter((line) => line.startsWith('patch events'))).toEqual([]);
     expect(await world.names()).toEqual(['web-0', 'web-1']);

@@ -194,7 +194,7 @@ export class MemberWriter {
   async #remove(set: StatefulSet, pod: Pod, why: DeleteReason): Promise<void> {
     await this.delete(set, pod, why === 'stuck');
     if (why === 'stuck') {
-      const message = `Pod ${pod.metadata.name} of revision ${pod.metadata.labels?.[REVISION_LABEL]} was never Ready and is replaced`;
+      const message = `Pod ${pod.metadata.name} of revision ${pod.metadata.labels?.[REVISION_LABEL]} never became Ready and is being replaced`;
       this.#o.recorder.event(set, 'Normal', 'ReplacedNeverReady', message);
     }
     if (why === 'finished' && optInsOf(set).ordinalBackoff !== null) {

@@ -99,7 +99,7 @@ function decideDynamic(snapshot: VolumeSnapshot, world: SnapshotWorld): Snapshot
   if (claim.status?.phase !== 'Bound' || volume === undefined)
     return fail(`the PVC ${claimName} is not yet bound to a PV`);
   if (volume.metadata.annotations?.[PROVISIONED_BY] !== 'perdure.dev/local')
-    return fail(`the volume of PVC ${claimName} is not one that ${DRIVER} can take a snapshot of`);
+    return fail(`the volume of PVC ${claimName} does not support snapshots by ${DRIVER}`);
   if (claim.metadata.deletionTimestamp !== undefined && !claim.metadata.finalizers?.includes(CLAIM_FINALIZER))
     return fail(`${claimName}: cannot add finalizer on claim because it is being deleted`);
   return protect(snapshot) ?? { kind: 'create-content', claim, content: newContent(snapshot, snapshotClass, volume) };

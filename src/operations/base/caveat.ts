@@ -15,7 +15,7 @@ const TEXT = {
   Autoscaler: (name: string) => `${name} may change this`,
   Operator: (name: string) => `${name} manages this StatefulSet and may take care of this`,
   Job: (name: string) => `${name} addresses individual members and may configure them`,
-  Injector: (name: string) => `${name} asks an admission webhook to modify the pods`,
+  Injector: (name: string) => `${name} requests that an admission webhook modify the pods`,
   Admission: (name: string) => `pod ${name} differs from the template and does not have this problem`,
   Runtime: (name: string) => `${name} may have been configured at run time`,
 };

@@ -75,7 +75,7 @@ export const gate = reasons({
   QuorumLostByRemoval: (p: { responding: number; voters: number; quorum: number }) =>
     `without it only ${p.responding} of ${p.voters} voters respond, and the quorum is ${p.quorum}`,
   StillVoter: (p: { automatic: boolean }) =>
-    `it is still a voter and would count towards the quorum for good. ${p.automatic ? 'The policy removes it from the membership in its turn' : 'Remove it from the membership first'}`,
+    `it is still a voter and would count towards the quorum permanently. ${p.automatic ? 'The policy removes it from the membership in its turn' : 'Remove it from the membership first'}`,
   VoterRejoined: (_: None) => 'it has rejoined the membership as a voter',
   AwaitingTurn: (p: { policyStatus?: string }) =>
     `its DataPolicy has not approved this yet${p.policyStatus === undefined ? '' : ` (${p.policyStatus})`}`,

@@ -48,7 +48,9 @@ function describeSlot(observed: Observed, slot: Slot, index: number, now: number
   if (!exists) {
     const stale = claimsOfPod(observed, pod).find((claim) => isClaimStale(claim, set, pod));
     const why =
-      stale === undefined ? 'has not been created yet' : `waits until claim ${stale.metadata.name} is collected`;
+      stale === undefined
+        ? 'has not been created yet'
+        : `is waiting for claim ${stale.metadata.name} to be garbage collected`;
     return blocked('ClaimPending', pod, `pod ${name} ${why}`);
   }
   if (isFinished(pod) && isBackingOff(observed, pod, index, now)) {
@@ -63,7 +65,7 @@ function describePod(observed: Observed, pod: Pod): Blockage {
   const phase = pod.status?.phase ?? 'Pending';
   if (phase === 'Pending') return describePending(observed, pod);
   if (phase === 'Running' && isReady(pod)) {
-    return blocked('PodNotAvailable', pod, `pod ${name} is Ready, but not yet for minReadySeconds`);
+    return blocked('PodNotAvailable', pod, `pod ${name} has been Ready for less than minReadySeconds`);
   }
   return blocked('PodNotReady', pod, `pod ${name} is ${phase} and not Ready`);
 }
@@ -75,7 +77,11 @@ function describePending(observed: Observed, pod: Pod): Blockage {
   const why = scheduled?.status === 'False' ? (scheduled.message ?? '') : '';
   // A claim that waits for its first consumer is not what an unschedulable pod waits for.
   if (claim !== undefined && (why === '' || /persistentvolumeclaim/i.test(why))) {
-    return blocked('ClaimPending', pod, `pod ${name} waits for claim ${claim.metadata.name}, ${claimState(claim)}`);
+    return blocked(
+      'ClaimPending',
+      pod,
+      `pod ${name} is waiting for claim ${claim.metadata.name}, ${claimState(claim)}`,
+    );
   }
   if (why !== '') return blocked('PodPending', pod, `pod ${name} is not scheduled: ${why}`);
   const waiting = waitingReason(pod);

@@ -90,11 +90,16 @@ export class ClaimGrower {
     } catch (error) {
       const why = error instanceof Error ? error.message : String(error);
       if (!isStatus(error, 'Conflict')) {
-        this.#o.recorder.event(set, 'Warning', 'FailedClaimGrowth', `Claim ${name} cannot grow to ${one.size}: ${why}`);
+        this.#o.recorder.event(
+          set,
+          'Warning',
+          'FailedClaimGrowth',
+          `Cannot expand claim ${name} to ${one.size}: ${why}`,
+        );
       }
       throw error;
     }
-    this.#o.recorder.event(set, 'Normal', 'ClaimGrowth', `Claim ${name} grows to ${one.size}`);
+    this.#o.recorder.event(set, 'Normal', 'ClaimGrowth', `Expanding claim ${name} to ${one.size}`);
   }
 
   async #growsOffline(claim: PersistentVolumeClaim): Promise<boolean> {

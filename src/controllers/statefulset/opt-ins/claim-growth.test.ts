@@ -127,7 +127,7 @@ describe('a set whose claims grow', () => {
     await world.claimStatus('data-web-1', { capacity: { storage: '20Gi' }, conditions: [] });
     expect(await world.sizes()).toEqual(['20Gi', '20Gi']);
     expect(world.client.log.filter((line) => line.startsWith('delete'))).toEqual([]);
-    expect(await world.events()).toContain('ClaimGrowth: Claim data-web-0 grows to 20Gi');
+    expect(await world.events()).toContain('ClaimGrowth: Expanding claim data-web-0 to 20Gi');
   });
 
   it('restarts a pod once where the class grows filesystems at mounting only, and when all members are well', async () => {
@@ -155,6 +155,6 @@ describe('a set whose claims grow', () => {
     expect(await world.names()).toEqual(['web-0', 'web-1', 'web-2']);
     const events = (await world.client.list({ ...EVENTS, namespace: 'n' })).items;
     const told = events.find((event) => event.reason === 'FailedClaimGrowth');
-    expect(told?.message).toMatch(/^Claim data-web-1 cannot grow to 20Gi: .*only some may$/);
+    expect(told?.message).toMatch(/^Cannot expand claim data-web-1 to 20Gi: .*only some may$/);
   });
 });

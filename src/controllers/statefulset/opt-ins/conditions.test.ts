@@ -38,10 +38,10 @@ describe('conditions of a set', () => {
   it('follow a set up and through a rollout', async () => {
     const world = await started();
     expect(await world.show('Available')).toBe(
-      'False MinimumReplicasUnavailable: 0 of 2 members are available, not: ordinals 0, 1',
+      'False MinimumReplicasUnavailable: 0 of 2 pods are available; unavailable: ordinals 0, 1',
     );
     expect(await world.show('Progressing')).toMatch(
-      /^True RolloutInProgress: 0 of 2 members are done with revision web-/,
+      /^True RolloutInProgress: 0 of 2 pods have completed the update to revision web-/,
     );
     expect(await world.show('Blocked')).toBe('True PodPending: ordinal 0: pod web-0 is Pending');
     await world.unready('web-0');
@@ -49,17 +49,15 @@ describe('conditions of a set', () => {
     await world.ready('web-0');
     expect(await world.show('Blocked')).toBe('True PodPending: ordinal 1: pod web-1 is Pending');
     await world.ready('web-1');
-    expect(await world.show('Available')).toBe('True MinimumReplicasAvailable: 2 of 2 members are available');
-    expect(await world.show('Progressing')).toMatch(
-      /^True RolloutComplete: revision web-\w+ is rolled out to 2 members$/,
-    );
-    expect(await world.show('Blocked')).toBe('False NotBlocked: nothing is being waited for');
+    expect(await world.show('Available')).toBe('True MinimumReplicasAvailable: 2 of 2 pods are available');
+    expect(await world.show('Progressing')).toMatch(/^True RolloutComplete: revision web-\w+ is rolled out to 2 pods$/);
+    expect(await world.show('Blocked')).toBe('False NotBlocked: the StatefulSet is not blocked');
 
     const since = (await world.condition('Progressing'))?.lastTransitionTime;
     await world.clock.advance(60_000);
     await world.client.patch(sets, 'web', 'merge', image('b'));
     await world.clock.settle();
-    expect(await world.show('Available')).toMatch(/^False .* not: ordinal 1$/);
+    expect(await world.show('Available')).toMatch(/^False .* unavailable: ordinal 1$/);
     expect(await world.show('Progressing')).toMatch(/^True RolloutInProgress: 0 of 2/);
     const progressing = await world.condition('Progressing');
     expect(progressing?.lastTransitionTime).toBe(since);
@@ -103,7 +101,7 @@ describe('conditions of a set', () => {
     const template = { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'] } };
     const world = await started(ON, { volumeClaimTemplates: [template] });
     expect(await world.show('Blocked')).toBe(
-      'True ClaimPending: ordinal 0: pod web-0 waits for claim data-web-0, which is Pending',
+      'True ClaimPending: ordinal 0: pod web-0 is waiting for claim data-web-0, which is Pending',
     );
     await world.client.update(
       claims,
@@ -118,7 +116,7 @@ describe('conditions of a set', () => {
     await world.client.create(pods, squatter);
     await world.ready('web-0');
     expect(await world.show('Blocked')).toBe(
-      'True ConflictingPod: ordinal 1: a pod web-1 exists that is not of this set',
+      'True ConflictingPod: ordinal 1: pod web-1 already exists and does not belong to this StatefulSet',
     );
     world.client.intercept = ({ verb, resource, name }) => {
       if (verb === 'create' && resource === 'pods') throw forbidden(pods, name, 'exceeded quota');
@@ -163,7 +161,7 @@ describe('the progress deadline', () => {
     expect(await world.show('Progressing')).toMatch(/^True RolloutInProgress/);
     await world.clock.advance(1_000);
     expect(await world.show('Progressing')).toMatch(
-      /^False ProgressDeadlineExceeded: no progress for 60 seconds: 1 of 2 members are done/,
+      /^False ProgressDeadlineExceeded: no progress for 60 seconds: 1 of 2 pods have completed/,
     );
     const writes = world.client.log.length;
     await world.restartController();

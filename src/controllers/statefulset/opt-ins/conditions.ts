@@ -49,12 +49,12 @@ function available({ observed, members, now }: Findings): Verdict {
     ({ pod, exists }) => !exists || isTerminating(pod) || !isRunningAndAvailable(set, pod, now),
   );
   const all = missing.length === 0;
-  const counts = `${replicas.length - missing.length} of ${replicas.length} members are available`;
+  const counts = `${replicas.length - missing.length} of ${replicas.length} pods are available`;
   return {
     type: 'Available',
     status: all ? 'True' : 'False',
     reason: all ? 'MinimumReplicasAvailable' : 'MinimumReplicasUnavailable',
-    message: all ? counts : `${counts}, not: ${ordinals(missing.map(({ pod }) => pod))}`,
+    message: all ? counts : `${counts}; unavailable: ${ordinals(missing.map(({ pod }) => pod))}`,
   };
 }
 
@@ -66,10 +66,10 @@ function progressing({ observed, reached, remainingMs }: Findings): Verdict {
       type: 'Progressing',
       status: 'True',
       reason: 'RolloutComplete',
-      message: `revision ${update.name} is rolled out to ${wanted} members`,
+      message: `revision ${update.name} is rolled out to ${wanted} pods`,
     };
   }
-  const state = `${done} of ${wanted} members are done with revision ${update.name}${condemned === 0 ? '' : `, ${condemned} are to go`}`;
+  const state = `${done} of ${wanted} pods have completed the update to revision ${update.name}${condemned === 0 ? '' : `, ${condemned} pending deletion`}`;
   if (remainingMs > 0) return { type: 'Progressing', status: 'True', reason: 'RolloutInProgress', message: state };
   const seconds = optInsOf(set).progressDeadlineMs / 1000;
   return {
@@ -86,7 +86,7 @@ function blockedVerdict({ blockage }: Findings, before: readonly Condition[]): V
     return old === undefined ? null : { reason: '', message: '', ...old };
   }
   if (blockage !== null) return { type: 'Blocked', status: 'True', ...blockage };
-  return { type: 'Blocked', status: 'False', reason: 'NotBlocked', message: 'nothing is being waited for' };
+  return { type: 'Blocked', status: 'False', reason: 'NotBlocked', message: 'the StatefulSet is not blocked' };
 }
 
 function ordinals(pods: readonly Pod[]): string {

@@ -66,7 +66,7 @@ function failureOf({ observed, error, failedPod, podNamed }: Passed, { replicas 
   const missing = replicas.some(({ pod, exists }) => !exists && pod.metadata.name === name);
   const squatter = missing ? podNamed(name) : undefined;
   if (squatter !== undefined && controllerOf(squatter)?.uid !== set.metadata.uid) {
-    return blocked('ConflictingPod', failedPod, `a pod ${name} exists that is not of this set`);
+    return blocked('ConflictingPod', failedPod, `pod ${name} already exists and does not belong to this StatefulSet`);
   }
   // The cache has not seen yet what the server has.
   if (isStatus(error, 'AlreadyExists')) return 'unknown';
@@ -77,7 +77,7 @@ function failureOf({ observed, error, failedPod, podNamed }: Passed, { replicas 
     return blocked(
       'ClaimPending',
       failedPod,
-      `pod ${name} waits for claim ${going.metadata.name}, which is being deleted`,
+      `pod ${name} is waiting for claim ${going.metadata.name}, which is being deleted`,
     );
   }
   const why = error instanceof Error ? error.message : String(error);
