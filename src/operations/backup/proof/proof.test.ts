@@ -105,3 +105,11 @@ describe('the inventory', () => {
     ]);
   });
 });
+
+it('says how many objects it did not compare', () => {
+  const expected = [
+    { name: 'db0', count: 9, atLeast: 9 },
+    { name: 'db3', count: 1, atLeast: null },
+  ];
+  expect(compareCounts(expected, expected.slice(0, 1)).detail).toContain('1 more not compared');
+});
