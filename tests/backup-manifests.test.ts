@@ -102,6 +102,6 @@ it('a restore is refused where it would meet its source', async () => {
     },
   ]);
   await expect(checkPlace(contextOf({ client: other.client }), await task('default'))).rejects.toThrow(
-    'has pod pg-2 already',
+    'already has pod pg-2',
   );
 });

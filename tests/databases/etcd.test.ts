@@ -38,7 +38,7 @@ describe.skipIf(!kubectl || !older || !newer)('examples/etcd under write load', 
     await db.settled(5, NEW);
     expect(await db.steps()).toMatch(/^4 3 2>0 2 1 0>\d 0$/);
     await soon(() => db.facts('format')).toEqual(Array(5).fill('3.5'));
-    expect((await db.kube.try(['rollout', 'undo', 'sts/etcd'])).stderr).toContain('have data of format 3.5');
+    expect((await db.kube.try(['rollout', 'undo', 'sts/etcd'])).stderr).toContain('have data in format 3.5');
     await db.nothingIsLost();
   });
 

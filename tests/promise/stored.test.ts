@@ -100,11 +100,11 @@ describe('a data directory of the first release', () => {
     await cluster.stop();
   });
 
-  it('says what is damaged and how to mend it, and changes nothing', async () => {
+  it('says what is corrupt and how to fix it, and changes nothing', async () => {
     const path = copyOf('simulated');
     const file = join(path, 'credentials.json');
     writeFileSync(file, readFileSync(file, 'utf8').slice(0, 100));
-    await expect(start(path, 'simulated')).rejects.toThrow(/credentials\.json is damaged: .*backup.*delete it/);
+    await expect(start(path, 'simulated')).rejects.toThrow(/credentials\.json is corrupt\. .*backup.*delete it/);
     expect(readFileSync(file, 'utf8')).toHaveLength(100);
   });
 

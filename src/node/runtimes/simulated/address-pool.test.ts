@@ -13,7 +13,7 @@ it('has an address of its own for each of 150,000 pods', () => {
 it('gives an address again only when it has no others, and says so when it has none', () => {
   const pool = new AddressPool('10.0.0.0/29');
   const all = Array.from({ length: 6 }, () => pool.take());
-  expect(() => pool.take()).toThrow('used up');
+  expect(() => pool.take()).toThrow('exhausted');
   pool.give(all[3]!);
   expect(pool.take()).toBe(all[3]);
 });

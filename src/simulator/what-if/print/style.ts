@@ -16,7 +16,7 @@ h1 { font-size: 1.4rem; margin: 0 0 .5rem; } h2 { font-size: 1.1rem; margin: 2re
 .note { border-left: 3px solid var(--line); padding-left: .6rem; } .link { overflow-wrap: anywhere; }
 .stuck { background: var(--box); border-left: 3px solid var(--bad); padding: .5rem .8rem; margin: .5rem 0; }
 pre { margin: .4rem 0 0; padding: .5rem; overflow-x: auto; background: var(--page); border: 1px solid var(--line); }
-ol > li { margin: 0 0 1rem; } .scroll { overflow-x: auto; } svg { display: block; }
+ol > li { margin: 0 0 1rem; } .scroll, .legend { overflow-x: auto; } svg { display: block; }
 svg text { font: 12px system-ui, sans-serif; fill: var(--text); } svg text.dim { fill: var(--dim); }
 svg text.name { font-family: ui-monospace, monospace; }
 .frame { fill: none; stroke: var(--line); } .loss { fill: var(--loss); } .s-absent { fill: none; }
