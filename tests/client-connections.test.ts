@@ -68,7 +68,9 @@ it.each([
 it.each(['http', 'socks5'] as const)('names a %s proxy that refuses, without its password', async (scheme) => {
   const { url } = await proxyTo(1, scheme, root);
   const client = await clientOf({ server: 'https://127.0.0.9:1', 'proxy-url': url.replace('p%40', 'wrong') });
-  await expect(client.get(PODS, 'a')).rejects.toThrow(/through the proxy 127.0.0.1:\d+: (it responded with 407|Socks5 Auth)/);
+  await expect(client.get(PODS, 'a')).rejects.toThrow(
+    /through the proxy 127.0.0.1:\d+: (it responded with 407|Socks5 Auth)/,
+  );
 });
 
 it("verifies the server's name behind a proxy", async () => {

@@ -30,5 +30,7 @@ export interface PodExec {
 /** Reads container logs (`pods/log`). */
 export interface PodLogs {
   /** The last lines of a container's current run, or of its last one while it waits to restart. `previous`: of the run before the last restart. */
-  logs(request: Omit<ExecRequest, 'command'> & { readonly tailLines: number; readonly previous?: boolean }): Promise<string>;
+  logs(
+    request: Omit<ExecRequest, 'command'> & { readonly tailLines: number; readonly previous?: boolean },
+  ): Promise<string>;
 }

@@ -98,7 +98,9 @@ describe('the program beside a container', () => {
   );
 
   it('takes no text for more than one word', () => {
-    expect(() => encodeSteps([['env', ['A=x\0bind\0/']]])).toThrow('env: "A=x\\u0000bind\\u0000/" contains a NUL character');
+    expect(() => encodeSteps([['env', ['A=x\0bind\0/']]])).toThrow(
+      'env: "A=x\\u0000bind\\u0000/" contains a NUL character',
+    );
   });
 
   it.skipIf(installedShim() === null || process.platform !== 'linux')('refuses what is no list of steps', () => {
