@@ -80,7 +80,14 @@ export const set = (part: object = {}): StatefulSet =>
         updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 0 } },
         volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: { resources: { requests: { storage: '10Gi' } } } }],
       },
-      status: { replicas: 3, availableReplicas: 3, observedGeneration: 1, currentRevision: OLD, updateRevision: OLD },
+      status: {
+        replicas: 3,
+        availableReplicas: 3,
+        updatedReplicas: 3,
+        observedGeneration: 1,
+        currentRevision: OLD,
+        updateRevision: OLD,
+      },
     },
     part,
   );

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import { causeForKinds } from '../../base/cause.ts';
-import { unreadyFor } from '../../base/facts/pod-facts.ts';
+import { revisionLabel, unreadyFor } from '../../base/facts/pod-facts.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
 import { lacksPods, podsOfWorkload, replicaCounts, SERVING_KINDS, sinceSpecWrite } from '../../base/facts/workloads.ts';
 import { type Reason, reason } from '../../base/reason.ts';
@@ -11,6 +11,8 @@ import { CHECK_CONTROLLER_MANAGER, describeFix } from '../fixes.ts';
 const STUCK_AFTER_MS = 60_000;
 
 type Difference = { readonly field: string; readonly desired: number; readonly observed: number };
+
+const differs = ({ desired, observed }: Difference): boolean => desired !== observed;
 
 /** Where a workload's status differs from its spec. Updates that the user has deliberately held back do not count. */
 function differencesOf(subject: Subject, object: KubeObject, world: World): readonly Difference[] {
@@ -28,7 +30,7 @@ function differencesOf(subject: Subject, object: KubeObject, world: World): read
   const existing =
     pods === undefined ? counts.current : pods.members.filter(({ pod }) => pod).length + pods.condemned.length;
   const outdated = pods?.updateRevision ? pods.outdated.length : Math.max(0, desired - partition - counts.updated);
-  return [
+  const differences = [
     {
       field: 'observedGeneration',
       desired: object.metadata.generation ?? 0,
@@ -41,7 +43,11 @@ function differencesOf(subject: Subject, object: KubeObject, world: World): read
     },
     { field: 'available', desired, observed: counts.available },
     ...(isHeld ? [] : [{ field: 'updated', desired, observed: desired - outdated }]),
-  ].filter((each) => each.desired !== each.observed);
+  ].filter(differs);
+  if (differences.length > 0 || !pods?.updateRevision) return differences;
+  // The pods match the spec, but `kubectl rollout status` still waits until the status says so.
+  const updated = pods.members.filter(({ pod }) => pod !== null && revisionLabel(pod) === pods.updateRevision).length;
+  return [{ field: 'updatedReplicas', desired: updated, observed: counts.updated }].filter(differs);
 }
 
 /** Milliseconds since the workload or one of its pods last changed. */

@@ -38,7 +38,7 @@ const of = (revisionName: string) => ({
 const merge = (...parts: readonly object[]): object => Object.assign({}, ...parts);
 const answers503 = event('Pod', 'web-2', 'Unhealthy', 'Readiness probe failed: HTTP probe failed with statuscode: 503');
 const revisions = [revision(OLD, 1, 10 * DAY), revision(NEW, 2, 900)];
-const rolling = { status: { updateRevision: NEW, currentRevision: OLD } };
+const rolling = { status: { updateRevision: NEW, currentRevision: OLD, updatedReplicas: 1 } };
 const failedCreate = (error: string) =>
   event('StatefulSet', 'web', 'FailedCreate', `create Pod web-2 in StatefulSet web failed error: ${error}`);
 const crashes = (ordinal: number) =>
@@ -389,7 +389,12 @@ export const SET_CASES: readonly Case[] = [
     name: 'a StatefulSet with no replicas and no other objects',
     subject: web,
     world: world({
-      statefulSets: [set({ spec: { replicas: 0, serviceName: '' }, status: { replicas: 0, availableReplicas: 0 } })],
+      statefulSets: [
+        set({
+          spec: { replicas: 0, serviceName: '' },
+          status: { replicas: 0, availableReplicas: 0, updatedReplicas: 0 },
+        }),
+      ],
     }),
     path: [],
     state: 'fine',
@@ -445,7 +450,10 @@ export const SET_CASES: readonly Case[] = [
     subject: web,
     world: changed(healthy(), {
       statefulSets: [
-        set({ spec: { updateStrategy: { rollingUpdate: { partition: 3 } } }, status: { updateRevision: NEW } }),
+        set({
+          spec: { updateStrategy: { rollingUpdate: { partition: 3 } } },
+          status: { updateRevision: NEW, updatedReplicas: 1 },
+        }),
       ],
       pods: [pod(2, { metadata: { labels: { 'controller-revision-hash': NEW } } })],
       revisions: [revision(NEW, 2, 600)],

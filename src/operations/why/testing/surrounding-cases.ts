@@ -386,6 +386,15 @@ export const SURROUNDING_CASES: readonly Case[] = [
     says: 'all pods are available, but the controller has not updated the status (replicas: 4, want 3)',
   },
   {
+    name: 'the status does not count a pod that is updated',
+    subject: web,
+    world: changed(healthy(), { statefulSets: [set({ status: { updatedReplicas: 2 } })] }),
+    path: ['state-differs'],
+    state: 'blocked',
+    reason: 'StatusOutOfDate',
+    says: 'all pods are available, but the controller has not updated the status (updatedReplicas: 2, want 3)',
+  },
+  {
     name: 'all members are Ready, but the controller does not scale down',
     subject: web,
     world: changed(healthy(), { statefulSets: [set({ spec: { replicas: 2 } })] }),
