@@ -121,7 +121,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
     const reaches = "select current_setting('archive_mode'), subenabled from pg_subscription";
     expect([await sql(reaches), await sql(reaches, all)]).toEqual(['on|t', 'off|f']);
     expect(warnings.join()).toMatch(/archive_mode is off.*subscription orders is disabled/);
-    await expect(backUp(all, 'sts/db', store, '--log')).rejects.toThrow('has no backup of this set');
+    await expect(backUp(all, 'sts/db', store, '--log')).rejects.toThrow('has no base backup of this set');
   });
 
   it('restores a backup that is named as it was', async () => {
