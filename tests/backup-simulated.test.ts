@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, inject, it } from 'vitest';
 import { backup, listBackups, planRestore, restore } from '../src/operations/index.ts';
 import { resources, startCluster, type TestCluster } from '../src/testing/index.ts';
 
@@ -215,7 +215,9 @@ describe('a restore that cannot succeed ends within a minute', () => {
     await source({ pod: { nodeSelector: { 'kubernetes.io/os': 'linux' } } });
     await save();
     edit('linux', 'plan9');
-    await fails(/Cause: pod\/db-restore: .*plan9/);
+    await fails(
+      inject('renderCodes') ? /Cause: pod\/db-restore: NodeAffinityMismatch/ : /Cause: pod\/db-restore: .*plan9/,
+    );
     expect(await objectsIn('copy')).toEqual([]);
   });
 
@@ -231,7 +233,9 @@ describe('a restore that cannot succeed ends within a minute', () => {
     await save();
     await cluster.client.delete(resources.STORAGE_CLASSES, 'fast');
     edit(provisioner, 'disk.example.com');
-    await fails(/disk\.example\.com.*--storage-class/s);
+    await fails(
+      inject('renderCodes') ? /ProvisionerNotAliased.*--storage-class/s : /disk\.example\.com.*--storage-class/s,
+    );
     await expect(cluster.client.get(resources.STORAGE_CLASSES, 'fast')).rejects.toThrow('not found');
   });
 
