@@ -84,7 +84,7 @@ describe.skipIf(kubectl === undefined)('a backup', () => {
   });
 
   it('is written over nothing, and not used when it is damaged', async () => {
-    await expect(perdure.command(['restore', backup()])).rejects.toThrow(`default has statefulset ${SET}, pvc`);
+    await expect(perdure.command(['restore', backup()])).rejects.toThrow(`default already has statefulset ${SET}, pvc`);
     appendFileSync(join(backup(), 'data'), 'x');
     await expect(perdure.command(['restore', backup(), '-n', 'other'])).rejects.toThrow('is corrupt');
     expect(await kube.ok(['get', 'namespaces', '-o', 'name'])).not.toContain('other');
