@@ -68,7 +68,7 @@ async function run(flags: ApiServerFlags): Promise<void> {
       ...(flags.tokenFile === '' ? {} : tokenUsers(readFileSync(flags.tokenFile, 'utf8'))),
       ...planes?.tokens,
     },
-    ...(planes === null ? {} : { nodes: planes.nodes }),
+    ...(planes === null ? {} : { nodes: planes.nodes, defaultCrds: planes.defaultCrds }),
   });
   await server.start();
   const client = new LocalClient(server.resources, { name: 'system:apiserver', groups: ['system:masters'] }, 'perdure');

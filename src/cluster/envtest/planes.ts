@@ -3,6 +3,7 @@ import { systemClock } from '../../base/clock.ts';
 import { systemRandom } from '../../base/random.ts';
 import { LocalClient } from '../../client/local.ts';
 import type { AgentManager } from '../../node/agent-manager.ts';
+import { CRDS } from '../../operations/crds/index.ts';
 import type { FeatureGates } from '../../schema/kind.ts';
 import { addressesOf } from '../addresses.ts';
 import { MASTERS, signingKeys } from '../api-server.ts';
@@ -37,6 +38,8 @@ export class Planes {
   });
   readonly #administratorToken = Buffer.from(systemRandom.bytes(24)).toString('hex');
   #manager: AgentManager | null = null;
+  /** The DataPolicy controller does not start until these kinds are served. */
+  readonly defaultCrds = CRDS;
 
   /** PEM; client certificates it signed are believed. */
   get authority(): string {
