@@ -1,3 +1,4 @@
+import { matchesNodeTerms } from '../../../api/shared/node-selector.ts';
 import { parseTime } from '../../../base/time.ts';
 import type { Node, NodeSelector, PersistentVolume } from '../observed.ts';
 import { listed } from '../text.ts';
@@ -34,37 +35,8 @@ export function unusable(node: Node): 'unreachable' | 'not ready' | 'cordoned' |
   return isCordoned(node) ? 'cordoned' : null;
 }
 
-type Requirement = NonNullable<NodeSelector['nodeSelectorTerms'][number]['matchExpressions']>[number];
-
-function holds({ key, operator, values = [] }: Requirement, value: string | undefined): boolean {
-  switch (operator) {
-    case 'In':
-      return value !== undefined && values.includes(value);
-    case 'NotIn':
-      return value === undefined || !values.includes(value);
-    case 'Exists':
-      return value !== undefined;
-    case 'DoesNotExist':
-      return value === undefined;
-    case 'Gt':
-      return Number(value) > Number(values[0]);
-    case 'Lt':
-      return Number(value) < Number(values[0]);
-    default:
-      return key === '';
-  }
-}
-
-/** core/v1 NodeSelector: terms are ORed, the requirements of a term are ANDed, and an empty term matches no node. */
-function matchesNode(selector: NodeSelector, node: Node): boolean {
-  return selector.nodeSelectorTerms.some(({ matchExpressions = [], matchFields = [] }) => {
-    if (matchExpressions.length + matchFields.length === 0) return false;
-    return (
-      matchExpressions.every((each) => holds(each, node.metadata.labels?.[each.key])) &&
-      matchFields.every((each) => holds(each, node.metadata.name))
-    );
-  });
-}
+const matchesNode = ({ nodeSelectorTerms }: NodeSelector, { metadata }: Node): boolean =>
+  matchesNodeTerms(nodeSelectorTerms, { name: metadata.name ?? '', labels: metadata.labels ?? {} });
 
 export type Topology = readonly {
   readonly key: string;

@@ -105,7 +105,7 @@ function panelSvg(
   return parts.join('');
 }
 
-/** Who accepts writes, where nobody does, and below that a mark for each hold, refusal and loss. */
+/** Which member accepts writes, the periods without one, and below that a mark for each hold, refusal and loss. */
 function writesSvg({ panel, x, width }: Placed, { leaders, outages, events }: Writes, y: number): string {
   const perMs = width / (panel.toMs - panel.fromMs);
   const at = (ms: number): number => x + (ms - panel.fromMs) * perMs;
