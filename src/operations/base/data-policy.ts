@@ -16,6 +16,37 @@ export const PARTITION_ANNOTATION = 'perdure.dev/partition';
  */
 export const IDLE_PARTITION = 1_000_000;
 
+/** How to reach the database. Whatever is omitted is discovered from the pod. Paths are in the database's container. */
+export interface Connection {
+  readonly container?: string;
+  readonly port?: number;
+  readonly timeoutSeconds?: number;
+  readonly username?: string;
+  readonly passwordFile?: string;
+  /** The name of an environment variable of the container. */
+  readonly passwordVariable?: string;
+  /** A Secret in the policy's namespace. */
+  readonly secret?: { readonly name: string; readonly passwordKey?: string; readonly usernameKey?: string };
+  readonly tls?: {
+    readonly enabled?: boolean;
+    readonly caFile?: string;
+    readonly certFile?: string;
+    readonly keyFile?: string;
+    readonly insecureSkipVerify?: boolean;
+  };
+}
+
+/**
+ * - `beforeStop` prepares a running member for a restart, for example by moving its leadership.
+ * - `afterStart` undoes that, once the member runs again or the restart was cancelled.
+ * - `drain` moves the data off a member that is being scaled away, and takes it out of the membership.
+ * - `cancelDrain` makes it a full member again, if the scale-down was taken back at any point before `afterLeave` was done.
+ * - `afterLeave` cleans up once its pod is gone.
+ * - `afterRollout` runs once all members are updated and healthy.
+ */
+export const ACTION_NAMES = ['beforeStop', 'afterStart', 'drain', 'cancelDrain', 'afterLeave', 'afterRollout'] as const;
+export type ActionName = (typeof ACTION_NAMES)[number];
+
 /** A DataPolicy has the name of its StatefulSet, so a set has at most one. */
 export interface PolicySpec {
   readonly paused: boolean;

@@ -1,3 +1,16 @@
+import type { Reason } from './reason.ts';
+
+/** The database's answer to a question about a member. */
+export interface DatabaseVerdict {
+  readonly value: boolean;
+  /** Given for the answer that holds an operation. "It" is the member. */
+  readonly why?: Reason;
+}
+
+export const YES: DatabaseVerdict = { value: true };
+/** True without an objection, otherwise false with it. */
+export const unless = (why: Reason | null | undefined): DatabaseVerdict => (why == null ? YES : { value: false, why });
+
 /** What a member reports about itself. Null: unknown, which never counts as healthy. */
 export interface MemberFacts {
   readonly name: string;
@@ -20,6 +33,20 @@ export interface MemberFacts {
   readonly persistent?: boolean | null;
   /** Where it writes its data, as a path in its container. */
   readonly directory?: string;
+  /** How far it is behind its leader in the profile's unit, if positions cannot tell. */
+  readonly lag?: number;
+  /** The part of the data that it leads or follows, if the database has several leaders. */
+  readonly shard?: string;
+  /** It is part of the cluster, serves, and has caught up. It does not depend on the health of other members. */
+  readonly healthy?: DatabaseVerdict;
+  /** It is replaying its log or copying data, and a restart would make it start over. */
+  readonly recovering?: DatabaseVerdict;
+  /** The others would keep all data available and writable while it restarts, after the profile's `beforeStop`. */
+  readonly mayStop?: DatabaseVerdict;
+  /** Its pod can be deleted for good: it holds nothing that the others need. The profile's `drain` makes this true. */
+  readonly mayLeave?: DatabaseVerdict;
+  /** The profile to use instead, for an image that runs in several modes. */
+  readonly profile?: string;
   /** When it was queried, in milliseconds since the epoch. */
   readonly at: number;
   /** Why the query failed. */
@@ -32,5 +59,7 @@ export interface SetDataFacts {
   readonly profile: string;
   readonly unit: string;
   readonly votes: boolean;
+  /** The members' own verdicts decide. Otherwise they are computed from roles and positions. */
+  readonly verdicts?: boolean;
   readonly members: readonly MemberFacts[];
 }

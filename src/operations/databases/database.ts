@@ -44,6 +44,8 @@ export interface Database {
   readonly removedClient?: { readonly since: number; readonly name: string; readonly replacement: string };
   /** How to query and back it up. Only for databases that were tested with the real server. */
   readonly profile?: DataProfile;
+  /** Profiles for other modes of the same images. They are matched before `profile`, and a member may name one in its facts. */
+  readonly variants?: readonly DataProfile[];
   /** What `perdure simulate` assumes about a StatefulSet with that profile. */
   readonly failover?: FailoverAssumptions;
 }

@@ -56,4 +56,7 @@ export const DATABASES: readonly Database[] = [
 ];
 
 /** The built-in profiles. */
-export const PROFILES: readonly DataProfile[] = DATABASES.flatMap(({ profile }) => profile ?? []);
+export const PROFILES: readonly DataProfile[] = DATABASES.flatMap(({ profile, variants = [] }) => [
+  ...variants,
+  ...(profile === undefined ? [] : [profile]),
+]);

@@ -1,6 +1,8 @@
 import { isRecord } from '../../base/json.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
+import type { Container, StatefulSet } from '../base/observed.ts';
 import type { BackupProfile } from './backup-profile.ts';
+import type { Driver } from './driver.ts';
 
 export const DATA_PROFILES: ResourceId = { group: 'perdure.dev', version: 'v1alpha1', resource: 'dataprofiles' };
 
@@ -65,7 +67,21 @@ export interface DataProfile {
   readonly votes: boolean;
   /** Environment variables for the profile's commands: the first group of each expression, in the container's command line. */
   readonly discover?: Readonly<Record<string, string>>;
+  /** Empty if there is a driver. */
   readonly observe: readonly Observation[];
+  /** Built-in profiles only: replaces `observe`. */
+  readonly driver?: Driver;
+  /** Built-in profiles only: of those with the same images, the first that matches is used. Default: it matches. */
+  readonly matches?: (container: Container, set: StatefulSet) => boolean;
+  /**
+   * True if the members report `healthy`, `mayStop` and `mayLeave`, and roles are only for display. Otherwise those are computed
+   * from roles and positions, and a verdict that a member does report can only object.
+   */
+  readonly verdicts?: boolean;
+  /** How long a query may take. Default: 5. */
+  readonly timeoutSeconds?: number;
+  /** How often members are queried while nothing is to be done. Default: 60. */
+  readonly idleSeconds?: number;
   /**
    * Requests a switchover from the leader. `{leader}` and `{candidate}` are replaced by pod names, and `{id}` by the
    * candidate's ID in the database. Success is judged by the observed roles, never by the response.

@@ -1,0 +1,115 @@
+// A built-in profile whose queries or actions need logic is a driver. DataProfile objects are compiled to the same interface.
+import type { ActionName, Connection } from '../base/data-policy.ts';
+import type { MemberFacts } from '../base/member-facts.ts';
+import type { Container, Pod } from '../base/observed.ts';
+import type { Reason } from '../base/reason.ts';
+
+/** A member whose pod is running. */
+export interface Peer {
+  readonly name: string;
+  readonly pod: Pod;
+  /** The database's container. */
+  readonly container: Container;
+  readonly ready: boolean;
+  /** It is being scaled away, now or after others. No data may be moved to it. */
+  readonly leaving: boolean;
+  /** A rollout will restart it. */
+  readonly outdated: boolean;
+}
+
+export interface ExecOptions {
+  /** Sent to standard input. */
+  readonly input?: string;
+  /** Default: the connection's timeout for a query, and at least 30 s for an action. */
+  readonly timeoutMs?: number;
+  /** Default: 1 MiB. */
+  readonly maxBytes?: number;
+  /** Runs the command as it is, without the `PERDURE_` variables, for images that have no shell. */
+  readonly bare?: boolean;
+}
+
+/** Access to the members of one database, for one observation or one step of an action. */
+export interface Session {
+  /** Of all StatefulSets of the database, in ordinal order within each. */
+  readonly members: readonly Peer[];
+  /** The names of members that should exist but have no running pod. */
+  readonly absent: readonly string[];
+  /** The policy's overrides. The driver discovers whatever they leave out. */
+  readonly connection: Connection;
+  /** From `connection.secret`. Only for the standard input of a `bare` command. */
+  readonly credentials: { readonly username?: string; readonly password?: string };
+  /** The lag that counts as caught up, in the profile's unit. */
+  readonly maxLag: number;
+  /**
+   * Runs a command in the database's container and returns its output; rejects with the end of its standard error. The overrides
+   * are in its environment: PERDURE_PORT, PERDURE_USERNAME, PERDURE_PASSWORD or PERDURE_PASSWORD_FILE or PERDURE_PASSWORD_VARIABLE,
+   * PERDURE_TLS (true or false), PERDURE_TLS_CA, PERDURE_TLS_CERT, PERDURE_TLS_KEY and PERDURE_TLS_INSECURE (true).
+   */
+  exec(member: Peer, command: readonly string[], options?: ExecOptions): Promise<string>;
+  /** A GET or POST through `pods/proxy`, which cannot carry credentials. The response must be JSON. */
+  http(member: Peer, port: number, path: string, post?: object): Promise<unknown>;
+  /** Waits briefly for replication to catch up. */
+  pause(): Promise<void>;
+}
+
+/** What is known about one member. An omitted fact is unknown. */
+export type Report = Partial<Omit<MemberFacts, 'name' | 'at'>>;
+
+/** The subject of an action. Everything here is stored in the policy's status, so it survives a restart of the operator. */
+export interface Task {
+  /** The pod's name. It may not be running, and for `afterLeave` it is gone. Empty for `afterRollout`. */
+  readonly member: string;
+  /** Its `id` fact from before the first step. */
+  readonly id?: string;
+  /** What the last step returned as `state`, also across `beforeStop` → `afterStart` and `drain` → `cancelDrain` or `afterLeave`. */
+  readonly state?: string;
+}
+
+/** The result of one step. A step that rejects is tried again, and its error is shown. */
+export interface Step {
+  /** The database reports the wanted state. Having sent a request is not enough. */
+  readonly done: boolean;
+  /** What is still to do or, with `blocked`, why it cannot be done. */
+  readonly why?: Reason;
+  /** It cannot advance until a person or the database changes something. The policy is then Held, and keeps trying. */
+  readonly blocked?: boolean;
+  /** How many partitions, shards or slots are left. */
+  readonly remaining?: number;
+  /** Stored before the next step; at most 4 KiB, and never a credential. Return what an undo needs before you change it. */
+  readonly state?: string;
+}
+
+/**
+ * Reads the database's state, advances it a little, and returns within a minute or so. It is called again until it is done, and
+ * perhaps after that, so it must be idempotent. An undo must also succeed if the action before it never changed anything.
+ */
+export type Action = (session: Session, task: Task) => Promise<Step>;
+
+export interface Driver {
+  /** Reports by pod name. It changes nothing. If it rejects, the state of every member is unknown. */
+  observe(session: Session): Promise<Readonly<Record<string, Report>>>;
+  readonly actions?: Readonly<Partial<Record<ActionName, Action>>>;
+}
+
+/** Asks one member after another until one responds: Ready members first, and leaving ones last. */
+export async function askAny<T>(members: readonly Peer[], ask: (member: Peer) => Promise<T>): Promise<T> {
+  const rank = ({ ready, leaving }: Peer): number => (ready ? 0 : 2) + (leaving ? 1 : 0);
+  let first: unknown;
+  for (const member of members.toSorted((a, b) => rank(a) - rank(b))) {
+    try {
+      return await ask(member);
+    } catch (error) {
+      first ??= error;
+    }
+  }
+  throw first ?? new Error('no member is running');
+}
+
+/** Asks all members at once. A member that fails is reported with its error. */
+export async function askEach(
+  members: readonly Peer[],
+  ask: (member: Peer) => Promise<Report>,
+): Promise<Record<string, Report>> {
+  const report = (member: Peer): Promise<Report> => ask(member).catch((error: Error) => ({ silent: error.message }));
+  return Object.fromEntries(await Promise.all(members.map(async (each) => [each.name, await report(each)] as const)));
+}
