@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 
 /** Kept from run to run. */
-const KEPT = join(tmpdir(), 'perdure-releases');
+export const KEPT = join(tmpdir(), 'perdure-releases');
 
 function provide(name: string, program: string, commands: (prefix: string) => string[][]): string | null {
   const prefix = join(KEPT, name.replace(/[^\w.]+/g, '-'));
