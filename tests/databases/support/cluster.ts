@@ -7,6 +7,8 @@ export const [kubectl] = kubectls(WANTED.slice(-1));
 export interface Cluster {
   readonly kube: Kube;
   readonly kubeconfig: string;
+  /** The Perdure process, whose descendants are the containers. Absent on another control plane. */
+  readonly pid?: number;
   remove(): Promise<void>;
 }
 
@@ -26,5 +28,5 @@ export async function startCluster({ images }: ClusterOptions = {}): Promise<Clu
   ]);
   await perdure.up('--nodes', '3', '--zones', 'a,b,c', ...kinds, ...(images === undefined ? [] : ['--images', images]));
   const { kubeconfig } = perdure;
-  return { kube: new Kube(kubectl!, kubeconfig), kubeconfig, remove: () => perdure.remove() };
+  return { kube: new Kube(kubectl!, kubeconfig), kubeconfig, pid: perdure.state.pid, remove: () => perdure.remove() };
 }

@@ -1,0 +1,20 @@
+// Identifies the source of a database's profiles, so that a recorded trial (tests/databases/results) can be told from a stale one.
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+const DATABASES = fileURLToPath(new URL('../src/operations/databases', import.meta.url));
+const TEST_FILE = /\.test\.ts$|(^|\/)testing\//;
+
+/** SHA-256 over the names and contents of the files in src/operations/databases/FOLDER, except tests and `testing/`. */
+export function fingerprintOf(folder) {
+  const hash = createHash('sha256');
+  for (const name of readdirSync(join(DATABASES, folder), { recursive: true }).sort()) {
+    const path = join(DATABASES, folder, name);
+    if (TEST_FILE.test(name) || !statSync(path).isFile()) continue;
+    const content = readFileSync(path);
+    hash.update(`${name}\0${content.length}\0`).update(content);
+  }
+  return hash.digest('hex');
+}
