@@ -1,14 +1,17 @@
-import { isRecord } from '../../base/json.ts';
+import { compareText, isRecord } from '../../base/json.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import { type Params, reason } from './reason.ts';
 
 export const DATA_POLICIES: ResourceId = { group: 'perdure.dev', version: 'v1alpha1', resource: 'datapolicies' };
 
-/** On a DataPolicy: the pod that may bypass the gates once, or the StatefulSet whose next change may. */
+/** On a DataPolicy: the pod that may bypass the gates once, the StatefulSet whose next change may, or the action to abandon. */
 export const OVERRIDE_ANNOTATION = 'perdure.dev/let-go';
 
 /** On a StatefulSet: the partition that its DataPolicy last wrote. */
 export const PARTITION_ANNOTATION = 'perdure.dev/partition';
+
+/** On a StatefulSet: its DataPolicy, if that has another name. Used only in messages. */
+export const POLICY_ANNOTATION = 'perdure.dev/data-policy';
 
 /**
  * The partition between rollouts. It is above any replica count, so a new template reaches no pod before the gates allow it.
@@ -47,8 +50,10 @@ export interface Connection {
 export const ACTION_NAMES = ['beforeStop', 'afterStart', 'drain', 'cancelDrain', 'afterLeave', 'afterRollout'] as const;
 export type ActionName = (typeof ACTION_NAMES)[number];
 
-/** A DataPolicy has the name of its StatefulSet, so a set has at most one. */
 export interface PolicySpec {
+  readonly connection: Connection;
+  /** How often members are queried while nothing is to be done; 0: never. Undefined: as the profile says. */
+  readonly idleMs: number | undefined;
   readonly paused: boolean;
   /** Label pods with their role, for Services. */
   readonly labelRoles: boolean;
@@ -78,6 +83,32 @@ export interface Permit {
   readonly voters?: number;
   /** When the member became healthy again. */
   readonly wellSince?: string;
+  /** The profile's `afterStart` has been started for the new pod. */
+  readonly followedUp?: boolean;
+}
+
+/** A long action. It is stored before its first step, and while it exists no other member is disrupted. */
+export interface ActionStatus {
+  readonly name: ActionName;
+  /** The profile that runs it. */
+  readonly profile: string;
+  /** Absent for `afterRollout`. */
+  readonly member?: string;
+  /** For `beforeStop`: of the pod that is prepared. */
+  readonly uid?: string;
+  /** The member's ID in the database. */
+  readonly id?: string;
+  readonly since: string;
+  /** For `beforeStop`: when a rollout, an eviction or a deletion last found the gates open. */
+  readonly wantedAt?: string;
+  /** The rest is the result of the last step. */
+  readonly done?: boolean;
+  readonly blocked?: boolean;
+  readonly remaining?: number;
+  readonly progress?: { readonly reason: string; readonly params: Params; readonly message: string };
+  readonly error?: string;
+  /** What the profile needs for its next step, or for the undo. */
+  readonly state?: string;
 }
 
 /** The data formats that an image was observed to work with. */
@@ -96,6 +127,9 @@ export interface MemberStatus {
   readonly version?: string;
   readonly format?: string;
   readonly voters?: number;
+  readonly shard?: string;
+  readonly healthy?: boolean;
+  readonly recovering?: boolean;
   readonly mayStop?: boolean;
   readonly silent?: string;
   readonly observedAt: string;
@@ -105,6 +139,7 @@ export interface MemberStatus {
 export interface KnownLeader {
   readonly member: string;
   readonly term?: number;
+  readonly shard?: string;
 }
 
 /** A message as data. All fields are absent if Perdure 0.1 wrote the status, or if the cluster still has the CRD of 0.1. */
@@ -131,6 +166,14 @@ export interface PolicyStatus extends StoredReason {
   /** The revision that the members run, or are being updated to. */
   readonly revision?: string;
   readonly permit?: Permit;
+  readonly action?: ActionStatus;
+  /** The profile's `afterRollout` is still to run. */
+  readonly afterRolloutDue?: boolean;
+  /** The profile in use, and the unit of its lags. */
+  readonly profile?: string;
+  readonly unit?: string;
+  /** The last known leader of each shard, to detect failovers. */
+  readonly leaders?: readonly KnownLeader[];
   /** Switchovers requested since a member was last disrupted. */
   readonly handOvers?: number;
   readonly members?: readonly MemberStatus[];
@@ -167,6 +210,20 @@ export function withoutOverrideHint({ message = '', override }: PolicyStatus): s
   return message.endsWith(hint) ? message.slice(0, message.length - hint.length) : message;
 }
 
+/** The names of a policy's StatefulSets, in the order of their updates. */
+export function setsOf({ metadata, spec }: KubeObject): readonly string[] {
+  return Array.isArray(spec?.sets) && spec.sets.length > 0 ? spec.sets : [metadata.name ?? ''];
+}
+
+/** The policy of a StatefulSet. If several list it, the one with its name applies, else the oldest. */
+export function policyFor<T extends KubeObject>(namespace: string, set: string, policies: readonly T[]): T | undefined {
+  const rank = ({ metadata }: T): string =>
+    metadata.name === set ? '' : `${metadata.creationTimestamp} ${metadata.name}`;
+  return policies
+    .filter((policy) => policy.metadata.namespace === namespace && setsOf(policy).includes(set))
+    .sort((a, b) => compareText(rank(a), rank(b)))[0];
+}
+
 const numberOr = (value: unknown, other: number): number => (typeof value === 'number' && value >= 0 ? value : other);
 
 /** The spec with its defaults. The CRD validates its structure. */
@@ -175,6 +232,8 @@ export function policySpec({ spec }: KubeObject): PolicySpec {
   const rollout = isRecord(given.rollout) ? given.rollout : {};
   const services = (isRecord(given.services) ? given.services : {}) as PolicySpec['services'];
   return {
+    connection: isRecord(given.connection) ? given.connection : {},
+    idleMs: typeof given.idleSeconds === 'number' ? given.idleSeconds * 1000 : undefined,
     paused: given.paused === true,
     labelRoles: given.labelRoles === true || Object.keys(services).length > 0,
     services,

@@ -5,6 +5,8 @@ export interface DatabaseVerdict {
   readonly value: boolean;
   /** Given for the answer that holds an operation. "It" is the member. */
   readonly why?: Reason;
+  /** For `mayStop`: a restart would only interrupt service, so `rollout.allowDowntime` permits it. */
+  readonly downtimeOnly?: boolean;
 }
 
 export const YES: DatabaseVerdict = { value: true };
@@ -61,5 +63,7 @@ export interface SetDataFacts {
   readonly votes: boolean;
   /** The members' own verdicts decide. Otherwise they are computed from roles and positions. */
   readonly verdicts?: boolean;
+  /** The other StatefulSets of the same database, whose members are included. */
+  readonly partners?: readonly string[];
   readonly members: readonly MemberFacts[];
 }

@@ -2,7 +2,43 @@ import { crd, flag, freeForm, integer, listOf, number, object, strings, text, ti
 
 const service = (description: string) => text(description, { maxLength: 63, format: 'k8s-short-name' });
 
+const connection = object('How to reach the database. Whatever is omitted is discovered from the pod.', {
+  container: text('The name of the database container.'),
+  port: integer('The port that the profile connects to.', { minimum: 1, maximum: 65535 }),
+  timeoutSeconds: integer("How long a query may take. Default: the profile's.", { minimum: 1, maximum: 600 }),
+  username: text('The user to log in as.'),
+  passwordFile: text('A file in the container that holds the password.'),
+  passwordVariable: text('An environment variable of the container that holds the password.', {
+    pattern: '^[A-Za-z_][A-Za-z0-9_]*$',
+  }),
+  secret: object(
+    'A Secret in this namespace that holds the password. The operator needs permission to get it.',
+    {
+      name: text('The name of the Secret.'),
+      passwordKey: text('The key of the password. Default: password.'),
+      usernameKey: text('The key of the user name, if the Secret has one.'),
+    },
+    { required: ['name'] },
+  ),
+  tls: object('Connect with TLS. The files are in the container.', {
+    enabled: flag('False turns TLS off even if it was discovered. Default true.'),
+    caFile: text("The CA bundle that verifies the server's certificate."),
+    certFile: text('A client certificate.'),
+    keyFile: text('Its private key.'),
+    insecureSkipVerify: flag("Do not verify the server's certificate."),
+  }),
+});
+
 const spec = object('How the StatefulSet is rolled out, drained and scaled down.', {
+  sets: strings(
+    'The StatefulSets of the database, in the order in which they are updated. They share one permit. Default: the one with the name of the policy.',
+    { maxItems: 64, 'x-kubernetes-list-type': 'set' },
+  ),
+  connection,
+  idleSeconds: integer(
+    "How often to query the members while there is nothing to do, to record failovers and update metrics. 0 turns it off. Default: the profile's.",
+    { minimum: 0 },
+  ),
   paused: flag(
     'Start no new step and do not modify the StatefulSet. Unsafe evictions and deletions are still rejected.',
   ),
@@ -18,10 +54,13 @@ const spec = object('How the StatefulSet is rolled out, drained and scaled down.
     { minimum: 1 },
   ),
   rollout: object('The gates that a member must pass before it is disrupted.', {
-    maxLag: integer("How far a member may be behind the leader, in the profile's unit (bytes or entries). Default 0.", {
-      format: 'int64',
-      minimum: 0,
-    }),
+    maxLag: integer(
+      "How far a member may be behind the leader, in the profile's unit (such as bytes, entries or seconds). Default 0.",
+      {
+        format: 'int64',
+        minimum: 0,
+      },
+    ),
     soakSeconds: integer('How long a member must stay healthy before the next one is disrupted. Default 10.', {
       minimum: 0,
     }),
@@ -55,7 +94,26 @@ const status = object('What the policy is doing.', {
     ),
     voters: integer('The number of voters before this member was removed from the membership.'),
     wellSince: time('When the member became healthy again.'),
+    followedUp: flag("Whether the profile's afterStart was started for the new pod."),
   }),
+  action: object('The long action in progress. While it exists, no other member is disrupted.', {
+    name: text('beforeStop, afterStart, drain, cancelDrain, afterLeave or afterRollout.'),
+    profile: text('The profile that runs it.'),
+    member: text('The name of the pod.'),
+    uid: text('For beforeStop, the UID of the pod.'),
+    id: text("The member's ID in the database."),
+    since: time('When it started.'),
+    wantedAt: time('For beforeStop, when a rollout or a client last wanted the restart. It is undone a minute later.'),
+    done: flag('Whether the database reports the wanted state.'),
+    blocked: flag('Whether it cannot advance until something changes.'),
+    remaining: number('How many partitions, shards or slots are left.'),
+    progress: freeForm('What is left to do, or why it is blocked: reason, params and message.'),
+    error: text('Why the last step failed.'),
+    state: text('What the profile needs for the next step, or to undo the action.'),
+  }),
+  afterRolloutDue: flag("Whether the profile's afterRollout is still to run."),
+  profile: text('The profile that the members were last queried with.'),
+  unit: text('The unit of lags.'),
   handOvers: integer('Switchovers requested since a member was last disrupted.'),
   members: listOf('What each member last reported. Unknown values are omitted.', {
     name: text('The name of the pod.'),
@@ -66,6 +124,9 @@ const status = object('What the policy is doing.', {
     version: text('The version of the database.'),
     format: text('The version of its on-disk data format.'),
     voters: number('How many voters it counts.'),
+    shard: text('The part of the data that it leads or follows.'),
+    healthy: flag("The database's verdict on whether it serves and has caught up."),
+    recovering: flag('Whether it is replaying its log or copying data.'),
     mayStop: flag('Whether it could stop without losing data or the quorum.'),
     silent: text('The error, if the query failed.'),
     observedAt: time('When it was queried.'),
@@ -73,6 +134,11 @@ const status = object('What the policy is doing.', {
   leader: object('The last known leader. Set while roles are labelled.', {
     member: text('The name of the pod.'),
     term: integer('Its term.', { format: 'int64' }),
+  }),
+  leaders: listOf('The last known leader of each shard. A change is recorded in the timeline.', {
+    member: text('The name of the pod.'),
+    term: integer('Its term.', { format: 'int64' }),
+    shard: text('Its shard, if the database has several.'),
   }),
   formats: listOf('The data formats that each image was observed with. They block unsafe downgrades.', {
     image: text('The database image.'),
@@ -111,8 +177,5 @@ export const DATA_POLICY_CRD = crd({
     { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
     { name: 'Message', type: 'string', jsonPath: '.status.message', priority: 1 },
   ],
-  schema: object('Makes rollouts, drains and scale-downs of the StatefulSet with the same name replication-aware.', {
-    spec,
-    status,
-  }),
+  schema: object("Makes rollouts, drains and scale-downs of a database's StatefulSets replication-aware.", { spec, status }),
 });

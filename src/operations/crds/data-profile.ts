@@ -1,3 +1,4 @@
+import { ACTION_NAMES } from '../base/data-policy.ts';
 import { ANY_FIELDS, crd, flag, freeForm, integer, listOf, mapOf, object, STRING, strings, text } from './schema.ts';
 
 const request = {
@@ -43,6 +44,30 @@ const extraction = {
     unless: text('A path. If its value is true, the fact is unknown.'),
     map: mapOf("Translates the database's values. A value that is not listed is unknown.", STRING),
   },
+};
+
+const extracts = (description: string) => ({ ...extraction, description });
+const sendTo = (description: string) => text(description, { enum: ['member', 'any'] });
+
+const actions = {
+  ...mapOf(
+    'Long actions by name: beforeStop, afterStart, drain, cancelDrain, afterLeave and afterRollout. Each request must be idempotent, and is repeated until the action is complete. {member} is the pod, and {id} its id fact.',
+    object('Set one of http, exec and sql.', {
+      ...request,
+      sendTo: sendTo('member sends it to the member itself. Default: any, a member that is not being removed.'),
+      until: extracts('Extracts true from the response when the action is complete. Default: the request succeeds.'),
+      blocked: extracts('Extracts true if the action cannot advance.'),
+      progress: extracts('Extracts a text that describes the progress, or why it is blocked.'),
+      remaining: extracts('Extracts the number of partitions, shards or the like that are left.'),
+    }),
+  ),
+  maxProperties: ACTION_NAMES.length,
+  'x-kubernetes-validations': [
+    {
+      rule: `self.all(name, name in ${JSON.stringify(ACTION_NAMES).replaceAll('"', "'")})`,
+      message: `the name of an action must be one of ${ACTION_NAMES.join(', ')}`,
+    },
+  ],
 };
 
 const backup = object(
@@ -109,6 +134,13 @@ const spec = object(
     votes: flag(
       'True if a quorum of members commits writes; false if one leader writes and the others replicate from it.',
     ),
+    verdicts: flag(
+      'True if the facts healthy, mayStop and mayLeave decide, and roles are optional. Otherwise they are computed from roles and positions, and can only object.',
+    ),
+    timeoutSeconds: integer('How long a query may take. Default 5.', { minimum: 1, maximum: 600 }),
+    idleSeconds: integer('How often a DataPolicy queries the members while it has nothing to do. Default 60.', {
+      minimum: 1,
+    }),
     discover: mapOf(
       "Environment variables for the profile's commands. Each is the first group of a regular expression on the container's command line.",
       STRING,
@@ -118,8 +150,11 @@ const spec = object(
         'Read-only queries for each member. Each sets one of http, exec and sql.',
         {
           ...request,
+          sendTo: sendTo(
+            'any sends it to one member that responds, and only once for all members unless it contains {member}. Default: member.',
+          ),
           facts: mapOf(
-            'How to extract facts from the response. The keys are role (leader or follower), term, received, applied, version, format, voters, id, learner and persistent (true or false), and directory.',
+            'How to extract facts from the response. {member} is the name of the pod. See docs/profiles.md for the keys.',
             extraction,
           ),
         },
@@ -136,6 +171,7 @@ const spec = object(
     forget: action(
       'Makes each remaining member in turn forget the deleted pod {leaving}, until it reports fewer voters.',
     ),
+    actions,
     backup,
   },
   { required: ['observe'] },

@@ -1,5 +1,6 @@
 import { isRecord } from '../../base/json.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
+import type { ActionName, Connection } from '../base/data-policy.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
 import type { BackupProfile } from './backup-profile.ts';
 import type { Driver } from './driver.ts';
@@ -20,7 +21,14 @@ export type FactName =
   | 'id'
   | 'learner'
   | 'persistent'
-  | 'directory';
+  | 'directory'
+  | 'lag'
+  | 'shard'
+  | 'profile'
+  | VerdictName
+  | `${VerdictName}Reason`;
+
+type VerdictName = 'healthy' | 'recovering' | 'mayStop' | 'mayLeave';
 
 /** How to extract a fact from a response. */
 export interface Extraction {
@@ -53,7 +61,20 @@ export interface Request {
 
 /** A query to a member, and the facts to extract from its response. */
 interface Observation extends Request {
+  /** `any`: a question to the cluster, which any member can answer. `{member}` is the pod that the facts are about. */
+  readonly sendTo?: 'member' | 'any';
   readonly facts: Readonly<Partial<Record<FactName, Extraction>>>;
+}
+
+/** An idempotent request that is repeated until its response reports the wanted state. `{member}` and `{id}` name its subject. */
+export interface DeclaredAction extends Request {
+  /** Default: any member that is not leaving. */
+  readonly sendTo?: 'member' | 'any';
+  /** `true` when the action is complete. Without it, a request that succeeds completes it. */
+  readonly until?: Extraction;
+  readonly blocked?: Extraction;
+  readonly progress?: Extraction;
+  readonly remaining?: Extraction;
 }
 
 /** How to query and operate the members of one database. Plain data, as in the DataProfile CRD. */
@@ -91,7 +112,10 @@ export interface DataProfile {
   readonly leave?: Request;
   /** If each member keeps its own membership list: sent to each after `{leaving}` is gone, until it reports fewer `voters`. */
   readonly forget?: Request;
+  readonly actions?: Readonly<Partial<Record<ActionName, DeclaredAction>>>;
   readonly backup?: BackupProfile;
+  /** Not part of a DataProfile: the overrides of the DataPolicy for which the profile was chosen. */
+  readonly connection?: Connection | undefined;
 }
 
 /** The profile in a DataProfile object; the CRD's schema validates its structure. */

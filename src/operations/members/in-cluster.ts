@@ -1,7 +1,10 @@
 import type { Client } from '../../client/client.ts';
+import { SECRETS } from '../../client/resources.ts';
 import { StatusError } from '../../schema/status.ts';
+import type { Connection } from '../base/data-policy.ts';
 import { isOwnedBy } from '../base/facts/owner.ts';
 import type { Pod, StatefulSet } from '../base/observed.ts';
+import type { Session } from '../databases/driver.ts';
 import { PROFILES } from '../databases/index.ts';
 import { DATA_PROFILES, type DataProfile, profileOf } from '../databases/profile.ts';
 
@@ -17,6 +20,29 @@ export async function profilesIn(client: Client, { strictly = false } = {}): Pro
     throw error;
   });
   return [...own.items.flatMap((item) => profileOf(item) ?? []), ...PROFILES];
+}
+
+/** The credentials in the Secret that a policy names. No error quotes them. */
+export async function credentialsIn(
+  client: Client,
+  namespace: string,
+  { secret }: Connection,
+): Promise<Session['credentials']> {
+  if (secret === undefined) return {};
+  const { name, passwordKey = 'password', usernameKey } = secret;
+  const { data = {} } = await client.get({ ...SECRETS, namespace }, name).catch((error: Error) => {
+    throw new Error(`cannot read the Secret in connection.secret: ${error.message}`);
+  });
+  const read = (key: string): string => {
+    const encoded = (data as Record<string, string>)[key];
+    if (typeof encoded !== 'string') throw new Error(`Secret ${name} has no key ${key}`);
+    const value = Buffer.from(encoded, 'base64')
+      .toString('utf8')
+      .replace(/\r?\n$/, '');
+    if (/[\n\0]/.test(value)) throw new Error(`key ${key} of Secret ${name} has more than one line`);
+    return value;
+  };
+  return { password: read(passwordKey), ...(usernameKey !== undefined && { username: read(usernameKey) }) };
 }
 
 /** The pods of a set that can be queried. */

@@ -1,8 +1,11 @@
 export type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 export { PROFILES } from '../databases/index.ts';
 export type { DataProfile, Request } from '../databases/profile.ts';
-export { profilesIn, runningOf } from './in-cluster.ts';
+export { commandIn } from './command.ts';
+export { credentialsIn, profilesIn, runningOf } from './in-cluster.ts';
 export { neededMembers } from './may-stop.ts';
-export { commandIn, containerFor, type MemberTransport, profileFor, queryMembers, runAction } from './query.ts';
+export { discoverPartners } from './partners.ts';
+export { queryDatabase, queryMembers, runAction, runStep } from './query.ts';
+export { containerFor, profileFor } from './select.ts';
 export { memberTable } from './table.ts';
-export { memberTransport } from './transport.ts';
+export { type MemberTransport, memberTransport } from './transport.ts';

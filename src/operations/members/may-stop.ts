@@ -1,6 +1,7 @@
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import { type Reason, reasons } from '../base/reason.ts';
 import { counted, listed } from '../base/text.ts';
+import { objectionToStop } from './verdicts.ts';
 
 type Quorum = { responding: number; voters: number; quorum: number };
 
@@ -31,8 +32,9 @@ const newestTerm = (members: readonly MemberFacts[]): number => Math.max(0, ...m
  */
 export function lagsOf(
   member: MemberFacts,
-  { members }: SetDataFacts,
+  { members, verdicts }: SetDataFacts,
 ): { readonly received: number | null; readonly applied: number | null } {
+  if (verdicts === true) return { received: member.lag ?? null, applied: member.lag ?? null };
   const term = newestTerm(members);
   const newest = members.filter((each) => (each.term ?? term) === term && each.received !== null);
   const leaders = newest.filter(({ role }) => role === 'leader');
@@ -42,17 +44,31 @@ export function lagsOf(
   return { received: behind(member.received), applied: behind(member.applied) };
 }
 
+/** The lags to show. Followers whose leader is unknown may all be equally far behind. */
+export const shownLags = (member: MemberFacts, data: SetDataFacts): ReturnType<typeof lagsOf> =>
+  data.votes || data.verdicts === true || data.members.some(({ role }) => role === 'leader')
+    ? lagsOf(member, data)
+    : { received: null, applied: null };
+
 /**
  * The members that may not stop now, because they hold the only known copy of some data or the quorum needs them.
  * A member whose state is unknown counts neither as a copy nor as a voter. A copy may be up to `maxLag` behind.
  */
 export function neededMembers(data: SetDataFacts, maxLag = 0): readonly Needed[] {
-  return data.votes ? neededVoters(data, maxLag) : onlyCopies(data, maxLag);
+  const objections = data.members.flatMap((member) => {
+    const why = objectionToStop(member);
+    return why === null ? [] : [{ name: member.name, why }];
+  });
+  if (data.verdicts === true) return objections;
+  const computed = data.votes ? neededVoters(data, maxLag) : onlyCopies(data, maxLag);
+  return [...objections, ...computed.filter(({ name }) => !objections.some((each) => each.name === name))];
 }
 
 /** Whether one member may stop now. Null if it does not report its state. */
 export function mayStop(member: MemberFacts, data: SetDataFacts, maxLag = 0): boolean | null {
   const { name, role, received, term, persistent } = member;
+  if (objectionToStop(member) !== null) return false;
+  if (data.verdicts === true) return member.mayStop?.value ?? null;
   if (role === null || (!data.votes && received === null)) return null;
   if (neededMembers(data, maxLag).some((each) => each.name === name)) return false;
   // A leader without a term has no failover: it returns as the leader, with whatever it has persisted.

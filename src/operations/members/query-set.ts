@@ -1,21 +1,55 @@
 import type { Context } from '../base/context.ts';
+import { policyFor, policySpec, setsOf } from '../base/data-policy.ts';
+import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Observed } from '../base/observed.ts';
 import type { Subject } from '../base/subject.ts';
-import type { SetDataFacts } from './index.ts';
+import type { DataProfile } from '../databases/profile.ts';
+import type { DatabaseAccess } from './session.ts';
 
-/** Queries the members of a StatefulSet for their roles and positions; undefined if no profile matches it. */
-export async function querySet(
+/** How to reach the database of a StatefulSet, as its DataPolicy would. Undefined if no profile matches it, or no member runs. */
+export async function accessTo(
   subject: Subject,
   observed: Observed,
   { client, clock }: Pick<Context, 'client' | 'clock'>,
-): Promise<SetDataFacts | undefined> {
-  const set = observed.statefulSets.find(
-    ({ metadata }) => metadata.name === subject.name && metadata.namespace === subject.namespace,
-  );
+  chosen?: DataProfile,
+): Promise<{ readonly access: DatabaseAccess; readonly profiles: readonly DataProfile[] } | undefined> {
+  const here = observed.statefulSets.filter(({ metadata }) => metadata.namespace === subject.namespace);
+  const set = here.find(({ metadata }) => metadata.name === subject.name);
   if (subject.kind !== 'StatefulSet' || set === undefined) return undefined;
-  const { queryMembers, memberTransport, profileFor, profilesIn, runningOf } = await import('./index.ts');
-  const profile = profileFor(set, await profilesIn(client));
-  const pods = runningOf(set, observed.pods);
+  const members = await import('./index.ts');
+  const policy = policyFor(subject.namespace, subject.name, observed.policies ?? []);
+  const { connection, maxLag } = policySpec(policy ?? { metadata: {} });
+  const profiles = await members.profilesIn(client);
+  const profile = chosen ?? members.profileFor(set, profiles, connection.container);
+  const pods = members.runningOf(set, observed.pods);
   if (profile === undefined || pods.length === 0) return undefined;
-  return queryMembers(set, pods, profile, memberTransport(client, clock), () => clock.now());
+  const names = policy === undefined ? [] : setsOf(policy);
+  const discovered = members.discoverPartners(set, here, profiles);
+  const partners = here
+    .filter((other) => other !== set && (names.includes(other.metadata.name ?? '') || discovered.includes(other)))
+    .map((other) => ({
+      set: other,
+      pods: members.runningOf(other, observed.pods),
+      discovered: !names.includes(other.metadata.name ?? ''),
+    }));
+  const access: DatabaseAccess = {
+    sets: [{ set, pods }, ...partners],
+    profile: { ...profile, connection },
+    transport: members.memberTransport(client, clock),
+    credentials: () => members.credentialsIn(client, subject.namespace, connection),
+    maxLag,
+  };
+  return { access, profiles };
+}
+
+/** Queries the members of a StatefulSet and of its partners; undefined if no profile matches it. */
+export async function querySet(
+  subject: Subject,
+  observed: Observed,
+  context: Pick<Context, 'client' | 'clock'>,
+): Promise<SetDataFacts | undefined> {
+  const found = await accessTo(subject, observed, context);
+  if (found === undefined) return undefined;
+  const { queryDatabase } = await import('./index.ts');
+  return queryDatabase(found.access, () => context.clock.now(), found.profiles);
 }

@@ -1,10 +1,7 @@
-import type { SetDataFacts } from '../base/member-facts.ts';
+import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import { ageText } from '../base/text.ts';
-import { lagsOf, mayStop } from './may-stop.ts';
-
-const COLUMNS = ['MEMBER', 'ROLE', 'TERM', 'LAG RECEIVED', 'LAG APPLIED', 'VERSION'];
-/** Columns that are omitted if no member reports them. */
-const WHERE_KNOWN = ['format', 'voters'] as const;
+import { mayStop, shownLags } from './may-stop.ts';
+import { objectionToHealth } from './verdicts.ts';
 
 /** Makes a member's text safe for a terminal: one short line without control characters. */
 const plain = (text: string): string =>
@@ -13,34 +10,51 @@ const plain = (text: string): string =>
     .slice(0, MAX_CHARACTERS)
     .join('');
 
-const MAX_CHARACTERS = 120;
+const MAX_CHARACTERS = 240;
+
+type Cell = string | number | boolean | null | undefined;
+
+/** Heading, value, and whether the column is shown even if no member has a value. */
+type Column = readonly [string, (member: MemberFacts) => Cell, boolean?];
+
+function columnsOf(data: SetDataFacts, now: number): readonly Column[] {
+  const hasLeader = data.verdicts !== true;
+  const lags: readonly Column[] = hasLeader
+    ? [
+        ['LAG RECEIVED', (member) => shownLags(member, data).received, true],
+        ['LAG APPLIED', (member) => shownLags(member, data).applied, true],
+      ]
+    : [[`LAG (${data.unit.toUpperCase()})`, ({ lag }) => lag]];
+  const all: readonly Column[] = [
+    ['MEMBER', ({ name }) => name, true],
+    ['SHARD', ({ shard }) => shard],
+    ['ROLE', ({ role }) => role, hasLeader],
+    ['TERM', ({ term }) => term, hasLeader],
+    ...lags,
+    ['VERSION', ({ version }) => version, true],
+    ['FORMAT', ({ format }) => format],
+    ['VOTERS', ({ voters }) => voters],
+    ['HEALTHY', ({ healthy }) => healthy?.value, !hasLeader],
+    ['MAY STOP', (member) => mayStop(member, data), true],
+    ['AGE', ({ at }) => ageText(now - at), true],
+  ];
+  return all.filter(([, value, always]) => always || data.members.some((member) => value(member) != null));
+}
+
+const cellText = (value: Cell): string =>
+  value == null ? '?' : typeof value === 'boolean' ? (value ? 'yes' : 'no') : plain(String(value));
 
 /** What the members report; `?` is unknown. */
 export function memberTable(data: SetDataFacts, now: number): string {
-  const more = WHERE_KNOWN.filter((fact) => data.members.some((member) => member[fact] !== null));
-  const columns = [...COLUMNS, ...more.map((fact) => fact.toUpperCase()), 'MAY STOP', 'AGE'];
-  const text = (value: string | number | null): string => (value === null ? '?' : plain(String(value)));
-  const rows = data.members.map((member) => {
-    const lags = lagsOf(member, data);
-    const stops = mayStop(member, data);
-    const { name, role, term, version, at } = member;
-    return [
-      name,
-      text(role),
-      text(term),
-      text(lags.received),
-      text(lags.applied),
-      text(version),
-      ...more.map((fact) => text(member[fact])),
-      stops === null ? '?' : stops ? 'yes' : 'no',
-      ageText(now - at),
-    ];
-  });
-  const table = [columns, ...rows];
+  const columns = columnsOf(data, now);
+  const rows = data.members.map((member) => columns.map(([, value]) => cellText(value(member))));
+  const table = [columns.map(([heading]) => plain(heading)), ...rows];
   const widths = columns.map((_, column) => Math.max(...table.map((row) => row[column]!.length)));
   const lines = table.map((row) => `  ${row.map((cell, column) => cell.padEnd(widths[column]!)).join('  ')}`.trimEnd());
-  const silent = data.members.flatMap(({ name, silent: why }) =>
-    why === undefined ? [] : [`  ${name}: ${plain(why)}`],
-  );
-  return [...lines, ...silent].join('\n');
+  const notes = data.members.flatMap((member) => {
+    if (member.silent !== undefined) return [`  ${member.name}: ${plain(member.silent)}`];
+    const why = objectionToHealth(member);
+    return why === null ? [] : [`  ${plain(why.message)}`];
+  });
+  return [...lines, ...notes].join('\n');
 }

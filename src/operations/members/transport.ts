@@ -1,13 +1,30 @@
-import { Writable } from 'node:stream';
+import { Readable, Writable } from 'node:stream';
 import { type Clock, sleep } from '../../base/clock.ts';
 import type { Client } from '../../client/client.ts';
 import type { PodExec } from '../../client/exec.ts';
 import { PODS } from '../../client/resources.ts';
-import { MemberTimeout, type MemberTransport } from './query.ts';
+import type { Pod } from '../base/observed.ts';
+
+/** Reaches a member through the Kubernetes API alone. A failure is an Error whose message gives the cause. */
+export interface MemberTransport {
+  http(pod: Pod, port: number, path: string, post?: object, timeoutMs?: number): Promise<unknown>;
+  exec(
+    pod: Pod,
+    container: string,
+    command: readonly string[],
+    timeoutMs?: number,
+    options?: { readonly input?: string | undefined; readonly maxBytes?: number | undefined },
+  ): Promise<string>;
+  /** Waits briefly for replication to catch up. */
+  pause?(): Promise<void>;
+}
+
+/** Thrown by a MemberTransport on a timeout. */
+export class MemberTimeout extends Error {}
 
 const QUERY_TIMEOUT_MS = 5000;
 const PAUSE_MS = 100;
-const MAX_RESPONSE_BYTES = 1024 * 1024;
+const MIB = 1024 * 1024;
 
 /** Uses `pods/proxy` and `pods/exec`, so it works wherever the API server is reachable. */
 export function memberTransport(
@@ -27,7 +44,7 @@ export function memberTransport(
         timeoutMs,
       );
     },
-    async exec({ metadata }, container, command, timeoutMs = queryTimeoutMs) {
+    async exec({ metadata }, container, command, timeoutMs = queryTimeoutMs, { input, maxBytes = MIB } = {}) {
       const { namespace = '', name: pod = '' } = metadata;
       const chunks: Buffer[] = [];
       let bytes = 0;
@@ -35,11 +52,16 @@ export function memberTransport(
         write(chunk: Buffer, _encoding, done) {
           bytes += chunk.length;
           chunks.push(chunk);
-          done(bytes > MAX_RESPONSE_BYTES ? new Error('the response is larger than 1 MiB') : null);
+          done(bytes > maxBytes ? new Error(`the response is larger than ${maxBytes / MIB} MiB`) : null);
         },
       });
       const ended = new AbortController();
-      const running = client.exec({ namespace, pod, container, command }, { output, signal: ended.signal });
+      const streams = {
+        output,
+        signal: ended.signal,
+        ...(input !== undefined && { input: Readable.from([Buffer.from(input)]) }),
+      };
+      const running = client.exec({ namespace, pod, container, command }, streams);
       await within(running, clock, timeoutMs).finally(() => ended.abort());
       return Buffer.concat(chunks).toString('utf8');
     },

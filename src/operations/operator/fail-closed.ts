@@ -19,7 +19,7 @@ const IS_CLEANUP = `request.userInfo.username in ${JSON.stringify(
   ),
 )} || (request.operation == 'DELETE' && has(oldObject.status.phase) && oldObject.status.phase in ['Failed', 'Succeeded'])`;
 
-/** `policies` are `namespace/name`. With too many to list, their whole namespaces match. */
+/** `policies` are the `namespace/name` of StatefulSets that have one. With too many to list, their whole namespaces match. */
 function isProtected(policies: readonly string[]): string {
   const names = JSON.stringify(policies.toSorted());
   const namespaces = JSON.stringify([...new Set(policies.map((key) => key.split('/')[0]))].sort());

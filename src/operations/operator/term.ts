@@ -3,8 +3,8 @@ import { deepEqual } from '../../base/json.ts';
 import type { Client } from '../../client/client.ts';
 import { Informer } from '../../client/informer.ts';
 import { InformerFactory } from '../../client/informer-factory.ts';
-import { keyOf } from '../../client/meta.ts';
 import { DATA_POLICIES, DataPolicies, type DataPoliciesOptions } from '../policy/index.ts';
+import { setKeysOf } from '../policy/policy-index.ts';
 import { checkCaches } from './cache-check.ts';
 import { ONLY_OURS, readValidating, VALIDATING, webhooksOf, writeWebhooks } from './configuration.ts';
 import { withFailClosed } from './fail-closed.ts';
@@ -43,7 +43,7 @@ function keepFailClosed(client: Client, clock: Clock, informers: InformerFactory
     onError: (error) => onError('webhook', error),
     async pass() {
       const configuration = await readValidating(client);
-      const webhooks = withFailClosed(configuration, (await client.list(DATA_POLICIES)).items.map(keyOf));
+      const webhooks = withFailClosed(configuration, (await client.list(DATA_POLICIES)).items.flatMap(setKeysOf));
       if (!deepEqual(webhooks, webhooksOf(configuration)))
         await writeWebhooks(client, VALIDATING, configuration, webhooks);
     },

@@ -3,9 +3,10 @@ import type { IncomingMessage } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { Clock } from '../../base/clock.ts';
-import { isStatus, type Status, StatusError } from '../../schema/status.ts';
+import { type Status, StatusError } from '../../schema/status.ts';
 import { OperationError } from '../base/context.ts';
 import { DATA_POLICIES, type Review } from '../policy/index.ts';
+import { readPolicyOf } from '../policy/reader.ts';
 import { CallerTokens } from './caller-token.ts';
 import { readValidating, WEBHOOK } from './configuration.ts';
 import type { KeysOptions } from './keys.ts';
@@ -60,17 +61,6 @@ function within<T>(clock: Clock, limitMs: number, answer: Promise<T>): Promise<T
   });
 }
 
-/** Reads the policy from the API server: a cache whose watch has stalled would miss a new one. */
-async function hasPolicy({ client }: WebhookOptions, namespace: string, set: string): Promise<boolean> {
-  try {
-    await client.get({ ...DATA_POLICIES, namespace }, set);
-    return true;
-  } catch (error) {
-    if (isStatus(error, 'NotFound')) return false;
-    throw error;
-  }
-}
-
 /** 429 is the code after which `kubectl drain` retries. */
 const retryLater = (review: Review, message: string): object =>
   replyTo(review, new StatusError(429, 'TooManyRequests', `${message}. Try again`).status);
@@ -81,7 +71,8 @@ function validated(review: Review, url: string, callers: CallerTokens, options: 
   const set = setOf(review);
   const decide = async (): Promise<object> => {
     if (!(await callers.accepts(url))) return retryLater(review, 'the operator could not authenticate this review');
-    return (await hasPolicy(options, namespace, set)) ? options.validate(review) : replyTo(review);
+    // Not from a cache: one whose watch has stalled would miss a new policy.
+    return (await readPolicyOf(options.client, namespace, set)) === null ? replyTo(review) : options.validate(review);
   };
   const seconds = Number(/[?&]timeout=(\d+)s/.exec(url)?.[1] ?? USUAL_TIMEOUT_SECONDS);
   return within(options.clock, seconds * 1000 * SHARE_OF_TIMEOUT, decide()).catch(({ message }: Error) => {

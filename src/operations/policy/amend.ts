@@ -2,7 +2,7 @@ import { deepEqual } from '../../base/json.ts';
 import { rfc3339 } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { kubectl } from '../base/commands.ts';
-import { PARTITION_ANNOTATION } from '../base/data-policy.ts';
+import { PARTITION_ANNOTATION, POLICY_ANNOTATION } from '../base/data-policy.ts';
 import { PARTITION_MANAGER, partitionOf, recordedPartition } from './partition.ts';
 
 /** An update of a StatefulSet during mutating admission. */
@@ -48,7 +48,8 @@ export function amendSetUpdate(update: SetUpdate): Amendment {
 function withManagedPartition({ old, next }: SetUpdate): Amendment {
   const recorded = recordedPartition(old);
   if (recorded === undefined) return UNCHANGED;
-  const { namespace = '', name = '' } = old.metadata;
+  const { namespace = '' } = old.metadata;
+  const name = policyNameOf(old);
   const changes: FieldChange[] = [];
   const warnings: string[] = [];
   if (recordedPartition(next) !== recorded) {
@@ -71,6 +72,9 @@ function withManagedPartition({ old, next }: SetUpdate): Amendment {
   }
   return { changes, warnings };
 }
+
+const policyNameOf = ({ metadata }: KubeObject): string =>
+  metadata.annotations?.[POLICY_ANNOTATION] ?? metadata.name ?? '';
 
 const isOnDelete = ({ spec }: KubeObject): boolean => spec?.updateStrategy?.type === 'OnDelete';
 
@@ -96,7 +100,7 @@ function withRolloutCondition({ old, next, now }: SetUpdate): Amendment {
   const condition = (old.status?.conditions as readonly Condition[] | undefined)?.find(isOurs) ?? {
     ...RECONCILING,
     lastTransitionTime: rfc3339(now),
-    message: `not all pods are updated; see the status of DataPolicy ${old.metadata.name}`,
+    message: `not all pods are updated; see the status of DataPolicy ${policyNameOf(old)}`,
   };
   const value = isPending ? [...conditions, condition] : conditions.filter((each) => !isOurs(each));
   return { changes: [{ section: 'status', field: 'conditions', value }], warnings: [] };

@@ -3,6 +3,9 @@ import { IDLE_PARTITION, type Permit } from '../base/data-policy.ts';
 import { isTerminating } from '../base/facts/pod-facts.ts';
 import type { Member } from '../base/facts/set-facts.ts';
 import type { Reason } from '../base/reason.ts';
+import { hasAction } from '../members/query.ts';
+import { checkAction } from './action-state.ts';
+import { afterRollout, awaitAction, prepare } from './actions.ts';
 import {
   type Decision,
   type DecisionBase,
@@ -19,12 +22,16 @@ import { updateGate } from './gates.ts';
 import { checkPermit, type PermitState } from './permit.ts';
 import { about, progress, queued } from './reasons.ts';
 import { scaleDown } from './scale-down.ts';
+import { governedSets, hasWork } from './sets.ts';
 import { getsNewTemplate, isObserved, type ObjectSnapshot, type PolicySnapshot, whyUnavailable } from './snapshot.ts';
 
 /** Whether the next decision depends on what the members report. An idle set's does not. */
 export function needsAnswers({ facts, status, spec }: ObjectSnapshot): boolean {
   const due = outdatedOf(facts).length + (facts.replicas === 0 ? 0 : facts.condemned.length);
-  return status.permit !== undefined || (!spec.paused && !facts.onDelete && due > 0);
+  const isBusy = status.permit !== undefined || (status.action !== undefined && facts.replicas > 0);
+  return (
+    isBusy || (!spec.paused && !facts.onDelete && (due > 0 || (status.afterRolloutDue === true && facts.replicas > 0)))
+  );
 }
 
 /**
@@ -33,7 +40,17 @@ export function needsAnswers({ facts, status, spec }: ObjectSnapshot): boolean {
  */
 export function decide(snapshot: PolicySnapshot): Decision {
   const state = checkPermit(snapshot);
-  const decision = withSafePartition(nextStep(snapshot, state), snapshot);
+  const { overrideUsed, events, ...ongoing } = checkAction(snapshot, state.permit);
+  const isIdle = ongoing.permit === undefined && ongoing.action === undefined;
+  const base: DecisionBase = {
+    ...ongoing,
+    events: [...events, ...state.events],
+    ...(isIdle ? {} : { requeueMs: requeueMs(ongoing.permit, snapshot) }),
+  };
+  const next = overrideUsed
+    ? { ...nextStep({ ...snapshot, override: undefined }, state, base), overrideUsed }
+    : nextStep(snapshot, state, base);
+  const decision = withSafePartition(next, snapshot);
   // Whatever happens to the permit, it must keep track of the other members that are down.
   const [first, ...others] = state.permit?.beside ?? [];
   if (first === undefined) return decision;
@@ -53,16 +70,11 @@ function withSafePartition(decision: Decision, { facts, spec }: PolicySnapshot):
   return facts.partition < partition ? { ...decision, partition } : decision;
 }
 
-function nextStep(snapshot: PolicySnapshot, state: PermitState): Decision {
+function nextStep(snapshot: PolicySnapshot, state: PermitState, idle: DecisionBase): Decision {
   const { facts, spec, status } = snapshot;
-  const { permit, events } = state;
+  const { permit, events } = idle;
   const { partition, currentRevision, updateRevision: revision } = facts;
   const ofSet = (why: Reason) => about(facts.name, why);
-  const idle: DecisionBase = {
-    permit,
-    events,
-    ...(permit === undefined ? {} : { requeueMs: requeueMs(permit, snapshot) }),
-  };
   if (facts.onDelete) return { ...idle, phase: 'Held', why: ofSet(progress.OnDeleteStrategy({})) };
   if (spec.paused) return { ...idle, phase: 'Paused', why: ofSet(progress.Paused({})) };
   if (!isObserved(facts)) {
@@ -95,6 +107,8 @@ function nextStep(snapshot: PolicySnapshot, state: PermitState): Decision {
       requeueMs: 1,
     };
   const next = outdated.at(-1)!;
+  const waiting = awaitAction({ pod: next.pod, action: 'beforeStop' }, snapshot, base);
+  if (waiting !== null) return waiting;
   if (state.permit !== undefined && state.permit.member !== next.name)
     return { ...base, phase: 'Updating', why: about(next.name, queued(next.name, 'Update', state.waitingFor)) };
   return update(next, starts ? { ...snapshot, status: { ...status, handOvers: 0 } } : snapshot, base);
@@ -116,6 +130,10 @@ function update(next: Member, snapshot: PolicySnapshot, given: DecisionBase): De
   const approved: Decision = {
     ...updating,
     permit: permitFor(name, pod, 'Update', snapshot),
+    step: false,
+    ...(hasAction(snapshot.profile, 'afterRollout') && { afterRolloutDue: true }),
+    // It starts over after this rollout.
+    ...(given.action?.name === 'afterRollout' && { action: undefined }),
     events: [...base.events, why],
     ...(index < facts.partition ? { partition: index } : {}),
   };
@@ -127,7 +145,7 @@ function update(next: Member, snapshot: PolicySnapshot, given: DecisionBase): De
       events: [...base.events, about(name, progress.UpdateOverridden({ member: name }))],
     };
   const closed = updateGate(next, snapshot);
-  if (closed === null) return approved;
+  if (closed === null) return prepare(pod, snapshot, base) ?? approved;
   return isSwitchover(closed) ? switchingOver(closed, base) : held(name, 'Update', closed, snapshot, base);
 }
 
@@ -140,6 +158,8 @@ function requeueMs(permit: Permit | undefined, { spec, now }: PolicySnapshot): n
 function finish(snapshot: PolicySnapshot, base: DecisionBase, state: PermitState): Decision {
   const { facts, status } = snapshot;
   const { name, members, currentRevision, updateRevision: revision, partition } = facts;
+  const waiting = awaitAction(undefined, snapshot, base);
+  if (waiting !== null) return waiting.phase === 'Held' ? waiting : { ...waiting, phase: 'Waiting' };
   if (state.permit !== undefined)
     return { ...base, phase: 'Waiting', why: about(state.permit.member, state.waitingFor) };
   if (currentRevision !== revision) {
@@ -148,12 +168,13 @@ function finish(snapshot: PolicySnapshot, base: DecisionBase, state: PermitState
   }
   const last = status.timeline?.findLast(({ reason }) => reason === 'RolloutStarted' || reason === 'RolloutComplete');
   const completed = last?.reason === 'RolloutStarted' ? [about(name, progress.RolloutComplete({ revision }))] : [];
-  return {
-    ...base,
-    revision,
-    phase: 'Settled',
-    why: about(name, progress.UpToDate({ replicas: members.length, revision })),
-    events: [...base.events, ...completed],
-    ...(partition === IDLE_PARTITION ? {} : { partition: IDLE_PARTITION }),
-  };
+  const done = { ...base, revision, events: [...base.events, ...completed] };
+  const raised = partition === IDLE_PARTITION ? {} : { partition: IDLE_PARTITION };
+  const next = governedSets(snapshot).slice(1).find(hasWork);
+  if (next !== undefined) {
+    const why = about(next.name, progress.NextStatefulSet({ name: next.name }));
+    return { ...done, ...raised, phase: 'Updating', why, requeueMs: 1 };
+  }
+  const why = about(name, progress.UpToDate({ replicas: members.length, revision }));
+  return { ...(afterRollout(snapshot, done) ?? { ...done, phase: 'Settled', why }), ...raised };
 }

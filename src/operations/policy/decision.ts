@@ -1,6 +1,6 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import { kubectl } from '../base/commands.ts';
-import { OVERRIDE_ANNOTATION, type Permit, type Phase } from '../base/data-policy.ts';
+import { type ActionStatus, OVERRIDE_ANNOTATION, type Permit, type Phase } from '../base/data-policy.ts';
 import { isReady } from '../base/facts/pod-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
@@ -15,6 +15,11 @@ export interface Decision {
   /** The target of the rollout. Undefined keeps the stored one. */
   readonly revision?: string;
   readonly permit?: Permit | undefined;
+  readonly action?: ActionStatus | undefined;
+  /** Run the next step of the action. */
+  readonly step?: boolean;
+  /** Undefined keeps the stored value. */
+  readonly afterRolloutDue?: boolean;
   /** New timeline entries. */
   readonly events: readonly Statement[];
   /** The partition to write to the StatefulSet. */
@@ -39,7 +44,10 @@ export interface Switchover {
 }
 
 /** The fields that every outcome of a decision shares. */
-export type DecisionBase = Pick<Decision, 'permit' | 'events' | 'requeueMs' | 'revision'>;
+export type DecisionBase = Pick<
+  Decision,
+  'permit' | 'action' | 'step' | 'afterRolloutDue' | 'events' | 'requeueMs' | 'revision'
+>;
 
 /** The result of a gate: null if it is open, a switchover that would open it, or why it is closed. */
 export type GateResult = Reason | Switchover | null;
@@ -64,10 +72,24 @@ export const permitFor = (
 export const lapsed = (permit: Permit, pod: Pod | null): Permit | undefined =>
   pod !== null && isReady(pod) ? undefined : { ...permit, reason: 'Stop', uid: '' };
 
-export const overrideCommand = ({ namespace, name }: PolicySnapshot['facts'], subject: string): string =>
-  kubectl(namespace, 'annotate', '--overwrite', 'datapolicy', name, `${OVERRIDE_ANNOTATION}=${subject}`);
+export const overrideCommand = (
+  { facts, policy }: Pick<PolicySnapshot, 'facts' | 'policy'>,
+  subject: string,
+): string => {
+  const { namespace } = facts;
+  const name = policy ?? facts.name;
+  return kubectl(namespace, 'annotate', '--overwrite', 'datapolicy', name, `${OVERRIDE_ANNOTATION}=${subject}`);
+};
 
-/** Holds a member at a closed gate. Only the start of a hold enters the timeline, because figures such as the lag keep changing. */
+/** Only the start of a hold enters the timeline, because figures such as the lag keep changing. */
+export const holdingWith = (why: Statement, { status }: PolicySnapshot, base: DecisionBase): Decision => ({
+  ...base,
+  phase: 'Held',
+  why,
+  events: status.phase === 'Held' ? base.events : [...base.events, why],
+});
+
+/** Holds a member at a closed gate. */
 export function held(
   name: string,
   action: Action,
@@ -75,13 +97,7 @@ export function held(
   snapshot: PolicySnapshot,
   base: DecisionBase,
 ): Decision {
-  const why = about(name, holding(name, action, closed), overrideCommand(snapshot.facts, name));
-  return {
-    ...base,
-    phase: 'Held',
-    why,
-    events: snapshot.status.phase === 'Held' ? base.events : [...base.events, why],
-  };
+  return holdingWith(about(name, holding(name, action, closed), overrideCommand(snapshot, name)), snapshot, base);
 }
 
 export const switchoverRequested = ({ from, to }: Switchover): Statement =>

@@ -1,6 +1,7 @@
 import type { Permit } from '../base/data-policy.ts';
 import { type Decision, type DecisionBase, overrideCommand } from './decision.ts';
 import { about, progress } from './reasons.ts';
+import { governedSets } from './sets.ts';
 import { type PolicySnapshot, reportOf } from './snapshot.ts';
 
 /** How many voters each remaining member counts. Members that count none (Redis without Sentinel) have nothing to forget. */
@@ -31,16 +32,19 @@ export function untilForgotten(permit: Permit, snapshot: PolicySnapshot): Permit
 
 /** Makes the remaining members forget a deleted one, one at a time. Null if the permit is not for a deleted member. */
 export function forget(snapshot: PolicySnapshot, base: DecisionBase): Decision | null {
-  const { facts, override } = snapshot;
+  const { override } = snapshot;
   const { permit, events } = base;
-  const names = [...facts.members.map(({ name }) => name), ...facts.condemned.map(({ metadata }) => metadata.name)];
+  const names = governedSets(snapshot).flatMap(({ members, condemned }) => [
+    ...members.map(({ name }) => name),
+    ...condemned.map(({ metadata }) => metadata.name),
+  ]);
   if (permit === undefined || names.includes(permit.member)) return null;
   const { member, voters = 0 } = permit;
   if (override === member) {
     const why = about(member, progress.ForgetOverridden({ member }));
     return { ...base, phase: 'Updating', why, permit: undefined, overrideUsed: true, events: [...events, why] };
   }
-  const command = overrideCommand(facts, member);
+  const command = overrideCommand(snapshot, member);
   const resetting = rediscovering(snapshot)?.name;
   if (resetting !== undefined)
     return {

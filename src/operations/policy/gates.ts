@@ -1,14 +1,17 @@
-import { isReady, revisionLabel } from '../base/facts/pod-facts.ts';
+import { isReady } from '../base/facts/pod-facts.ts';
 import type { Member } from '../base/facts/set-facts.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { lagsOf, neededMembers, withoutQuorum } from '../members/may-stop.ts';
 import type { GateResult, Switchover } from './decision.ts';
+import { outdatedOf } from './fence.ts';
 import { formatBarrier } from './format-barrier.ts';
 import { gate, health, progress, unlessDowntimeAllowed } from './reasons.ts';
 import { lossOnRestart } from './restart-loss.ts';
+import { allMembers } from './sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnavailable, whyUnhealthy } from './snapshot.ts';
+import { stopGate } from './verdict-gates.ts';
 
 /** Each attempt may interrupt writes. */
 const MAX_SWITCHOVERS = 3;
@@ -26,6 +29,12 @@ export function updateGate(next: Member, snapshot: PolicySnapshot): GateResult {
   if (leaving !== undefined) return progress.RemovingMember({ member: leaving });
   const closed = othersGate(next, snapshot) ?? formatBarrier([next.name], snapshot);
   if (closed !== null) return closed;
+  const objection = next.pod === null ? null : stopGate(next.pod, snapshot, 'Update');
+  if (objection !== null) return objection;
+  if (snapshot.data?.verdicts === true)
+    return snapshot.spec.pauseBeforeLeader && leadersOf(snapshot).includes(next.name)
+      ? gate.PausedBeforeLeader({})
+      : null;
   return leadersOf(snapshot).includes(next.name) ? leaderGate(next, snapshot) : possibleLeaderGate(next, snapshot);
 }
 
@@ -57,14 +66,16 @@ export function whyNeeded(pod: Pod, data: SetDataFacts, maxLag: number): Reason 
 /** Whether all other members are healthy, and are enough without this one. */
 function othersGate(next: Member, snapshot: PolicySnapshot): Reason | null {
   const { name } = next;
-  const { data, facts, profile, spec } = snapshot;
+  const { data, profile, spec } = snapshot;
   if (profile === undefined) return gate.NoProfile({});
-  for (const member of facts.members) {
+  const members = allMembers(snapshot);
+  for (const member of members) {
     const why = member.name === name ? null : whyUnhealthy(member, snapshot);
     if (why !== null) return why;
   }
   if (data === null) return health.MemberNotQueried({ member: name });
-  const leaderless = facts.members.length > 1 ? singleLeaderGate(snapshot) : null;
+  if (data.verdicts === true) return null;
+  const leaderless = members.length > 1 ? singleLeaderGate(snapshot) : null;
   if (leaderless !== null) return leaderless;
   if (!data.votes || spec.allowDowntime) return null;
   const why = next.pod === null ? null : whyNeeded(next.pod, data, spec.maxLag);
@@ -73,9 +84,11 @@ function othersGate(next: Member, snapshot: PolicySnapshot): Reason | null {
 
 /** The gate for the leader, once the others are healthy. We request switchovers from the database; we never promote a member. */
 function leaderGate(next: Member, snapshot: PolicySnapshot): GateResult {
-  const { facts, profile, spec, status, data } = snapshot;
-  const others = facts.members.filter((member) => member !== next);
-  const outdated = others.filter(({ pod }) => pod !== null && revisionLabel(pod) !== facts.updateRevision);
+  const { facts, partners = [], profile, spec, status, data } = snapshot;
+  const others = allMembers(snapshot).filter((member) => member !== next);
+  const outdated = [facts, ...partners.map((partner) => partner.facts)]
+    .flatMap(outdatedOf)
+    .filter((member) => member !== next);
   if (spec.pauseBeforeLeader) return gate.PausedBeforeLeader({});
   const loss = next.pod === null ? null : lossOnRestart(next.pod, snapshot);
   if (others.length === 0) return loss;

@@ -1,15 +1,18 @@
-import type { Informer } from '../../client/informer.ts';
 import type { InformerFactory } from '../../client/informer-factory.ts';
 import { controllerOf, keyOf, objectKey } from '../../client/meta.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import { DATA_POLICIES, type DataPolicy, type PolicyStatus } from '../base/data-policy.ts';
+import { type ActionStatus, DATA_POLICIES, type DataPolicy, type PolicyStatus } from '../base/data-policy.ts';
+import { actionEvent } from './action-state.ts';
 import { type Amendment, amendSetUpdate, type SetUpdate } from './amend.ts';
+import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts';
 import { type Switchover, switchoverFailed, switchoverRequested } from './decision.ts';
-import { PolicyReader, type PolicyTarget, type ReaderOptions } from './reader.ts';
-import { about, gate, progress } from './reasons.ts';
+import { indexBySet } from './policy-index.ts';
+import { PolicyReader, type PolicyTarget, stateOf } from './reader.ts';
+import { about, gate, progress, type Statement } from './reasons.ts';
 import { Refusal } from './refusal.ts';
 import { whyChangeRejected } from './replace.ts';
+import { SlowQueries } from './slow-queries.ts';
 import type { PolicySnapshot } from './snapshot.ts';
 import { withAnswers, withEvents, withPhase } from './status.ts';
 import { judgeStop, judgeWithoutQuery, type StopRequest, type Verdict } from './stop.ts';
@@ -34,7 +37,7 @@ const MAX_TRIES = 5;
 const NODES = /^system:node(:|$)/;
 const CONTROLLERS = /^system:(?!serviceaccount:(?!kube-system:))/;
 
-interface GuardOptions extends ReaderOptions {
+interface GuardOptions extends DatabaseClientOptions {
   /**
    * A cache that spares a read for StatefulSets without a policy. Pass it only inside the API server's process: a watch over a
    * network can stall, and a policy that is missing from the cache would protect nothing.
@@ -47,18 +50,22 @@ interface GuardOptions extends ReaderOptions {
 export class Guard {
   readonly #options: GuardOptions;
   readonly #reader: PolicyReader;
-  readonly #policies: Informer<DataPolicy> | undefined;
+  readonly #database: DatabaseClient;
+  readonly #slow: SlowQueries;
+  readonly #policiesOf: ((set: string) => readonly DataPolicy[]) | undefined;
   /** StatefulSets with a switchover request in flight, so that a client's retry does not send a second one. */
   readonly #switching = new Set<string>();
 
   constructor(options: GuardOptions) {
     this.#options = options;
     this.#reader = new PolicyReader(options);
-    this.#policies = options.informers?.informer<DataPolicy>(DATA_POLICIES);
+    this.#database = new DatabaseClient(options);
+    this.#slow = new SlowQueries(options.clock);
+    this.#policiesOf = options.informers && indexBySet(options.informers.informer<DataPolicy>(DATA_POLICIES));
   }
 
   #mayHavePolicy(key: string): boolean {
-    return this.#policies === undefined || this.#policies.byKey(key) !== undefined;
+    return this.#policiesOf === undefined || this.#policiesOf(key).length > 0;
   }
 
   /** How mutating admission changes an update of a StatefulSet. */
@@ -79,7 +86,17 @@ export class Guard {
   }
 
   async #queried(found: PolicyTarget): Promise<PolicySnapshot> {
-    return withAnswers(found.snapshot, await this.#reader.query(found), this.#options.clock.now());
+    const { policy, set, pods, snapshot } = found;
+    const { action } = snapshot.status;
+    const state = [
+      policy.metadata.generation,
+      set.metadata.generation,
+      action?.name,
+      action?.done,
+      ...pods.map(stateOf),
+    ];
+    const data = await this.#slow.ask(keyOf(set), state.join(), () => this.#database.query(found));
+    return withAnswers(snapshot, data, this.#options.clock.now());
   }
 
   async #judgeStop(write: GuardedWrite, setName: string): Promise<void> {
@@ -90,16 +107,20 @@ export class Guard {
       const pod = found?.pods.find((each) => each.metadata.uid === metadata.uid);
       if (found === null || pod === undefined) return;
       let verdict = judgeWithoutQuery(pod, found.snapshot, request);
+      let { snapshot } = found;
       if (verdict === null) {
-        verdict = judgeStop(pod, await this.#queried(found), request);
+        const queried = await this.#queried(found);
+        snapshot = queried;
+        verdict = judgeStop(pod, queried, request);
         if (await this.#reader.hasChanged(found, metadata.name)) {
           if (attempt < MAX_TRIES) continue;
           verdict = { kind: 'refused', why: gate.ChangingTooFast({}) };
         }
       }
-      if (verdict.kind !== 'allowed') throw this.#refuseStop(write, found, verdict);
-      if (write.dryRun || (verdict.permit === undefined && verdict.overrideUsed !== true)) return;
       try {
+        if (verdict.kind === 'prepare' && !write.dryRun) await this.#prepare(found, verdict.action);
+        if (verdict.kind !== 'allowed') throw this.#refuseStop(write, { ...found, snapshot }, verdict);
+        if (write.dryRun || (verdict.permit === undefined && verdict.overrideUsed !== true)) return;
         await this.#grant(found, verdict, write);
         return;
       } catch (error) {
@@ -133,11 +154,32 @@ export class Guard {
     return storeStatus(this.#options.client, policy, next, overrideUsed);
   }
 
+  /** Stores the action for the controller to run, or marks it as still wanted. */
+  #prepare({ policy, snapshot }: PolicyTarget, action: ActionStatus): Promise<void> {
+    const { status = {} } = policy;
+    const now = this.#options.clock.now();
+    const started = actionEvent(progress.ActionStarted, action, snapshot);
+    const next: PolicyStatus = {
+      ...(status.phase === 'Settled' ? withPhase(status, 'Waiting', started, now) : status),
+      action,
+      timeline: withEvents(status, status.action?.uid === action.uid ? [] : [started], now),
+    };
+    return storeStatus(this.#options.client, policy, next, false);
+  }
+
   #refuseStop(write: GuardedWrite, found: PolicyTarget, verdict: Exclude<Verdict, { kind: 'allowed' }>): Refusal {
-    if (verdict.kind === 'refused') return new Refusal(write, verdict.why, found.snapshot.facts);
+    if (verdict.kind === 'refused') return new Refusal(write, verdict.why, found.snapshot);
+    if (verdict.kind === 'prepare') {
+      const { progress: cause, error } = verdict.action;
+      return new Refusal(
+        write,
+        gate.PreparingToStop({ ...(cause && { cause }), ...(error && { error }) }),
+        found.snapshot,
+      );
+    }
     const { from, to } = verdict.switchover;
     if (!write.dryRun) this.#switchOver(found, verdict.switchover);
-    return new Refusal(write, gate.SwitchoverPending({ from, to }), found.snapshot.facts);
+    return new Refusal(write, gate.SwitchoverPending({ from, to }), found.snapshot);
   }
 
   #switchOver(found: PolicyTarget, switchover: Switchover): void {
@@ -145,13 +187,12 @@ export class Guard {
     const key = keyOf(found.set);
     if (this.#switching.has(key)) return;
     this.#switching.add(key);
-    this.#reader
-      .requestSwitchover(found, switchover)
-      .then((error) => {
-        const event = error === undefined ? switchoverRequested(switchover) : switchoverFailed(switchover, error);
-        return storeEvent(client, found.policy, event, clock.now());
-      })
-      .catch((error: unknown) => onError?.(key, error))
+    const record = (event: Statement): Promise<void> =>
+      storeEvent(client, found.policy, event, clock.now()).catch((error: unknown) => onError?.(key, error));
+    // Recorded first, so that the new leader is not taken for the result of a failover.
+    void record(switchoverRequested(switchover))
+      .then(() => this.#database.requestSwitchover(found, switchover))
+      .then((error) => (error === undefined ? undefined : record(switchoverFailed(switchover, error))))
       .finally(() => this.#switching.delete(key));
   }
 
@@ -163,7 +204,7 @@ export class Guard {
     if (found === null) return;
     const why = await whyChangeRejected(object, next, found.snapshot, () => this.#queried(found));
     if (why === null) return;
-    if (found.snapshot.override !== name) throw new Refusal(write, why, found.snapshot.facts);
+    if (found.snapshot.override !== name) throw new Refusal(write, why, found.snapshot);
     if (!dryRun) await storeStatus(this.#options.client, found.policy, found.policy.status ?? {}, true);
   }
 }

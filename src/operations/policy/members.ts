@@ -1,9 +1,11 @@
 import { compareText, deepEqual } from '../../base/json.ts';
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import type { MemberStatus } from '../base/data-policy.ts';
+import { ordinalIn } from '../base/facts/owner.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import { shortened } from '../base/text.ts';
-import { lagsOf, mayStop } from '../members/may-stop.ts';
+import { mayStop, shownLags } from '../members/may-stop.ts';
+import { governedMembers, governedSets } from './sets.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 
 /** Lag changes with every database write, and each status update is a write to the cluster's store. */
@@ -17,10 +19,13 @@ const stableFields = ({ observedAt: _, lagReceived = 0, lagApplied = 0, silent: 
 /** `status.members`. A change is recorded at once, a persisting lag once a minute, and unknown values are omitted. */
 export function membersAfter(snapshot: ObjectSnapshot, data: SetDataFacts): readonly MemberStatus[] {
   const { status, spec, now } = snapshot;
-  const members = data.members.map((member) => {
-    const { name, role, term, version, format, voters, at, silent } = member;
-    const { received: lagReceived, applied: lagApplied } = lagsOf(member, data);
-    const all = { role, term, lagReceived, lagApplied, version, format, voters, silent };
+  const sets = governedSets(snapshot);
+  const own = data.members.filter(({ name }) => sets.some(({ set }) => ordinalIn(set, name) >= 0));
+  const members = own.map((member) => {
+    const { name, role, shard, term, version, format, voters, at, silent } = member;
+    const verdicts = { healthy: member.healthy?.value, recovering: member.recovering?.value };
+    const { received: lagReceived, applied: lagApplied } = shownLags(member, data);
+    const all = { role, shard, ...verdicts, term, lagReceived, lagApplied, version, format, voters, silent };
     const known = Object.entries({ ...all, mayStop: mayStop(member, data, spec.maxLag) })
       .filter(([, value]) => value !== null && value !== undefined)
       .map(([key, value]) => [key, typeof value === 'string' ? shortened(value) : value]);
@@ -36,14 +41,19 @@ export function membersAfter(snapshot: ObjectSnapshot, data: SetDataFacts): read
 }
 
 /** Whether the status lists other members than exist, or predates one becoming Ready. The members are then queried once, even when idle. */
-export function isMemberStatusOutdated({ facts, status, profile, now }: ObjectSnapshot): boolean {
+export function isMemberStatusOutdated(snapshot: ObjectSnapshot): boolean {
+  const { status, profile, now } = snapshot;
   const recorded = new Map(status.members?.map(({ name, observedAt }) => [name, parseTime(observedAt)]));
-  const readySince = facts.members.flatMap(({ name, pod }) => {
+  const readySince = governedMembers(snapshot).flatMap(({ name, pod }) => {
     const ready = pod?.status.conditions?.find(({ type, status: is }) => type === 'Ready' && is === 'True');
     return ready === undefined ? [] : [{ name, since: parseTime(ready.lastTransitionTime ?? '') }];
   });
   if (profile === undefined || readySince.length === 0) return false;
   // A node's clock may be ahead of ours.
   const isUnrecorded = readySince.some(({ name, since }) => since <= now && since > (recorded.get(name) ?? -1));
-  return isUnrecorded || recorded.size !== facts.members.length + facts.condemned.length;
+  const count = governedSets(snapshot).reduce(
+    (sum, { members, condemned }) => sum + members.length + condemned.length,
+    0,
+  );
+  return isUnrecorded || recorded.size !== count;
 }

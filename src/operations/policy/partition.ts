@@ -3,7 +3,7 @@ import type { Client } from '../../client/client.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject, ManagedFieldsEntry } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import { PARTITION_ANNOTATION } from '../base/data-policy.ts';
+import { PARTITION_ANNOTATION, POLICY_ANNOTATION } from '../base/data-policy.ts';
 
 /** The field manager of the policy controller's writes to a StatefulSet. */
 export const PARTITION_MANAGER = 'perdure-data-policy';
@@ -30,8 +30,8 @@ export const isPartitionManaged = (set: KubeObject): boolean =>
   recordedPartition(set) !== undefined || (partitionOf(set) > 0 && ownsPartitionField(set));
 
 /** Sets the partition, provided that the StatefulSet has not changed since it was read. */
-export const writePartition = (client: Client, set: KubeObject, partition: number): Promise<void> =>
-  patchPartition(client, set, partition, String(partition));
+export const writePartition = (client: Client, set: KubeObject, partition: number, policy?: string): Promise<void> =>
+  patchPartition(client, set, partition, String(partition), policy === set.metadata.name ? undefined : policy);
 
 /** Returns rollouts to Kubernetes. A partition that another client has written since stays. */
 export function releasePartition(client: Client, set: KubeObject): Promise<void> {
@@ -39,12 +39,18 @@ export function releasePartition(client: Client, set: KubeObject): Promise<void>
   return patchPartition(client, set, isOurs ? 0 : partitionOf(set), null);
 }
 
-async function patchPartition(client: Client, set: KubeObject, partition: number, record: string | null) {
+async function patchPartition(
+  client: Client,
+  set: KubeObject,
+  partition: number,
+  record: string | null,
+  policy?: string,
+) {
   const { namespace = '', name = '', resourceVersion } = set.metadata;
   const target = { ...STATEFUL_SETS, namespace };
   const options = { fieldManager: PARTITION_MANAGER };
   const patch = {
-    metadata: { resourceVersion, annotations: { [PARTITION_ANNOTATION]: record } },
+    metadata: { resourceVersion, annotations: { [PARTITION_ANNOTATION]: record, [POLICY_ANNOTATION]: policy ?? null } },
     ...(partition !== partitionOf(set) && { spec: { updateStrategy: { rollingUpdate: { partition } } } }),
   };
   const written = await client.patch(target, name, 'merge', patch, '', options);

@@ -5,7 +5,8 @@ import type { Reason } from '../base/reason.ts';
 import { lapsed, permitFor } from './decision.ts';
 import { untilForgotten } from './forget.ts';
 import { about, progress, type Statement } from './reasons.ts';
-import { type PolicySnapshot, whyUnhealthy } from './snapshot.ts';
+import { focusOn, governedSets } from './sets.ts';
+import { type ObjectSnapshot, type PolicySnapshot, whyUnhealthy } from './snapshot.ts';
 
 /** A pod that still exists this long after its eviction or deletion was approved will stay: another admission step refused. */
 const APPROVAL_EXPIRES_MS = 60_000;
@@ -20,7 +21,7 @@ const RELEASED: PermitState = { events: [] };
 /** A permit is released once its member, and each member listed in `beside`, has been healthy for the soak time or is gone for good. */
 export function checkPermit(snapshot: PolicySnapshot): PermitState {
   const { status } = snapshot;
-  const state = checkMember(snapshot);
+  const state = checkMember(focusOn(status.permit?.member, snapshot));
   const [next, ...others] = status.permit?.beside ?? [];
   if (state.permit !== undefined || next === undefined) return state;
   const permit = permitFor(next, null, 'Stop', snapshot, others);
@@ -29,8 +30,11 @@ export function checkPermit(snapshot: PolicySnapshot): PermitState {
 }
 
 /** A member that was already down when the user overrode the gates, and still is. */
-export function stillDown({ beside = [] }: Permit, { facts }: Pick<PolicySnapshot, 'facts'>): string | undefined {
-  const all = [...facts.members, ...facts.condemned.map((pod) => ({ name: pod.metadata.name ?? '', pod }))];
+export function stillDown({ beside = [] }: Permit, snapshot: ObjectSnapshot): string | undefined {
+  const all = governedSets(snapshot).flatMap(({ members, condemned }) => [
+    ...members,
+    ...condemned.map((pod) => ({ name: pod.metadata.name ?? '', pod })),
+  ]);
   return all.find(({ name, pod }) => beside.includes(name) && (pod === null || isTerminating(pod) || !isReady(pod)))
     ?.name;
 }

@@ -4,39 +4,48 @@ import { PODS, STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import { isStatus } from '../../schema/status.ts';
-import { DATA_POLICIES, type DataPolicy, OVERRIDE_ANNOTATION, policySpec } from '../base/data-policy.ts';
+import {
+  DATA_POLICIES,
+  type DataPolicy,
+  OVERRIDE_ANNOTATION,
+  policyFor,
+  policySpec,
+  setsOf,
+} from '../base/data-policy.ts';
 import { isOwnedBy } from '../base/facts/owner.ts';
 import { isReady, isTerminating } from '../base/facts/pod-facts.ts';
-import { setFacts } from '../base/facts/set-facts.ts';
+import { type SetFacts, setFacts } from '../base/facts/set-facts.ts';
 import { NOTHING_OBSERVED, type Pod, type StatefulSet } from '../base/observed.ts';
-import { shortened } from '../base/text.ts';
 import { World } from '../base/world.ts';
-import {
-  type MemberTransport,
-  profileFor,
-  profilesIn,
-  queryMembers,
-  runAction,
-  type SetDataFacts,
-} from '../members/index.ts';
-import type { Switchover } from './decision.ts';
+import { type DataProfile, discoverPartners, profileFor, profilesIn } from '../members/index.ts';
+import { installationLabels } from '../members/partners.ts';
+import { activeSet, governedSets } from './sets.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 
 export interface ReaderOptions {
   readonly client: Client;
   readonly clock: Clock;
-  readonly transport: MemberTransport;
 }
 
-const UNKNOWN = { role: null, term: null, received: null, applied: null, version: null, format: null, voters: null };
-
-/** A StatefulSet with its policy and pods, just read from the API server. */
+/** A policy with its StatefulSets and their pods, just read from the API server. */
 export interface PolicyTarget {
   readonly policy: DataPolicy;
+  /** The StatefulSet that the snapshot is about. */
   readonly set: KubeObject;
+  /** Of all StatefulSets in the snapshot. */
   readonly pods: readonly Pod[];
   /** The members are queried separately, and only when needed. */
   readonly snapshot: ObjectSnapshot;
+}
+
+export const objectOf = ({ set }: SetFacts): KubeObject => set as unknown as KubeObject;
+
+/** The policy of a StatefulSet, read from the API server. */
+export async function readPolicyOf(client: Client, namespace: string, set: string): Promise<DataPolicy | null> {
+  const target = { ...DATA_POLICIES, namespace };
+  const named = await orNull(client.get<DataPolicy>(target, set));
+  if (named !== null && setsOf(named).includes(set)) return named;
+  return policyFor(namespace, set, (await orNull(client.list<DataPolicy>(target)))?.items ?? []) ?? null;
 }
 
 /** Reads the inputs of decisions. It never uses a cache, because any decision may disrupt a member. */
@@ -55,90 +64,89 @@ export class PolicyReader {
     return orNull(this.#options.client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name));
   }
 
-  /** Null if the policy or its StatefulSet does not exist. */
+  /** The policy's StatefulSets that exist, in its order. */
+  async sets(policy: DataPolicy): Promise<readonly KubeObject[]> {
+    const sets = await Promise.all(setsOf(policy).map((name) => this.set(policy.metadata.namespace ?? '', name)));
+    return sets.filter((set) => set !== null);
+  }
+
+  /** The snapshot about one StatefulSet. Null if it or its policy does not exist. */
   async find(namespace: string, name: string): Promise<PolicyTarget | null> {
-    const [policy, set] = await Promise.all([this.policy(namespace, name), this.set(namespace, name)]);
-    return policy === null || set === null ? null : this.at(policy, set);
+    const policy = await readPolicyOf(this.#options.client, namespace, name);
+    const sets = policy === null ? [] : await this.sets(policy);
+    return policy !== null && sets.some(({ metadata }) => metadata.name === name) ? this.at(policy, sets, name) : null;
   }
 
-  async at(policy: DataPolicy, set: KubeObject): Promise<PolicyTarget> {
+  /** The snapshot about the StatefulSet with this name, or else about the one whose turn it is. */
+  async at(policy: DataPolicy, objects: readonly KubeObject[], name?: string): Promise<PolicyTarget> {
     const { client, clock } = this.#options;
-    const { namespace = '' } = set.metadata;
-    const typed = set as unknown as StatefulSet;
-    const [{ items }, profiles] = await Promise.all([
-      client.list<KubeObject>(
-        { ...PODS, namespace },
-        { labelSelector: labelSelectorMatcher(set.spec?.selector).toString() },
-      ),
-      profilesIn(client, { strictly: true }),
-    ]);
-    const pods = (items as unknown as readonly Pod[]).filter((pod) => isOwnedBy(pod, typed));
+    const sets = objects as unknown as readonly StatefulSet[];
+    const [own, profiles] = await Promise.all([this.#podsOf(sets), profilesIn(client, { strictly: true })]);
+    const discovered = await this.#partnersOf(sets, profiles);
+    const pods = [...own, ...(await this.#podsOf(discovered))];
     const now = clock.now();
-    const facts = setFacts(typed, new World({ ...NOTHING_OBSERVED, statefulSets: [typed], pods }, now));
-    const override = policy.metadata.annotations?.[OVERRIDE_ANNOTATION];
-    return {
-      policy,
-      set,
-      pods,
-      snapshot: {
-        spec: policySpec(policy),
-        status: policy.status ?? {},
-        facts,
-        profile: profileFor(typed, profiles),
-        override,
-        now,
-      },
+    const world = new World({ ...NOTHING_OBSERVED, statefulSets: [...sets, ...discovered], pods }, now);
+    const governed = sets.map((set) => setFacts(set, world));
+    const { status = {} } = policy;
+    const facts = governed.find((each) => each.name === name) ?? activeSet(governed, status);
+    const partners = [
+      ...governed.filter((each) => each !== facts).map((each) => ({ facts: each, governed: true })),
+      ...discovered.map((set) => ({ facts: setFacts(set, world), governed: false })),
+    ];
+    const spec = policySpec(policy);
+    // An action is finished by the profile that began it, even if no member responds to name that profile.
+    const profile =
+      status.action === undefined
+        ? profileFor(facts.set, profiles, spec.connection.container)
+        : profiles.find((each) => each.name === status.action?.profile);
+    const snapshot: ObjectSnapshot = {
+      ...{ policy: policy.metadata.name ?? '', spec, status, facts, partners, profiles, now },
+      profile: profile && { ...profile, connection: spec.connection },
+      override: policy.metadata.annotations?.[OVERRIDE_ANNOTATION],
     };
+    return { policy, set: objectOf(facts), pods, snapshot };
   }
 
-  /** Queries the members. Null if there is no profile, or no pod is running. */
-  async query({ pods, snapshot }: Pick<PolicyTarget, 'pods' | 'snapshot'>): Promise<SetDataFacts | null> {
-    const running = pods.filter(({ status }) => status.phase === 'Running');
-    if (snapshot.profile === undefined || running.length === 0) return null;
-    const { transport, clock } = this.#options;
-    const data = await queryMembers(snapshot.facts.set, running, snapshot.profile, transport, () => clock.now());
-    const queried = new Set(data.members.map(({ name }) => name));
-    // Their state is as unknown as that of a running member that does not respond.
-    const down = snapshot.facts.members
-      .filter(({ name }) => !queried.has(name))
-      .map(({ name }) => ({ ...UNKNOWN, name, at: clock.now(), silent: 'the pod is not running' }));
-    return { ...data, members: [...data.members, ...down] };
+  async #podsOf(sets: readonly StatefulSet[]): Promise<readonly Pod[]> {
+    const lists = sets.map(async (set) => {
+      const labelSelector = labelSelectorMatcher(set.spec.selector).toString();
+      const target = { ...PODS, namespace: set.metadata.namespace ?? '' };
+      const { items } = await this.#options.client.list<KubeObject>(target, { labelSelector });
+      return (items as unknown as readonly Pod[]).filter((pod) => isOwnedBy(pod, set));
+    });
+    return (await Promise.all(lists)).flat();
   }
 
-  /** Whether the StatefulSet's spec or this member's pod has changed since it was read. A query that times out takes seconds. */
-  async hasChanged({ set, pods }: PolicyTarget, member: string | undefined): Promise<boolean> {
-    const { namespace = '', name = '', uid, generation } = set.metadata;
-    const [now, pod] = await Promise.all([
-      this.set(namespace, name),
+  async #partnersOf(sets: readonly StatefulSet[], profiles: readonly DataProfile[]): Promise<readonly StatefulSet[]> {
+    const [first] = sets;
+    const matchLabels = first && installationLabels(first);
+    if (!matchLabels) return [];
+    const { items } = await this.#options.client.list<KubeObject>(
+      { ...STATEFUL_SETS, namespace: first.metadata.namespace ?? '' },
+      { labelSelector: labelSelectorMatcher({ matchLabels }).toString() },
+    );
+    const others = items.filter(({ metadata }) => !sets.some((set) => set.metadata.name === metadata.name));
+    return discoverPartners(first, others as unknown as readonly StatefulSet[], profiles);
+  }
+
+  /** Whether a StatefulSet's spec or this member's pod has changed since it was read. A query that times out takes seconds. */
+  async hasChanged({ snapshot, pods }: PolicyTarget, member: string | undefined): Promise<boolean> {
+    const { namespace } = snapshot.facts;
+    const hasNewSpec = async ({ name, set: { metadata } }: SetFacts): Promise<boolean> => {
+      const now = await this.set(namespace, name);
+      return now === null || now.metadata.uid !== metadata.uid || now.metadata.generation !== metadata.generation;
+    };
+    const [specs, pod] = await Promise.all([
+      Promise.all(governedSets(snapshot).map(hasNewSpec)),
       member === undefined ? null : orNull(this.#options.client.get<KubeObject>({ ...PODS, namespace }, member)),
     ]);
-    if (now === null || now.metadata.uid !== uid || now.metadata.generation !== generation) return true;
+    if (specs.includes(true)) return true;
     const before = pods.find(({ metadata }) => metadata.name === member);
     return before !== undefined && (pod === null || stateOf(pod as unknown as Pod) !== stateOf(before));
   }
-
-  /** Runs one of the profile's actions on a member, and returns its error, if any. Only the members' next reports prove success. */
-  async runAction(
-    { pods, snapshot }: PolicyTarget,
-    action: 'handOver' | 'leave' | 'forget',
-    by: string,
-    names: Readonly<Record<string, string>>,
-  ): Promise<string | undefined> {
-    const { profile, facts } = snapshot;
-    const pod = pods.find(({ metadata }) => metadata.name === by);
-    if (pod === undefined || profile?.[action] === undefined) return undefined;
-    return runAction(profile[action], names, facts.set, pod, profile, this.#options.transport).then(
-      () => undefined,
-      (error: Error) => shortened(error.message),
-    );
-  }
-
-  requestSwitchover(found: PolicyTarget, { from, to, id = to }: Switchover): Promise<string | undefined> {
-    return this.runAction(found, 'handOver', from, { leader: from, candidate: to, id });
-  }
 }
 
-const stateOf = (pod: Pod): string => `${pod.metadata.uid} ${isReady(pod)} ${isTerminating(pod)}`;
+export const stateOf = (pod: Pod): string => `${pod.metadata.uid} ${isReady(pod)} ${isTerminating(pod)}`;
 
 const orNull = <T>(answer: Promise<T>): Promise<T | null> =>
   answer.catch((error: unknown) => {

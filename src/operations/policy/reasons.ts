@@ -1,4 +1,5 @@
 // Everything a DataPolicy reports. The codes are part of the API: docs/reference/policy-reasons.md lists them.
+import type { ActionName } from '../base/data-policy.ts';
 import { type Reason, reason, reasons } from '../base/reason.ts';
 import { counted, listed } from '../base/text.ts';
 
@@ -22,6 +23,20 @@ type Revision = { revision: string };
 type Switchover = { from: string; to: string };
 type Formats = { members: readonly string[]; format: string; image: string };
 type Restart = { hasFollowers: boolean };
+type LeaderChange = Switchover & { term?: number; shard?: string };
+type OfAction = { action: ActionName; member?: string };
+type Advance = OfAction & { remaining?: number; cause?: { message: string }; error?: string };
+
+const ACTIVITIES: Readonly<Record<ActionName, (member: string) => string>> = {
+  beforeStop: (member) => `preparing ${member} for a restart`,
+  afterStart: (member) => `returning ${member} to service`,
+  drain: (member) => `moving data off ${member}`,
+  cancelDrain: (member) => `undoing the removal of ${member}`,
+  afterLeave: (member) => `cleaning up after ${member}`,
+  afterRollout: () => 'running the steps that follow a rollout',
+};
+const activity = ({ action, member = '' }: OfAction): string => ACTIVITIES[action](member);
+const inShard = ({ shard }: LeaderChange): string => (shard === undefined ? '' : ` of shard ${shard}`);
 
 const detail = (error: string | undefined): string => (error === undefined ? '' : `: ${error}`);
 const hasFormat = ({ members, format }: Formats): string =>
@@ -38,6 +53,8 @@ export const health = reasons({
   MemberNotQueried: (p: Member) => `${p.member} has not been queried yet`,
   MemberStateUnknown: (p: Member & { error?: string }) =>
     `${p.member} does not report its state${p.error === undefined ? '' : ` (${p.error})`}`,
+  MemberPositionUnknown: (p: Member) =>
+    `${p.member} reports no replication position, so whether it has caught up is unknown. Its profile needs the fact received, lag or healthy`,
   MemberTermOutdated: (p: Member & { term: number; latestTerm: number }) =>
     `${p.member} is in term ${p.term}, but the latest term is ${p.latestTerm}`,
   MemberLagging: (p: Member & { lag: number; unit: string }) => `${p.member} is ${p.lag} ${p.unit} behind the leader`,
@@ -79,6 +96,12 @@ export const gate = reasons({
   VoterRejoined: (_: None) => 'it has rejoined the membership as a voter',
   AwaitingTurn: (p: { policyStatus?: string }) =>
     `its DataPolicy has not approved this yet${p.policyStatus === undefined ? '' : ` (${p.policyStatus})`}`,
+  ActionInProgress: (p: OfAction) => `only one member may be disrupted at a time, and the policy is ${activity(p)}`,
+  PreparingToStop: (p: { cause?: { message: string }; error?: string }) =>
+    `it is being prepared for a restart${detail(p.error ?? p.cause?.message)}. Try again in a few seconds`,
+  NotDrained: (_: None) => 'the policy has not finished moving its data to the other members',
+  GoneBeforeDrained: (p: Member) =>
+    `${p.member} is gone, but its data was not moved to the other members. Scale up again to bring it back`,
   PermitInUse: (p: Member) => `only one member may be disrupted at a time, and ${p.member} holds the permit`,
   StillResponding: (_: None) =>
     'it still responds, and could keep writing alongside its replacement. Delete it without --force',
@@ -91,7 +114,12 @@ export const gate = reasons({
 /** What the policy is doing or waiting for. */
 export const progress = reasons({
   StatefulSetNotFound: (p: { name: string; namespace: string }) =>
-    `StatefulSet ${p.name} not found in namespace ${p.namespace}. A DataPolicy must have the name of its StatefulSet`,
+    `StatefulSet ${p.name} not found in namespace ${p.namespace}. A DataPolicy must have the name of its StatefulSet, or list it in spec.sets`,
+  StatefulSetHasPolicy: (p: { name: string; policy: string }) =>
+    `StatefulSet ${p.name} already has DataPolicy ${p.policy}. Delete one of the two policies, or change spec.sets`,
+  ProfilesDiffer: (p: { profiles: readonly string[] }) =>
+    `the StatefulSets have different profiles (${listed(p.profiles)}). Give each database its own DataPolicy`,
+  NextStatefulSet: (p: { name: string }) => `continuing with StatefulSet ${p.name}`,
   StatefulSetNotObserved: (_: None) => 'waiting for the StatefulSet controller',
   OnDeleteStrategy: (_: None) => 'the update strategy is OnDelete, so the policy cannot order updates',
   Paused: (_: None) => 'paused; no member is updated, and the StatefulSet is not modified',
@@ -119,6 +147,15 @@ export const progress = reasons({
   SwitchoverRequested: (p: Switchover) => `requested a switchover from ${p.from} to ${p.to}`,
   SwitchoverFailed: (p: Switchover & { error?: string }) =>
     `the switchover from ${p.from} to ${p.to} failed${detail(p.error)}`,
+  SwitchoverComplete: (p: LeaderChange) => `${p.to} took over from ${p.from} as the leader${inShard(p)}`,
+  Failover: (p: LeaderChange) =>
+    `failover: ${p.to} replaced ${p.from} as the leader${inShard(p)}; the policy did not request it`,
+  ActionStarted: (p: OfAction) => `started ${activity(p)}`,
+  ActionRunning: (p: Advance) =>
+    `${activity(p)}${detail(p.cause?.message ?? (p.remaining === undefined ? undefined : `${p.remaining} left`))}${p.error === undefined ? '' : `; the last attempt failed: ${p.error}`}`,
+  ActionBlocked: (p: Advance) => `cannot continue ${activity(p)}${detail(p.cause?.message)}`,
+  ActionComplete: (p: OfAction) => `finished ${activity(p)}`,
+  ActionOverridden: (p: OfAction) => `stopped ${activity(p)} by override`,
   DisruptionAllowed: (p: Member & { action: 'Evict' | 'Delete'; user: string; overridden: boolean }) =>
     `${p.user} ${p.action === 'Evict' ? 'evicted' : 'deleted'} ${p.member}${p.overridden ? ' by override' : ''}`,
   AwaitingDisruption: (p: Member) => `waiting for ${p.member} to stop`,

@@ -1,9 +1,9 @@
 import { forbidden, StatusError } from '../../schema/status.ts';
 import { withOverrideHint } from '../base/data-policy.ts';
-import type { SetFacts } from '../base/facts/set-facts.ts';
 import type { Reason } from '../base/reason.ts';
 import { overrideCommand } from './decision.ts';
 import type { GuardedWrite } from './guard.ts';
+import type { ObjectSnapshot } from './snapshot.ts';
 
 const POD = { group: '', resource: 'pods' };
 const SET = { group: 'apps', resource: 'statefulsets' };
@@ -18,12 +18,13 @@ function errorFor(kind: GuardedWrite['kind'], name: string, text: string): Statu
   return forbidden(kind === 'delete' ? POD : SET, name, text);
 }
 
-/** The guard's rejection of a write. Its status has two causes: `DataPolicy`, then the reason's code. */
+/** The guard's rejection of a write. Its status has these causes: `DataPolicy`, the reason's code, and the database's own if it objected. */
 export class Refusal extends StatusError {
-  constructor({ kind, object }: GuardedWrite, { reason, message }: Reason, facts: SetFacts) {
+  constructor({ kind, object }: GuardedWrite, { reason, message, params }: Reason, snapshot: ObjectSnapshot) {
     const { name = '' } = object.metadata;
-    const { status } = errorFor(kind, name, withOverrideHint(message, overrideCommand(facts, name)));
-    const causes = [CAUSE, reason].map((code) => ({ reason: code, message }));
+    const { status } = errorFor(kind, name, withOverrideHint(message, overrideCommand(snapshot, name)));
+    const { reason: cause = [] } = (params.cause ?? {}) as { reason?: string };
+    const causes = [CAUSE, reason, cause].flat().map((code) => ({ reason: code, message }));
     super(status.code ?? 403, status.reason ?? '', status.message ?? '', { ...status.details, causes });
   }
 }

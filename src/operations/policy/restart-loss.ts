@@ -2,8 +2,9 @@ import { isWithin, mountHolding } from '../base/facts/lasting.ts';
 import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { databaseOf, knownImageOf } from '../databases/identify.ts';
-import { containerFor } from '../members/query.ts';
+import { containerFor } from '../members/select.ts';
 import { gate } from './reasons.ts';
+import { allMembers } from './sets.ts';
 import { type PolicySnapshot, reportOf } from './snapshot.ts';
 
 /** Whether files at this path of the database container outlive the pod. Null if that depends on an image that we do not know. */
@@ -24,8 +25,8 @@ function outlivesPod(directory: string, pod: Pod, { facts, profile }: PolicySnap
  * empty is still the leader, and its followers copy the empty data set. Voters elect a member that has the data instead.
  */
 export function lossOnRestart(pod: Pod, snapshot: PolicySnapshot): Reason | null {
-  const { data, facts, spec } = snapshot;
-  const hasFollowers = facts.members.length > 1;
+  const { data, spec } = snapshot;
+  const hasFollowers = allMembers(snapshot).length > 1;
   const { role, persistent, directory } = reportOf(pod.metadata.name ?? '', snapshot) ?? {};
   if (spec.allowDataLoss || role !== 'leader' || (data?.votes === true && hasFollowers)) return null;
   if (persistent === false) return gate.LeaderNotPersistent({ hasFollowers });

@@ -1,5 +1,6 @@
 import { isTerminating } from '../base/facts/pod-facts.ts';
 import type { Pod } from '../base/observed.ts';
+import { awaitAction, drain } from './actions.ts';
 import {
   type Decision,
   type DecisionBase,
@@ -14,7 +15,9 @@ import {
 import { canSwitchOver, singleLeaderGate, switchoverTo, whyNeeded } from './gates.ts';
 import type { PermitState } from './permit.ts';
 import { about, gate, progress, queued } from './reasons.ts';
+import { allMembers } from './sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnhealthy } from './snapshot.ts';
+import { leaveGate } from './verdict-gates.ts';
 
 /**
  * The next step of a scale-down: the highest ordinal is removed once the remaining members have all its data. Null if there is
@@ -24,9 +27,12 @@ export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: D
   const { facts, override } = snapshot;
   const { permit } = state;
   // A member that is already down is removed out of turn; otherwise two would be down.
-  const pod = facts.condemned.find(({ metadata }) => metadata.name === permit?.member) ?? facts.condemned[0];
+  const begun = permit?.member ?? given.action?.member;
+  const pod = facts.condemned.find(({ metadata }) => metadata.name === begun) ?? facts.condemned[0];
   if (pod === undefined || facts.replicas === 0) return null;
   const name = pod.metadata.name ?? '';
+  const waiting = awaitAction({ pod, action: 'drain' }, snapshot, given);
+  if (waiting !== null) return waiting;
   if (state.permit !== undefined && state.permit.member !== name)
     return { ...given, phase: 'Updating', why: about(name, queued(name, 'Remove', state.waitingFor)) };
   const why = about(name, progress.RemovingMember({ member: name }));
@@ -52,7 +58,7 @@ export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: D
       events: [...base.events, about(name, progress.RemovalOverridden({ member: name }))],
     };
   const closed = removalGate(pod, snapshot);
-  if (closed === null) return removeVoter(name, snapshot, unapproved) ?? approved;
+  if (closed === null) return drain(name, snapshot, base) ?? removeVoter(name, snapshot, unapproved) ?? approved;
   return isSwitchover(closed) ? switchingOver(closed, base) : held(name, 'Remove', closed, snapshot, base);
 }
 
@@ -63,7 +69,7 @@ export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: D
 function votersOf(name: string, snapshot: PolicySnapshot) {
   const { facts, data, profile } = snapshot;
   if (profile?.leave === undefined || data?.votes !== true) return null;
-  const remaining = new Set(facts.members.map((member) => member.name));
+  const remaining = new Set(allMembers(snapshot).map((member) => member.name));
   const counts = data.members.filter((member) => remaining.has(member.name)).map((member) => member.voters ?? 0);
   const surplus = facts.condemned.map(({ metadata }) => metadata.name ?? '').filter((other) => other !== name);
   const responding = surplus.filter((other) => (reportOf(other, snapshot)?.role ?? null) !== null);
@@ -110,25 +116,28 @@ function removeVoter(name: string, snapshot: PolicySnapshot, removing: Decision)
  * unless it has restarted and its start script has added it again.
  */
 export function recheckRemoval(pod: Pod, snapshot: PolicySnapshot): GateResult {
+  const objection = leaveGate(pod.metadata.name ?? '', snapshot);
+  if (objection !== null || snapshot.profile?.verdicts === true) return objection;
   if (snapshot.profile?.leave === undefined) return removalGate(pod, snapshot);
   const { voters = 0, others = 0 } = votersOf(pod.metadata.name ?? '', snapshot) ?? {};
   return voters > others && voters >= (snapshot.status.permit?.voters ?? 0) ? gate.VoterRejoined({}) : null;
 }
 
-/** Whether a member may be removed for good, apart from its place in the membership. */
+/** Whether a member may be removed for good, apart from its drain and its place in the membership. */
 export function removalGate(pod: Pod, snapshot: PolicySnapshot): GateResult {
   const { facts, data, profile } = snapshot;
   const name = pod.metadata.name ?? '';
   if (profile === undefined) return null;
-  for (const member of facts.members) {
+  for (const member of allMembers(snapshot)) {
     const why = whyUnhealthy(member, snapshot);
     if (why !== null) return why;
   }
+  if (profile.verdicts === true) return null;
   const leaderless = singleLeaderGate(snapshot);
   if (leaderless !== null) return leaderless;
   if (votersOf(name, snapshot)?.voters === 0) return gate.VotersUnknown({});
   if (leadersOf(snapshot).includes(name)) {
-    const switchover = canSwitchOver(name, snapshot) ? switchoverTo(name, facts.members, snapshot) : undefined;
+    const switchover = canSwitchOver(name, snapshot) ? switchoverTo(name, allMembers(snapshot), snapshot) : undefined;
     if (switchover !== undefined) return switchover;
     // Voters elect a new leader themselves.
     if (data?.votes !== true) return gate.LeaderCannotLeave({ candidate: facts.members[0]?.name ?? '' });

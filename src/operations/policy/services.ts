@@ -5,6 +5,8 @@ import { SERVICES } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { containerFor } from '../members/query.ts';
 import type { PolicyTarget } from './reader.ts';
+import type { SetFacts } from '../base/facts/set-facts.ts';
+import { governedSets } from './sets.ts';
 import { ROLE_LABEL } from './roles.ts';
 
 interface Port {
@@ -23,7 +25,10 @@ const plainPort = ({ name, protocol = 'TCP', port, targetPort = port }: Port): P
 });
 
 /** The ports of the governing Service or, if it has none, of the database container. */
-function portsOf({ snapshot: { facts, profile } }: PolicyTarget, services: readonly KubeObject[]): readonly Port[] {
+function portsOf({ snapshot }: PolicyTarget, services: readonly KubeObject[]): readonly Port[] {
+  const { profile } = snapshot;
+  // Always the same StatefulSet, whichever has its turn.
+  const facts = governedSets(snapshot).reduce((one, other) => (one.name < other.name ? one : other));
   const governing = services.find(({ metadata }) => metadata.name === facts.set.spec.serviceName)?.spec?.ports ?? [];
   if (governing.length > 0) return governing.map(plainPort);
   return (containerFor(facts.set, profile)?.ports ?? []).map(({ name, protocol = 'TCP', containerPort: port = 0 }) =>
@@ -32,11 +37,17 @@ function portsOf({ snapshot: { facts, profile } }: PolicyTarget, services: reado
 }
 
 /** A Service selector has no expressions, so the template's labels with those keys replace them. */
-function selectorOf({ snapshot }: PolicyTarget): Readonly<Record<string, string>> {
-  const { selector, template } = snapshot.facts.set.spec;
+function labelsOf({ set }: SetFacts): Readonly<Record<string, string>> {
+  const { selector, template } = set.spec;
   const keys = (selector?.matchExpressions ?? []).map(({ key }) => key);
   const labels = Object.entries(template.metadata?.labels ?? {}).filter(([key]) => keys.includes(key));
   return { ...Object.fromEntries(labels), ...selector?.matchLabels };
+}
+
+/** The labels that the pods of all the policy's StatefulSets have. */
+function selectorOf({ snapshot }: PolicyTarget): Readonly<Record<string, string>> {
+  const all = governedSets(snapshot).map(labelsOf);
+  return Object.fromEntries(Object.entries(all[0]!).filter(([key, value]) => all.every((each) => each[key] === value)));
 }
 
 /**
@@ -59,6 +70,8 @@ export async function reconcileServices(client: Client, found: PolicyTarget): Pr
     const existing = items.find((service) => service.metadata.name === name);
     if (role === 'follower' && name === wanted.leader) problems.push(`${name} cannot be the Service for both roles`);
     else if (ports.length === 0) problems.push(`${name} would have no port. Add one to the governing Service`);
+    else if (Object.keys(spec.selector).length === 1 && governedSets(found.snapshot).length > 1)
+      problems.push(`${name} would select other pods too. Give the selectors of the StatefulSets a label in common`);
     else if (existing === undefined) {
       const ownerReferences = [{ apiVersion, kind, name: metadata.name, uid, controller: true }];
       await client.create(target, { apiVersion: 'v1', kind: 'Service', metadata: { name, ownerReferences }, spec });

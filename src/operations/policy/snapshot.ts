@@ -4,18 +4,24 @@ import type { Member, SetFacts } from '../base/facts/set-facts.ts';
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
-import { shortened } from '../base/text.ts';
 import type { DataProfile } from '../databases/profile.ts';
 import { lagsOf } from '../members/may-stop.ts';
-import { containerFor } from '../members/query.ts';
-import { health } from './reasons.ts';
+import { containerFor } from '../members/select.ts';
+import { errorOf, objectionToHealth } from '../members/verdicts.ts';
+import { health, type Statement } from './reasons.ts';
 
 /** What the API server holds about a StatefulSet and its policy. */
 export interface ObjectSnapshot {
+  /** The name of the policy. Default: that of the StatefulSet. */
+  readonly policy?: string;
   readonly spec: PolicySpec;
   readonly status: PolicyStatus;
   readonly facts: SetFacts;
+  /** The other StatefulSets of the database: those that the policy lists, and those that labels relate to it. */
+  readonly partners?: readonly { readonly facts: SetFacts; readonly governed: boolean }[];
   readonly profile: DataProfile | undefined;
+  /** All profiles, since a member may name another. */
+  readonly profiles?: readonly DataProfile[];
   /** The pod or StatefulSet for which the user has overridden the gates once. */
   readonly override: string | undefined;
   /** Milliseconds since the epoch. */
@@ -26,9 +32,17 @@ export interface ObjectSnapshot {
 export interface PolicySnapshot extends ObjectSnapshot {
   /** What the members report. Null if they were not queried, or none is running. */
   readonly data: SetDataFacts | null;
+  /** Changes of leader that this observation found. They are already in the timeline. */
+  readonly changes?: readonly Statement[];
 }
 
-export const reportOf = (name: string, { data }: PolicySnapshot): MemberFacts | undefined =>
+/** Drops the related StatefulSets that turned out to be another database. */
+export const withPartnersOf = (data: SetDataFacts, snapshot: ObjectSnapshot): ObjectSnapshot => ({
+  ...snapshot,
+  partners: (snapshot.partners ?? []).filter(({ facts, governed }) => governed || data.partners?.includes(facts.name)),
+});
+
+export const reportOf = (name: string, { data }: Pick<PolicySnapshot, 'data'>): MemberFacts | undefined =>
   data?.members.find((member) => member.name === name);
 
 /** Whether the StatefulSet controller has observed the latest spec, so that the revisions in the status are current. */
@@ -46,7 +60,7 @@ export function whyUnavailable({ name: member, pod }: Member, { facts, now }: Ob
   return isAvailable(pod, facts.minReadySeconds, now) ? null : health.MemberNotReady({ member });
 }
 
-/** Null if a member is available and has caught up with the leader. */
+/** Null if a member is available, and is healthy by its own verdict or else has caught up with the leader. */
 export function whyUnhealthy(of: Member, snapshot: PolicySnapshot): Reason | null {
   const { name: member } = of;
   const { data, spec } = snapshot;
@@ -54,9 +68,14 @@ export function whyUnhealthy(of: Member, snapshot: PolicySnapshot): Reason | nul
   if (unavailable !== null) return unavailable;
   const report = reportOf(member, snapshot);
   if (data === null || report === undefined) return health.MemberNotQueried({ member });
-  const { role, received, term, silent } = report;
-  if (role === null || (received === null && !data.votes))
-    return health.MemberStateUnknown({ member, ...(silent === undefined ? {} : { error: shortened(silent) }) });
+  const objection = objectionToHealth(report);
+  if (objection !== null) return objection;
+  const { role, received, term, silent, healthy } = report;
+  const unknown = health.MemberStateUnknown({ member, ...errorOf(report) });
+  if (data.verdicts === true) return healthy === undefined ? unknown : null;
+  if (role === null) return unknown;
+  if (received === null && !data.votes)
+    return silent === undefined ? health.MemberPositionUnknown({ member }) : unknown;
   const latestTerm = Math.max(...data.members.map((each) => each.term ?? 0));
   if (term !== null && term < latestTerm) return health.MemberTermOutdated({ member, term, latestTerm });
   const lag = lagsOf(report, data).received;

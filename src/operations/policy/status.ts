@@ -8,11 +8,13 @@ import {
 } from '../base/data-policy.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Decision } from './decision.ts';
+import { leadersAfter } from './failovers.ts';
 import { formatBarrier } from './format-barrier.ts';
 import { membersAfter } from './members.ts';
 import type { Statement } from './reasons.ts';
 import { leaderAfter } from './roles.ts';
-import { imageOf, type ObjectSnapshot, type PolicySnapshot, reportOf } from './snapshot.ts';
+import { governedMembers } from './sets.ts';
+import { imageOf, type ObjectSnapshot, type PolicySnapshot, reportOf, withPartnersOf } from './snapshot.ts';
 
 const MAX_ENTRIES = 30;
 const MAX_IMAGES = 10;
@@ -26,7 +28,7 @@ const isPastBarrier = (name: string, image: string, format: string, snapshot: Po
 /** The data formats that each image was observed with. There is no other way to know what an image can read. */
 function learnedFormats(snapshot: PolicySnapshot): readonly ObservedFormat[] {
   const known = new Map((snapshot.status.formats ?? []).map((each) => [each.image, each]));
-  for (const member of snapshot.facts.members) {
+  for (const member of governedMembers(snapshot)) {
     const format = reportOf(member.name, snapshot)?.format ?? null;
     const image = imageOf(member, snapshot);
     if (format === null || image === undefined) continue;
@@ -39,15 +41,22 @@ function learnedFormats(snapshot: PolicySnapshot): readonly ObservedFormat[] {
 
 /** Adds what the members reported. */
 export function withAnswers(objects: ObjectSnapshot, data: SetDataFacts | null, now: number): PolicySnapshot {
-  const snapshot: PolicySnapshot = { ...objects, data, now };
-  if (data === null) return snapshot;
+  if (data === null) return { ...objects, data, now };
+  const other =
+    data.profile === objects.profile?.name ? undefined : objects.profiles?.find(({ name }) => name === data.profile);
+  const profile = other === undefined ? objects.profile : { ...other, connection: objects.spec.connection };
+  const snapshot: PolicySnapshot = { ...withPartnersOf(data, objects), profile, data, now };
+  const { leaders, events: changes } = leadersAfter(snapshot.status, data);
   const leader = snapshot.spec.labelRoles ? leaderAfter(snapshot.status.leader, data) : undefined;
   const learned = {
     formats: learnedFormats(snapshot),
     members: membersAfter(snapshot, data),
+    ...{ profile: data.profile, unit: data.unit },
     ...(leader && { leader }),
+    ...((leaders.length > 0 || snapshot.status.leaders !== undefined) && { leaders }),
+    ...(changes.length > 0 && { timeline: withEvents(snapshot.status, changes, now) }),
   };
-  return { ...snapshot, status: { ...snapshot.status, ...learned } };
+  return { ...snapshot, changes, status: { ...snapshot.status, ...learned } };
 }
 
 /** Sets the phase, its reason, and the condition that `kubectl wait` uses. */
@@ -110,8 +119,17 @@ export const withEvents = (
 /** The status that records a decision. */
 export function statusAfter(snapshot: PolicySnapshot, decision: Decision): PolicyStatus {
   const { status, now } = snapshot;
-  const { phase, why, permit, events, revision = status.revision, switchover } = decision;
-  const { permit: _, handOvers = 0, members, formats = [], timeline: __, ...kept } = status;
+  const { phase, why, permit, action, events, revision = status.revision, switchover } = decision;
+  const {
+    permit: _,
+    action: __,
+    afterRolloutDue,
+    handOvers = 0,
+    members,
+    formats = [],
+    timeline: ___,
+    ...kept
+  } = status;
   const isSameStep = revision === status.revision && (permit === undefined || switchover !== undefined);
   const switchovers = (isSameStep ? handOvers : 0) + (switchover === undefined ? 0 : 1);
   const timeline = withEvents(status, events, now);
@@ -119,6 +137,8 @@ export function statusAfter(snapshot: PolicySnapshot, decision: Decision): Polic
     ...withPhase(kept, phase, why, now),
     ...(revision === undefined ? {} : { revision }),
     ...(permit === undefined ? {} : { permit }),
+    ...(action === undefined ? {} : { action }),
+    ...((decision.afterRolloutDue ?? afterRolloutDue) === true && { afterRolloutDue: true }),
     ...(switchovers === 0 ? {} : { handOvers: switchovers }),
     ...(members === undefined || snapshot.facts.replicas === 0 ? {} : { members }),
     ...(formats.length === 0 ? {} : { formats }),

@@ -1,8 +1,10 @@
-import { type Permit, withoutOverrideHint } from '../base/data-policy.ts';
+import { type ActionStatus, type Permit, withoutOverrideHint } from '../base/data-policy.ts';
 import { isDone, isReady, isTerminating, revisionLabel } from '../base/facts/pod-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { neededMembers } from '../members/may-stop.ts';
+import { responds } from '../members/verdicts.ts';
+import { drainGate, preparationOf } from './actions.ts';
 import { type GateResult, isStale, isSwitchover, permitFor, type Switchover } from './decision.ts';
 import { formatBarrier } from './format-barrier.ts';
 import { canSwitchOver, switchoverTo, updateGate } from './gates.ts';
@@ -10,6 +12,7 @@ import { stillDown } from './permit.ts';
 import { gate, health, oneAtATime } from './reasons.ts';
 import { lossOnRestart } from './restart-loss.ts';
 import { isVoter, recheckRemoval, removalGate } from './scale-down.ts';
+import { allMembers, governedMembers } from './sets.ts';
 import {
   dataImage,
   getsNewTemplate,
@@ -20,7 +23,9 @@ import {
   type PolicySnapshot,
   reportOf,
   whyUnavailable,
+  whyUnhealthy,
 } from './snapshot.ts';
+import { isDown, isPrepared, stopGate } from './verdict-gates.ts';
 
 /** A request to evict or delete a member's pod. */
 export interface StopRequest {
@@ -33,14 +38,31 @@ export interface StopRequest {
 export type Verdict =
   | { readonly kind: 'allowed'; readonly permit?: Permit; readonly overrideUsed?: boolean }
   | { readonly kind: 'refused'; readonly why: Reason }
-  | { readonly kind: 'switchover'; readonly switchover: Switchover };
+  | { readonly kind: 'switchover'; readonly switchover: Switchover }
+  | { readonly kind: 'prepare'; readonly action: ActionStatus };
 
 const ALLOWED: Verdict = { kind: 'allowed' };
 const refused = (why: Reason): Verdict => ({ kind: 'refused', why });
 
 /** Deleting a pod that is not Ready disrupts nothing further, and it comes back on its volume. */
-const isBroken = (pod: Pod, { facts }: ObjectSnapshot): boolean =>
-  !facts.condemned.includes(pod) && (isDone(pod) || (!isReady(pod) && !isTerminating(pod)));
+function isBroken(pod: Pod, snapshot: ObjectSnapshot & Partial<PolicySnapshot>): boolean {
+  const { facts, data = null } = snapshot;
+  const isPreparing = isPrepared(pod, snapshot) && responds(reportOf(pod.metadata.name ?? '', { data }));
+  const isOut = isDone(pod) || (!isReady(pod) && !isTerminating(pod));
+  return !facts.condemned.includes(pod) && isOut && isDown(pod, { data }) && !isPreparing;
+}
+
+/** Whether members that are not Ready may report that they serve, or are recovering. */
+const knowsBetter = ({ profile }: ObjectSnapshot): boolean =>
+  profile?.driver !== undefined ||
+  profile?.observe.some(({ facts }) => 'healthy' in facts || 'recovering' in facts) === true;
+
+/** The stored action, if this pod has to wait for it. */
+function actionInTheWay(pod: Pod, { status: { action } }: ObjectSnapshot): Reason | undefined {
+  if (action?.member === undefined) return undefined;
+  const isOwn = action.member === pod.metadata.name && (action.name === 'drain' || action.uid === pod.metadata.uid);
+  return isOwn ? undefined : gate.ActionInProgress({ action: action.name, member: action.member });
+}
 
 /** The image of a revision. If no member runs that revision, it may be any image observed so far. */
 function imagesOf(revision: string, snapshot: ObjectSnapshot): readonly string[] {
@@ -75,11 +97,13 @@ const mayBeOutdated = (pod: Pod, { facts }: ObjectSnapshot): boolean =>
 
 /** Another member that is down, for whatever reason: a permit covers only those that were stopped on purpose. */
 const otherUnavailable = (pod: Pod, snapshot: ObjectSnapshot): Reason | undefined =>
-  snapshot.facts.members.flatMap((member) => (member.pod === pod ? null : whyUnavailable(member, snapshot)) ?? [])[0];
+  governedMembers(snapshot).flatMap(
+    (member) => (member.pod === pod ? null : whyUnavailable(member, snapshot)) ?? [],
+  )[0];
 
 /** A member on a node that has just died is still Ready for most of a minute. */
 function otherUnresponsive(name: string, snapshot: PolicySnapshot): string | undefined {
-  return snapshot.facts.members.find((member) => {
+  return allMembers(snapshot).find((member) => {
     const report = reportOf(member.name, snapshot);
     return member.name !== name && report?.role == null && report?.learner !== true;
   })?.name;
@@ -103,8 +127,11 @@ export function judgeWithoutQuery(
   const own = permitOf(pod, snapshot);
   if (own !== undefined && (!force || (own.reason === 'LetGo' && !isTerminating(pod))) && !isStale(own, snapshot))
     return ALLOWED;
-  if (isBroken(pod, snapshot))
-    return profile === undefined || replacementImages(pod, snapshot).length === 0 ? allow(pod, snapshot) : null;
+  if (isBroken(pod, snapshot)) {
+    const isPlain =
+      replacementImages(pod, snapshot).length === 0 && !(pod.status.phase === 'Running' && knowsBetter(snapshot));
+    return profile === undefined || isPlain ? allow(pod, snapshot) : null;
+  }
   if (!isTerminating(pod) && own === undefined) {
     if (
       byController &&
@@ -117,6 +144,8 @@ export function judgeWithoutQuery(
       );
     const holder = permit?.member === name ? stillDown(permit, snapshot) : permit?.member;
     if (holder !== undefined) return refused(gate.PermitInUse({ member: holder }));
+    const busy = actionInTheWay(pod, snapshot);
+    if (busy !== undefined) return refused(busy);
     const down = facts.condemned.includes(pod) ? undefined : otherUnavailable(pod, snapshot);
     if (down !== undefined) return refused(oneAtATime(down));
   }
@@ -132,31 +161,41 @@ export function judgeStop(pod: Pod, snapshot: PolicySnapshot, request: StopReque
   const { data, facts, spec } = snapshot;
   const [barrier] = replacementImages(pod, snapshot).flatMap((image) => formatBarrier([name], snapshot, image) ?? []);
   if (barrier !== undefined) return refused(barrier);
-  if (isBroken(pod, snapshot)) return allow(pod, snapshot);
+  if (isBroken(pod, snapshot)) return verdictOf(stopGate(pod, snapshot, 'Stop'), pod, snapshot);
   if (request.force) {
-    if (report?.role != null || report?.learner === true) return refused(gate.StillResponding({}));
+    if (responds(report)) return refused(gate.StillResponding({}));
     // No response does not prove that it has stopped: our own connection may be what failed.
     return isTerminating(pod) ? allow(pod, snapshot) : refused(gate.ReadyButStateUnknown({}));
   }
   const purpose = permitOf(pod, snapshot)?.reason;
   if (facts.condemned.includes(pod)) {
     const closed =
-      purpose === 'Leave' ? recheckRemoval(pod, snapshot) : (removalGate(pod, snapshot) ?? voterGate(name, snapshot));
+      purpose === 'Leave'
+        ? recheckRemoval(pod, snapshot)
+        : (removalGate(pod, snapshot) ?? drainGate(name, snapshot) ?? voterGate(name, snapshot));
     return verdictOf(closed, pod, snapshot);
   }
   const next = facts.members.find((member) => member.pod === pod);
   // While the policy is paused the StatefulSet controller gets this far with its own update.
   const isExposed = next !== undefined && !facts.onDelete && facts.members.indexOf(next) >= facts.partition;
   const isUpdate = purpose === 'Update' || (request.byController && isExposed && mayBeOutdated(pod, snapshot));
-  if (next !== undefined && isUpdate) return verdictOf(updateGate(next, snapshot), pod, snapshot);
+  if (next !== undefined && isUpdate) return restart(updateGate(next, snapshot), pod, snapshot);
+  const objection = stopGate(pod, snapshot, 'Stop');
+  if (objection !== null) return refused(objection);
+  if (data?.verdicts === true) {
+    const [why] = allMembers(snapshot).flatMap(
+      (member) => (member.pod === pod ? null : whyUnhealthy(member, snapshot)) ?? [],
+    );
+    return restart(why === undefined ? null : oneAtATime(why), pod, snapshot);
+  }
   if (data === null || report?.role == null) return refused(gate.ReadyButStateUnknown({}));
   const needed = neededMembers(data, spec.maxLag).find((each) => each.name === name);
   if (needed !== undefined) return refused(needed.why);
   const unresponsive = otherUnresponsive(name, snapshot);
   if (unresponsive !== undefined) return refused(oneAtATime(health.MemberStateUnknown({ member: unresponsive })));
   const switches = leadersOf(snapshot).includes(name) && canSwitchOver(name, snapshot);
-  return verdictOf(
-    (switches ? switchoverTo(name, facts.members, snapshot) : null) ?? lossOnRestart(pod, snapshot),
+  return restart(
+    (switches ? switchoverTo(name, allMembers(snapshot), snapshot) : null) ?? lossOnRestart(pod, snapshot),
     pod,
     snapshot,
   );
@@ -166,6 +205,16 @@ export function judgeStop(pod: Pod, snapshot: PolicySnapshot, request: StopReque
 function verdictOf(closed: GateResult, pod: Pod, snapshot: PolicySnapshot): Verdict {
   if (closed === null) return allow(pod, snapshot);
   return isSwitchover(closed) ? { kind: 'switchover', switchover: closed } : refused(closed);
+}
+
+/** A member that has passed the gates is prepared before it is restarted. */
+function restart(closed: GateResult, pod: Pod, snapshot: PolicySnapshot): Verdict {
+  const action = closed === null ? preparationOf(pod, snapshot.status.action, snapshot) : undefined;
+  if (action === undefined) return verdictOf(closed, pod, snapshot);
+  // An action that is replaced would never be undone.
+  const { action: stored } = snapshot.status;
+  if (stored?.member === undefined || isPrepared(pod, snapshot)) return { kind: 'prepare', action };
+  return refused(gate.ActionInProgress({ action: stored.name, member: stored.member }));
 }
 
 const voterGate = (name: string, snapshot: PolicySnapshot): Reason | null =>

@@ -1,7 +1,14 @@
 import { deepEqual } from '../../base/json.ts';
 import type { Client } from '../../client/client.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { DATA_POLICIES, type DataPolicy, OVERRIDE_ANNOTATION, type PolicyStatus } from '../base/data-policy.ts';
+import { isStatus } from '../../schema/status.ts';
+import {
+  type ActionStatus,
+  DATA_POLICIES,
+  type DataPolicy,
+  OVERRIDE_ANNOTATION,
+  type PolicyStatus,
+} from '../base/data-policy.ts';
 import type { Statement } from './reasons.ts';
 import { withEvents } from './status.ts';
 
@@ -22,8 +29,32 @@ export async function storeStatus(
     const metadata = { resourceVersion, annotations: { [OVERRIDE_ANNOTATION]: null } };
     current = await client.patch<DataPolicy>(target, name, 'merge', { metadata });
   }
-  if (!deepEqual(status, policy.status ?? {}))
-    await client.update(target, { ...current, status } as KubeObject, 'status');
+  if (deepEqual(status, policy.status ?? {})) return;
+  const stored = await client.update(target, { ...current, status } as KubeObject, 'status');
+  // An action that is not stored could not be undone after a restart.
+  if (status.action !== undefined && stored.status?.action === undefined)
+    throw new Error('the DataPolicy CRD is outdated. Update it with: perdure crds | kubectl apply -f -');
+}
+
+const MAX_TRIES = 5;
+
+/** Stores the result of a step, unless the action has been replaced in the meantime. */
+export async function storeAction(
+  client: Client,
+  { metadata: { namespace = '', name = '' } }: DataPolicy,
+  action: ActionStatus,
+  change: (stored: ActionStatus) => ActionStatus,
+): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    const policy = await client.get<DataPolicy>({ ...DATA_POLICIES, namespace }, name);
+    const { action: stored } = policy.status ?? {};
+    if (stored?.name !== action.name || stored.member !== action.member || stored.since !== action.since) return;
+    try {
+      return await storeStatus(client, policy, { ...policy.status, action: change(stored) }, false);
+    } catch (error) {
+      if (!isStatus(error, 'Conflict') || attempt === MAX_TRIES) throw error;
+    }
+  }
 }
 
 /** Appends to the current timeline of a policy, unless the entry repeats the last one. */

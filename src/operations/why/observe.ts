@@ -23,7 +23,7 @@ import {
 } from '../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import { StatusError } from '../../schema/status.ts';
-import { DATA_POLICIES } from '../base/data-policy.ts';
+import { DATA_POLICIES, setsOf } from '../base/data-policy.ts';
 import { OPERATOR_LEASE } from '../base/facts/operator.ts';
 import { type Lease, NOTHING_OBSERVED, type ObjectList, type Objects, type Observed } from '../base/observed.ts';
 import type { Subject } from '../base/subject.ts';
@@ -174,7 +174,7 @@ export async function observe(client: Client, subject: Subject): Promise<Observe
       aboutNodes(client),
     ]);
     const observed = { ...merged(listings), policies };
-    const hasPolicy = policies.some(({ metadata }) => kind === 'Namespace' || metadata.name === name);
+    const hasPolicy = policies.some((policy) => kind === 'Namespace' || setsOf(policy).includes(name));
     return hasPolicy ? { ...observed, operatorLeases: await operatorLeases(client) } : observed;
   }
   const onNode = await tryList(client, 'pods', PODS, { fieldSelector: `spec.nodeName=${subject.name}` });

@@ -6,7 +6,7 @@ import { InformerFactory } from '../../client/informer-factory.ts';
 import { LocalClient } from '../../client/local.ts';
 import { judgeWith } from '../../cluster/data-guard.ts';
 import type { MemberTransport } from '../../operations/members/index.ts';
-import { MemberTimeout } from '../../operations/members/query.ts';
+import { MemberTimeout } from '../../operations/members/transport.ts';
 import { DATA_POLICIES, DataPolicies, Guard } from '../../operations/policy/index.ts';
 import type { Program } from '../world/program.ts';
 import type { World } from '../world/world.ts';

@@ -16,6 +16,14 @@ login() {
   secret POSTGRES_POSTGRES_PASSWORD POSTGRESQL_POSTGRES_PASSWORD POSTGRESQL_ADMIN_PASSWORD
   admin=$secret
   secret PATRONI_SUPERUSER_PASSWORD PGPASSWORD_SUPERUSER POSTGRES_PASSWORD POSTGRESQL_PASSWORD
+  [ -z "${PERDURE_USERNAME:-}" ] || user=$PERDURE_USERNAME admin=''
+  discovered=$secret
+  secret "${PERDURE_PASSWORD_VARIABLE:-PERDURE_PASSWORD}"
+  if [ -n "$secret" ]; then admin=''; else secret=$discovered; fi
+  [ -z "${PERDURE_PORT:-}" ] || export PGPORT="$PERDURE_PORT"
+  [ "${PERDURE_TLS:-}" != true ] || export PGSSLMODE=require
+  [ -z "${PERDURE_TLS_CA:-}" ] || [ -n "${PERDURE_TLS_INSECURE:-}" ] || export PGSSLMODE=verify-ca PGSSLROOTCERT="$PERDURE_TLS_CA"
+  [ -z "${PERDURE_TLS_CERT:-}" ] || export PGSSLCERT="$PERDURE_TLS_CERT" PGSSLKEY="${PERDURE_TLS_KEY:-}"
   for host in "$socket" "$address"; do
     if { [ -n "$admin" ] && attempt postgres "$admin"; } || attempt "$user" "${secret:-$given}" || attempt "$user" "$given"; then
       return 0

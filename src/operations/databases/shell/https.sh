@@ -1,0 +1,16 @@
+# shellcheck shell=sh disable=SC2154
+# Sends a request that pods/proxy cannot: with credentials, a client certificate or a verified server. $1: port, $2: path, $3: body.
+quoted() { printf '%s' "$1" | sed 's/["\\]/\\&/g'; }
+option() { [ -z "$2" ] || printf '%s = "%s"\n' "$1" "$(quoted "$2")"; }
+secret "${PERDURE_PASSWORD_VARIABLE:-PERDURE_PASSWORD}"
+scheme=http host=127.0.0.1
+# Certificates name the pod, not its loopback address.
+[ "${PERDURE_TLS:-}" != true ] || scheme=https host=$(hostname -f 2>/dev/null || hostname)
+{
+  option user "${secret:+${PERDURE_USERNAME:-}:$secret}"
+  option cacert "${PERDURE_TLS_CA:-}"
+  option cert "${PERDURE_TLS_CERT:-}"
+  option key "${PERDURE_TLS_KEY:-}"
+  option data-raw "${3:-}"
+  [ -z "${PERDURE_TLS_INSECURE:-}" ] || echo insecure
+} | curl -fsSg --noproxy '*' -K - -H 'Content-Type: application/json' "$scheme://$host:$1/$2"

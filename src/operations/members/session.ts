@@ -1,0 +1,88 @@
+import { isReady, isTerminating, revisionLabel } from '../base/facts/pod-facts.ts';
+import { setFacts } from '../base/facts/set-facts.ts';
+import { NOTHING_OBSERVED, type Pod, type StatefulSet } from '../base/observed.ts';
+import { World } from '../base/world.ts';
+import type { Peer, Session } from '../databases/driver.ts';
+import type { DataProfile } from '../databases/profile.ts';
+import { commandIn, withCredentials } from './command.ts';
+import { containerFor } from './select.ts';
+import type { MemberTransport } from './transport.ts';
+
+/** A StatefulSet with its running pods. */
+export interface RunningSet {
+  readonly set: StatefulSet;
+  readonly pods: readonly Pod[];
+  /** Only its labels suggest that it belongs to the same database. */
+  readonly discovered?: boolean;
+}
+
+/** A database and the means to reach it. */
+export interface DatabaseAccess {
+  /** The first is the one that the caller is concerned with. */
+  readonly sets: readonly [RunningSet, ...RunningSet[]];
+  readonly profile: DataProfile;
+  readonly transport: MemberTransport;
+  /** Reads `connection.secret`. */
+  readonly credentials?: (() => Promise<Session['credentials']>) | undefined;
+  readonly maxLag?: number;
+}
+
+/** An action may have to wait for other members. */
+const ACTION_TIMEOUT_SECONDS = 30;
+
+function peersOf({ set, pods }: RunningSet, profile: DataProfile) {
+  const facts = setFacts(set, new World({ ...NOTHING_OBSERVED, statefulSets: [set], pods }, 0));
+  const members = pods.map((pod): Peer => {
+    const container = containerFor(set, profile);
+    if (container === undefined)
+      throw new Error(`${set.metadata.name} has no container ${profile.connection?.container}`);
+    return {
+      name: pod.metadata.name ?? '',
+      pod,
+      // The pod may still have an earlier template.
+      container: pod.spec?.containers?.find(({ name }) => name === container.name) ?? container,
+      ready: isReady(pod) && !isTerminating(pod),
+      leaving: facts.condemned.includes(pod),
+      outdated: facts.updateRevision !== '' && revisionLabel(pod) !== facts.updateRevision,
+    };
+  });
+  const byOrdinal = members.toSorted((a, b) => a.name.length - b.name.length || (a.name < b.name ? -1 : 1));
+  return { members: byOrdinal, absent: facts.members.filter(({ pod }) => pod === null).map(({ name }) => name) };
+}
+
+/** A database may quote what it was sent. */
+const masked =
+  (password: string | undefined) =>
+  (error: Error): never => {
+    if (password) error.message = error.message.replaceAll(password, '***');
+    throw error;
+  };
+
+export async function openSession(access: DatabaseAccess, purpose: 'query' | 'action'): Promise<Session> {
+  const { sets, profile, transport, maxLag = 0 } = access;
+  const { connection = {} } = profile;
+  const credentials = (await access.credentials?.()) ?? {};
+  const seconds = connection.timeoutSeconds ?? profile.timeoutSeconds;
+  const limit = purpose === 'action' ? Math.max(seconds ?? 0, ACTION_TIMEOUT_SECONDS) : seconds;
+  const timeoutMs = limit === undefined ? undefined : limit * 1000;
+  const peers = sets.map((set) => peersOf(set, profile));
+  return {
+    members: peers.flatMap(({ members }) => members),
+    absent: peers.flatMap(({ absent }) => absent),
+    connection,
+    credentials,
+    maxLag,
+    exec({ pod, container }, words, { bare = false, input: text, ...options } = {}) {
+      const { command, input } = bare
+        ? { command: words, input: text }
+        : withCredentials(commandIn(container, profile, words), text, credentials);
+      // A driver's own limit must not undercut the user's.
+      const asked = options.timeoutMs && Math.max(options.timeoutMs, (connection.timeoutSeconds ?? 0) * 1000);
+      return transport
+        .exec(pod, container.name, command, asked ?? timeoutMs, { input, maxBytes: options.maxBytes })
+        .catch(masked(credentials.password));
+    },
+    http: ({ pod }, port, path, post) => transport.http(pod, port, path, post, timeoutMs),
+    pause: async () => transport.pause?.(),
+  };
+}

@@ -1,0 +1,160 @@
+// What becomes of the stored action. Each action that changes the database is followed by its undo or its cleanup:
+//   beforeStop → afterStart        drain → afterLeave        drain ⇄ cancelDrain        afterLeave → cancelDrain
+import { parseTime, rfc3339 } from '../../base/time.ts';
+import type { ActionName, ActionStatus, Permit } from '../base/data-policy.ts';
+import { isTerminating } from '../base/facts/pod-facts.ts';
+import type { Pod } from '../base/observed.ts';
+import { hasAction } from '../members/query.ts';
+import { outdatedOf } from './fence.ts';
+import { updateGate } from './gates.ts';
+import { about, progress, type Statement } from './reasons.ts';
+import { focusOn } from './sets.ts';
+import { type PolicySnapshot, reportOf } from './snapshot.ts';
+
+/** A member is not left prepared for a restart that no rollout or client has wanted for this long. */
+const PREPARATION_EXPIRES_MS = 60_000;
+
+export interface ActionState {
+  readonly action: ActionStatus | undefined;
+  /** Its next step is due. For `drain` and `afterRollout`, the gates decide that. */
+  readonly step: boolean;
+  readonly permit: Permit | undefined;
+  readonly events: readonly Statement[];
+  readonly overrideUsed?: boolean;
+}
+
+export function newAction(name: ActionName, member: string | undefined, snapshot: PolicySnapshot): ActionStatus {
+  const id = member === undefined ? undefined : reportOf(member, snapshot)?.id;
+  return {
+    name,
+    profile: snapshot.profile?.name ?? '',
+    ...(member !== undefined && { member }),
+    ...(id != null && { id }),
+    since: rfc3339(snapshot.now),
+  };
+}
+
+/** The pod of a member, and whether the StatefulSet wants it. */
+function placeOf(name: string | undefined, { facts }: PolicySnapshot): { pod: Pod | null; stays: boolean } {
+  const member = facts.members.find((each) => each.name === name);
+  const pod = member?.pod ?? facts.condemned.find(({ metadata }) => metadata.name === name) ?? null;
+  return { pod, stays: member !== undefined };
+}
+
+function isNextUpdate(name: string | undefined, snapshot: PolicySnapshot): boolean {
+  const { facts, spec } = snapshot;
+  const next = outdatedOf(facts).at(-1);
+  return (
+    !spec.paused && !facts.onDelete && next !== undefined && next.name === name && updateGate(next, snapshot) === null
+  );
+}
+
+/** The action that continues this one, with what it has saved. */
+function successor(
+  name: ActionName,
+  { profile, member, id, state }: ActionStatus,
+  { now }: PolicySnapshot,
+): ActionStatus {
+  const kept = { ...(member !== undefined && { member }), ...(id !== undefined && { id }) };
+  return { name, profile, ...kept, ...(state !== undefined && { state }), since: rfc3339(now) };
+}
+
+/** The same action, its successor, or undefined when it has ended. */
+function advance(action: ActionStatus, permit: Permit | undefined, snapshot: PolicySnapshot): ActionStatus | undefined {
+  const { pod, stays } = placeOf(action.member, snapshot);
+  const then = (name: ActionName): ActionStatus => successor(name, action, snapshot);
+  switch (action.name) {
+    case 'beforeStop': {
+      if (pod === null || pod.metadata.uid !== action.uid) return then('afterStart');
+      if (isTerminating(pod) || permit?.uid === action.uid) return action;
+      if (!stays) return then('afterStart');
+      if (isNextUpdate(action.member, snapshot)) return { ...action, wantedAt: rfc3339(snapshot.now) };
+      const isWanted = snapshot.now - parseTime(action.wantedAt ?? action.since) < PREPARATION_EXPIRES_MS;
+      return isWanted ? action : then('afterStart');
+    }
+    case 'drain': {
+      if (stays) return then('cancelDrain');
+      const { permit: last } = snapshot.status;
+      const wasOverridden = last?.reason === 'LetGo' && last.member === action.member;
+      return pod === null && (action.done === true || wasOverridden) ? then('afterLeave') : action;
+    }
+    case 'cancelDrain': {
+      if (action.done === true) return undefined;
+      // It is scaled away again. An undo that can finish does so first, because a new drain starts from a full member.
+      const isStuck = pod === null || action.blocked === true || action.error !== undefined;
+      return !stays && isStuck ? then('drain') : action;
+    }
+    case 'afterLeave':
+      if (action.done === true) return undefined;
+      return stays ? then('cancelDrain') : action;
+    case 'afterStart':
+      return action.done === true ? undefined : action;
+    case 'afterRollout':
+      return action;
+  }
+}
+
+function isStepDue({ name, member, uid }: ActionStatus, permit: Permit | undefined, snapshot: PolicySnapshot): boolean {
+  const { pod, stays } = placeOf(member, snapshot);
+  const runs = pod !== null && pod.status.phase === 'Running' && !isTerminating(pod);
+  if (name === 'beforeStop') return runs && permit?.uid !== uid;
+  if (name === 'afterStart' || name === 'cancelDrain') return runs || !stays;
+  return name === 'afterLeave';
+}
+
+/** `afterStart` also follows a restart that was not prepared, such as that of a member that was down. */
+function unprepared(snapshot: PolicySnapshot): ActionStatus | undefined {
+  const { permit } = snapshot.status;
+  if (permit === undefined || permit.followedUp === true || permit.uid === '') return undefined;
+  const { pod, stays } = placeOf(permit.member, focusOn(permit.member, snapshot));
+  const isReplaced = stays && pod?.metadata.uid !== permit.uid;
+  return isReplaced && hasAction(snapshot.profile, 'afterStart')
+    ? newAction('afterStart', permit.member, snapshot)
+    : undefined;
+}
+
+export const actionEvent = (
+  why: (params: { action: ActionName; member?: string }) => Omit<Statement, 'subject'>,
+  { name: action, member }: ActionStatus,
+  { facts }: Pick<PolicySnapshot, 'facts'>,
+): Statement => about(member ?? facts.name, why({ action, ...(member !== undefined && { member }) }));
+
+/** Brings the stored action up to date with the pods. `permit` is what remains of the stored permit. */
+export function checkAction(given: PolicySnapshot, permit: Permit | undefined): ActionState {
+  const { action: stored } = given.status;
+  const snapshot = focusOn(stored?.member, given);
+  const { profile, override, facts } = snapshot;
+  if (
+    stored !== undefined &&
+    override === stored.name &&
+    stored.name !== 'beforeStop' &&
+    stored.name !== 'afterRollout'
+  ) {
+    const isGone = stored.name === 'drain' && placeOf(stored.member, snapshot).pod === null;
+    if (stored.name !== 'drain' || isGone) {
+      const action = isGone ? successor('afterLeave', stored, snapshot) : undefined;
+      const events = [actionEvent(progress.ActionOverridden, stored, snapshot)];
+      return { action, step: false, permit, events, overrideUsed: true };
+    }
+  }
+  // A StatefulSet that is scaled to 0 has only stopped, and continues where it was.
+  if (profile === undefined || (stored !== undefined && facts.replicas === 0))
+    return { action: stored, step: false, permit, events: [] };
+  const isFree = stored === undefined || stored.name === 'afterRollout';
+  const next = (isFree ? unprepared(given) : undefined) ?? (stored && advance(stored, permit, snapshot));
+  const isNew = next !== undefined && next.name !== stored?.name;
+  const action = isNew && next.name !== 'drain' && !hasAction(profile, next.name) ? undefined : next;
+  const hasEnded = next === undefined && stored !== undefined && hasAction(profile, stored.name);
+  const isFollowedUp = action?.name === 'afterStart' && permit !== undefined && permit.member === action.member;
+  const isReplaced =
+    isFollowedUp && placeOf(action.member, focusOn(action.member, given)).pod?.metadata.uid !== permit.uid;
+  return {
+    action,
+    step: action !== undefined && isStepDue(action, permit, focusOn(action.member, given)),
+    permit: isReplaced ? { ...permit, followedUp: true } : permit,
+    events: [
+      ...(hasEnded ? [actionEvent(progress.ActionComplete, stored, snapshot)] : []),
+      ...(isNew && action !== undefined ? [actionEvent(progress.ActionStarted, action, snapshot)] : []),
+    ],
+  };
+}

@@ -1,0 +1,148 @@
+// Where the profile's long actions enter a rollout, a scale-down or an eviction.
+import { rfc3339 } from '../../base/time.ts';
+import type { ActionStatus } from '../base/data-policy.ts';
+import { isReady } from '../base/facts/pod-facts.ts';
+import type { Pod } from '../base/observed.ts';
+import type { Reason } from '../base/reason.ts';
+import { shortened } from '../base/text.ts';
+import type { Step } from '../databases/driver.ts';
+import { hasAction } from '../members/query.ts';
+import { causeOf, responds } from '../members/verdicts.ts';
+import { actionEvent, newAction } from './action-state.ts';
+import { type Decision, type DecisionBase, held, holdingWith, overrideCommand } from './decision.ts';
+import { about, gate, progress } from './reasons.ts';
+import { allMembers } from './sets.ts';
+import { type PolicySnapshot, reportOf, whyUnhealthy } from './snapshot.ts';
+import { isDown, leaveGate } from './verdict-gates.ts';
+
+const MAX_STATE_BYTES = 4096;
+
+export function describeAction({
+  name: action,
+  member,
+  blocked,
+  remaining,
+  progress: cause,
+  error,
+}: ActionStatus): Reason {
+  const details = Object.entries({ member, remaining, cause, error }).filter(([, value]) => value !== undefined);
+  const params = { action, ...Object.fromEntries(details) };
+  return blocked === true ? progress.ActionBlocked(params) : progress.ActionRunning(params);
+}
+
+/** The stored action after a step, or after its failure. */
+export function afterStep(action: ActionStatus, result: Step | Error): ActionStatus {
+  const { done: _, blocked: __, remaining: ___, progress: ____, error: _____, ...kept } = action;
+  if (result instanceof Error) return { ...kept, error: shortened(result.message, 300) };
+  const { done, blocked, remaining, state = action.state } = result;
+  if (Buffer.byteLength(state ?? '') > MAX_STATE_BYTES)
+    return { ...kept, error: `the profile returned more than ${MAX_STATE_BYTES} bytes of state` };
+  const { cause } = causeOf(result);
+  const outcome = done
+    ? { done }
+    : { ...(blocked && { blocked }), ...(remaining !== undefined && { remaining }), ...(cause && { progress: cause }) };
+  return { ...kept, ...outcome, ...(state !== undefined && { state }) };
+}
+
+/** Reports an action that is not done. `subject` is the value of the override that ends the wait. */
+function awaiting(action: ActionStatus, subject: string, snapshot: PolicySnapshot, base: DecisionBase): Decision {
+  const isStuck = action.blocked === true || action.error !== undefined;
+  const override = isStuck ? overrideCommand(snapshot, subject) : undefined;
+  const why = about(action.member ?? snapshot.facts.name, describeAction(action), override);
+  if (action.blocked === true) return holdingWith(why, snapshot, { ...base, action });
+  return { ...base, action, phase: 'Updating', why };
+}
+
+/** The same, and runs its next step. */
+function running(action: ActionStatus, subject: string, snapshot: PolicySnapshot, base: DecisionBase): Decision {
+  const isNew = action.name !== base.action?.name && hasAction(snapshot.profile, action.name);
+  const events = isNew ? [...base.events, actionEvent(progress.ActionStarted, action, snapshot)] : base.events;
+  return awaiting(action, subject, snapshot, { ...base, events, step: true });
+}
+
+/** Waits for the stored action, unless it is part of what is to happen to `next`, or `next` is down and an update may fix it. */
+export function awaitAction(
+  next: { readonly pod: Pod | null; readonly action: 'beforeStop' | 'drain' } | undefined,
+  snapshot: PolicySnapshot,
+  base: DecisionBase,
+): Decision | null {
+  const { action } = base;
+  if (action === undefined || action.name === 'afterRollout') return null;
+  const { name, member = '' } = action;
+  if (next?.pod?.metadata.name === member) {
+    if (name === next.action) return null;
+    if (next.action === 'beforeStop' && (snapshot.override === member || isDown(next.pod, snapshot))) return null;
+  }
+  if (name === 'drain') {
+    const why = about(member, gate.GoneBeforeDrained({ member }), overrideCommand(snapshot, name));
+    const isGone = !snapshot.facts.condemned.some(({ metadata }) => metadata.name === member);
+    if (isGone) return holdingWith(why, snapshot, base);
+  }
+  return awaiting(action, name === 'beforeStop' || name === 'drain' ? member : name, snapshot, base);
+}
+
+/** The `beforeStop` that must be done before this pod is deleted. Undefined if there is none, or it is done. */
+export function preparationOf(
+  pod: Pod,
+  stored: ActionStatus | undefined,
+  snapshot: PolicySnapshot,
+): ActionStatus | undefined {
+  const { name = '', uid = '' } = pod.metadata;
+  if (!hasAction(snapshot.profile, 'beforeStop')) return undefined;
+  const wantedAt = rfc3339(snapshot.now);
+  if (stored?.name === 'beforeStop' && stored.uid === uid) {
+    const hasDied = !isReady(pod) && !responds(reportOf(name, snapshot));
+    return stored.done === true || hasDied ? undefined : { ...stored, wantedAt };
+  }
+  return isDown(pod, snapshot) ? undefined : { ...newAction('beforeStop', name, snapshot), uid, wantedAt };
+}
+
+/** Prepares a member whose update has passed the gates. Null once it is prepared. */
+export function prepare(pod: Pod | null, snapshot: PolicySnapshot, base: DecisionBase): Decision | null {
+  const action = pod === null ? undefined : preparationOf(pod, base.action, snapshot);
+  return action === undefined ? null : running(action, action.member ?? '', snapshot, base);
+}
+
+/** `afterLeave` needs the record of a drain, even if the profile has nothing to move. */
+const drains = ({ profile }: PolicySnapshot): boolean =>
+  hasAction(profile, 'drain') || hasAction(profile, 'afterLeave');
+
+const isDrained = (name: string, action: ActionStatus | undefined): boolean =>
+  action?.name === 'drain' && action.member === name && action.done === true;
+
+/** Moves the data off a member whose removal has passed the gates. Null once the database says that it may leave. */
+export function drain(name: string, snapshot: PolicySnapshot, base: DecisionBase): Decision | null {
+  if (drains(snapshot) && !isDrained(name, base.action))
+    return running(
+      base.action?.name === 'drain' ? base.action : newAction('drain', name, snapshot),
+      name,
+      snapshot,
+      base,
+    );
+  const closed = leaveGate(name, snapshot);
+  return closed === null ? null : held(name, 'Remove', closed, snapshot, { ...base, step: drains(snapshot) });
+}
+
+/** Why the pod of a member that is being scaled away may not be deleted yet. While the policy is paused, the user drains it. */
+export function drainGate(name: string, snapshot: PolicySnapshot): Reason | null {
+  const { spec, facts, status } = snapshot;
+  const isOurs = drains(snapshot) && !spec.paused && !facts.onDelete;
+  return leaveGate(name, snapshot) ?? (isOurs && !isDrained(name, status.action) ? gate.NotDrained({}) : null);
+}
+
+/** Runs `afterRollout` while all members are healthy. Its decision has `afterRolloutDue: false` at the end; null if it is not due. */
+export function afterRollout(snapshot: PolicySnapshot, base: DecisionBase): Decision | null {
+  const { status, facts, spec, override } = snapshot;
+  if (status.afterRolloutDue !== true || facts.replicas === 0) return null;
+  const action = base.action ?? newAction('afterRollout', undefined, snapshot);
+  const busy = { ...base, requeueMs: spec.observeMs };
+  const isOverridden = override === action.name;
+  if (action.done === true || isOverridden) {
+    const why = actionEvent(isOverridden ? progress.ActionOverridden : progress.ActionComplete, action, snapshot);
+    const ended = { action: undefined, afterRolloutDue: false, overrideUsed: isOverridden, requeueMs: 1 };
+    return { ...base, ...ended, phase: 'Updating', why, events: [...base.events, why] };
+  }
+  const [unhealthy] = allMembers(snapshot).flatMap((member) => whyUnhealthy(member, snapshot) ?? []);
+  if (unhealthy === undefined) return running(action, action.name, snapshot, busy);
+  return { ...busy, phase: 'Updating', why: about(facts.name, unhealthy, overrideCommand(snapshot, action.name)) };
+}

@@ -1,0 +1,88 @@
+import type { ActionStatus } from '../base/data-policy.ts';
+import type { SetFacts } from '../base/facts/set-facts.ts';
+import { shortened } from '../base/text.ts';
+import type { Step } from '../databases/driver.ts';
+import {
+  credentialsIn,
+  type DataProfile,
+  type MemberTransport,
+  queryDatabase,
+  runAction,
+  runningOf,
+  runStep,
+  type SetDataFacts,
+} from '../members/index.ts';
+import { UNKNOWN } from '../members/query.ts';
+import type { DatabaseAccess } from '../members/session.ts';
+import type { Switchover } from './decision.ts';
+import type { PolicyTarget, ReaderOptions } from './reader.ts';
+import { allMembers } from './sets.ts';
+import { withPartnersOf } from './snapshot.ts';
+
+export interface DatabaseClientOptions extends ReaderOptions {
+  readonly transport: MemberTransport;
+}
+
+type Target = Pick<PolicyTarget, 'pods' | 'snapshot'>;
+
+/** Queries the members of a policy, and sends them its profile's actions. */
+export class DatabaseClient {
+  readonly #options: DatabaseClientOptions;
+
+  constructor(options: DatabaseClientOptions) {
+    this.#options = options;
+  }
+
+  #access({ pods, snapshot: { facts, partners = [], spec } }: Target, profile: DataProfile): DatabaseAccess {
+    const { client, transport } = this.#options;
+    const running = ({ set }: SetFacts) => ({ set, pods: runningOf(set, pods) });
+    return {
+      sets: [running(facts), ...partners.map((each) => ({ ...running(each.facts), discovered: !each.governed }))],
+      ...{ profile, transport, maxLag: spec.maxLag },
+      credentials: () => credentialsIn(client, facts.namespace, spec.connection),
+    };
+  }
+
+  /** Null if there is no profile, or no pod is running. */
+  async query(target: Target): Promise<SetDataFacts | null> {
+    const { snapshot } = target;
+    const access = snapshot.profile && this.#access(target, snapshot.profile);
+    if (access === undefined || access.sets.every(({ pods }) => pods.length === 0)) return null;
+    const { clock } = this.#options;
+    const data = await queryDatabase(access, () => clock.now(), snapshot.profiles);
+    const queried = new Set(data.members.map(({ name }) => name));
+    // Their state is as unknown as that of a running member that does not respond.
+    const down = allMembers(withPartnersOf(data, snapshot))
+      .filter(({ name }) => !queried.has(name))
+      .map(({ name }) => ({ ...UNKNOWN, name, at: clock.now(), silent: 'the pod is not running' }));
+    return { ...data, members: [...data.members, ...down] };
+  }
+
+  /** Sends a request to a member, and returns its error, if any. Only the members' next reports prove success. */
+  async request(
+    target: Target,
+    action: 'handOver' | 'leave' | 'forget',
+    by: string,
+    names: Readonly<Record<string, string>>,
+  ): Promise<string | undefined> {
+    const { profile } = target.snapshot;
+    if (profile?.[action] === undefined) return undefined;
+    return runAction(profile[action], names, by, this.#access(target, profile)).then(
+      () => undefined,
+      (error: Error) => shortened(error.message),
+    );
+  }
+
+  requestSwitchover(target: Target, { from, to, id = to }: Switchover): Promise<string | undefined> {
+    return this.request(target, 'handOver', from, { leader: from, candidate: to, id });
+  }
+
+  async step(target: Target, { name, member = '', id, state }: ActionStatus): Promise<Step | Error> {
+    const { profile } = target.snapshot;
+    if (profile === undefined) return new Error('its DataProfile no longer exists');
+    const task = { member, ...(id !== undefined && { id }), ...(state !== undefined && { state }) };
+    return runStep(name, task, this.#access(target, profile)).catch((error: unknown) =>
+      error instanceof Error ? error : new Error(String(error)),
+    );
+  }
+}

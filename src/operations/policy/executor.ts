@@ -1,0 +1,142 @@
+import { sleep } from '../../base/clock.ts';
+import type { EventRecorder } from '../../client/events.ts';
+import { PODS } from '../../client/resources.ts';
+import type { ActionStatus, PolicyStatus } from '../base/data-policy.ts';
+import type { SetFacts } from '../base/facts/set-facts.ts';
+import { afterStep } from './actions.ts';
+import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts';
+import { type Decision, type Switchover, switchoverFailed } from './decision.ts';
+import { ownsPartitionField, recordedPartition, writePartition } from './partition.ts';
+import { objectOf, PolicyReader, type PolicyTarget } from './reader.ts';
+import { about, progress, type Statement } from './reasons.ts';
+import { ROLE_LABEL, roleChanges } from './roles.ts';
+import { governedSets, waitingPartition } from './sets.ts';
+import { isObserved, leadersOf, type PolicySnapshot } from './snapshot.ts';
+import { withAnswers } from './status.ts';
+import { storeAction, storeEvent, storeStatus } from './store.ts';
+
+/** How long to wait for a new leader; less if the request returned an error. */
+const SWITCHOVER_TIMEOUT_MS = 60_000;
+const REFUSED_SWITCHOVER_TIMEOUT_MS = 15_000;
+
+/** A target whose members have been queried, if that was due. */
+export interface Observation extends PolicyTarget {
+  readonly snapshot: PolicySnapshot;
+}
+
+interface ExecutorOptions extends DatabaseClientOptions {
+  readonly recorder: EventRecorder;
+  readonly observe: (target: PolicyTarget) => Promise<Observation>;
+  readonly isStopped: () => boolean;
+}
+
+/** Stores a decision and carries it out. */
+export class Executor {
+  readonly #options: ExecutorOptions;
+  readonly #reader: PolicyReader;
+  readonly #database: DatabaseClient;
+
+  constructor(options: ExecutorOptions) {
+    this.#options = options;
+    this.#reader = new PolicyReader(options);
+    this.#database = new DatabaseClient(options);
+  }
+
+  /** Records what the members reported, without deciding anything. */
+  record(found: Observation): Promise<void> {
+    return this.#store(found, found.snapshot.status, [], false);
+  }
+
+  /** The status is stored first, so that a restart loses neither the permit, nor the action, nor the last known leader. */
+  async carryOut(found: Observation, decision: Decision, status: PolicyStatus): Promise<void> {
+    const { remove, switchover, removeVoter, forget, action, step } = decision;
+    await this.#store(found, status, decision.events, decision.overrideUsed === true);
+    await this.#writePartitions(found, decision.partition);
+    if (remove !== undefined) {
+      const target = { ...PODS, namespace: found.snapshot.facts.namespace };
+      await this.#options.client.delete(target, remove.member, { preconditions: { uid: remove.uid } });
+    }
+    if (removeVoter !== undefined) {
+      const { member, id, by } = removeVoter;
+      const error = await this.#database.request(found, 'leave', by, { leaving: member, id });
+      if (error !== undefined)
+        await this.#warn(found, about(member, progress.VoterRemovalFailed({ member, by, error })));
+    }
+    if (forget !== undefined) {
+      const { member, by } = forget;
+      const error = await this.#database.request(found, 'forget', by, { leaving: member });
+      if (error !== undefined) await this.#warn(found, about(member, progress.ForgetFailed({ member, by, error })));
+    }
+    if (step === true && action !== undefined) await this.#step(found, action);
+    if (switchover !== undefined) await this.#switchOver(found, switchover);
+  }
+
+  async #store(found: Observation, status: PolicyStatus, events: readonly Statement[], overrideUsed: boolean) {
+    const { client, recorder } = this.#options;
+    await storeStatus(client, found.policy, status, overrideUsed);
+    await this.#label(found, status);
+    for (const { reason, message, override } of [...(found.snapshot.changes ?? []), ...events]) {
+      if (reason === 'Failover') recorder.event(found.set, 'Warning', reason, message);
+      else recorder.event(found.set, override === undefined ? 'Normal' : 'Warning', 'DataPolicy', message);
+    }
+  }
+
+  async #label({ snapshot }: Observation, { leader }: PolicyStatus): Promise<void> {
+    const { data, spec } = snapshot;
+    if (data === null || !spec.labelRoles) return;
+    const pods = governedSets(snapshot).flatMap(({ members, condemned }) => [
+      ...members.flatMap(({ pod }) => pod ?? []),
+      ...condemned,
+    ]);
+    for (const { member, uid, role } of roleChanges(pods, data, leader)) {
+      const metadata = { uid, labels: { [ROLE_LABEL]: role } };
+      await this.#options.client.patch({ ...PODS, namespace: data.namespace }, member, 'merge', { metadata });
+    }
+  }
+
+  /** The other StatefulSets are fenced before this one is released. */
+  async #writePartitions({ snapshot }: Observation, partition: number | undefined): Promise<void> {
+    const [active, ...waiting] = governedSets(snapshot);
+    const isManaged = (facts: SetFacts): boolean => !snapshot.spec.paused && !facts.onDelete && isObserved(facts);
+    const write = (facts: SetFacts, wanted: number) =>
+      writePartition(this.#options.client, objectOf(facts), wanted, snapshot.policy);
+    for (const facts of waiting.filter(isManaged))
+      if (waitingPartition(facts) !== facts.partition || needsAdoption(facts))
+        await write(facts, waitingPartition(facts));
+    if (partition !== undefined) await write(active!, partition);
+    else if (isManaged(active!) && needsAdoption(active!)) await write(active!, active!.partition);
+  }
+
+  async #step(found: Observation, action: ActionStatus): Promise<void> {
+    if (this.#options.isStopped()) return;
+    const result = await this.#database.step(found, action);
+    await storeAction(this.#options.client, found.policy, action, (stored) => afterStep(stored, result));
+  }
+
+  #warn({ set, policy }: PolicyTarget, event: Statement): Promise<void> {
+    const { client, clock, recorder } = this.#options;
+    recorder.event(set, 'Warning', 'DataPolicy', event.message);
+    return storeEvent(client, policy, event, clock.now());
+  }
+
+  /** Waits for a new leader and labels it at once: clients of the leader Service cannot write until then. */
+  async #switchOver(before: Observation, switchover: Switchover): Promise<void> {
+    const { clock, observe, isStopped } = this.#options;
+    const { facts, spec } = before.snapshot;
+    const error = await this.#database.requestSwitchover(before, switchover);
+    const end = clock.monotonic() + (error === undefined ? SWITCHOVER_TIMEOUT_MS : REFUSED_SWITCHOVER_TIMEOUT_MS);
+    while (clock.monotonic() < end) {
+      const target = isStopped() ? null : await this.#reader.find(facts.namespace, facts.name);
+      if (target === null) return;
+      const found = await observe(target);
+      const leaders = leadersOf(found.snapshot);
+      if (leaders.length === 1 && leaders[0] !== switchover.from) return this.record(found);
+      await sleep(clock, spec.observeMs);
+    }
+    await this.#warn(before, switchoverFailed(switchover, error));
+  }
+}
+
+/** Whether the partition lacks its annotation or still has us as its field manager, as after an upgrade of the operator. */
+const needsAdoption = (facts: SetFacts): boolean =>
+  recordedPartition(objectOf(facts)) === undefined || ownsPartitionField(objectOf(facts));

@@ -1,0 +1,48 @@
+import type { KnownLeader, PolicyStatus } from '../base/data-policy.ts';
+import type { SetDataFacts } from '../base/member-facts.ts';
+import { shortened } from '../base/text.ts';
+import { responds } from '../members/verdicts.ts';
+import { about, progress, type Statement } from './reasons.ts';
+import { leaderAfter } from './roles.ts';
+
+/** Whether the policy asked this leader to step down, since it last became the leader. */
+function wasRequested(from: string, { action, timeline = [] }: PolicyStatus): boolean {
+  if (action?.member === from && (action.name === 'beforeStop' || action.name === 'drain')) return true;
+  const last = timeline.findLast(
+    ({ reason = '', params }) =>
+      params?.from === from &&
+      ['SwitchoverRequested', 'SwitchoverFailed', 'SwitchoverComplete', 'Failover'].includes(reason),
+  );
+  return last?.reason === 'SwitchoverRequested';
+}
+
+/** The leader of each shard, and the changes since the last observation. A leader that came and went in between is not seen. */
+export function leadersAfter(
+  status: PolicyStatus,
+  data: SetDataFacts,
+): { readonly leaders: readonly KnownLeader[]; readonly events: readonly Statement[] } {
+  const { leaders: before = status.leader === undefined ? [] : [status.leader] } = status;
+  const shardOf = ({ shard }: { readonly shard?: string }) => (shard === undefined ? undefined : shortened(shard));
+  // A shard whose members are all silent may still exist.
+  const isComplete = data.members.every(responds);
+  const shards = new Set([...data.members.filter(responds), ...(isComplete ? [] : before)].map(shardOf));
+  const leaders: KnownLeader[] = [];
+  const events: Statement[] = [];
+  for (const shard of [...shards].sort()) {
+    const last = before.find((each) => each.shard === shard);
+    const leader = leaderAfter(last, { ...data, members: data.members.filter((each) => shardOf(each) === shard) });
+    if (leader === undefined) continue;
+    const inShard = shard === undefined ? {} : { shard };
+    leaders.push({ ...leader, ...inShard });
+    if (last === undefined || last.member === leader.member) continue;
+    const change = {
+      from: last.member,
+      to: leader.member,
+      ...(leader.term !== undefined && { term: leader.term }),
+      ...inShard,
+    };
+    const why = wasRequested(last.member, status) ? progress.SwitchoverComplete(change) : progress.Failover(change);
+    events.push(about(leader.member, why));
+  }
+  return { leaders, events };
+}

@@ -1,0 +1,59 @@
+// A database may be several StatefulSets. Each decision is about one of them, and sees the others as partners.
+import { IDLE_PARTITION, type PolicyStatus } from '../base/data-policy.ts';
+import { ordinalIn } from '../base/facts/owner.ts';
+import type { Member, SetFacts } from '../base/facts/set-facts.ts';
+import { lowestSafePartition, outdatedOf } from './fence.ts';
+import { isObserved, type ObjectSnapshot } from './snapshot.ts';
+
+/** The StatefulSets of the policy, starting with the one that the decision is about. */
+export const governedSets = ({
+  facts,
+  partners = [],
+}: Pick<ObjectSnapshot, 'facts' | 'partners'>): readonly SetFacts[] => [
+  facts,
+  ...partners.filter(({ governed }) => governed).map((partner) => partner.facts),
+];
+
+export const governedMembers = (snapshot: Pick<ObjectSnapshot, 'facts' | 'partners'>): readonly Member[] =>
+  governedSets(snapshot).flatMap(({ members }) => members);
+
+/** Also those of StatefulSets that only their labels relate to this one. */
+export const allMembers = ({ facts, partners = [] }: ObjectSnapshot): readonly Member[] =>
+  [facts, ...partners.map((partner) => partner.facts)].flatMap(({ members }) => members);
+
+const owns = (facts: SetFacts, member: string | undefined): boolean => ordinalIn(facts.set, member ?? '') >= 0;
+
+/** The same snapshot, seen from the StatefulSet of this member. */
+export function focusOn<T extends ObjectSnapshot>(member: string | undefined, snapshot: T): T {
+  const { facts, partners = [] } = snapshot;
+  const owner = partners.find((partner) => partner.governed && owns(partner.facts, member));
+  if (owner === undefined) return snapshot;
+  const others = partners.map((partner) => (partner === owner ? { facts, governed: true } : partner));
+  return { ...snapshot, facts: owner.facts, partners: others };
+}
+
+const isShrinking = ({ replicas, condemned }: SetFacts): boolean => replicas > 0 && condemned.length > 0;
+
+const isRolling = (facts: SetFacts): boolean =>
+  !isObserved(facts) ||
+  outdatedOf(facts).length > 0 ||
+  (!facts.onDelete && facts.currentRevision !== facts.updateRevision);
+
+export const hasWork = (facts: SetFacts): boolean => isShrinking(facts) || isRolling(facts);
+
+/** The StatefulSet whose turn it is: that of a disrupted member, then scale-downs, then rollouts, each in the policy's order. */
+export function activeSet(sets: readonly SetFacts[], { permit, action, revision }: PolicyStatus): SetFacts {
+  return (
+    sets.find((facts) => owns(facts, permit?.member ?? action?.member)) ??
+    sets.find(isShrinking) ??
+    sets.find(isRolling) ??
+    sets.find(({ updateRevision }) => updateRevision === revision) ??
+    sets.at(-1)!
+  );
+}
+
+/** The partition of a StatefulSet that waits for its turn. */
+export const waitingPartition = (facts: SetFacts): number =>
+  facts.currentRevision === facts.updateRevision
+    ? IDLE_PARTITION
+    : Math.max(facts.partition, lowestSafePartition(facts, undefined));

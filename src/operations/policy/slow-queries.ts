@@ -1,0 +1,38 @@
+import type { Clock } from '../../base/clock.ts';
+import type { SetDataFacts } from '../base/member-facts.ts';
+
+/** A query that takes this long may outlast the admission request that started it. */
+const SLOW_MS = 6000;
+/** `kubectl drain` retries every 5 s. */
+const KEPT_MS = 8000;
+
+interface Entry {
+  readonly state: string;
+  readonly startedAt: number;
+  readonly answer: Promise<SetDataFacts | null>;
+}
+
+/**
+ * Lets the retry of a request continue a slow query. Some databases' tools take longer to start than an admission webhook may take
+ * to respond, so without this every attempt would time out. A fast query is never reused.
+ */
+export class SlowQueries {
+  readonly #clock: Clock;
+  readonly #entries = new Map<string, Entry>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** `state` is whatever must not have changed since the query started. */
+  ask(key: string, state: string, query: () => Promise<SetDataFacts | null>): Promise<SetDataFacts | null> {
+    const isSlow = ({ startedAt }: Entry): boolean => this.#clock.monotonic() - startedAt >= SLOW_MS;
+    const known = this.#entries.get(key);
+    if (known?.state === state && isSlow(known)) return known.answer;
+    const entry = { state, startedAt: this.#clock.monotonic(), answer: query() };
+    this.#entries.set(key, entry);
+    const forget = (): void => void (this.#entries.get(key) === entry && this.#entries.delete(key));
+    entry.answer.then(() => (isSlow(entry) ? this.#clock.setTimer(KEPT_MS, forget) : forget()), forget);
+    return entry.answer;
+  }
+}

@@ -1,0 +1,36 @@
+// The gates that rest on what the database itself says about a member.
+import { isReady } from '../base/facts/pod-facts.ts';
+import type { Pod } from '../base/observed.ts';
+import type { Reason } from '../base/reason.ts';
+import { errorOf, objectionToLeave, objectionToStop, verdicts, whyRecovering } from '../members/verdicts.ts';
+import { unlessDowntimeAllowed } from './reasons.ts';
+import { type PolicySnapshot, reportOf } from './snapshot.ts';
+
+/** A member that is not Ready may still serve the database: some readiness probes test the whole cluster. */
+export const isDown = (pod: Pod, snapshot: Pick<PolicySnapshot, 'data'>): boolean =>
+  !isReady(pod) && reportOf(pod.metadata.name ?? '', snapshot)?.healthy?.value !== true;
+
+/** Whether this pod is being prepared for a restart, or has been. That may make it fail its readiness probe. */
+export const isPrepared = (pod: Pod, { status: { action } }: Pick<PolicySnapshot, 'status'>): boolean =>
+  action?.name === 'beforeStop' && action.uid === pod.metadata.uid;
+
+/** Why the database objects to a restart of this pod. A member that is down takes nothing more with it, unless it is recovering. */
+export function stopGate(pod: Pod, snapshot: PolicySnapshot, purpose: 'Update' | 'Stop'): Reason | null {
+  const report = reportOf(pod.metadata.name ?? '', snapshot);
+  const down = isDown(pod, snapshot);
+  const recovering = report && whyRecovering(report);
+  if (recovering || (down && !isPrepared(pod, snapshot))) return recovering ?? null;
+  const objection = report && objectionToStop(report);
+  if (objection && purpose === 'Update' && report.mayStop?.downtimeOnly === true)
+    return snapshot.spec.allowDowntime ? null : unlessDowntimeAllowed(objection);
+  if (objection) return objection;
+  const isUnknown = snapshot.profile?.verdicts === true && report?.mayStop === undefined;
+  return isUnknown && !down ? verdicts.StopUnknown(errorOf(report)) : null;
+}
+
+/** Why the database objects to the removal of this member. */
+export function leaveGate(name: string, snapshot: PolicySnapshot): Reason | null {
+  const report = reportOf(name, snapshot);
+  if (report?.mayLeave !== undefined) return objectionToLeave(report);
+  return snapshot.profile?.verdicts === true ? verdicts.LeaveUnknown(errorOf(report)) : null;
+}
