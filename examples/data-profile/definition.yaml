@@ -35,6 +35,18 @@ spec:
                 votes:
                   description: True if a quorum of members commits writes; false if one leader writes and the others replicate from it.
                   type: boolean
+                verdicts:
+                  description: True if the facts healthy, mayStop and mayLeave decide, and roles are optional. Otherwise they are computed from roles and positions, and can only object.
+                  type: boolean
+                timeoutSeconds:
+                  description: How long a query may take. Default 5.
+                  type: integer
+                  minimum: 1
+                  maximum: 600
+                idleSeconds:
+                  description: How often a DataPolicy queries the members while it has nothing to do. Default 60.
+                  type: integer
+                  minimum: 1
                 discover:
                   description: Environment variables for the profile's commands. Each is the first group of a regular expression on the container's command line.
                   type: object
@@ -80,8 +92,14 @@ spec:
                       sql:
                         description: A statement to run with psql. A query must return one row with one JSON value.
                         type: string
+                      sendTo:
+                        description: "any sends it to one member that responds, and only once for all members unless it contains {member}. Default: member."
+                        type: string
+                        enum:
+                          - member
+                          - any
                       facts:
-                        description: How to extract facts from the response. The keys are role (leader or follower), term, received, applied, version, format, voters, id, learner and persistent (true or false), and directory.
+                        description: How to extract facts from the response. {member} is the name of the pod. See docs/profiles.md for the keys.
                         type: object
                         additionalProperties:
                           type: object
@@ -344,6 +362,181 @@ spec:
                         sql:
                           description: A statement to run with psql. A query must return one row with one JSON value.
                           type: string
+                actions:
+                  description: "Long actions by name: beforeStop, afterStart, drain, cancelDrain, afterLeave and afterRollout. Each request must be idempotent, and is repeated until the action is complete. {member} is the pod, and {id} its id fact."
+                  type: object
+                  additionalProperties:
+                    description: Set one of http, exec and sql.
+                    type: object
+                    properties:
+                      http:
+                        description: An HTTP request through pods/proxy. The response must be JSON.
+                        type: object
+                        properties:
+                          port:
+                            description: The port of the pod.
+                            type: integer
+                            minimum: 1
+                            maximum: 65535
+                          path:
+                            description: The path of the URL.
+                            type: string
+                          post:
+                            description: Sends a POST with this JSON body instead of a GET.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                        required:
+                          - port
+                          - path
+                      exec:
+                        description: A command to run in the database container. Its output is read as text.
+                        type: object
+                        properties:
+                          command:
+                            description: The command and its arguments. No shell is involved.
+                            type: array
+                            items:
+                              type: string
+                            minItems: 1
+                        required:
+                          - command
+                      sql:
+                        description: A statement to run with psql. A query must return one row with one JSON value.
+                        type: string
+                      sendTo:
+                        description: "member sends it to the member itself. Default: any, a member that is not being removed."
+                        type: string
+                        enum:
+                          - member
+                          - any
+                      until:
+                        type: object
+                        properties:
+                          json:
+                            description: A path such as .a.b, or a list of paths of which the first that exists is used.
+                            x-kubernetes-preserve-unknown-fields: true
+                          match:
+                            description: A regular expression whose first group is the value. It is applied to the output, or to the value that json found.
+                            type: string
+                          same:
+                            description: Two paths. The value is true if they hold the same value, and false otherwise.
+                            type: array
+                            items:
+                              type: string
+                            minItems: 2
+                            maxItems: 2
+                          count:
+                            description: The path of a list. The value is its length.
+                            type: string
+                          except:
+                            description: With count, a path within each item. Items where it is true are not counted.
+                            type: string
+                          unless:
+                            description: A path. If its value is true, the fact is unknown.
+                            type: string
+                          map:
+                            description: Translates the database's values. A value that is not listed is unknown.
+                            type: object
+                            additionalProperties:
+                              type: string
+                        description: "Extracts true from the response when the action is complete. Default: the request succeeds."
+                      blocked:
+                        type: object
+                        properties:
+                          json:
+                            description: A path such as .a.b, or a list of paths of which the first that exists is used.
+                            x-kubernetes-preserve-unknown-fields: true
+                          match:
+                            description: A regular expression whose first group is the value. It is applied to the output, or to the value that json found.
+                            type: string
+                          same:
+                            description: Two paths. The value is true if they hold the same value, and false otherwise.
+                            type: array
+                            items:
+                              type: string
+                            minItems: 2
+                            maxItems: 2
+                          count:
+                            description: The path of a list. The value is its length.
+                            type: string
+                          except:
+                            description: With count, a path within each item. Items where it is true are not counted.
+                            type: string
+                          unless:
+                            description: A path. If its value is true, the fact is unknown.
+                            type: string
+                          map:
+                            description: Translates the database's values. A value that is not listed is unknown.
+                            type: object
+                            additionalProperties:
+                              type: string
+                        description: Extracts true if the action cannot advance.
+                      progress:
+                        type: object
+                        properties:
+                          json:
+                            description: A path such as .a.b, or a list of paths of which the first that exists is used.
+                            x-kubernetes-preserve-unknown-fields: true
+                          match:
+                            description: A regular expression whose first group is the value. It is applied to the output, or to the value that json found.
+                            type: string
+                          same:
+                            description: Two paths. The value is true if they hold the same value, and false otherwise.
+                            type: array
+                            items:
+                              type: string
+                            minItems: 2
+                            maxItems: 2
+                          count:
+                            description: The path of a list. The value is its length.
+                            type: string
+                          except:
+                            description: With count, a path within each item. Items where it is true are not counted.
+                            type: string
+                          unless:
+                            description: A path. If its value is true, the fact is unknown.
+                            type: string
+                          map:
+                            description: Translates the database's values. A value that is not listed is unknown.
+                            type: object
+                            additionalProperties:
+                              type: string
+                        description: Extracts a text that describes the progress, or why it is blocked.
+                      remaining:
+                        type: object
+                        properties:
+                          json:
+                            description: A path such as .a.b, or a list of paths of which the first that exists is used.
+                            x-kubernetes-preserve-unknown-fields: true
+                          match:
+                            description: A regular expression whose first group is the value. It is applied to the output, or to the value that json found.
+                            type: string
+                          same:
+                            description: Two paths. The value is true if they hold the same value, and false otherwise.
+                            type: array
+                            items:
+                              type: string
+                            minItems: 2
+                            maxItems: 2
+                          count:
+                            description: The path of a list. The value is its length.
+                            type: string
+                          except:
+                            description: With count, a path within each item. Items where it is true are not counted.
+                            type: string
+                          unless:
+                            description: A path. If its value is true, the fact is unknown.
+                            type: string
+                          map:
+                            description: Translates the database's values. A value that is not listed is unknown.
+                            type: object
+                            additionalProperties:
+                              type: string
+                        description: Extracts the number of partitions, shards or the like that are left.
+                  maxProperties: 6
+                  x-kubernetes-validations:
+                    - rule: self.all(name, name in ['beforeStop','afterStart','drain','cancelDrain','afterLeave','afterRollout'])
+                      message: the name of an action must be one of beforeStop, afterStart, drain, cancelDrain, afterLeave, afterRollout
                 backup:
                   description: The commands that perdure backup and perdure restore run in the database container. See docs/backup-profiles.md.
                   type: object

@@ -44,7 +44,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['claim-template-growth', 'StatefulSet', '`data=20Gi`', 'Expands the claims of a template, one ordinal at a time.', 'opt-ins.md#claim-template-expansion'],
     ['data-profile', 'StatefulSet', 'a profile name', 'Selects the profile, regardless of the image name.', 'profiles.md'],
     ['ignore-checks', 'StatefulSet', 'check IDs, comma-separated', '`perdure check` skips these checks.', 'reference/checks.md'],
-    ['let-go', 'DataPolicy', 'a member name', 'Overrides the policy once for that member.', 'data-policies.md#override-a-hold'],
+    ['let-go', 'DataPolicy', 'a member or action name', 'Overrides the policy once for that member, or abandons that action.', 'data-policies.md#override-a-hold'],
     ['volume-expansion', 'StorageClass', '`offline`', 'Claim template expansion restarts pods to resize their file systems.', 'opt-ins.md#claim-template-expansion'],
     ['failure', 'Node', '`power-off`, `cut-off`', 'Injects a node failure.', 'node-failures.md'],
     ['shutdown', 'Node', '`30s,10s`', 'Shuts the node down gracefully.', 'pods.md#stopping-the-cluster-or-a-node'],
@@ -60,6 +60,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
   ]),
   ...keys('perdure.dev', 'annotation', 'Perdure', [
     ['partition', 'StatefulSet', 'integer', 'The partition that the DataPolicy set.', 'data-policies.md#how-it-works'],
+    ['data-policy', 'StatefulSet', 'a DataPolicy name', 'Names the policy of a StatefulSet that has another name.', 'data-policies.md#several-statefulsets'],
     ['ordinal-failures', 'Pod', 'integer', 'Consecutive failures of earlier pods at this ordinal.', 'opt-ins.md#backoff'],
     ['size-limit', 'PersistentVolume', '`none`, `project-quota`, `file-system`', "How the volume's size is enforced.", 'volumes.md#size-limits'],
     ['self-fencing', 'Lease', 'seconds', 'How soon after this renewal the fenced pods are guaranteed to have stopped.', 'self-fencing.md#why-it-is-safe'],

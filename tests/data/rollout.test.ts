@@ -15,7 +15,10 @@ it('updates the highest ordinal first, the leader last, and one member at a time
   await db.until('all were asked', async () => (await db.status()).members?.filter(({ role }) => role).length === 3);
   const { asked } = db;
   await db.pass(10 * 60_000);
-  expect(db.asked, 'an idle policy queries no member').toBe(asked);
+  expect(db.asked - asked, 'an idle policy queries each member once a minute').toBe(30);
+  await db.configure({ idleSeconds: 0 });
+  await db.pass(10 * 60_000);
+  expect(db.asked - asked).toBe(30);
   await db.setImage(2);
   await db.settled(2);
   expect(db.order).toEqual(['db-2', 'db-1', 'db-0']);

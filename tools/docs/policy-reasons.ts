@@ -1,5 +1,6 @@
 import type { Param, Reason } from '../../src/operations/base/reason.ts';
 import { needed } from '../../src/operations/members/may-stop.ts';
+import { verdicts } from '../../src/operations/members/verdicts.ts';
 import { gate, health, progress } from '../../src/operations/policy/reasons.ts';
 import { code, page, plain, table } from './markdown.ts';
 
@@ -12,6 +13,8 @@ const EXAMPLES: Readonly<Record<string, Param>> = {
   ...{ image: 'postgres:16', format: '17', imageFormats: ['16'], members: ['db-0'], replicas: 3, directory: '/data' },
   ...{ profile: 'postgresql', revision: 'db-6f7d9c', user: 'admin', action: 'Evict' },
   ...{ error: 'no response within 5 s', policyStatus: 'updating db-2' },
+  ...{ operation: 'drain', remaining: 12, shard: 'a', policy: 'db', profiles: ['etcd', 'redis'] },
+  cause: { message: "(the database's reason)" },
 };
 
 /** Renders each reason with the examples, and records which parameters its template reads. */
@@ -35,10 +38,11 @@ export const policyReasonsPage = (): string =>
   page('DataPolicy reasons', 'src/operations/policy/reasons.ts', [
     "A [DataPolicy](../data-policies.md)'s status and timeline entries have a `reason` and its `params`. Both are stable across releases; the message is not.",
     '`subject` names the pod or StatefulSet concerned. When a member is held or waits for its turn, `params.action` is `Update` or `Remove`.',
-    'A denied request has two entries in `details.causes` of its error: `DataPolicy`, and one of these reasons.',
+    'A denied request has these entries in `details.causes` of its error: `DataPolicy`, one of these reasons, and the `reason` of its `cause` if it has one.',
+    "`cause` is the database's own reason, with `reason`, `params` and `message`. `operation` is the name of a [long action](../data-policies.md#long-actions).",
     '## Holds and denials',
     'In these messages, "it" is the subject.',
-    tableOf(health, needed, gate),
+    tableOf(health, verdicts, needed, gate),
     '## Progress',
     tableOf(progress),
   ]);

@@ -33,13 +33,85 @@ spec:
           priority: 1
       schema:
         openAPIV3Schema:
-          description: Makes rollouts, drains and scale-downs of the StatefulSet with the same name replication-aware.
+          description: Makes rollouts, drains and scale-downs of a database's StatefulSets replication-aware.
           type: object
           properties:
             spec:
               description: How the StatefulSet is rolled out, drained and scaled down.
               type: object
               properties:
+                sets:
+                  description: "The StatefulSets of the database, in the order in which they are updated. They share one permit. Default: the one with the name of the policy."
+                  type: array
+                  items:
+                    type: string
+                  maxItems: 64
+                  x-kubernetes-list-type: set
+                connection:
+                  description: How to reach the database. Whatever is omitted is discovered from the pod.
+                  type: object
+                  properties:
+                    container:
+                      description: The name of the database container.
+                      type: string
+                    port:
+                      description: The port that the profile connects to.
+                      type: integer
+                      minimum: 1
+                      maximum: 65535
+                    timeoutSeconds:
+                      description: "How long a query may take. Default: the profile's."
+                      type: integer
+                      minimum: 1
+                      maximum: 600
+                    username:
+                      description: The user to log in as.
+                      type: string
+                    passwordFile:
+                      description: A file in the container that holds the password.
+                      type: string
+                    passwordVariable:
+                      description: An environment variable of the container that holds the password.
+                      type: string
+                      pattern: ^[A-Za-z_][A-Za-z0-9_]*$
+                    secret:
+                      description: A Secret in this namespace that holds the password. The operator needs permission to get it.
+                      type: object
+                      properties:
+                        name:
+                          description: The name of the Secret.
+                          type: string
+                        passwordKey:
+                          description: "The key of the password. Default: password."
+                          type: string
+                        usernameKey:
+                          description: The key of the user name, if the Secret has one.
+                          type: string
+                      required:
+                        - name
+                    tls:
+                      description: Connect with TLS. The files are in the container.
+                      type: object
+                      properties:
+                        enabled:
+                          description: False turns TLS off even if it was discovered. Default true.
+                          type: boolean
+                        caFile:
+                          description: The CA bundle that verifies the server's certificate.
+                          type: string
+                        certFile:
+                          description: A client certificate.
+                          type: string
+                        keyFile:
+                          description: Its private key.
+                          type: string
+                        insecureSkipVerify:
+                          description: Do not verify the server's certificate.
+                          type: boolean
+                idleSeconds:
+                  description: "How often to query the members while there is nothing to do, to record failovers and update metrics. 0 turns it off. Default: the profile's."
+                  type: integer
+                  minimum: 0
                 paused:
                   description: Start no new step and do not modify the StatefulSet. Unsafe evictions and deletions are still rejected.
                   type: boolean
@@ -69,7 +141,7 @@ spec:
                   type: object
                   properties:
                     maxLag:
-                      description: How far a member may be behind the leader, in the profile's unit (bytes or entries). Default 0.
+                      description: How far a member may be behind the leader, in the profile's unit (such as bytes, entries or seconds). Default 0.
                       type: integer
                       format: int64
                       minimum: 0
@@ -141,6 +213,64 @@ spec:
                       description: When the member became healthy again.
                       type: string
                       format: date-time
+                    followedUp:
+                      description: Whether the profile's afterStart was started for the new pod.
+                      type: boolean
+                action:
+                  description: The long action in progress. While it exists, no other member is disrupted.
+                  type: object
+                  properties:
+                    name:
+                      description: beforeStop, afterStart, drain, cancelDrain, afterLeave or afterRollout.
+                      type: string
+                    profile:
+                      description: The profile that runs it.
+                      type: string
+                    member:
+                      description: The name of the pod.
+                      type: string
+                    uid:
+                      description: For beforeStop, the UID of the pod.
+                      type: string
+                    id:
+                      description: The member's ID in the database.
+                      type: string
+                    since:
+                      description: When it started.
+                      type: string
+                      format: date-time
+                    wantedAt:
+                      description: For beforeStop, when a rollout or a client last wanted the restart. It is undone a minute later.
+                      type: string
+                      format: date-time
+                    done:
+                      description: Whether the database reports the wanted state.
+                      type: boolean
+                    blocked:
+                      description: Whether it cannot advance until something changes.
+                      type: boolean
+                    remaining:
+                      description: How many partitions, shards or slots are left.
+                      type: number
+                    progress:
+                      description: "What is left to do, or why it is blocked: reason, params and message."
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    error:
+                      description: Why the last step failed.
+                      type: string
+                    state:
+                      description: What the profile needs for the next step, or to undo the action.
+                      type: string
+                afterRolloutDue:
+                  description: Whether the profile's afterRollout is still to run.
+                  type: boolean
+                profile:
+                  description: The profile that the members were last queried with.
+                  type: string
+                unit:
+                  description: The unit of lags.
+                  type: string
                 handOvers:
                   description: Switchovers requested since a member was last disrupted.
                   type: integer
@@ -174,6 +304,15 @@ spec:
                       voters:
                         description: How many voters it counts.
                         type: number
+                      shard:
+                        description: The part of the data that it leads or follows.
+                        type: string
+                      healthy:
+                        description: The database's verdict on whether it serves and has caught up.
+                        type: boolean
+                      recovering:
+                        description: Whether it is replaying its log or copying data.
+                        type: boolean
                       mayStop:
                         description: Whether it could stop without losing data or the quorum.
                         type: boolean
@@ -195,6 +334,22 @@ spec:
                       description: Its term.
                       type: integer
                       format: int64
+                leaders:
+                  description: The last known leader of each shard. A change is recorded in the timeline.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      member:
+                        description: The name of the pod.
+                        type: string
+                      term:
+                        description: Its term.
+                        type: integer
+                        format: int64
+                      shard:
+                        description: Its shard, if the database has several.
+                        type: string
                 formats:
                   description: The data formats that each image was observed with. They block unsafe downgrades.
                   type: array

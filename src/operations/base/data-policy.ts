@@ -227,7 +227,8 @@ export function policyFor<T extends KubeObject>(namespace: string, set: string, 
 const numberOr = (value: unknown, other: number): number => (typeof value === 'number' && value >= 0 ? value : other);
 
 /** The spec with its defaults. The CRD validates its structure. */
-export function policySpec({ spec }: KubeObject): PolicySpec {
+export function policySpec(policy: KubeObject | undefined): PolicySpec {
+  const spec: unknown = policy?.spec;
   const given = isRecord(spec) ? spec : {};
   const rollout = isRecord(given.rollout) ? given.rollout : {};
   const services = (isRecord(given.services) ? given.services : {}) as PolicySpec['services'];

@@ -177,5 +177,8 @@ export const DATA_POLICY_CRD = crd({
     { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
     { name: 'Message', type: 'string', jsonPath: '.status.message', priority: 1 },
   ],
-  schema: object("Makes rollouts, drains and scale-downs of a database's StatefulSets replication-aware.", { spec, status }),
+  schema: object("Makes rollouts, drains and scale-downs of a database's StatefulSets replication-aware.", {
+    spec,
+    status,
+  }),
 });

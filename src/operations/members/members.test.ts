@@ -7,8 +7,10 @@ import { PROFILES } from '../databases/index.ts';
 import { extract } from './extract.ts';
 import { profilesIn } from './in-cluster.ts';
 import { lagsOf, mayStop, neededMembers } from './may-stop.ts';
-import { MemberTimeout, type MemberTransport, profileFor, queryMembers, runAction } from './query.ts';
+import { queryMembers, runAction } from './query.ts';
+import { profileFor } from './select.ts';
 import { memberTable } from './table.ts';
+import { MemberTimeout, type MemberTransport } from './transport.ts';
 
 const member = (name: string, part: Partial<MemberFacts> = {}): MemberFacts => ({
   name,
@@ -237,7 +239,8 @@ describe('asking', () => {
   it('passes on no word of a member that could mean more than a name', async () => {
     const posts = [];
     const transport = { http: async (_pod, _port, _path, post) => posts.push(post) };
-    const strikeOff = (id) => runAction(etcd.leave, { id }, set(), pod(0), etcd, transport);
+    const strikeOff = (id) =>
+      runAction(etcd.leave, { id }, 'web-0', { sets: [{ set: set(), pods: [pod(0)] }], profile: etcd, transport });
     for (const id of ['1","ID":"2', '1; reboot', '../x', '--all'])
       await expect(strikeOff(id)).rejects.toThrow('is not a valid value');
     await strikeOff('10276657743932975437');
@@ -250,7 +253,8 @@ describe('asking', () => {
     const posted = async (error) => {
       const posts = [];
       const transport = { http: (_pod, _port, _path, post) => posts.push(post) && Promise.reject(error) };
-      await expect(runAction(patroni.handOver, names, set(), pod(2), patroni, transport)).rejects.toBe(error);
+      const access = { sets: [{ set: set(), pods: [pod(2)] }], profile: patroni, transport };
+      await expect(runAction(patroni.handOver, names, 'web-2', access)).rejects.toBe(error);
       return posts;
     };
     expect(await posted(new StatusError(412, '', 'no'))).toEqual([names, { leader: 'db-2' }]);

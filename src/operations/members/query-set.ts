@@ -18,7 +18,7 @@ export async function accessTo(
   if (subject.kind !== 'StatefulSet' || set === undefined) return undefined;
   const members = await import('./index.ts');
   const policy = policyFor(subject.namespace, subject.name, observed.policies ?? []);
-  const { connection, maxLag } = policySpec(policy ?? { metadata: {} });
+  const { connection, maxLag } = policySpec(policy);
   const profiles = await members.profilesIn(client);
   const profile = chosen ?? members.profileFor(set, profiles, connection.container);
   const pods = members.runningOf(set, observed.pods);

@@ -114,10 +114,10 @@ function unprepared(snapshot: PolicySnapshot): ActionStatus | undefined {
 }
 
 export const actionEvent = (
-  why: (params: { action: ActionName; member?: string }) => Omit<Statement, 'subject'>,
-  { name: action, member }: ActionStatus,
+  why: (params: { operation: ActionName; member?: string }) => Omit<Statement, 'subject'>,
+  { name: operation, member }: ActionStatus,
   { facts }: Pick<PolicySnapshot, 'facts'>,
-): Statement => about(member ?? facts.name, why({ action, ...(member !== undefined && { member }) }));
+): Statement => about(member ?? facts.name, why({ operation, ...(member !== undefined && { member }) }));
 
 /** Brings the stored action up to date with the pods. `permit` is what remains of the stored permit. */
 export function checkAction(given: PolicySnapshot, permit: Permit | undefined): ActionState {

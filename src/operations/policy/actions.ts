@@ -18,7 +18,7 @@ import { isDown, leaveGate } from './verdict-gates.ts';
 const MAX_STATE_BYTES = 4096;
 
 export function describeAction({
-  name: action,
+  name: operation,
   member,
   blocked,
   remaining,
@@ -26,7 +26,7 @@ export function describeAction({
   error,
 }: ActionStatus): Reason {
   const details = Object.entries({ member, remaining, cause, error }).filter(([, value]) => value !== undefined);
-  const params = { action, ...Object.fromEntries(details) };
+  const params = { operation, ...Object.fromEntries(details) };
   return blocked === true ? progress.ActionBlocked(params) : progress.ActionRunning(params);
 }
 

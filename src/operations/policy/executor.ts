@@ -12,7 +12,6 @@ import { about, progress, type Statement } from './reasons.ts';
 import { ROLE_LABEL, roleChanges } from './roles.ts';
 import { governedSets, waitingPartition } from './sets.ts';
 import { isObserved, leadersOf, type PolicySnapshot } from './snapshot.ts';
-import { withAnswers } from './status.ts';
 import { storeAction, storeEvent, storeStatus } from './store.ts';
 
 /** How long to wait for a new leader; less if the request returned an error. */

@@ -24,7 +24,7 @@ type Switchover = { from: string; to: string };
 type Formats = { members: readonly string[]; format: string; image: string };
 type Restart = { hasFollowers: boolean };
 type LeaderChange = Switchover & { term?: number; shard?: string };
-type OfAction = { action: ActionName; member?: string };
+type OfAction = { operation: ActionName; member?: string };
 type Advance = OfAction & { remaining?: number; cause?: { message: string }; error?: string };
 
 const ACTIVITIES: Readonly<Record<ActionName, (member: string) => string>> = {
@@ -35,7 +35,7 @@ const ACTIVITIES: Readonly<Record<ActionName, (member: string) => string>> = {
   afterLeave: (member) => `cleaning up after ${member}`,
   afterRollout: () => 'running the steps that follow a rollout',
 };
-const activity = ({ action, member = '' }: OfAction): string => ACTIVITIES[action](member);
+const activity = ({ operation, member = '' }: OfAction): string => ACTIVITIES[operation](member);
 const inShard = ({ shard }: LeaderChange): string => (shard === undefined ? '' : ` of shard ${shard}`);
 
 const detail = (error: string | undefined): string => (error === undefined ? '' : `: ${error}`);

@@ -3,11 +3,11 @@ import type { Client } from '../../client/client.ts';
 import { controllerOf } from '../../client/meta.ts';
 import { SERVICES } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { containerFor } from '../members/query.ts';
-import type { PolicyTarget } from './reader.ts';
 import type { SetFacts } from '../base/facts/set-facts.ts';
-import { governedSets } from './sets.ts';
+import { containerFor } from '../members/select.ts';
+import type { PolicyTarget } from './reader.ts';
 import { ROLE_LABEL } from './roles.ts';
+import { governedSets } from './sets.ts';
 
 interface Port {
   readonly name?: string | undefined;

@@ -61,7 +61,7 @@ const knowsBetter = ({ profile }: ObjectSnapshot): boolean =>
 function actionInTheWay(pod: Pod, { status: { action } }: ObjectSnapshot): Reason | undefined {
   if (action?.member === undefined) return undefined;
   const isOwn = action.member === pod.metadata.name && (action.name === 'drain' || action.uid === pod.metadata.uid);
-  return isOwn ? undefined : gate.ActionInProgress({ action: action.name, member: action.member });
+  return isOwn ? undefined : gate.ActionInProgress({ operation: action.name, member: action.member });
 }
 
 /** The image of a revision. If no member runs that revision, it may be any image observed so far. */
@@ -214,7 +214,7 @@ function restart(closed: GateResult, pod: Pod, snapshot: PolicySnapshot): Verdic
   // An action that is replaced would never be undone.
   const { action: stored } = snapshot.status;
   if (stored?.member === undefined || isPrepared(pod, snapshot)) return { kind: 'prepare', action };
-  return refused(gate.ActionInProgress({ action: stored.name, member: stored.member }));
+  return refused(gate.ActionInProgress({ operation: stored.name, member: stored.member }));
 }
 
 const voterGate = (name: string, snapshot: PolicySnapshot): Reason | null =>

@@ -10,7 +10,7 @@ import { PROFILES } from '../../databases/index.ts';
 import { PROFILE_ANNOTATION, profileOf } from '../../databases/profile.ts';
 import { partnersOf, totalReplicas } from '../../databases/roles.ts';
 import { lagsOf } from '../../members/may-stop.ts';
-import { profileFor } from '../../members/query.ts';
+import { profileFor } from '../../members/select.ts';
 import { editSet } from '../fixes.ts';
 import { check } from '../rule.ts';
 import type { Target } from '../target.ts';
