@@ -17,7 +17,7 @@ export interface Peer {
   readonly outdated: boolean;
 }
 
-export interface ExecOptions {
+interface ExecOptions {
   /** Sent to standard input. */
   readonly input?: string;
   /** Default: the connection's timeout for a query, and at least 30 s for an action. */

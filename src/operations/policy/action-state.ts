@@ -14,7 +14,7 @@ import { type PolicySnapshot, reportOf } from './snapshot.ts';
 /** A member is not left prepared for a restart that no rollout or client has wanted for this long. */
 const PREPARATION_EXPIRES_MS = 60_000;
 
-export interface ActionState {
+interface ActionState {
   readonly action: ActionStatus | undefined;
   /** Its next step is due. For `drain` and `afterRollout`, the gates decide that. */
   readonly step: boolean;

@@ -17,7 +17,7 @@ import { isDown, leaveGate } from './verdict-gates.ts';
 
 const MAX_STATE_BYTES = 4096;
 
-export function describeAction({
+function describeAction({
   name: operation,
   member,
   blocked,
