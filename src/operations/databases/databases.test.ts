@@ -34,6 +34,7 @@ describe('the registry', () => {
       'etcd',
       'zookeeper',
       'mariadb',
+      'mongodb',
     ]);
   });
 });

@@ -29,6 +29,12 @@ export const fromGo = (module: string, version: string, program: string) =>
     ['go', 'build', '-gcflags=all=-dwarf=false', '-ldflags=-s -w', '-o', join(prefix, 'bin', program), module],
   ]);
 
+/** The same, from an npm package such as `mongosh@2.12.0`. */
+export const fromNpm = (release: string, program: string) =>
+  provide(release, program, (prefix) => [
+    ['npm', 'install', '--global', '--ignore-scripts', '--prefix', prefix, release],
+  ]);
+
 /** An images.yaml in which each image is a program of the machine. */
 export function imagesOf(name: string, programs: Record<string, string>): string {
   const images = Object.entries(programs).map(([match, path]) => ({

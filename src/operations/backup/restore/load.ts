@@ -8,7 +8,8 @@ import { mismatch } from '../transfer/receipt.ts';
 import type { Recovered } from './journal.ts';
 import { LOADER, loaderPod, loaderPodName } from './loader.ts';
 import { create, type Run } from './run.ts';
-import { claimIn } from './target.ts';
+import { firstMember } from './storage.ts';
+import { claimIn, type Target } from './target.ts';
 import { untilGone, untilPod } from './wait.ts';
 
 /** Enough for an image pull and the init containers. */
@@ -21,6 +22,10 @@ export const loaderOf = ({ context, target }: Run): Member =>
 export const locationsOf = ({ stored }: Run): { readonly locations: string } => ({
   locations: (stored.backup.status.inventory?.locations ?? []).map(({ role, path }) => `${role}\t${path}`).join('\n'),
 });
+
+/** The argument `{host}`: the first member's DNS name, without the cluster's domain. Empty if it has none. */
+const hostOf = ({ set, namespace }: Target): string =>
+  set.spec.serviceName ? `${firstMember(set)}.${set.spec.serviceName}.${namespace}.svc` : '';
 
 export async function startLoader(run: Run): Promise<void> {
   const { context, target, patienceMs } = run;
@@ -51,7 +56,8 @@ export async function loadData(run: Run): Promise<void> {
   const { source, bytes } = stored.backup.status;
   const input = withProgress(context, stored.data(), source?.bytes ?? bytes);
   const failed = failedTo(context, 'the data could not be loaded');
-  const arrived = await loaderOf(run).run(target.commands.load, locationsOf(run), { input }).catch(failed);
+  const values = { ...locationsOf(run), host: hostOf(target) };
+  const arrived = await loaderOf(run).run(target.commands.load, values, { input }).catch(failed);
   const wrong = source && mismatch(source, arrived);
   if (wrong) failed(new Error(`it is not what the source sent: ${wrong}`));
 }

@@ -1,6 +1,7 @@
 import { commandLine } from '../../base/facts/settings.ts';
 import type { Database } from '../database.ts';
 import { fileKey, option } from '../patterns.ts';
+import { mongodb } from './profile.ts';
 
 export const MONGODB: Database = {
   name: 'MongoDB',
@@ -35,4 +36,5 @@ export const MONGODB: Database = {
     options: ['--smallfiles', '--noprealloc', '--nssize', '--quota', '--quotaFiles', '--repairpath'],
   },
   removedClient: { since: 6, name: 'mongo', replacement: 'mongosh' },
+  profile: mongodb,
 };

@@ -1,0 +1,122 @@
+// Each action is a pure function from the members' answers to the next commands.
+import type { Reason } from '../../base/reason.ts';
+import type { Peer, Step, Task } from '../driver.ts';
+import type { Answer, MemberConfig } from './answer.ts';
+import type { Command } from './client.ts';
+import { mongo } from './reasons.ts';
+import { memberFor, type ReplicaSet, replicaSetOf, successors, whyNeeded } from './replica-set.ts';
+
+export interface Observed {
+  readonly answers: readonly Answer[];
+  readonly peers: readonly Peer[];
+  readonly maxLag: number;
+}
+
+export interface Plan extends Step {
+  readonly commands?: readonly Command[];
+}
+
+/** How long a member that is about to stop does not stand for election. A restart ends this early. */
+const STAND_ASIDE_SECONDS = 120;
+/** Longer than a step-down takes, and short enough that these members can still replace a successor that fails. */
+const FREEZE_SECONDS = 15;
+/** The primary learns from heartbeats, every 2 s, which members are frozen. */
+const HEARTBEAT_MS = 2500;
+
+const DONE: Plan = { done: true };
+const waiting = (why: Reason): Plan => ({ done: false, why });
+const blocked = (why: Reason): Plan => ({ done: false, blocked: true, why });
+const freeze = (host: string, seconds: number): Command => ({ host, command: { replSetFreeze: seconds } });
+
+/** replSetStepDown cannot name a successor, so the other electable members are frozen first. It is never forced. */
+function stepDown(set: ReplicaSet): Plan {
+  const [successor] = successors(set);
+  if (successor === undefined) return blocked(mongo.MongoNoSuccessor({}));
+  const rivals = set.members.filter(
+    (each) => each !== successor && each.state === 'SECONDARY' && each.reachable && each.config.priority > 0,
+  );
+  const commands = [
+    ...rivals.map(({ host }, index) => ({
+      ...freeze(host, FREEZE_SECONDS),
+      thenWaitMs: index === rivals.length - 1 ? HEARTBEAT_MS : 0,
+    })),
+    { host: set.primary.host, command: { replSetStepDown: STAND_ASIDE_SECONDS, secondaryCatchUpPeriodSecs: 10 } },
+  ];
+  return { ...waiting(mongo.MongoSteppingDown({ successor: successor.peer?.name ?? successor.host })), commands };
+}
+
+/** The server rejects this if the configuration has changed since it was read. */
+const reconfigure = ({ primary, config }: ReplicaSet, members: readonly MemberConfig[]): Plan => ({
+  ...waiting(mongo.MongoReconfiguring({})),
+  commands: [
+    {
+      host: primary.host,
+      command: { replSetReconfig: { ...config, version: config.version + 1, members }, maxTimeMS: 15_000 },
+    },
+  ],
+});
+
+const answerOf = ({ answers }: Observed, task: Task): Answer | undefined =>
+  answers.find(({ pod }) => pod === task.member);
+
+export function beforeStop(observed: Observed, task: Task): Plan {
+  const { answers, peers, maxLag } = observed;
+  if (answerOf(observed, task)?.state === 'STANDALONE') return DONE;
+  const set = replicaSetOf(answers, peers, maxLag);
+  if ('reason' in set) return waiting(set);
+  const member = memberFor(task.member, set, answers, task.id);
+  if (member == null || set.members.length === 1) return DONE;
+  // `afterStart` unfreezes the member only if this pod is still there.
+  const state = member.peer?.pod.metadata.uid ?? '';
+  // Without a successor, `mayStop` objects unless downtime is allowed.
+  if (member === set.primary) return successors(set).length === 0 ? DONE : { ...stepDown(set), state };
+  const wouldTakeOver = member.current && member.config.priority > set.primary.config.priority;
+  return wouldTakeOver ? { done: true, state, commands: [freeze(member.host, STAND_ASIDE_SECONDS)] } : DONE;
+}
+
+/** Ends a freeze. One that cannot be ended expires. */
+export function unfreeze(observed: Observed, task: Task): Plan {
+  const { state, host } = answerOf(observed, task) ?? {};
+  return state === 'SECONDARY' && host !== undefined ? { done: true, commands: [freeze(host, 0)] } : DONE;
+}
+
+/** Saves the member's entry, steps it down if it is the primary, and removes it from the configuration. */
+export function drain(observed: Observed, task: Task): Plan {
+  const { answers, peers, maxLag } = observed;
+  if (answerOf(observed, task)?.state === 'STANDALONE') return blocked(mongo.MongoStandalone({}));
+  const set = replicaSetOf(answers, peers, maxLag);
+  if ('reason' in set) return waiting(set);
+  const member = memberFor(task.member, set, answers, task.id);
+  if (member === undefined) return blocked(mongo.MongoMemberUnidentified({}));
+  if (member === null) return set.committed ? DONE : waiting(mongo.MongoReconfiguring({}));
+  const needed = whyNeeded(member, set, true);
+  if (needed !== null) return blocked(needed);
+  if (task.state === undefined)
+    return { ...waiting(mongo.MongoStillInReplicaSet({ host: member.host })), state: JSON.stringify(member.config) };
+  if (member === set.primary) return stepDown(set);
+  return reconfigure(
+    set,
+    set.config.members.filter(({ host }) => host !== member.host),
+  );
+}
+
+/** Adds the saved entry back: first with priority 0, as MongoDB requires of a set with an arbiter. */
+export function cancelDrain(observed: Observed, task: Task): Plan {
+  if (task.state === undefined) return DONE;
+  const saved: MemberConfig = JSON.parse(task.state);
+  const set = replicaSetOf(observed.answers, observed.peers, observed.maxLag);
+  if ('reason' in set) return waiting(set);
+  if (!set.committed) return waiting(mongo.MongoReconfiguring({}));
+  const { members } = set.config;
+  const present = members.find(({ host }) => host === saved.host);
+  if (present === undefined) {
+    const ids = members.map(({ _id }) => _id);
+    const _id = ids.includes(saved._id) ? Math.max(...ids) + 1 : saved._id;
+    return reconfigure(set, [...members, { ...saved, _id, priority: 0 }]);
+  }
+  if (present.priority > 0 || saved.priority === 0) return unfreeze(observed, task);
+  return reconfigure(
+    set,
+    members.map((each) => (each === present ? { ...each, priority: saved.priority } : each)),
+  );
+}

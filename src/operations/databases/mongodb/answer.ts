@@ -1,0 +1,50 @@
+/** An entry of the replica set configuration. Fields that are not listed here are passed on unchanged. */
+export interface MemberConfig {
+  readonly _id: number;
+  readonly host: string;
+  readonly arbiterOnly: boolean;
+  readonly priority: number;
+  readonly votes: number;
+  readonly secondaryDelaySecs?: number;
+}
+
+export interface Config {
+  readonly version: number;
+  readonly members: readonly MemberConfig[];
+  readonly settings?: { readonly replicaSetId?: { readonly $oid: string } };
+}
+
+/** A member as the primary sees it. */
+export interface Progress {
+  readonly host: string;
+  readonly state: string;
+  readonly reachable: boolean;
+  /** In seconds. 0 only if it has every write that the primary had when the query began. */
+  readonly behind: number;
+}
+
+/** What observe.js prints about one server. */
+export interface Answer {
+  /** Absent for a primary outside the queried StatefulSets. */
+  readonly pod?: string;
+  readonly error?: string;
+  readonly unauthorized?: boolean;
+  /** A replica set state, `STANDALONE` or `MONGOS`. `REMOVED` includes a server that was never added. */
+  readonly state?: string;
+  /** Its name in the configuration. */
+  readonly host?: string;
+  readonly setName?: string;
+  readonly version?: string;
+  readonly compatibility?: {
+    readonly version: string;
+    readonly targetVersion?: string;
+    readonly previousVersion?: string;
+  };
+  readonly directory?: string;
+  readonly term?: number;
+  readonly config?: Config;
+  /** Whether a majority has this configuration. Only a primary reports this and the rest. */
+  readonly committed?: boolean;
+  readonly defaultW?: string | number;
+  readonly members?: readonly Progress[];
+}

@@ -1,0 +1,40 @@
+// Follows connect.js in the scripts of a backup.
+const { admin, hello, loginError } = open(LOCAL);
+const row = (...fields) => emit(fields.map((field) => String(field).replace(/[\t\n]/g, ' ')).join('\t'));
+const local = admin.getSiblingDB('local');
+const oplog = local.getCollection('oplog.rs');
+const oplogEnd = (direction) => oplog.find({}, { ts: 1 }).sort({ $natural: direction }).limit(1).next().ts;
+
+// The collections that a dump holds, apart from users and roles. A time series is stored in its buckets.
+function collections() {
+  const all = [];
+  for (const { name } of admin.runCommand({ listDatabases: 1, nameOnly: true }).databases) {
+    if (name === 'local' || name === 'config') continue;
+    const database = admin.getSiblingDB(name);
+    for (const info of database.getCollectionInfos({ type: 'collection' }))
+      if (!/^system\.(?!buckets\.|js$)/.test(info.name))
+        all.push({
+          name: `${name}.${info.name}`,
+          collection: database.getCollection(info.name),
+          options: info.options,
+        });
+  }
+  return all;
+}
+
+// For a standalone server: counters of what may have added documents, and of what may have moved or removed them.
+function counters() {
+  const { metrics, opcounters, pid, uptimeMillis } = admin.runCommand({ serverStatus: 1 });
+  const calls = (name) => Number(metrics.commands[name]?.total ?? 0);
+  return {
+    added:
+      Number(metrics.document.inserted) +
+      Number(opcounters.update) +
+      calls('findAndModify') +
+      calls('create') +
+      calls('createIndexes'),
+    removed: Number(metrics.document.deleted) + calls('drop') + calls('dropDatabase'),
+    epoch: `${pid}/${calls('renameCollection')}`,
+    uptime: Number(uptimeMillis),
+  };
+}

@@ -1,0 +1,64 @@
+import type { BackupProfile } from '../backup-profile.ts';
+import { assign, ROWS, shell } from '../shell/script.ts';
+import helpers from './backup-helpers.js?raw' with { type: 'text' };
+import { LOGIN, mongosh, withConnect } from './client.ts';
+import count from './count.js?raw' with { type: 'text' };
+import header from './header.js?raw' with { type: 'text' };
+import stages from './load.js?raw' with { type: 'text' };
+import load from './load.sh?raw' with { type: 'text' };
+import save from './save.sh?raw' with { type: 'text' };
+import survey from './survey.js?raw' with { type: 'text' };
+
+const VALIDATE = `const all = collections();
+for (const { name, collection } of all) {
+  const { valid, errors } = collection.validate();
+  if (!valid) throw new Error(name + ' is invalid: ' + errors.join('; '));
+}
+row(...(all.length === 0 ? ['skipped', 'there are no collections'] : ['detail', all.length + ' collections with their indexes']));`;
+
+/** The user's query is an expression of mongosh. Of a cursor, the first document is printed. */
+const QUERY = `db = admin.getSiblingDB(env.PERDURE_DATABASE || 'test');`;
+
+/** Runs a script beside the server, with `argument` in PERDURE_REQUEST. */
+const inServer = (script: string, argument = ''): readonly string[] =>
+  shell([...LOGIN, 'export PERDURE_REQUEST="$1"', mongosh(helpers + script)], argument);
+
+const DUMP = shell([
+  ...LOGIN,
+  'set -e',
+  assign('script', withConnect(helpers + header)),
+  'header=$(mongo_shell "$script")',
+  save,
+]);
+
+/** A line with the server's settings, and then an archive of mongodump. */
+export const mongodbBackup: BackupProfile = {
+  keepsPosition: false,
+  survey: inServer(survey),
+  save: DUMP,
+  count: inServer(count, '{state}'),
+  load: shell(
+    [ROWS, ...LOGIN, 'set -e; LOCATIONS=$1 host=$2', assign('stage', withConnect(stages)), load],
+    '{locations}',
+    '{host}',
+  ),
+  read: DUMP,
+  checks: [{ name: 'validate', stage: 'server', command: inServer(VALIDATE) }],
+  query: shell(
+    [
+      ...LOGIN,
+      'export PERDURE_DATABASE="$2"',
+      assign('script', withConnect(helpers + QUERY)),
+      `mongo_shell "$script const result = (\n$1\n); if (result != null) emit(EJSON.stringify(result.toArray ? result.toArray()[0] ?? false : result))"`,
+    ],
+    '{query}',
+    '{database}',
+  ),
+  // Bitnami's externalAccess.externalMaster.
+  shares: [
+    {
+      match: String.raw`^\s*current_primary=[\w.-]+:\d+`,
+      says: 'it would join a replica set outside this StatefulSet',
+    },
+  ],
+};

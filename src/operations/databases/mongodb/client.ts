@@ -1,0 +1,67 @@
+import { askAny, type Peer, type Session } from '../driver.ts';
+import { assign, CREDENTIALS, shell } from '../shell/script.ts';
+import type { Answer } from './answer.ts';
+import commands from './commands.js?raw' with { type: 'text' };
+import connect from './connect.js?raw' with { type: 'text' };
+import login from './login.sh?raw' with { type: 'text' };
+import observe from './observe.js?raw' with { type: 'text' };
+
+/** Defines `mongo_shell`, `$port` and the credentials. */
+export const LOGIN: readonly string[] = [CREDENTIALS, login];
+
+/** A mongosh script after connect.js, without comments. */
+export const withConnect = (script: string): string => `${connect}${script}`.replace(/^\s*\/\/ .*\n/gm, '');
+
+/** Lines of shell that run such a script. */
+export const mongosh = (script: string): string => `${assign('script', withConnect(script))}\nmongo_shell "$script"`;
+
+const withRequest = (script: string, request: unknown): readonly string[] =>
+  shell([...LOGIN, 'export PERDURE_REQUEST="$1"', mongosh(script)], JSON.stringify(request));
+
+/** An admin command for the member with this name in the configuration. */
+export interface Command {
+  readonly host: string;
+  readonly command: object;
+  readonly thenWaitMs?: number;
+}
+
+/** Runs commands from the pod of a member that has just answered. */
+export async function run(session: Session, answers: readonly Answer[], list: readonly Command[]): Promise<void> {
+  const responding = session.members.filter(({ name }) => answers.some(({ pod, state }) => pod === name && state));
+  const from =
+    responding.find(({ name }) => answers.some(({ pod, config }) => pod === name && config)) ?? responding[0];
+  if (from === undefined) throw new Error('no member responds');
+  await session.exec(from, withRequest(commands, list));
+}
+
+async function askFrom(session: Session, from: Peer, others: readonly Peer[]): Promise<readonly Answer[]> {
+  const remote = others.flatMap(({ name, pod: { status } }) => {
+    const { podIP: ip } = status;
+    return ip === undefined ? [] : { pod: name, ip: ip.includes(':') ? `[${ip}]` : ip };
+  });
+  return JSON.parse(await session.exec(from, withRequest(observe, [{ pod: from.name }, ...remote])));
+}
+
+/** Starting mongosh is costly, so one member queries all. Any member that it cannot query is then asked in its own pod. */
+export async function askAll(session: Session): Promise<readonly Answer[]> {
+  const failed = new Map<string, string>();
+  const [asked, first] = await askAny(session.members, async (from) => {
+    const others = session.members.filter((each) => each !== from);
+    const answers = await askFrom(session, from, others).catch((error: Error) => {
+      failed.set(from.name, error.message);
+      throw error;
+    });
+    return [from, answers] as const;
+  });
+  const all = await Promise.all(
+    session.members.map(async (member): Promise<readonly Answer[]> => {
+      const { name: pod } = member;
+      const answer = first.find((each) => each.pod === pod);
+      if (answer !== undefined && (answer.error === undefined || member === asked)) return [answer];
+      const error = failed.get(pod);
+      if (error !== undefined) return [{ pod, error }];
+      return askFrom(session, member, []).catch(({ message }: Error) => [{ pod, error: message }]);
+    }),
+  );
+  return [...all.flat(), ...first.filter(({ pod }) => pod === undefined)];
+}

@@ -1,0 +1,20 @@
+// Prints whether the dump must log in, and then the first line of the backup, which load.sh reads.
+const { storage } = admin.runCommand({ getCmdLineOpts: 1 }).parsed;
+const { version } = admin.runCommand({ getParameter: 1, featureCompatibilityVersion: 1 }).featureCompatibilityVersion;
+const settings = {
+  compatibility: version,
+  port: Number(env.PERDURE_PORT),
+  loopback: /^(localhost|127\.0\.0\.1):/.test(hello.me),
+};
+let oplogMegabytes = 0;
+if (hello.setName) {
+  const concerns = admin.runCommand({ getDefaultRWConcern: 1 });
+  for (const name of ['defaultReadConcern', 'defaultWriteConcern'])
+    if (concerns[`${name}Source`] === 'global') settings.concerns = { ...settings.concerns, [name]: concerns[name] };
+  oplogMegabytes = Math.ceil(Number(local.runCommand({ collStats: 'oplog.rs' }).maxSize) / 2 ** 20);
+}
+const layout = [storage?.directoryPerDB, storage?.wiredTiger?.engineConfig?.directoryForIndexes].map(
+  (each) => each === true,
+);
+emit(env.PERDURE_PASSWORD && !loginError ? 'login' : 'anonymous');
+emit(['perdure-mongodb', hello.setName ?? '', oplogMegabytes, ...layout, EJSON.stringify(settings)].join('|'));

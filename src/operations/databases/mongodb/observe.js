@@ -1,0 +1,89 @@
+// Prints an Answer (answer.ts) for each pod in the request, and for each primary that is none of them.
+const UNAUTHORIZED = 13;
+const NOT_A_MEMBER = [93, 94];
+const NO_REPLICATION = 76;
+const CATCH_UP_MS = 1500;
+
+const isBefore = (a, b) => a.t < b.t || (a.t === b.t && a.i < b.i);
+
+// Under write load a secondary is never level with the primary. It has caught up once it has what the primary had at first.
+function progress(admin, first, config) {
+  const own = first.members.find((member) => member.self);
+  const isBehind = (member) => member.optime !== undefined && isBefore(member.optime.ts, own.optime.ts);
+  const delayed = config.members.filter((member) => member.secondaryDelaySecs > 0).map((member) => member.host);
+  const isAwaited = (member) => member.state === 2 && !delayed.includes(member.name) && isBehind(member);
+  let members = first.members;
+  for (const end = Date.now() + CATCH_UP_MS; members.some(isAwaited) && Date.now() < end; ) {
+    sleep(100);
+    members = admin.runCommand({ replSetGetStatus: 1 }).members;
+  }
+  return members.map((member) => ({
+    host: member.name,
+    state: member.stateStr,
+    reachable: member.health === 1,
+    behind: isBehind(member) ? Math.max(1, own.optime.ts.t - member.optime.ts.t) : 0,
+  }));
+}
+
+function describe(admin, hello, answer) {
+  if (hello.msg === 'isdbgrid') return { state: 'MONGOS' };
+  try {
+    answer.version = admin.runCommand({ buildInfo: 1 }).version;
+  } catch (error) {
+    if (!hello.arbiterOnly) throw error;
+  }
+  if (hello.arbiterOnly) return { state: 'ARBITER' };
+  try {
+    answer.compatibility = admin.runCommand({
+      getParameter: 1,
+      featureCompatibilityVersion: 1,
+    }).featureCompatibilityVersion;
+  } catch (error) {
+    // A member has none before its initial sync.
+    if (error.code === UNAUTHORIZED && hello.setName) throw error;
+  }
+  if (hello.isreplicaset) return { state: 'REMOVED' };
+  let status;
+  try {
+    status = admin.runCommand({ replSetGetStatus: 1 });
+  } catch (error) {
+    if (NOT_A_MEMBER.includes(error.code)) return { state: 'REMOVED' };
+    if (error.code !== NO_REPLICATION) throw error;
+    const { storage } = admin.runCommand({ getCmdLineOpts: 1 }).parsed;
+    return { state: 'STANDALONE', directory: storage?.dbPath ?? '/data/db' };
+  }
+  const { config, commitmentStatus } = admin.runCommand({
+    replSetGetConfig: 1,
+    commitmentStatus: status.myState === 1,
+  });
+  const own = { state: status.members.find((member) => member.self).stateStr, term: status.term, config };
+  if (status.myState !== 1) return own;
+  const defaultW = admin.runCommand({ getDefaultRWConcern: 1 });
+  return {
+    ...own,
+    committed: commitmentStatus,
+    defaultW: defaultW.defaultWriteConcern?.w,
+    members: progress(admin, status, config),
+  };
+}
+
+function ask(pod, address) {
+  let connection;
+  try {
+    connection = open(address);
+    const { admin, hello } = connection;
+    const answer = { pod, host: hello.me, setName: hello.setName, primary: hello.primary };
+    const described = describe(admin, hello, answer);
+    return { ...answer, ...described };
+  } catch (error) {
+    if (error.code !== UNAUTHORIZED) return { pod, error: error.message };
+    return { pod, error: connection.loginError ?? error.message, unauthorized: true };
+  }
+}
+
+const answers = [];
+for (const { pod, ip } of JSON.parse(env.PERDURE_REQUEST))
+  answers.push(ask(pod, ip ? `${ip}:${env.PERDURE_PORT}` : LOCAL));
+for (const primary of new Set(answers.map((answer) => answer.primary)))
+  if (primary && !answers.some((answer) => answer.host === primary)) answers.push(ask(undefined, primary));
+emit(EJSON.stringify(answers));

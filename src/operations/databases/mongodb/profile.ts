@@ -1,0 +1,39 @@
+import type { Action, Task } from '../driver.ts';
+import type { DataProfile } from '../profile.ts';
+import { beforeStop, cancelDrain, drain, type Observed, type Plan, unfreeze } from './actions.ts';
+import { mongodbBackup } from './backup.ts';
+import { askAll, run } from './client.ts';
+import { answersAbout } from './replica-set.ts';
+import { reportsOf } from './reports.ts';
+
+const action =
+  (plan: (observed: Observed, task: Task) => Plan): Action =>
+  async (session, task) => {
+    const answers = answersAbout(task.member, await askAll(session));
+    const { commands = [], ...step } = plan({ answers, peers: session.members, maxLag: session.maxLag }, task);
+    if (commands.length > 0) await run(session, answers, commands);
+    return step;
+  };
+
+const afterStart: Action = async (session, task) => {
+  const wasNotRestarted = session.members.some(
+    ({ pod }) => task.state !== undefined && pod.metadata.uid === task.state,
+  );
+  return wasNotRestarted ? action(unfreeze)(session, task) : { done: true };
+};
+
+export const mongodb: DataProfile = {
+  name: 'mongodb',
+  images: ['mongo', 'mongodb', 'mongodb-community-server', 'mongodb-enterprise-server', 'percona-server-mongodb'],
+  unit: 'seconds',
+  votes: true,
+  verdicts: true,
+  observe: [],
+  timeoutSeconds: 20,
+  idleSeconds: 240,
+  driver: {
+    observe: async (session) => reportsOf(await askAll(session), session.members, session.maxLag),
+    actions: { beforeStop: action(beforeStop), afterStart, drain: action(drain), cancelDrain: action(cancelDrain) },
+  },
+  backup: mongodbBackup,
+};

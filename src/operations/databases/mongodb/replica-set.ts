@@ -1,0 +1,122 @@
+import type { Reason } from '../../base/reason.ts';
+import type { Peer } from '../driver.ts';
+import type { Answer, Config, MemberConfig, Progress } from './answer.ts';
+import { mongo } from './reasons.ts';
+
+/** A configured member, which may run outside the queried StatefulSets. */
+export interface Member extends Progress {
+  readonly config: MemberConfig;
+  /** Its pod, if it answered. */
+  readonly peer: Peer | undefined;
+  /** In seconds, beyond its configured delay. */
+  readonly lag: number;
+  /** It is the primary, or a secondary without delay that has caught up. */
+  readonly current: boolean;
+}
+
+/** The replica set as its primary sees it. */
+export interface ReplicaSet {
+  readonly primary: Member;
+  readonly members: readonly Member[];
+  readonly config: Config;
+  readonly committed: boolean;
+  readonly defaultW: string | number | undefined;
+}
+
+/** An idle primary writes a no-op every 10 s, so a delayed member trails by up to twice that beyond its delay. */
+const DELAY_SLACK_SECONDS = 20;
+
+export const newestTerm = (answers: readonly Answer[]): number => Math.max(0, ...answers.map(({ term = 0 }) => term));
+
+/**
+ * The answers from the database that a pod belongs to. Several StatefulSets may be the replica sets of a sharded cluster, so each
+ * counts as part of the replica set that its members name. One whose members name none joins the only replica set, if there is one.
+ */
+export function answersAbout(pod: string, answers: readonly Answer[]): readonly Answer[] {
+  if (new Set(answers.flatMap(({ setName }) => setName ?? [])).size < 2) return answers;
+  const statefulSet = (name: string): string => name.replace(/-\d+$/, '');
+  const named = (name: string): string | undefined =>
+    answers.find((each) => each.setName && statefulSet(each.pod ?? '') === statefulSet(name))?.setName;
+  return answers.filter((each) => (each.pod === undefined ? each.setName : named(each.pod)) === named(pod));
+}
+
+/** The replica set, or why there is none to judge by. */
+export function replicaSetOf(answers: readonly Answer[], peers: readonly Peer[], maxLag: number): ReplicaSet | Reason {
+  const distinct = (key: (answer: Answer) => string | undefined): number =>
+    new Set(answers.flatMap((answer) => key(answer) ?? [])).size;
+  if (distinct(({ setName }) => setName) > 1 || distinct(({ config }) => config?.settings?.replicaSetId?.$oid) > 1)
+    return mongo.MongoSeparateDatabases({});
+  const leader = answers.find(({ state, term }) => state === 'PRIMARY' && term === newestTerm(answers));
+  if (leader?.config === undefined) return mongo.MongoNoPrimary({});
+  const members = leader.config.members.map((config): Member => {
+    const { host, secondaryDelaySecs: delay = 0 } = config;
+    const progress = leader.members?.find((each) => each.host === host);
+    const { state = 'UNKNOWN', reachable = false, behind = 0 } = progress ?? {};
+    const lag = delay > 0 ? Math.max(0, behind - delay - DELAY_SLACK_SECONDS) : behind;
+    const answer = answers.find((each) => each.host === host && each.pod !== undefined);
+    const serves = reachable && [state, answer?.state ?? state].every((each) => /^(PRIMARY|SECONDARY)$/.test(each));
+    const peer = peers.find(({ name }) => name === answer?.pod);
+    return { host, state, reachable, behind, config, peer, lag, current: serves && delay === 0 && lag <= maxLag };
+  });
+  const primary = members.find(({ host }) => host === leader.host);
+  if (primary === undefined) return mongo.MongoNoPrimary({});
+  return { primary, members, config: leader.config, committed: leader.committed === true, defaultW: leader.defaultW };
+}
+
+/**
+ * The configured member that a pod is; null if it is none, and undefined if that is unknown. A pod that does not report its name
+ * is looked up by `id`, or by the DNS name that its siblings' names imply.
+ */
+export function memberFor(
+  pod: string,
+  set: ReplicaSet,
+  answers: readonly Answer[],
+  id?: string,
+): Member | null | undefined {
+  const answer = answers.find((each) => each.pod === pod);
+  const known = answer?.host ?? id;
+  if (known !== undefined) return set.members.find(({ host }) => host === known) ?? null;
+  const label = (host: string): string => host.replace(/[.:].*/, '');
+  const named = set.members.flatMap(({ host, peer }) => (peer?.name === label(host) ? host : []));
+  const unclaimed = set.members.filter(({ peer }) => peer === undefined);
+  const candidates = unclaimed.filter(({ host }) => label(host) === pod);
+  const sibling = candidates.find(({ host }) => named.some((each) => host === pod + each.slice(label(each).length)));
+  if (sibling !== undefined || candidates.length > 0) return sibling;
+  const usesPodNames = named.length > 0 && named.length === set.members.length - unclaimed.length;
+  return usesPodNames || unclaimed.length === 0 || answer?.state === 'REMOVED' ? null : undefined;
+}
+
+/** The members that could take over from the primary, best first. A higher priority would take over later anyway. */
+export function successors({ members, primary }: ReplicaSet): readonly Member[] {
+  const rank = ({ peer }: Member): number => (peer === undefined ? 2 : Number(peer.outdated));
+  const byName = (a: Member, b: Member): number =>
+    (a.peer?.name ?? a.host).localeCompare(b.peer?.name ?? b.host, 'en', { numeric: true });
+  return members
+    .filter((each) => each !== primary && each.current && each.config.priority > 0 && !each.peer?.leaving)
+    .toSorted((a, b) => b.config.priority - a.config.priority || rank(a) - rank(b) || byName(a, b));
+}
+
+/** Why the others could not keep a primary and acknowledge writes while a member is down, or after it was `removed`. */
+export function whyNeeded(member: Member, set: ReplicaSet, removed = false): Reason | null {
+  const configured = set.members.filter((each) => !removed || each !== member);
+  if (!removed && configured.length === 1) return null;
+  const voters = configured.filter(({ config }) => config.votes > 0);
+  const majority = Math.floor(voters.length / 2) + 1;
+  if (member === set.primary && successors(set).length === 0) return mongo.MongoNoSuccessor({});
+  const remaining = voters.filter(
+    (each) => each !== member && each.reachable && !/^(STARTUP|REMOVED)$/.test(each.state),
+  );
+  if (member.config.votes > 0 && remaining.length < majority)
+    return mongo.MongoElectionMajority({ remaining: remaining.length, voters: voters.length, majority });
+
+  const byCount = typeof set.defaultW === 'number' && set.defaultW > 1 ? set.defaultW : undefined;
+  const writers = (byCount === undefined ? voters : configured).filter(({ config }) => !config.arbiterOnly);
+  if (member.config.arbiterOnly || (byCount === undefined && member.config.votes === 0)) return null;
+  const others = writers.filter((each) => each !== member);
+  const needed = byCount ?? Math.min(majority, writers.length);
+  // A set with an arbiter may be unable to spare any member for majority writes. MongoDB then defaults to w: 1.
+  const required = (set.defaultW ?? 1) === 1 ? Math.min(needed, others.length) : needed;
+  const unavailable = others.filter(({ current }) => !current).map(({ peer, host }) => peer?.name ?? host);
+  const current = others.length - unavailable.length;
+  return current >= required ? null : mongo.MongoWriteMajority({ remaining: current, majority: needed, unavailable });
+}

@@ -1,0 +1,108 @@
+import { type DatabaseVerdict, unless, YES } from '../../base/member-facts.ts';
+import type { Reason } from '../../base/reason.ts';
+import type { Peer, Report } from '../driver.ts';
+import type { Answer } from './answer.ts';
+import { mongo } from './reasons.ts';
+import {
+  answersAbout,
+  type Member,
+  memberFor,
+  newestTerm,
+  type ReplicaSet,
+  replicaSetOf,
+  whyNeeded,
+} from './replica-set.ts';
+
+const MONGOS =
+  'it is a mongos router, which stores no data; give each shard and the config servers their own DataPolicy';
+const LOGIN_HINT = 'set spec.connection.secret in the DataPolicy to a user with the role clusterAdmin or root';
+
+/** An upgrade or downgrade of the feature compatibility version that is under way is a format of its own. */
+function formatOf({ compatibility }: Answer): string | null {
+  if (compatibility === undefined) return null;
+  const { version, targetVersion, previousVersion } = compatibility;
+  return targetVersion === undefined ? version : `${version}-${previousVersion ?? targetVersion}`;
+}
+
+function whyUnhealthy(
+  answer: Answer,
+  member: Member | null | undefined,
+  set: ReplicaSet,
+  maxLag: number,
+): Reason | null {
+  if (member == null || answer.state === 'REMOVED') return mongo.MongoNotInReplicaSet({});
+  if (!member.reachable) return mongo.MongoUnreachable({ primary: set.primary.peer?.name ?? set.primary.host });
+  const state = [answer.state ?? 'UNKNOWN', member.state].find((each) => !/^(PRIMARY|SECONDARY|ARBITER)$/.test(each));
+  if (state !== undefined) return mongo.MongoMemberState({ state });
+  return member.lag > maxLag ? mongo.MongoLagging({ lag: member.lag, maxLag }) : null;
+}
+
+function mayStop(member: Member, set: ReplicaSet): DatabaseVerdict {
+  const why = whyNeeded(member, set);
+  // With all members up, only the layout of the set is in the way, and writes resume when this one returns.
+  return why === null ? YES : { value: false, why, downtimeOnly: set.members.every(({ reachable }) => reachable) };
+}
+
+function whyStaying(member: Member | null | undefined, set: ReplicaSet): Reason | null {
+  if (member === undefined) return mongo.MongoMemberUnidentified({});
+  if (member !== null) return mongo.MongoStillInReplicaSet({ host: member.host });
+  return set.committed ? null : mongo.MongoReconfiguring({});
+}
+
+function ownFacts(answer: Answer): Report {
+  const { error, state = '', version = null, term = null, host = null } = answer;
+  if (error !== undefined) return { silent: answer.unauthorized ? `${error} (${LOGIN_HINT})` : error };
+  if (state === 'MONGOS') return { silent: MONGOS };
+  const role = /^(PRIMARY|STANDALONE)$/.test(state) ? 'leader' : state === 'SECONDARY' ? 'follower' : null;
+  const isRecovering = /^(STARTUP2|ROLLBACK)$/.test(state);
+  return {
+    ...{ role, term, version, id: host, format: formatOf(answer) },
+    recovering: isRecovering ? { value: true, why: mongo.MongoMemberState({ state }) } : { value: false },
+  };
+}
+
+/** The facts and verdicts of each pod. */
+export function reportsOf(all: readonly Answer[], peers: readonly Peer[], maxLag: number): Record<string, Report> {
+  const report = (pod: string, answer: Answer): Report => {
+    const answers = answersAbout(pod, all);
+    const set = replicaSetOf(answers, peers, maxLag);
+    const own = ownFacts(answer);
+    const { state, term = 0, directory } = answer;
+    if (state === 'STANDALONE') {
+      const healthy = unless(answers.some(({ setName }) => setName) ? mongo.MongoNotInReplicaSet({}) : null);
+      return {
+        ...own,
+        ...(directory && { directory }),
+        healthy,
+        mayStop: YES,
+        mayLeave: unless(mongo.MongoStandalone({})),
+      };
+    }
+    if (state === 'MONGOS') return own;
+    const stale =
+      state === 'PRIMARY' && term < newestTerm(answers)
+        ? mongo.MongoStalePrimary({ term, newest: newestTerm(answers) })
+        : null;
+    if ('reason' in set)
+      return own.silent === undefined
+        ? { ...own, healthy: unless(stale ?? set), mayStop: unless(set), mayLeave: unless(set) }
+        : own;
+    const member = memberFor(pod, set, answers);
+    const mayLeave = unless(whyStaying(member, set));
+    if (own.silent !== undefined) return { ...own, mayLeave };
+    const hasLag = member?.reachable && own.role !== null;
+    return {
+      ...own,
+      ...(hasLag && { lag: member.lag }),
+      ...(member?.config.votes === 0 && { learner: true }),
+      ...(answers.length < all.length && answer.setName && { shard: answer.setName }),
+      voters: set.members.filter(({ config }) => config.votes > 0).length,
+      healthy: unless(stale ?? whyUnhealthy(answer, member, set, maxLag)),
+      mayStop: member == null ? YES : mayStop(member, set),
+      mayLeave,
+    };
+  };
+  return Object.fromEntries(
+    all.flatMap((answer) => (answer.pod === undefined ? [] : [[answer.pod, report(answer.pod, answer)]])),
+  );
+}

@@ -1,0 +1,15 @@
+const { parsed } = admin.runCommand({ getCmdLineOpts: 1 });
+if (parsed.sharding)
+  throw new Error('cannot back up a part of a sharded cluster: it would not be consistent with the other parts');
+row('data', 'dbpath', parsed.storage?.dbPath ?? '/data/db');
+if (/^\//.test(parsed.config)) row('uses', 'configuration file', parsed.config);
+for (const { name } of local.getCollectionInfos({}, { nameOnly: true }))
+  if (!/^(oplog\.rs|startup_log|replset\..*|system\..*)$/.test(name))
+    row('missing', `collection local.${name}`, 'a dump omits the database local');
+if (!hello.setName)
+  row(
+    'missing',
+    'a single point in time',
+    'a standalone server has no oplog, so writes during the copy may be saved in part',
+  );
+row('state', EJSON.stringify(hello.setName ? oplogEnd(-1) : counters()));
