@@ -16,9 +16,9 @@ describe('the registry', () => {
   it.each(
     DATABASES.filter(({ profile }) => profile !== undefined),
   )('agrees with the profile $profile.name', (database) => {
-    const { images, votes } = database.profile!;
+    const { images, votes, verdicts } = database.profile!;
     for (const image of images) expect(DATABASES.filter((each) => each.images.test(image))).toEqual([database]);
-    expect([votes, database.hasLeader]).toEqual([database.votes, true]);
+    expect([votes, database.hasLeader || verdicts]).toEqual([database.votes, true]);
   });
 
   it('has failover assumptions only where there is a profile to apply them to', () => {
@@ -35,6 +35,7 @@ describe('the registry', () => {
       'zookeeper',
       'mariadb',
       'mongodb',
+      'kafka',
     ]);
   });
 });

@@ -24,6 +24,9 @@ export function roleOf(set: StatefulSet, world: World): DatabaseRole | null {
 const configMapsOf = ({ spec }: StatefulSet): readonly string[] =>
   (spec.template.spec.volumes ?? []).flatMap(({ configMap }) => configMap?.name ?? []);
 
+const sharesService = (a: StatefulSet, b: StatefulSet): boolean =>
+  Boolean(a.spec.serviceName) && a.spec.serviceName === b.spec.serviceName;
+
 /** Whether the first StatefulSet's template names a pod of the second, or has the second in a `…HOST` variable. */
 function refersTo({ spec }: StatefulSet, { metadata }: StatefulSet): boolean {
   const name = (metadata.name ?? '').replace(/[^\w-]/g, '\\$&');
@@ -31,7 +34,7 @@ function refersTo({ spec }: StatefulSet, { metadata }: StatefulSet): boolean {
   return new RegExp(pattern).test(JSON.stringify(spec.template.spec));
 }
 
-/** The other StatefulSets of the same database cluster: they share a ConfigMap, or one refers to the other. */
+/** The other StatefulSets of the same database cluster: they share a Service or a ConfigMap, or one refers to the other. */
 export function partnersOf(set: StatefulSet, world: World): readonly StatefulSet[] {
   const name = databaseOf(set)?.database.name;
   if (name === undefined) return [];
@@ -41,7 +44,8 @@ export function partnersOf(set: StatefulSet, world: World): readonly StatefulSet
       other.metadata.namespace === set.metadata.namespace &&
       other.spec.replicas !== 0 &&
       databaseOf(other)?.database.name === name &&
-      (refersTo(set, other) ||
+      (sharesService(set, other) ||
+        refersTo(set, other) ||
         refersTo(other, set) ||
         configMapsOf(other).some((map) => configMapsOf(set).includes(map))),
   );

@@ -9,6 +9,8 @@ export interface Cluster {
   readonly kubeconfig: string;
   /** The Perdure process, whose descendants are the containers. Absent on another control plane. */
   readonly pid?: number;
+  /** Absent on another cluster. */
+  readonly perdure?: Perdure;
   remove(): Promise<void>;
 }
 
@@ -28,5 +30,11 @@ export async function startCluster({ images }: ClusterOptions = {}): Promise<Clu
   ]);
   await perdure.up('--nodes', '3', '--zones', 'a,b,c', ...kinds, ...(images === undefined ? [] : ['--images', images]));
   const { kubeconfig } = perdure;
-  return { kube: new Kube(kubectl!, kubeconfig), kubeconfig, pid: perdure.state.pid, remove: () => perdure.remove() };
+  return {
+    kube: new Kube(kubectl!, kubeconfig),
+    kubeconfig,
+    pid: perdure.state.pid,
+    perdure,
+    remove: () => perdure.remove(),
+  };
 }

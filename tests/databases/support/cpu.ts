@@ -5,7 +5,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 const TICK_MS = 10;
 const OBSERVATIONS = 8;
 
-function processes() {
+export function processes() {
   return readdirSync('/proc').flatMap((pid) => {
     if (!/^\d+$/.test(pid)) return [];
     try {

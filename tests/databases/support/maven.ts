@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { KEPT } from './releases.ts';
 
 const COPY = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies';
@@ -33,4 +33,14 @@ export function fromMaven(name: string, artifacts: readonly string[]): string | 
   mkdirSync(join(KEPT, name), { recursive: true });
   renameSync(copied, jars);
   return jars;
+}
+
+/** Adds executable files to an installation. Each is replaced at once, because another test may be running it. */
+export function writeFiles(home: string, files: Readonly<Record<string, string>>): void {
+  for (const [name, text] of Object.entries(files)) {
+    const path = join(home, name);
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(`${path}.${process.pid}`, text, { mode: 0o755 });
+    renameSync(`${path}.${process.pid}`, path);
+  }
 }

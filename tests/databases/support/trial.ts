@@ -7,7 +7,7 @@ import { parseAllDocuments } from 'yaml';
 import { PROFILES } from '../../../src/operations/databases/index.ts';
 import { fingerprintOf } from '../../../tools/profile-fingerprint.mjs';
 import { root } from '../../e2e/support/perdure.ts';
-import { kubectl, startCluster } from './cluster.ts';
+import { type Cluster, kubectl, startCluster } from './cluster.ts';
 import { observationCost } from './cpu.ts';
 import { soon } from './operated.ts';
 import { KEPT } from './releases.ts';
@@ -30,6 +30,8 @@ export interface Trial {
   readonly manifests?: readonly string[];
   /** Changes an object of the manifests in place, for example to set a smaller heap. */
   readonly adapt?: (object) => void;
+  /** Runs before the manifests are applied: imports images, or creates Secrets. */
+  readonly beforeApply?: (cluster: Cluster) => Promise<unknown>;
   /** The `version` fact of every member. */
   readonly version: string;
   /** The rolling update goes to this image. Default: it restarts the members with the same one. */
@@ -72,7 +74,9 @@ if (!['full', 'short', 'no-policy'].includes(MODE))
 export const imageOf = (match: string, program: string | null, fields: object = {}) =>
   program === null ? null : { match, command: [program], path: [dirname(program)], expose: [KEPT], ...fields };
 
-async function start(trial: Trial): Promise<TrialSet> {
+export async function startTrial(
+  trial: Pick<Trial, 'profile' | 'name' | 'set' | 'manifests' | 'images' | 'adapt' | 'beforeApply'>,
+): Promise<TrialSet> {
   const { profile, name = profile, set = name, manifests = [join(root, 'examples', name, `${name}.yaml`)] } = trial;
   const node = imageOf('node', process.execPath, { expose: [KEPT, dirname(process.execPath)] });
   const images = join(KEPT, `trial-${name}.yaml`);
@@ -89,6 +93,7 @@ async function start(trial: Trial): Promise<TrialSet> {
   }
   const cluster = await startCluster({ images });
   try {
+    await trial.beforeApply?.(cluster);
     await cluster.kube.ok(['apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) });
     return await TrialSet.of(cluster, name, set, MODE !== 'no-policy');
   } catch (error) {
@@ -204,7 +209,7 @@ export function describeTrial(trial: Trial): void {
       expect(new Set((await t.facts()).members.map((member) => member.version))).toEqual(new Set([version]));
 
     beforeAll(async () => {
-      t = await start(trial);
+      t = await startTrial(trial);
     });
     afterAll(async () => {
       await t?.cluster.remove();

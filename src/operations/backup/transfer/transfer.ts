@@ -3,7 +3,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { nameSuffix } from '../../../base/random.ts';
 import type { ExecRequest } from '../../../client/exec.ts';
 import type { Context } from '../../base/context.ts';
-import { compact } from '../../databases/shell/script.ts';
+import { compact, NO_SHELL } from '../../databases/shell/script.ts';
 import { Digest } from '../stores/digest.ts';
 import bootstrap from './bootstrap.sh?raw' with { type: 'text' };
 import measure from './measure.sh?raw' with { type: 'text' };
@@ -54,6 +54,13 @@ class Stderr extends Writable {
     done();
   }
 }
+
+const withoutShell = (message: string): Error | undefined =>
+  NO_SHELL.test(message)
+    ? new Error(
+        'the image has no shell, which is needed to verify the transfer. Use an image with sh, cat, tee, wc and sha256sum',
+      )
+    : undefined;
 
 /**
  * Runs a command in a container, and proves that its output or input arrived whole: length and SHA-256 are computed at both ends.
@@ -120,7 +127,7 @@ export async function transfer(
     const streams = { input: stdin, output: stdout, errors: stderr, signal: connection.signal };
     await client.exec({ ...request, command }, streams).catch((error: unknown) => {
       // Once everything has arrived, it does not matter how the connection ends.
-      if (!isAcknowledged) throw error;
+      if (!isAcknowledged) throw withoutShell((error as Error).message) ?? error;
     });
   } finally {
     tail?.cancel();
@@ -130,7 +137,10 @@ export async function transfer(
   connection.signal.throwIfAborted();
   const { receipt } = stderr;
   if (!isComplete(receipt) || !receipt.copied)
-    throw new Error(stderr.text.trim() || 'the command ended before the transfer was confirmed');
+    throw (
+      withoutShell(stderr.text) ??
+      new Error(stderr.text.trim() || 'the command ended before the transfer was confirmed')
+    );
   const here = digest.result();
   const wrong = direction === 'none' ? null : direction === 'in' ? mismatch(here, receipt) : mismatch(receipt, here);
   if (wrong !== null) throw new Error(`the transfer was damaged: ${wrong}`);

@@ -75,7 +75,7 @@ export const budgetShared = check({
     const partners = partnersOf(set, world);
     const others = world.observed.statefulSets
       .filter((other) => other !== set && !partners.includes(other) && other.metadata.namespace === namespace)
-      .filter((other) => matcher.matches(other.spec.template.metadata?.labels))
+      .filter((other) => other.spec.replicas !== 0 && matcher.matches(other.spec.template.metadata?.labels))
       .map(({ metadata }) => metadata.name ?? '');
     if (others.length === 0) return null;
     return {

@@ -2,6 +2,7 @@ import { commandLine } from '../../base/facts/settings.ts';
 import type { Database } from '../database.ts';
 import { fileKey, option } from '../patterns.ts';
 import { ZOOKEEPER } from '../zookeeper/index.ts';
+import { kafka } from './profile.ts';
 
 export const KAFKA: Database = {
   name: 'Kafka',
@@ -35,4 +36,5 @@ export const KAFKA: Database = {
         },
   slowClients: /^kafka-[\w-]+(\.sh)?$/,
   unsafeSettings: /unclean[._]leader[._]election[._]enable *= *true\b/i,
+  profile: kafka,
 };

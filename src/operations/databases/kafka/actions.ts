@@ -1,0 +1,163 @@
+import type { Reason } from '../../base/reason.ts';
+import type { Action, Step, Task } from '../driver.ts';
+import { Client, INPUT_FILE } from './client.ts';
+import {
+  decodeLedger,
+  encodeLedger,
+  isMoving,
+  type Move,
+  movesAway,
+  planDrain,
+  planReturn,
+  reassignment,
+  whyNoSpace,
+  withMoves,
+} from './moves.ts';
+import { KAFKA_REASONS as WHY } from './reasons.ts';
+import { type Cluster, isCaughtUp, replicaOf, whyQuorumNeeds, whyUnknownStays } from './verdicts.ts';
+
+/** How many partitions are copied at once. */
+const IN_FLIGHT = 25;
+
+const DONE: Step = { done: true };
+const blocked = (why: Reason): Step => ({ done: false, blocked: true, why });
+const moving = (count: number): Step => ({ done: false, why: WHY.KafkaMovingPartitions({ count }), remaining: count });
+
+/** One step's view of the cluster, and the node that it is about. */
+interface Subject {
+  readonly client: Client;
+  readonly cluster: Cluster;
+  readonly id: number;
+}
+
+/** Runs an action on the node of a task. Without a node ID there is nothing to act on, and `unknown` decides. */
+const onNode =
+  (act: (subject: Subject, task: Task) => Promise<Step>, unknown: (cluster: Cluster) => Reason | null): Action =>
+  async (session, task) => {
+    const client = await Client.of(session);
+    const cluster = await client.cluster();
+    const id = task.id === undefined ? client.nodes.get(task.member)?.id : Number(task.id);
+    if (id !== undefined) return act({ client, cluster, id }, task);
+    const why = unknown(cluster);
+    return why === null ? DONE : blocked(why);
+  };
+
+async function reassign(client: Client, mode: readonly string[], moves: readonly Move[]): Promise<void> {
+  if (moves.length === 0) return;
+  await client.run('reassign-partitions', [...mode, '--reassignment-json-file', INPUT_FILE], reassignment(moves));
+}
+
+/** Starts as many of the waiting moves as may run beside those in progress, if all of them fit on their brokers. */
+async function advance({ client }: Subject, waiting: readonly Move[], running: readonly Move[]): Promise<Step> {
+  const next = waiting.slice(0, Math.max(0, IN_FLIGHT - running.length));
+  const why = next.length === 0 ? null : whyNoSpace([...running, ...waiting], await client.space());
+  if (why !== null) return blocked(why);
+  await reassign(client, ['--execute', '--additional'], next);
+  return moving(waiting.length + running.length);
+}
+
+/** Null once the broker has no replica. Each move is recorded in the state before it starts. */
+async function evacuate(subject: Subject, state: string | undefined): Promise<Step | null> {
+  const { client, cluster, id } = subject;
+  const held = cluster.partitions.filter(({ replicas }) => replicas.includes(id)).length;
+  if (held === 0) return null;
+  const nodes = [...client.nodes.values()];
+  const targets = client
+    .members((node) => node.isBroker && node.listening && node.id !== id && isCaughtUp(cluster, node.id))
+    .filter(({ leaving }) => !leaving)
+    .map(({ name }) => client.nodes.get(name)!);
+  const rackOf = (broker: number): string => nodes.find((node) => node.id === broker)?.rack ?? '';
+  const ledger = decodeLedger(state);
+  const plan = planDrain(id, cluster.partitions, { targets, rackOf }, ledger);
+  if ('blocked' in plan) return blocked(plan.blocked);
+  const recorded = encodeLedger(withMoves(ledger, plan.moves));
+  const isRecorded = plan.moves.length === 0 || recorded === state;
+  if (!isRecorded) return { ...moving(held), state: recorded };
+  const step = await advance(subject, plan.moves, movesAway(id, cluster.partitions));
+  return step.blocked ? step : moving(held);
+}
+
+function whyVoterStays({ client, cluster, id }: Subject): Reason | null {
+  const voters = cluster.quorum.filter(({ votes }) => votes).length;
+  if (replicaOf(cluster, id)?.directory === null) return WHY.KafkaStaticVoter({ id });
+  if (voters === 1) return WHY.KafkaLastVoter({ id });
+  if (client.members((node) => node.id === id && node.joinsQuorum).length > 0) return WHY.KafkaAutoJoin({ id });
+  return whyQuorumNeeds(id, cluster, voters - 1);
+}
+
+/** Starts the state of a node that was a voter, so that an undo gives no vote to a controller that had none. */
+const VOTER = 'voter;';
+const ledgerOf = ({ state }: Task): string | undefined => state?.replace(VOTER, '');
+
+export const drain: Action = onNode(async (subject, task) => {
+  const { client, cluster, id } = subject;
+  const replica = replicaOf(cluster, id);
+  const isOnlyController = client.members((node) => node.id === id && !node.isBroker).length > 0;
+  if (!isOnlyController && client.members((node) => node.isBroker).length === 0)
+    throw new Error('no broker is running, so its partitions are unknown');
+  const why = replica?.votes ? whyVoterStays(subject) : null;
+  if (why !== null) return blocked(why);
+  const mark = replica?.votes || task.state?.startsWith(VOTER) ? VOTER : '';
+  const step = await evacuate(subject, ledgerOf(task));
+  if (step !== null) return step.state === undefined ? step : { ...step, state: mark + step.state };
+  if (!replica?.votes) return DONE;
+  const changing = { done: false, why: WHY.KafkaChangingQuorum({ id }) };
+  if (!task.state?.startsWith(VOTER)) return { ...changing, state: VOTER + (task.state ?? '') };
+  // A directory ID may start with a dash.
+  const identity = [`--controller-id=${id}`, `--controller-directory-id=${replica.directory}`];
+  await client.run('metadata-quorum', ['remove-controller', ...identity]);
+  return changing;
+}, whyUnknownStays);
+
+async function electPreferred(client: Client, { partitions }: Cluster): Promise<Step> {
+  const displaced = partitions.filter(
+    (each) => !isMoving(each) && each.leader !== each.replicas[0] && each.inSync.includes(each.replicas[0]!),
+  );
+  if (displaced.length === 0) return DONE;
+  const input = JSON.stringify({ partitions: displaced.map(({ topic, index }) => ({ topic, partition: index })) });
+  await client.run('leader-election', ['--election-type', 'preferred', '--path-to-json-file', INPUT_FILE], input);
+  return { done: false, why: WHY.KafkaElectingLeaders({ count: displaced.length }), remaining: displaced.length };
+}
+
+export const cancelDrain: Action = onNode(
+  async (subject, task) => {
+    const { client, cluster, id } = subject;
+    if (task.state === undefined) return DONE;
+    const away = movesAway(id, cluster.partitions);
+    await reassign(client, ['--cancel', '--preserve-throttles'], away);
+    if (away.length > 0) return moving(away.length);
+
+    const waiting = planReturn(id, cluster.partitions, decodeLedger(ledgerOf(task)));
+    const running = cluster.partitions
+      .filter(({ adding }) => adding.includes(id))
+      .map((partition) => ({ partition, from: partition.removing[0] ?? id, to: id }));
+    const lostVote = task.state.startsWith(VOTER) && !replicaOf(cluster, id)?.votes;
+    if (waiting.length + running.length === 0 && !lostVote) return electPreferred(client, cluster);
+    const [member] = client.members((node) => node.id === id && node.listening);
+    if (member === undefined) return { done: false, why: WHY.KafkaNotListening({ id }) };
+    if (!lostVote) return advance(subject, waiting, running);
+    await client.runOn(member, 'metadata-quorum', ['add-controller']);
+    return { done: false, why: WHY.KafkaChangingQuorum({ id }) };
+  },
+  () => null,
+);
+
+/** Kafka places new replicas on a registered broker even while it is down, so a topic created since the drain is moved too. */
+export const afterLeave: Action = onNode(
+  async (subject, task) => {
+    const { client, id } = subject;
+    if (client.members((node) => node.isBroker).length === 0) return DONE;
+    const step = await evacuate(subject, ledgerOf(task));
+    if (step !== null) return step;
+    await client.run('cluster', ['unregister', '--id', String(id)]).catch((error: Error) => {
+      if (!/BrokerIdNotRegistered|not (currently )?registered/.test(error.message)) throw error;
+    });
+    return DONE;
+  },
+  () => null,
+);
+
+export const afterRollout: Action = async (session) => {
+  const client = await Client.of(session);
+  return electPreferred(client, await client.cluster());
+};

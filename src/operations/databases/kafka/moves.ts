@@ -1,0 +1,138 @@
+// Plans the partition reassignments that empty a broker, and those that undo them.
+import type { Reason } from '../../base/reason.ts';
+import { type Node, nameOf, type Partition, type Space } from './answers.ts';
+import { KAFKA_REASONS as WHY } from './reasons.ts';
+
+/** One replica goes to another broker, and keeps its place in the preference order. */
+export interface Move {
+  readonly partition: Partition;
+  readonly from: number;
+  readonly to: number;
+}
+
+export const isMoving = ({ adding, removing }: Partition): boolean => adding.length + removing.length > 0;
+
+/** The input of `kafka-reassign-partitions.sh`. */
+export const reassignment = (moves: readonly Move[]): string =>
+  JSON.stringify({
+    version: 1,
+    partitions: moves.map(({ partition: { topic, index, replicas }, from, to }) => ({
+      topic,
+      partition: index,
+      replicas: replicas.map((id) => (id === from ? to : id)),
+    })),
+  });
+
+/** The broker that takes over each partition, by `keyOf`. */
+export type Ledger = ReadonlyMap<string, number>;
+
+const ID_LENGTH = 6;
+const keyOf = ({ topicId, index }: Partition): string => `${topicId.slice(0, ID_LENGTH)}:${index}`;
+
+const MAX_STATE = 4000;
+const DIGITS = '0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
+
+/**
+ * The brokers, then for each topic the start of its ID and one character per partition: `1,2 Xq3fZb:0.1`.
+ * Topics that do not fit in an action's state are left out, and an undo leaves them where they were moved.
+ */
+export function encodeLedger(ledger: Ledger): string {
+  const brokers = [...new Set(ledger.values())].toSorted((a, b) => a - b);
+  const topics = new Map<string, string[]>();
+  for (const [key, broker] of ledger) {
+    const [topic = '', index] = key.split(':');
+    if (!topics.has(topic)) topics.set(topic, []);
+    topics.get(topic)![Number(index)] = DIGITS[brokers.indexOf(broker)] ?? '.';
+  }
+  let text = brokers.join(',');
+  for (const [topic, digits] of topics) {
+    const entry = ` ${topic}:${Array.from(digits, (digit) => digit ?? '.').join('')}`;
+    if (text.length + entry.length <= MAX_STATE) text += entry;
+  }
+  return text;
+}
+
+export function decodeLedger(text = ''): Ledger {
+  const [list = '', ...entries] = text.split(' ');
+  const brokers = list.split(',').map(Number);
+  return new Map(
+    entries.flatMap((entry) => {
+      const [topic, digits = ''] = entry.split(':');
+      return [...digits].flatMap((digit, index): [string, number][] =>
+        digit === '.' ? [] : [[`${topic}:${index}`, brokers[DIGITS.indexOf(digit)]!]],
+      );
+    }),
+  );
+}
+
+export const withMoves = (ledger: Ledger, moves: readonly Move[]): Ledger =>
+  new Map([...ledger, ...moves.map(({ partition, to }) => [keyOf(partition), to] as const)]);
+
+export interface Brokers {
+  /** Those that stay and can take replicas. */
+  readonly targets: readonly Node[];
+  readonly rackOf: (id: number) => string;
+}
+
+/** A move for every replica on `from` that is not being reassigned, or why one of them cannot move. */
+export function planDrain(
+  from: number,
+  partitions: readonly Partition[],
+  { targets, rackOf }: Brokers,
+  ledger: Ledger,
+): { readonly moves: readonly Move[] } | { readonly blocked: Reason } {
+  const load = new Map(targets.map(({ id }) => [id, partitions.filter((each) => each.replicas.includes(id)).length]));
+  const moves: Move[] = [];
+  for (const partition of partitions.filter((each) => each.replicas.includes(from) && !isMoving(each))) {
+    const name = nameOf(partition);
+    const { replicas } = partition;
+    const free = targets.filter(({ id }) => !replicas.includes(id));
+    if (free.length === 0)
+      return {
+        blocked: WHY.KafkaTooFewBrokers({ partition: name, replicas: replicas.length, brokers: targets.length }),
+      };
+    if (partition.leader === null) return { blocked: WHY.KafkaPartitionOffline({ partition: name }) };
+    const kept = new Set(replicas.filter((id) => id !== from).map(rackOf));
+    const spreading = free.filter(({ rack }) => !kept.has(rack));
+    if (spreading.length === 0 && rackOf(from) !== '' && !kept.has(rackOf(from)))
+      return { blocked: WHY.KafkaTooFewRacks({ partition: name, rack: rackOf(from) }) };
+    const candidates = (spreading.length > 0 ? spreading : free).map(({ id }) => id);
+    const to =
+      candidates.find((id) => id === ledger.get(keyOf(partition))) ??
+      candidates.reduce((best, id) => (load.get(id)! < load.get(best)! ? id : best));
+    load.set(to, load.get(to)! + 1);
+    moves.push({ partition, from, to });
+  }
+  return { moves };
+}
+
+/** The share of its free space that a broker may fill with moved partitions. A full log directory stops a broker. */
+const USABLE = 0.9;
+
+export function whyNoSpace(moves: readonly Move[], space: ReadonlyMap<number, Space>): Reason | null {
+  const sizeOf = (partition: Partition): number =>
+    Math.max(0, ...partition.replicas.map((id) => space.get(id)?.partitions.get(nameOf(partition)) ?? 0));
+  for (const id of new Set(moves.map(({ to }) => to))) {
+    const { free = 0, partitions } = space.get(id) ?? {};
+    const missing = moves
+      .filter(({ to }) => to === id)
+      .reduce((sum, { partition }) => sum + sizeOf(partition) - (partitions?.get(nameOf(partition)) ?? 0), 0);
+    const needed = Math.ceil(missing / USABLE);
+    if (needed > free) return WHY.KafkaNoSpace({ id, needed, free });
+  }
+  return null;
+}
+
+/** The reassignments in progress that take a replica off this broker. */
+export const movesAway = (from: number, partitions: readonly Partition[]): readonly Move[] =>
+  partitions
+    .filter(({ removing }) => removing.includes(from))
+    .flatMap((partition) => partition.adding.slice(0, 1).map((to) => ({ partition, from, to })));
+
+/** The moves that return the recorded replicas. A partition that was reassigned again since then is left alone. */
+export const planReturn = (to: number, partitions: readonly Partition[], ledger: Ledger): readonly Move[] =>
+  partitions.flatMap((partition) => {
+    const from = ledger.get(keyOf(partition));
+    const isAway = from !== undefined && partition.replicas.includes(from) && !partition.replicas.includes(to);
+    return isAway && !isMoving(partition) ? [{ partition, from, to }] : [];
+  });

@@ -1,0 +1,18 @@
+# shellcheck shell=sh disable=SC2154
+# Prints what can be read about this node without starting a JVM.
+echo "id=$(setting node.id broker.id)"
+echo "roles=$roles"
+echo "rack=$(setting broker.rack)"
+echo "minInSync=$(setting min.insync.replicas)"
+echo "fetchTimeout=$(setting controller.quorum.fetch.timeout.ms)"
+echo "autoJoin=$(setting controller.quorum.auto.join.enable)"
+echo "epoch=$(sed -n 's/.*"leaderEpoch":\([0-9]*\).*/\1/p' "$metadata/__cluster_metadata-0/quorum-state" 2>/dev/null)"
+echo "version=$(jar_version kafka-clients)"
+set +f
+echo "recovering=$(cat "$server"/task/*/comm 2>/dev/null | grep -c '^log-recovery')"
+set -f
+
+# A broker opens its ports once it has loaded its logs and the controller has unfenced it.
+# shellcheck disable=SC2086
+bound=$(address $listeners)
+if accepts "$(printf '%s\n' "${bound%:*}" | tr -d '[]')" "${bound##*:}"; then echo listening=true; fi

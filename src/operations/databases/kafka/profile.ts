@@ -1,0 +1,48 @@
+import { commandLine } from '../../base/facts/settings.ts';
+import { unless } from '../../base/member-facts.ts';
+import type { Driver, Report } from '../driver.ts';
+import type { DataProfile } from '../profile.ts';
+import { afterLeave, afterRollout, cancelDrain, drain } from './actions.ts';
+import { Client } from './client.ts';
+import { KAFKA_REASONS as WHY } from './reasons.ts';
+import { ownReport, reportOf, whyUnknownStays } from './verdicts.ts';
+
+const observe: Driver['observe'] = async (session) => {
+  const client = await Client.of(session);
+  const [cluster, format] = await Promise.all([
+    client.cluster().catch((error: Error) => error),
+    client.format().catch(() => null),
+  ]);
+  const reports: Record<string, Report> = {};
+  for (const [name, node] of client.nodes) {
+    if (cluster instanceof Error) {
+      const unknown = unless(WHY.KafkaQueryFailed({ error: cluster.message }));
+      reports[name] = { ...ownReport(node), healthy: unknown, mayStop: unknown, mayLeave: unknown };
+    } else reports[name] = { ...reportOf(node, cluster), format };
+  }
+  // Without a broker to ask, a silent member may hold any partition.
+  const seesPartitions = !(cluster instanceof Error) && client.members((node) => node.isBroker).length > 0;
+  const leaving = seesPartitions ? { mayLeave: unless(whyUnknownStays(cluster)) } : {};
+  for (const name of session.absent) reports[name] = leaving;
+  for (const [name, silent] of client.silent) reports[name] = { silent, ...leaving };
+  return reports;
+};
+
+const USES_ZOOKEEPER = /zookeeper[._-](connect|server-start)/i;
+
+/** Kafka in KRaft mode: brokers, controllers, and nodes that are both. */
+export const kafka: DataProfile = {
+  name: 'kafka',
+  images: ['kafka', 'cp-kafka', 'cp-server'],
+  matches: (container) =>
+    ![commandLine(container), ...(container.env ?? []).map(({ name }) => name)].some((text) =>
+      USES_ZOOKEEPER.test(text),
+    ),
+  unit: 'records',
+  votes: true,
+  verdicts: true,
+  observe: [],
+  driver: { observe, actions: { drain, cancelDrain, afterLeave, afterRollout } },
+  timeoutSeconds: 30,
+  idleSeconds: 600,
+};

@@ -1,0 +1,8 @@
+# shellcheck shell=sh disable=SC2154
+# Prints the free KiB of each log directory, and the KiB of each partition in it.
+set +f
+for directory in $directories; do
+  df -Pk "$directory" | { read -r _ && read -r _ _ _ free _ && echo "free $free"; }
+  # Retention may delete a segment meanwhile.
+  du -sk "$directory"/*-[0-9]* 2>/dev/null || :
+done

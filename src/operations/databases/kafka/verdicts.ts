@@ -1,0 +1,119 @@
+import { type DatabaseVerdict, unless } from '../../base/member-facts.ts';
+import type { Reason } from '../../base/reason.ts';
+import type { Report } from '../driver.ts';
+import { type Node, nameOf, type Partition, type Replica } from './answers.ts';
+import { KAFKA_REASONS as WHY } from './reasons.ts';
+
+export interface Cluster {
+  /** The members that responded, by pod name. */
+  readonly nodes: ReadonlyMap<string, Node>;
+  readonly quorum: readonly Replica[];
+  readonly partitions: readonly Partition[];
+}
+
+export const replicaOf = ({ quorum }: Cluster, id: number): Replica | undefined =>
+  quorum.find((each) => each.id === id);
+
+/** A node that has just stopped stays in the ISR until its session expires, but it stops fetching metadata at once. */
+export function isCaughtUp(cluster: Cluster, id: number): boolean {
+  const nodes = [...cluster.nodes.values()];
+  const leader = nodes.find((node) => replicaOf(cluster, node.id)?.leads) ?? nodes[0];
+  return (replicaOf(cluster, id)?.behindMs ?? Infinity) < (leader?.fetchTimeoutMs ?? 0);
+}
+
+/** A value that may come from the static configuration of the broker that answered could be higher on another broker. */
+function minimumOf({ minInSync }: Partition, { nodes }: Cluster): number {
+  const configured = [...nodes.values()].filter((node) => node.isBroker).map((node) => node.minInSync);
+  return configured.includes(minInSync ?? 1) ? Math.max(...configured) : (minInSync ?? 1);
+}
+
+/** The replicas that it had before a reassignment, which is in progress or not. */
+const settled = ({ replicas, adding }: Partition): readonly number[] => replicas.filter((id) => !adding.includes(id));
+
+function whyUnhealthy(node: Node, cluster: Cluster): Reason | null {
+  const { id } = node;
+  if (node.recovering) return WHY.KafkaLoadingLogs({ id });
+  if (!node.listening) return WHY.KafkaNotListening({ id });
+  if (!isCaughtUp(cluster, id)) return WHY.KafkaMetadataBehind({ id });
+  const behind = cluster.partitions.filter(
+    (each) => each.leader !== null && settled(each).includes(id) && !each.inSync.includes(id),
+  );
+  return behind[0] ? WHY.KafkaOutOfSync({ partition: nameOf(behind[0]), count: behind.length }) : null;
+}
+
+function whyPartitionsNeed(id: number, cluster: Cluster): Reason | null {
+  const alive = new Set(cluster.quorum.map((each) => each.id).filter((each) => isCaughtUp(cluster, each)));
+  const held = cluster.partitions
+    .filter((each) => settled(each).includes(id) || each.inSync.includes(id))
+    .map((each) => ({
+      partition: nameOf(each),
+      replicas: settled(each).length,
+      minimum: minimumOf(each, cluster),
+      others: each.inSync.filter((other) => other !== id && alive.has(other)).length,
+      own: each.inSync.includes(id) ? 1 : 0,
+    }));
+  const last = held.filter(({ replicas, others, own }) => replicas > 1 && own === 1 && others === 0);
+  if (last[0]) return WHY.KafkaLastInSync({ partition: last[0].partition, count: last.length });
+  // A partition with no more replicas than its minimum could never spare one. A replica that is out of sync counts too,
+  // because it may be the first to catch up.
+  const short = held.filter(({ replicas, minimum, others }) => replicas > minimum && others < minimum);
+  if (short[0] === undefined) return null;
+  const { partition, minimum, others, own } = short[0];
+  return WHY.KafkaMinInSync({ partition, inSync: others + own, minimum, count: short.length });
+}
+
+/** With `voters` in the quorum, whether a majority has caught up without this node. */
+export function whyQuorumNeeds(id: number, cluster: Cluster, voters: number): Reason | null {
+  const caughtUp = cluster.quorum.filter((each) => each.votes && each.id !== id && isCaughtUp(cluster, each.id)).length;
+  // One or two voters lose their majority with any restart, so waiting helps only until the other one has caught up.
+  const others = cluster.quorum.filter((each) => each.votes).length - 1;
+  const needed = Math.floor(voters / 2) + 1;
+  return caughtUp >= Math.min(needed, others) ? null : WHY.KafkaQuorumAtRisk({ voters, caughtUp, needed });
+}
+
+function whyItStays(id: number, cluster: Cluster): Reason | null {
+  const replica = replicaOf(cluster, id);
+  if (replica?.votes && replica.directory === null) return WHY.KafkaStaticVoter({ id });
+  const count = cluster.partitions.filter((each) => each.replicas.includes(id)).length;
+  if (count > 0) return WHY.KafkaHoldsReplicas({ count });
+  return replica?.votes ? WHY.KafkaStillVoter({ id }) : null;
+}
+
+/** A member whose node ID is unknown holds nothing if every voter and replica belongs to a member that responded. */
+export function whyUnknownStays({ nodes, quorum, partitions }: Cluster): Reason | null {
+  const ids = new Set([
+    ...quorum.filter((each) => each.votes).map((each) => each.id),
+    ...partitions.flatMap((each) => each.replicas),
+  ]);
+  for (const { id } of nodes.values()) ids.delete(id);
+  return ids.size === 0 ? null : WHY.KafkaUnknownNode({ ids: [...ids] });
+}
+
+function mayStop(id: number, cluster: Cluster, voters: number): DatabaseVerdict {
+  const votes = replicaOf(cluster, id)?.votes === true;
+  const why = whyPartitionsNeed(id, cluster) ?? (votes ? whyQuorumNeeds(id, cluster, voters) : null);
+  if (why !== null || !votes || voters > 2) return unless(why);
+  return { value: false, why: WHY.KafkaSmallQuorum({ voters }), downtimeOnly: true };
+}
+
+/** What a node knows without the cluster. */
+export const ownReport = ({ id, version, recovering }: Node): Report => ({
+  id: String(id),
+  version,
+  recovering: recovering ? { value: true, why: WHY.KafkaLoadingLogs({ id }) } : { value: false },
+});
+
+/** The role is the node's role in the controller quorum, so a plain broker has none. */
+export function reportOf(node: Node, cluster: Cluster): Report {
+  const { id } = node;
+  const replica = replicaOf(cluster, id);
+  const voters = cluster.quorum.filter((each) => each.votes).length;
+  return {
+    ...ownReport(node),
+    ...(replica?.votes && { role: replica.leads ? 'leader' : 'follower', term: node.epoch, voters }),
+    ...(replica && { lag: replica.lag }),
+    healthy: unless(whyUnhealthy(node, cluster)),
+    mayStop: mayStop(id, cluster, voters),
+    mayLeave: unless(whyItStays(id, cluster)),
+  };
+}

@@ -1,0 +1,53 @@
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fromMaven, writeFiles } from '../maven.ts';
+
+const TOOLS = {
+  topics: 'org.apache.kafka.tools.TopicCommand',
+  cluster: 'org.apache.kafka.tools.ClusterTool',
+  features: 'org.apache.kafka.tools.FeatureCommand',
+  'metadata-quorum': 'org.apache.kafka.tools.MetadataQuorumCommand',
+  'reassign-partitions': 'org.apache.kafka.tools.reassign.ReassignPartitionsCommand',
+  'leader-election': 'org.apache.kafka.tools.LeaderElectionCommand',
+  'producer-perf-test': 'org.apache.kafka.tools.ProducerPerformance',
+  configs: 'kafka.admin.ConfigCommand',
+  storage: 'kafka.tools.StorageTool',
+};
+
+const logging = (level: string, target: string) =>
+  `Configuration:
+  Appenders: { Console: { name: out, target: ${target} } }
+  Loggers: { Root: { level: ${level}, AppenderRef: { ref: out } } }
+`;
+const script = (name: string) => readFileSync(join(import.meta.dirname, name), 'utf8');
+const launcher = (main: string, before = '') =>
+  `#!/bin/bash\n${before}exec "$(dirname "$0")/kafka-run-class.sh" ${main} "$@"\n`;
+
+/** The entrypoint of a Kafka installation (bin, config and libs) made from the jars on Maven Central; null without Maven. */
+export function kafkaRelease(version: string): string | null {
+  const jars = fromMaven(`kafka-${version}`, [
+    `org.apache.kafka:kafka_2.13:${version}`,
+    `org.apache.kafka:kafka-tools:${version}`,
+    'org.apache.logging.log4j:log4j-slf4j-impl:2.25.3',
+  ]);
+  if (jars === null) return null;
+  const home = dirname(jars);
+  const files = {
+    'bin/entrypoint.sh': script('entrypoint.sh'),
+    'bin/kafka-run-class.sh': script('run-class.sh'),
+    'bin/kafka-server-start.sh': launcher(
+      'kafka.Kafka',
+      'export KAFKA_LOG4J_OPTS=-Dlog4j2.configurationFile=$(dirname "$0")/../config/log4j2.yaml\n',
+    ),
+    ...Object.fromEntries(Object.entries(TOOLS).map(([name, main]) => [`bin/kafka-${name}.sh`, launcher(main)])),
+    'config/log4j2.yaml': logging('INFO', 'SYSTEM_OUT'),
+    'config/tools-log4j2.yaml': logging('WARN', 'SYSTEM_ERR'),
+  };
+  writeFiles(home, files);
+  return join(home, 'bin', 'entrypoint.sh');
+}
+
+export const LEAN_JVM = {
+  KAFKA_HEAP_OPTS: '-Xmx384m',
+  KAFKA_JVM_PERFORMANCE_OPTS: '-XX:+UseSerialGC -XX:TieredStopAtLevel=1',
+};
