@@ -1,7 +1,9 @@
 import { commandLine } from '../../base/facts/settings.ts';
 import type { Database } from '../database.ts';
 import { fileKey, option } from '../patterns.ts';
+import { redisCluster } from './cluster/profile.ts';
 import { redis } from './profile.ts';
+import { redisSentinel } from './sentinel/profile.ts';
 
 const SENTINEL = /^(redis|valkey)-(sentinel |server .*--sentinel)/;
 
@@ -24,5 +26,6 @@ export const REDIS: Database = {
   replicationSettings: /replica|slave|master|sentinel|cluster|\.conf/i,
   respondsDuringRecovery: true,
   profile: redis,
+  variants: [redisSentinel, redisCluster],
   failover: { enabledBy: /sentinel/i },
 };

@@ -4,13 +4,18 @@ import login from './login.sh?raw' with { type: 'text' };
 /** Defines `cli` and `$server`. */
 export const LOGIN: readonly string[] = [CREDENTIALS, login];
 
+const path = (option: string): string => `--${option}[ "']+(/[\\w/.-]+)`;
 const fileName = (option: string): string => `--${option}[ "']+([\\w. -]+?)(?=["';\\n]| --| \\\\|$)`;
 
-/** Finds the port, file names and password source in the container's command line. A literal password is never passed on. */
+/** Finds the ports, file names and password source in the container's command line. A literal password is never passed on. */
 export const DISCOVER: Readonly<Record<string, string>> = {
   PERDURE_PORT: `--port[ "']+(\\d+)`,
   PERDURE_PASSWORD_VARIABLE: `--requirepass[ "']+\\$[({]?(?!cat )([A-Za-z_]\\w*)`,
   PERDURE_PASSWORD_FILE: `--requirepass[ "']+\\$\\((?:cat |< ?)["']?(/[\\w/.-]+)`,
+  PERDURE_TLS_PORT: `--tls-port[ "']+(\\d+)`,
+  PERDURE_TLS_CA: path('tls-ca-cert-file'),
+  PERDURE_TLS_CERT: path('tls-cert-file'),
+  PERDURE_TLS_KEY: path('tls-key-file'),
   PERDURE_RDB: fileName('dbfilename'),
   PERDURE_AOF: fileName('appendfilename'),
   PERDURE_AOF_DIRECTORY: fileName('appenddirname'),

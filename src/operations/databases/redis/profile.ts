@@ -5,10 +5,9 @@ import { DISCOVER, LOGIN } from './login.ts';
 import REDIS_STORAGE from './storage.sh?raw' with { type: 'text' };
 
 /** Queries Redis and, if the pod has one, its Sentinel, which knows the term. */
-const REDIS = `if echo "$server" | grep -q '^redis_mode:cluster'; then
-  echo 'this profile does not support Redis Cluster, which has one leader per shard' >&2; exit 1
-fi
-echo "$server" && cli INFO replication || exit
+const REDIS = `echo "$server"
+case $server in *_mode:cluster* | *_mode:sentinel*) exit 0 ;; esac
+cli INFO replication || exit
 ${REDIS_STORAGE}
 { cli -p 26379 SENTINEL masters && cli -p 26379 INFO sentinel; } 2>/dev/null || true`;
 
@@ -59,7 +58,12 @@ export const redis: DataProfile = {
         voters: { match: '^master0:.*,sentinels=(\\d+)' },
         persistent: { match: '^persistent:(\\w+)' },
         directory: { match: '^directory=(.+)' },
-        version: { match: '^(?:redis|valkey)_version:(\\S+)' },
+        // Valkey also reports a redis_version, which is always 7.2.4.
+        version: { match: '^(?:valkey_version|redis_version(?![\\s\\S]*^valkey_version)):(\\S+)' },
+        profile: {
+          match: '^(?:redis|server)_mode:(\\w+)',
+          map: { cluster: 'redis-cluster', sentinel: 'redis-sentinel' },
+        },
       },
     },
   ],

@@ -1,0 +1,25 @@
+# shellcheck shell=sh disable=SC2154
+# $1 names what to do.
+ok() { reply=$(cli "$@" 2>&1); case $reply in OK*) ;; *) echo "$1 $2: $reply" >&2; exit 1 ;; esac; }
+
+case $1 in
+  observe)
+    cli INFO && cli CLUSTER INFO && cli CLUSTER NODES || exit
+    cli CONFIG GET min-replicas-to-write 2>/dev/null | sed -n '2s/^/min_replicas_to_write:/p' ;;
+  failover)
+    ok CLUSTER FAILOVER
+    # The server gives up after 5 s.
+    for _ in 1 2 3 4 5 6; do sleep 1; case $(cli ROLE) in master*) exit 0 ;; esac; done
+    echo 'CLUSTER FAILOVER timed out' >&2; exit 1 ;;
+  reshard | fix)
+    # A batch outlives the request that started it.
+    for process in /proc/[0-9]*; do
+      if { read -r name <"$process/comm"; } 2>/dev/null && [ "$name" = "$client" ] && grep -qs -e --cluster "$process/cmdline"; then
+        echo "another $client --cluster command is still running" >&2; exit 1
+      fi
+    done
+    command=$1; shift
+    # Without an answer on its input, fix does not assign slots that have no owner.
+    reply=$(cli --cluster "$command" "127.0.0.1:$port" "$@" 2>&1 </dev/null) || { printf '%s\n' "$reply" | tail -n 3 >&2; exit 1; } ;;
+  *) ok "$@" ;;
+esac

@@ -1,0 +1,93 @@
+// What the members of a Redis Cluster report, parsed.
+import type { Peer } from '../../driver.ts';
+import { infoOf, versionIn } from '../info.ts';
+
+export const SLOTS = 16_384;
+
+/** A line of CLUSTER NODES. */
+interface Entry {
+  readonly id: string;
+  readonly port: number;
+  readonly busPort: number;
+  readonly flags: readonly string[];
+  /** Null for a master. */
+  readonly masterId: string | null;
+  readonly ranges: readonly string[];
+  readonly slots: number;
+  /** Slots that it is migrating or importing. Only a node's own line has them. */
+  readonly open: readonly number[];
+}
+
+/** A member that responds. */
+export interface Node extends Entry, Pick<Peer, 'name' | 'leaving' | 'outdated'> {
+  readonly view: readonly Entry[];
+  readonly version: string | null;
+  readonly epoch: number;
+  readonly stateOk: boolean;
+  readonly loading: boolean;
+  readonly syncing: boolean;
+  readonly linkUp: boolean;
+  readonly offset: number;
+  readonly minReplicas: number;
+  readonly keys: number;
+  readonly dataBytes: number;
+  /** Up to maxmemory; Infinity without one. */
+  readonly freeBytes: number;
+}
+
+function entryOf(line: string): Entry {
+  const [id = '', address = '', flags = '', master = '-', , , , , ...rest] = line.trim().split(' ');
+  const [, port, busPort] = /:(\d+)@(\d+)/.exec(address) ?? [];
+  const ranges = rest.filter((word) => !word.startsWith('['));
+  const sizes = ranges.map((range) => range.split('-').map(Number)).map(([from = 0, to = from]) => to - from + 1);
+  return {
+    id,
+    port: Number(port),
+    busPort: Number(busPort),
+    flags: flags.split(','),
+    masterId: master === '-' ? null : master,
+    ranges,
+    slots: sizes.reduce((sum, size) => sum + size, 0),
+    open: rest.filter((word) => word.startsWith('[')).map((word) => Number.parseInt(word.slice(1), 10)),
+  };
+}
+
+/** Parses the output of INFO, CLUSTER INFO and CLUSTER NODES. Null while the server loads its data and refuses the last. */
+export function nodeOf(
+  { name, leaving, outdated }: Pick<Peer, 'name' | 'leaving' | 'outdated'>,
+  text: string,
+): Node | null {
+  const info = infoOf(text);
+  const number = (key: string): number => Number(info.get(key) ?? 0);
+  const view = (text.match(/^[0-9a-f]{40} .*/gm) ?? []).map(entryOf);
+  const own = view.find(({ flags }) => flags.includes('myself'));
+  if (own === undefined) return null;
+  return {
+    ...{ ...own, name, leaving, outdated, view },
+    version: versionIn(info),
+    epoch: number('cluster_my_epoch'),
+    stateOk: info.get('cluster_state') === 'ok',
+    loading: info.get('loading') === '1',
+    syncing: info.get('master_sync_in_progress') === '1',
+    linkUp: info.get('master_link_status') === 'up',
+    offset: number(own.masterId === null ? 'master_repl_offset' : 'slave_repl_offset'),
+    minReplicas: number('min_replicas_to_write'),
+    keys: [...text.matchAll(/^db\d+:keys=(\d+)/gm)].reduce((sum, [, keys]) => sum + Number(keys), 0),
+    dataBytes: number('used_memory_dataset'),
+    freeBytes: number('maxmemory') === 0 ? Number.POSITIVE_INFINITY : number('maxmemory') - number('used_memory'),
+  };
+}
+
+export const isFailing = ({ flags }: Entry): boolean => flags.some((flag) => /^(fail\??|noaddr|handshake)$/.test(flag));
+
+/** The masters that serve slots. */
+export const mastersIn = (nodes: readonly Node[]): readonly Node[] => nodes.filter(({ slots }) => slots > 0);
+
+export const replicasOf = (master: Node, nodes: readonly Node[]): readonly Node[] =>
+  nodes.filter(({ masterId }) => masterId === master.id);
+
+/** The master of a node's shard, which may be the node itself. */
+export const masterOf = (node: Node, nodes: readonly Node[]): Node | undefined =>
+  node.masterId === null ? node : nodes.find(({ id, masterId }) => id === node.masterId && masterId === null);
+
+export const knows = ({ view }: Node, id: string): boolean => view.some((entry) => entry.id === id);

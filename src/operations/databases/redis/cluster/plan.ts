@@ -1,0 +1,172 @@
+// The next move of a scale-down, or of its undo.
+import type { Reason } from '../../../base/reason.ts';
+import { cluster as why } from '../reasons.ts';
+import { knows, masterOf, mastersIn, type Node, replicasOf } from './nodes.ts';
+import { type Cluster, successorOf, whyMigrating, whyNotServed, whyUnhealthy } from './verdicts.ts';
+
+export type Move = { readonly why: Reason; readonly remaining?: number } & (
+  | { readonly kind: 'wait' | 'blocked' | 'fix' }
+  | { readonly kind: 'failover'; readonly to: Node }
+  | { readonly kind: 'replicate'; readonly replica: Node; readonly master: Node }
+  | { readonly kind: 'reshard'; readonly from: Node; readonly to: Node; readonly slots: number }
+  | { readonly kind: 'meet'; readonly by: Node; readonly node: Node }
+);
+
+/** A failover needs a majority of the masters. */
+const MIN_MASTERS = 3;
+const BATCH = { slots: 512, keys: 100_000, bytes: 256 * 2 ** 20 };
+
+const least = (nodes: readonly Node[], by: (node: Node) => number): Node | undefined =>
+  nodes.toSorted((a, b) => by(a) - by(b))[0];
+const shardOf = (master: Node, nodes: readonly Node[]): readonly Node[] => [master, ...replicasOf(master, nodes)];
+const remainingIn = (master: Node, nodes: readonly Node[]): readonly Node[] =>
+  shardOf(master, nodes).filter(({ leaving }) => !leaving);
+const replicate = (replica: Node, master: Node): Move => ({
+  kind: 'replicate',
+  replica,
+  master,
+  why: why.ReassigningReplica({ replica: replica.name, master: master.name }),
+});
+
+function batchOf({ slots, keys, dataBytes }: Node): number {
+  const share = Math.min(1, BATCH.keys / keys, BATCH.bytes / dataBytes);
+  return Math.max(1, Math.min(BATCH.slots, Math.floor(slots * share)));
+}
+
+/** A master at its maxmemory evicts keys, or refuses writes. */
+const hasRoom = (to: Node, from: Node, slots: number): boolean => to.freeBytes >= (from.dataBytes * slots) / from.slots;
+
+/** Finishes an interrupted batch of `master`. Any other migration is not ours to finish. */
+function openSlots(master: Node | undefined, nodes: readonly Node[]): Move | undefined {
+  const migrating = nodes.filter(({ masterId, open }) => masterId === null && open.length > 0);
+  const objection = migrating[0] && whyMigrating(migrating[0]);
+  if (objection === undefined) return undefined;
+  const owns = (slot: number): boolean =>
+    master?.ranges
+      .map((range) => range.split('-').map(Number))
+      .some(([from = 0, to = from]) => from <= slot && slot <= to) ?? false;
+  const isOurs = migrating.every(({ open }) => open.every((slot) => owns(slot) || master?.open.includes(slot)));
+  return { kind: isOurs ? 'fix' : 'blocked', why: objection };
+}
+
+/** Moves all slots of a shard to the others. */
+function dissolve(from: Node, nodes: readonly Node[]): Move {
+  const others = mastersIn(nodes).filter((master) => master !== from && remainingIn(master, nodes).length > 0);
+  if (others.length < MIN_MASTERS)
+    return { kind: 'blocked', why: why.TooFewShards({ shards: others.length, slots: from.slots }) };
+  const copies = Math.min(2, shardOf(from, nodes).length);
+  const targets = others.filter((master) => !master.leaving && shardOf(master, nodes).length >= copies);
+  if (targets.length === 0) return { kind: 'blocked', why: why.NoShardForSlots({ slots: from.slots }) };
+  const total = targets.reduce((sum, { slots }) => sum + slots, from.slots);
+  const withRoom = targets.filter((target) => hasRoom(target, from, batchOf(from)));
+  const to = least(withRoom, ({ slots }) => slots);
+  if (to === undefined || targets.reduce((sum, { freeBytes }) => sum + freeBytes, 0) < from.dataBytes)
+    return { kind: 'blocked', why: why.MaxMemoryTooLow({ bytes: from.dataBytes }) };
+  const toEvenShare = Math.ceil(total / targets.length) - to.slots;
+  const slots = Math.min(batchOf(from), toEvenShare > 0 ? toEvenShare : from.slots);
+  const progress = why.MovingSlots({ slots: from.slots, from: from.name });
+  return { kind: 'reshard', from, to, slots, remaining: from.slots, why: progress };
+}
+
+/** A remaining member that no shard needs as its master or only replica. */
+function spareIn({ nodes }: Cluster): Node | undefined {
+  return nodes.findLast((node) => {
+    const master = masterOf(node, nodes);
+    if (node.leaving || master === undefined || !mastersIn(nodes).every((each) => knows(each, node.id))) return false;
+    if (master === node) return node.slots === 0 && replicasOf(node, nodes).length === 0;
+    return master.slots === 0 || remainingIn(master, nodes).length > Math.max(2, master.minReplicas + 1);
+  });
+}
+
+/** Makes a shard independent of its leaving members. */
+function secure(master: Node, cluster: Cluster): Move | undefined {
+  const { nodes } = cluster;
+  const remaining = remainingIn(master, nodes);
+  if (remaining.length < Math.max(2, master.minReplicas + 1)) {
+    const spare = remaining.length > 0 ? spareIn(cluster) : undefined;
+    return spare === undefined ? dissolve(master, nodes) : replicate(spare, master);
+  }
+  const behind = remaining.find((node) => whyUnhealthy(node, cluster) !== undefined);
+  return behind && { kind: 'wait', why: why.ReassigningReplica({ replica: behind.name, master: master.name }) };
+}
+
+/** What must happen before a member can leave; undefined if nothing. It need not respond. */
+export function nextToLeave(member: string, cluster: Cluster): Move | undefined {
+  const { nodes } = cluster;
+  const unserved = whyNotServed(nodes);
+  const node = nodes.find(({ name }) => name === member);
+  // A member that does not respond may be any replica that is unaccounted for.
+  const hasSilentReplica = (master: Node): boolean =>
+    master.view.some(({ id, masterId }) => masterId === master.id && !nodes.some((each) => each.id === id));
+  const masters = node === undefined ? mastersIn(nodes).filter(hasSilentReplica) : [masterOf(node, nodes) ?? []].flat();
+  const open = masters[0] && openSlots(masters[0], nodes);
+  if (open !== undefined) return open;
+  if (unserved !== undefined) return { kind: 'blocked', why: unserved };
+  if (node?.masterId != null && masters.length === 0)
+    return { kind: 'wait', why: why.MasterNotObserved({ master: node.masterId }) };
+  const move = mastersIn(masters)
+    .map((master) => secure(master, cluster))
+    .find((each) => each !== undefined);
+  if (move !== undefined || node === undefined) return move;
+  if (node.slots > 0) {
+    const to = successorOf(node, cluster);
+    return to === undefined
+      ? { kind: 'blocked', why: why.SlotsWithoutReplica({ slots: node.slots }) }
+      : { kind: 'failover', to, why: why.FailingOver({ to: to.name }) };
+  }
+  // A replica cannot forget its master.
+  const [orphan] = replicasOf(node, nodes);
+  const smallest = least(mastersIn(nodes), (master) => (master.leaving ? Infinity : remainingIn(master, nodes).length));
+  return orphan && smallest && replicate(orphan, smallest);
+}
+
+/** What an undo needs: the IDs in the member's shard, and how many slots each other shard had, by the IDs in it. */
+export interface Layout {
+  readonly shard: readonly string[];
+  readonly slots: number;
+  readonly others: Readonly<Record<string, number>>;
+}
+
+/** IDs are shortened, so that the layout of a large cluster fits into the policy's status. */
+const short = ({ id }: Node): string => id.slice(0, 6);
+
+export function layoutOf(member: string, nodes: readonly Node[]): Layout {
+  const node = nodes.find(({ name }) => name === member);
+  const master = node && masterOf(node, nodes);
+  const others = mastersIn(nodes).filter((each) => each !== master);
+  return {
+    shard: master === undefined ? [] : shardOf(master, nodes).map(short),
+    slots: master?.slots ?? 0,
+    others: Object.fromEntries(others.map((each) => [short(each), each.slots])),
+  };
+}
+
+/** What must happen before a member whose scale-down was taken back is a full member again; undefined if nothing. */
+export function nextToReturn(member: string, layout: Layout | undefined, { nodes }: Cluster): Move | undefined {
+  const node = nodes.find(({ name }) => name === member);
+  if (node === undefined) return { kind: 'wait', why: why.RejoiningCluster({}) };
+  const by = nodes.find((each) => !knows(each, node.id));
+  if (by !== undefined) return { kind: 'meet', by, node, why: why.RejoiningCluster({}) };
+  if (layout === undefined || layout.slots === 0) return undefined;
+  const candidates = nodes.filter((each) => each.masterId === null && layout.shard.includes(short(each)));
+  const home = least(candidates, ({ slots }) => -slots);
+  // The cluster turns a master that has lost its last slot into a replica, and that is a full member.
+  if (home === undefined) return undefined;
+  const open = openSlots(home, nodes);
+  if (open !== undefined) return open;
+  const missing = layout.slots - home.slots;
+  const gained = (master: Node): number =>
+    master.slots - (shardOf(master, nodes).flatMap((each) => layout.others[short(each)] ?? [])[0] ?? master.slots);
+  const from = least(mastersIn(nodes), (master) => -gained(master));
+  if (from === undefined || from === home || missing <= 0 || gained(from) <= 0) return undefined;
+  const slots = Math.min(missing, gained(from), batchOf(from));
+  if (!hasRoom(home, from, slots)) return undefined;
+  return {
+    kind: 'reshard',
+    from,
+    to: home,
+    slots,
+    remaining: missing,
+    why: why.MovingSlots({ slots: missing, from: from.name }),
+  };
+}

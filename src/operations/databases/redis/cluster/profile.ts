@@ -1,0 +1,158 @@
+import { commandLine } from '../../../base/facts/settings.ts';
+import { unless } from '../../../base/member-facts.ts';
+import { type Action, askEach, type Report, type Session, type Step } from '../../driver.ts';
+import { imageName } from '../../image-name.ts';
+import type { DataProfile } from '../../profile.ts';
+import { shell } from '../../shell/script.ts';
+import { infoOf, modeIn } from '../info.ts';
+import { DISCOVER, LOGIN } from '../login.ts';
+import { cluster as why } from '../reasons.ts';
+import COMMANDS from './commands.sh?raw' with { type: 'text' };
+import { isFailing, knows, masterOf, type Node, nodeOf } from './nodes.ts';
+import { type Layout, layoutOf, type Move, nextToLeave, nextToReturn } from './plan.ts';
+import { type Cluster, lagOf, successorOf, whyNotStop, whyRecovering, whyUnhealthy } from './verdicts.ts';
+
+const MAX_REQUERIES = 5;
+const BATCH_TIMEOUT_MS = 120_000;
+
+const peerOf = ({ members }: Session, { name }: Node) => members.find((member) => member.name === name)!;
+const run = (session: Session, node: Node, ...words: readonly string[]): Promise<string> =>
+  session.exec(peerOf(session, node), shell([...LOGIN, COMMANDS], ...words), { timeoutMs: BATCH_TIMEOUT_MS });
+
+/** Queries all members, then lagging replicas again: their masters' offsets stay fixed, so they catch up under load too. */
+async function survey(session: Session): Promise<Cluster & { readonly others: Record<string, Report> }> {
+  const found = new Map<string, Node>();
+  const query = (members: Session['members']) =>
+    askEach(members, async (member) => {
+      const text = await session.exec(member, shell([...LOGIN, COMMANDS], 'observe'));
+      const [node, info] = [nodeOf(member, text), infoOf(text)];
+      if (node !== null) found.set(member.name, node);
+      if (modeIn(info) === 'standalone') return { profile: 'redis' };
+      if (info.get('loading') !== '1') return { silent: 'no answer to CLUSTER NODES' };
+      return { healthy: unless(why.LoadingDataset({})), recovering: { value: true, why: why.LoadingDataset({}) } };
+    });
+  const nodes = (): Node[] => session.members.flatMap(({ name }) => found.get(name) ?? []);
+  const others = await query(session.members);
+  for (let repeat = 0; repeat < MAX_REQUERIES; repeat++) {
+    const behind = nodes().filter((node, _, all) => (lagOf(node, all) ?? 0) > session.maxLag);
+    if (behind.length === 0) break;
+    await session.pause();
+    await query(behind.map((node) => peerOf(session, node)));
+  }
+  return { nodes: nodes(), maxLag: session.maxLag, others };
+}
+
+function reportOf(node: Node, cluster: Cluster): Report {
+  const [lag, recovering] = [lagOf(node, cluster.nodes), whyRecovering(node)];
+  const [first, ...more] = node.view.find(({ id }) => id === (node.masterId ?? node.id))?.ranges ?? [];
+  return {
+    id: node.id,
+    version: node.version,
+    // The RDB format changes between minor versions, and no command reports it.
+    format: node.version?.split('.', 2).join('.') ?? null,
+    ...(first !== undefined && {
+      role: node.masterId === null ? 'leader' : 'follower',
+      term: node.epoch,
+      shard: more.length === 0 ? first : `${first},…`,
+    }),
+    ...(lag !== undefined && { lag }),
+    healthy: unless(whyUnhealthy(node, cluster)),
+    recovering: recovering === undefined ? { value: false } : { value: true, why: recovering },
+    mayStop: unless(whyNotStop(node, cluster)),
+  };
+}
+
+async function observe(session: Session): Promise<Record<string, Report>> {
+  const cluster = await survey(session);
+  const reports = session.members.map(({ name, leaving }) => {
+    const node = cluster.nodes.find((each) => each.name === name);
+    const report = node === undefined ? cluster.others[name] : reportOf(node, cluster);
+    return [name, { ...report, ...(leaving && { mayLeave: unless(nextToLeave(name, cluster)?.why) }) }];
+  });
+  return Object.fromEntries(reports);
+}
+
+async function perform(session: Session, { nodes }: Cluster, move: Move | undefined): Promise<Step> {
+  if (move === undefined) return { done: true };
+  // Always the same member, which can then see a batch that is still running.
+  const manager = nodes.find(({ leaving }) => !leaving)!;
+  if (move.kind === 'failover') await run(session, move.to, 'failover');
+  else if (move.kind === 'replicate') await run(session, move.replica, 'CLUSTER', 'REPLICATE', move.master.id);
+  else if (move.kind === 'fix') await run(session, manager, 'fix');
+  else if (move.kind === 'reshard') {
+    const options = ['--cluster-from', move.from.id, '--cluster-to', move.to.id, '--cluster-slots', `${move.slots}`];
+    await run(session, manager, 'reshard', ...options, '--cluster-yes');
+  } else if (move.kind === 'meet') {
+    const address = peerOf(session, move.node).pod.status?.podIP ?? '';
+    await run(session, move.by, 'CLUSTER', 'MEET', address, `${move.node.port}`, `${move.node.busPort}`);
+  }
+  const { why: reason, remaining } = move;
+  return { done: false, why: reason, blocked: move.kind === 'blocked', ...(remaining !== undefined && { remaining }) };
+}
+
+const beforeStop: Action = async (session, { member }) => {
+  const cluster = await survey(session);
+  const node = cluster.nodes.find(({ name }) => name === member);
+  if (node === undefined) throw new Error(cluster.others[member]?.silent ?? `${member} does not respond`);
+  if (node.slots === 0) {
+    // Until the other masters have heard of a failover, they redirect clients to the old master.
+    const stale = cluster.nodes.some(({ view }) => view.some(({ id, slots }) => id === node.id && slots > 0));
+    return stale
+      ? { done: false, why: why.FailingOver({ to: masterOf(node, cluster.nodes)?.name ?? '' }) }
+      : { done: true };
+  }
+  const to = successorOf(node, cluster);
+  if (to === undefined) return { done: false, blocked: true, why: why.SlotsWithoutReplica({ slots: node.slots }) };
+  return perform(session, cluster, { kind: 'failover', to, why: why.FailingOver({ to: to.name }) });
+};
+
+const drain: Action = async (session, { member, state }) => {
+  const cluster = await survey(session);
+  const move = nextToLeave(member, cluster);
+  if (state !== undefined || move === undefined) return perform(session, cluster, move);
+  return { done: false, why: move.why, state: JSON.stringify(layoutOf(member, cluster.nodes)) };
+};
+
+const cancelDrain: Action = async (session, { member, state }) => {
+  const cluster = await survey(session);
+  const layout = state === undefined ? undefined : (JSON.parse(state) as Layout);
+  return perform(session, cluster, nextToReturn(member, layout, cluster));
+};
+
+/** A node that some member still knows comes back by gossip after a minute, so all forget it in one step. */
+const afterLeave: Action = async (session, { id }) => {
+  const { nodes, others } = await survey(session);
+  const silent =
+    session.absent[0] ?? session.members.find(({ name }) => !nodes.some((node) => node.name === name))?.name;
+  if (silent !== undefined)
+    throw new Error(`${silent} cannot be told to forget it: ${others[silent]?.silent ?? 'it is not running'}`);
+  // A member that never responded is known only as a failed node without slots.
+  const failed = nodes.flatMap(({ view }) =>
+    view.filter((entry) => isFailing(entry) && entry.slots === 0).map((entry) => entry.id),
+  );
+  const gone = [...new Set(id === undefined ? failed : [id])].filter((each) => !nodes.some((node) => node.id === each));
+  const pending = nodes.flatMap((node) =>
+    gone.filter((each) => knows(node, each)).map((each) => [node, each] as const),
+  );
+  // Since Redis 7.2 the members pass it on, and one that has already forgotten it answers with an error.
+  const results = await Promise.allSettled(
+    pending.map(([node, each]) => run(session, node, 'CLUSTER', 'FORGET', each)),
+  );
+  if (results.length > 0 && results.every(({ status }) => status === 'rejected'))
+    throw (results[0] as PromiseRejectedResult).reason;
+  return pending[0] === undefined ? { done: true } : { done: false, why: why.StillKnown({ by: pending[0][0].name }) };
+};
+
+export const redisCluster: DataProfile = {
+  name: 'redis-cluster',
+  images: ['redis-cluster', 'valkey-cluster', 'redis', 'valkey'],
+  // If a configuration file enables the cluster, the profile `redis` finds out and names this one.
+  matches: (container) =>
+    imageName(container.image).name.endsWith('-cluster') || /--cluster-enabled[ "']+yes/.test(commandLine(container)),
+  unit: 'bytes',
+  votes: false,
+  verdicts: true,
+  discover: DISCOVER,
+  observe: [],
+  driver: { observe, actions: { beforeStop, drain, cancelDrain, afterLeave } },
+};

@@ -1,0 +1,67 @@
+import type { Reason } from '../../../base/reason.ts';
+import { cluster as why } from '../reasons.ts';
+import { isFailing, masterOf, mastersIn, type Node, replicasOf, SLOTS } from './nodes.ts';
+
+/** The members that respond, and the lag in bytes that counts as caught up. */
+export interface Cluster {
+  readonly nodes: readonly Node[];
+  readonly maxLag: number;
+}
+
+export function lagOf(node: Node, nodes: readonly Node[]): number | undefined {
+  const master = masterOf(node, nodes);
+  if (master === undefined || (master !== node && !node.linkUp)) return undefined;
+  return Math.max(0, master.offset - node.offset);
+}
+
+export const whyRecovering = ({ loading, syncing }: Node): Reason | undefined =>
+  loading ? why.LoadingDataset({}) : syncing ? why.FullSyncRunning({}) : undefined;
+
+export function whyUnhealthy(node: Node, { nodes, maxLag }: Cluster): Reason | undefined {
+  const recovering = whyRecovering(node);
+  if (recovering !== undefined) return recovering;
+  // The masters vote in a failover, so their view counts.
+  for (const { name: by, view } of mastersIn(nodes)) {
+    const entry = view.find(({ id }) => id === node.id);
+    if (entry === undefined) return why.NotInCluster({ by });
+    if (isFailing(entry)) return why.MarkedAsFailing({ by });
+  }
+  // A failed master takes the whole cluster down, and is itself the one to report.
+  if (!node.stateOk && !node.view.some((entry) => entry.slots > 0 && isFailing(entry)))
+    return why.ClusterStateFail({ assigned: node.view.reduce((sum, { slots }) => sum + slots, 0) });
+  if (node.masterId === null) return undefined;
+  if (!node.linkUp) return why.MasterLinkDown({});
+  const bytes = lagOf(node, nodes);
+  if (bytes === undefined) return why.MasterNotObserved({ master: node.masterId });
+  return bytes > maxLag ? why.ReplicaBehind({ bytes }) : undefined;
+}
+
+const healthyReplicas = (master: Node, cluster: Cluster): readonly Node[] =>
+  replicasOf(master, cluster.nodes).filter((replica) => whyUnhealthy(replica, cluster) === undefined);
+
+/** The replica that should take over: one that remains and will not be restarted, if there is one. */
+export function successorOf(master: Node, cluster: Cluster): Node | undefined {
+  const candidates = healthyReplicas(master, cluster).filter(({ leaving }) => !leaving);
+  return candidates.find(({ outdated }) => !outdated) ?? candidates[0];
+}
+
+export function whyNotServed(nodes: readonly Node[]): Reason | undefined {
+  const slots = SLOTS - nodes.reduce((sum, node) => sum + node.slots, 0);
+  return slots > 0 ? why.SlotsNotServed({ slots }) : undefined;
+}
+
+export const whyMigrating = ({ name, open }: Node): Reason | undefined =>
+  open.length > 0 ? why.SlotsMigrating({ member: name, slots: open.slice(0, 5) }) : undefined;
+
+export function whyNotStop(node: Node, cluster: Cluster): Reason | undefined {
+  // Before Valkey 8, a replica does not know of its master's migrations.
+  const objection = whyMigrating(node);
+  if (objection !== undefined) return objection;
+  const master = masterOf(node, cluster.nodes);
+  if (master === undefined) return whyNotServed(cluster.nodes);
+  if (master.slots === 0) return undefined;
+  const next = master === node ? successorOf(node, cluster) : master;
+  if (next === undefined) return why.SlotsWithoutReplica({ slots: node.slots });
+  const left = healthyReplicas(master, cluster).filter((replica) => replica !== node && replica !== next).length;
+  return left < next.minReplicas ? why.MinReplicasToWrite({ needed: next.minReplicas, left }) : undefined;
+}

@@ -1,0 +1,46 @@
+import { reasons } from '../../base/reason.ts';
+
+export const cluster = reasons({
+  LoadingDataset: () => 'it is loading its data set',
+  FullSyncRunning: () => 'it is copying the data set of its master',
+  NotInCluster: (p: { by: string }) => `${p.by} does not know it. Add it with CLUSTER MEET`,
+  MarkedAsFailing: (p: { by: string }) => `${p.by} cannot reach it on the cluster bus`,
+  ClusterStateFail: (p: { assigned: number }) =>
+    `it reports cluster_state:fail, with ${p.assigned} of 16384 slots assigned`,
+  MasterLinkDown: () => 'the link to its master is down',
+  MasterNotObserved: (p: { master: string }) => `its master ${p.master} is not among the members that respond`,
+  ReplicaBehind: (p: { bytes: number }) => `it is ${p.bytes} bytes behind its master`,
+  SlotsWithoutReplica: (p: { slots: number }) =>
+    `it serves ${p.slots} slots and has no replica that could take over. Add one with CLUSTER REPLICATE`,
+  MinReplicasToWrite: (p: { needed: number; left: number }) =>
+    `its shard would have ${p.left} replicas, and min-replicas-to-write is ${p.needed}`,
+  SlotsMigrating: (p: { member: string; slots: number[] }) =>
+    `${p.member} is migrating slot ${p.slots.join(', ')}. If no resharding is running, run redis-cli --cluster fix`,
+  SlotsNotServed: (p: { slots: number }) => `${p.slots} slots are not served by a member that responds`,
+  FailingOver: (p: { to: string }) => `waiting for ${p.to} to take over its slots`,
+  TooFewShards: (p: { shards: number; slots: number }) =>
+    `the ${p.slots} slots of its shard would lose their last replica or master, no replica is spare, and moving them would ` +
+    `leave ${p.shards} masters, too few for a failover. Keep more members`,
+  NoShardForSlots: (p: { slots: number }) =>
+    `no replicated shard with a remaining master can take the ${p.slots} slots of its shard. Fail over to members that remain`,
+  MaxMemoryTooLow: (p: { bytes: number }) =>
+    `the remaining masters cannot take ${p.bytes} bytes within their maxmemory. Raise it, or keep more members`,
+  MovingSlots: (p: { slots: number; from: string }) => `${p.slots} slots are still to be moved from ${p.from}`,
+  ReassigningReplica: (p: { replica: string; master: string }) => `waiting for ${p.replica} to replicate ${p.master}`,
+  StillKnown: (p: { by: string }) => `${p.by} still lists it in CLUSTER NODES`,
+  RejoiningCluster: () => 'waiting for it to rejoin the cluster',
+});
+
+export const sentinel = reasons({
+  SentinelInTilt: () => 'it is in TILT mode',
+  NoMasterMonitored: () => 'it monitors no master',
+  SentinelsNotDiscovered: (p: { master: string; missing: string[] }) =>
+    `it has not discovered ${p.missing.join(', ')} for master ${p.master}`,
+  ReplicasNotDiscovered: (p: { master: string }) => `it has not discovered the replicas of master ${p.master}`,
+  SentinelEpochOutdated: (p: { master: string; epoch: number; latest: number }) =>
+    `it has configuration epoch ${p.epoch} for master ${p.master}, but the latest is ${p.latest}`,
+  MonitoredMasterDown: (p: { master: string }) => `master ${p.master} is down or being failed over`,
+  SentinelQuorumAtRisk: (p: { master: string; left: number; needed: number }) =>
+    `without it ${p.left} Sentinels would remain, and a failover of master ${p.master} needs ${p.needed}`,
+  ResettingSentinel: (p: { member: string }) => `waiting for ${p.member} to rediscover its peers after SENTINEL RESET`,
+});

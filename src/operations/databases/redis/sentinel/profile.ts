@@ -1,0 +1,75 @@
+import { commandLine } from '../../../base/facts/settings.ts';
+import { unless } from '../../../base/member-facts.ts';
+import type { Container } from '../../../base/observed.ts';
+import { type Action, askEach, type Report, type Session } from '../../driver.ts';
+import { imageName } from '../../image-name.ts';
+import type { DataProfile } from '../../profile.ts';
+import { shell } from '../../shell/script.ts';
+import { infoOf, modeIn } from '../info.ts';
+import { DISCOVER, LOGIN } from '../login.ts';
+import OBSERVE from './observe.sh?raw' with { type: 'text' };
+import { nextReset, type Sentinel, sentinelOf, whyNotLeave, whyNotStop, whyUnhealthy } from './verdicts.ts';
+
+const inSentinel = (script: string): readonly string[] => shell(['is_sentinel=true', ...LOGIN, script]);
+const RESET = `reply=$(cli SENTINEL RESET '*'); case $reply in '' | *[!0-9]*) echo "$reply" >&2; exit 1 ;; esac`;
+
+async function survey(session: Session) {
+  const found = new Map<string, Sentinel>();
+  const others = await askEach(session.members, async (member) => {
+    const text = await session.exec(member, inSentinel(OBSERVE));
+    if (modeIn(infoOf(text)) !== 'sentinel') return { profile: 'redis' };
+    found.set(member.name, sentinelOf(member, text));
+    return {};
+  });
+  return { all: session.members.flatMap(({ name }) => found.get(name) ?? []), others };
+}
+
+const reportOf = (sentinel: Sentinel, all: readonly Sentinel[]): Report => ({
+  id: sentinel.id,
+  version: sentinel.version,
+  voters: Math.max(0, ...sentinel.masters.map(({ peers }) => peers.length)) + 1,
+  healthy: unless(whyUnhealthy(sentinel, all)),
+  mayStop: unless(whyNotStop(sentinel, all)),
+});
+
+async function observe(session: Session): Promise<Record<string, Report>> {
+  const { all, others } = await survey(session);
+  const reports = session.members.map(({ name, leaving }) => {
+    const sentinel = all.find((each) => each.name === name);
+    const report = sentinel === undefined ? others[name] : reportOf(sentinel, all);
+    return [name, { ...report, ...(leaving && { mayLeave: unless(whyNotLeave(name, all)) }) }];
+  });
+  return Object.fromEntries(reports);
+}
+
+/** Resets one Sentinel at a time until none counts the member's former ID. */
+const forget: Action = async (session, { id }) => {
+  const { all, others } = await survey(session);
+  const silent = Object.entries(others).find(([name]) => !all.some((each) => each.name === name));
+  if (silent !== undefined) throw new Error(`${silent[0]} does not respond: ${silent[1].silent}`);
+  const next = nextReset(id, all);
+  const member = session.members.find(({ name }) => name === next?.reset?.name);
+  if (member !== undefined) await session.exec(member, inSentinel(RESET));
+  return next === undefined ? { done: true } : { done: false, why: next.why };
+};
+
+const RUNS_SENTINEL = /(^|[\s/])(redis|valkey)-(sentinel\s|server\s[^\n;]*--sentinel\b)/;
+
+const runsSentinel = (container: Container): boolean =>
+  imageName(container.image).name.endsWith('-sentinel') ||
+  RUNS_SENTINEL.test(commandLine(container)) ||
+  container.ports?.map(({ containerPort }) => containerPort).join() === '26379';
+
+/** Sentinels in a StatefulSet of their own. As sidecars they belong to the profile `redis`. */
+export const redisSentinel: DataProfile = {
+  name: 'redis-sentinel',
+  images: ['redis-sentinel', 'valkey-sentinel', 'redis', 'valkey'],
+  matches: runsSentinel,
+  unit: 'epochs',
+  votes: true,
+  verdicts: true,
+  discover: DISCOVER,
+  observe: [],
+  // A Sentinel without a volume comes back with a new ID, and the others would count both.
+  driver: { observe, actions: { afterStart: forget, afterLeave: forget } },
+};

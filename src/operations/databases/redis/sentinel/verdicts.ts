@@ -1,0 +1,125 @@
+import type { Reason } from '../../../base/reason.ts';
+import { infoOf, versionIn } from '../info.ts';
+import { sentinel as why } from '../reasons.ts';
+
+/** A master as one Sentinel sees it. */
+interface Monitored {
+  readonly name: string;
+  readonly down: boolean;
+  readonly quorum: number;
+  readonly epoch: number;
+  /** Those that it can reach. */
+  readonly replicas: number;
+  /** The other Sentinels that it has ever seen since its last reset. */
+  readonly peers: readonly { readonly id: string; readonly down: boolean }[];
+}
+
+export interface Sentinel {
+  readonly name: string;
+  readonly leaving: boolean;
+  readonly id: string;
+  readonly version: string | null;
+  readonly tilt: boolean;
+  readonly masters: readonly Monitored[];
+}
+
+/** Splits the alternating lines of keys and values that the client prints. Each record begins with the key `name`. */
+function recordsOf(text = ''): readonly ReadonlyMap<string, string>[] {
+  const lines = text.split(/\r?\n/);
+  const records: Map<string, string>[] = [];
+  for (let at = 0; at + 1 < lines.length; at += 2) {
+    if (lines[at] === 'name') records.push(new Map());
+    records.at(-1)?.set(lines[at]!, lines[at + 1]!);
+  }
+  return records;
+}
+
+const isDown = (record: ReadonlyMap<string, string>): boolean =>
+  /_down|failover_in_progress/.test(record.get('flags') ?? '');
+
+/** Parses the output of observe.sh. */
+export function sentinelOf({ name, leaving }: Pick<Sentinel, 'name' | 'leaving'>, text: string): Sentinel {
+  const [head = '', ...sections] = text.split(/^== master\n/m);
+  const info = infoOf(head);
+  const masters = sections.flatMap((section) => {
+    const [master, sentinels, replicas] = section.split(/^== \w+\n/m).map(recordsOf);
+    return (master ?? []).map((record) => ({
+      name: record.get('name') ?? '',
+      down: isDown(record),
+      quorum: Number(record.get('quorum')),
+      epoch: Number(record.get('config-epoch')),
+      replicas: (replicas ?? []).filter((replica) => !isDown(replica)).length,
+      peers: (sentinels ?? []).map((peer) => ({ id: peer.get('runid') ?? '', down: isDown(peer) })),
+    }));
+  });
+  const [id, tilt] = [info.get('myid') ?? '', info.get('sentinel_tilt') === '1'];
+  return { name, leaving, id, version: versionIn(info), tilt, masters };
+}
+
+const viewOf = ({ masters }: Sentinel, master: string): Monitored | undefined =>
+  masters.find(({ name }) => name === master);
+
+export function whyUnhealthy(sentinel: Sentinel, all: readonly Sentinel[]): Reason | undefined {
+  if (sentinel.tilt) return why.SentinelInTilt({});
+  if (sentinel.masters.length === 0) return why.NoMasterMonitored({});
+  for (const { name: master, peers, epoch, replicas } of sentinel.masters) {
+    const others = all.filter((other) => other !== sentinel && !other.leaving && viewOf(other, master) !== undefined);
+    const missing = others
+      .filter(({ id }) => !peers.some((peer) => peer.id === id && !peer.down))
+      .map(({ name }) => name);
+    if (missing.length > 0) return why.SentinelsNotDiscovered({ master, missing });
+    const views = others.map((other) => viewOf(other, master)!);
+    const latest = Math.max(epoch, ...views.map((view) => view.epoch));
+    if (epoch < latest) return why.SentinelEpochOutdated({ master, epoch, latest });
+    if (replicas === 0 && views.some((view) => view.replicas > 0)) return why.ReplicasNotDiscovered({ master });
+  }
+  return undefined;
+}
+
+/** A failover needs the quorum, and a majority of all Sentinels that its leader has ever seen. */
+export function whyNotStop(
+  { id, masters }: Pick<Sentinel, 'id' | 'masters'>,
+  all: readonly Sentinel[],
+): Reason | undefined {
+  const others = all.filter((other) => other.id !== id).flatMap((other) => other.masters);
+  for (const { name: master, down, quorum, peers } of [...masters, ...others]) {
+    if (down) return why.MonitoredMasterDown({ master });
+    const isOwnView = masters.some((view) => view.peers === peers);
+    const left = peers.filter((peer) => !peer.down && peer.id !== id).length + (isOwnView ? 0 : 1);
+    const needed = Math.max(quorum, Math.floor((peers.length + 1) / 2) + 1);
+    if (left < needed) return why.SentinelQuorumAtRisk({ master, left, needed });
+  }
+  return undefined;
+}
+
+/** The Sentinels that remain in the end must reach each quorum. */
+export function whyNotLeave(member: string, all: readonly Sentinel[]): Reason | undefined {
+  const leaving = new Set(all.filter((each) => each.leaving || each.name === member).map(({ id }) => id));
+  const remaining = all.filter(({ id }) => !leaving.has(id));
+  if (remaining.length === 0) return why.NoMasterMonitored({});
+  for (const { name: master, down, quorum, peers } of remaining.flatMap(({ masters }) => masters)) {
+    if (down) return why.MonitoredMasterDown({ master });
+    const left = 1 + peers.filter((peer) => !peer.down && !leaving.has(peer.id)).length;
+    if (left < quorum) return why.SentinelQuorumAtRisk({ master, left, needed: quorum });
+  }
+  return undefined;
+}
+
+/**
+ * The next Sentinel to reset so that it forgets `id`, or why none may be reset now; undefined if all have forgotten it. A reset
+ * also forgets the replicas, which only a running master can name again. Without an ID, any peer that is down is forgotten.
+ */
+export function nextReset(
+  id: string | undefined,
+  all: readonly Sentinel[],
+): { readonly reset?: Sentinel; readonly why: Reason } | undefined {
+  const rediscovering = all.find((each) => whyUnhealthy(each, all) !== undefined);
+  if (rediscovering !== undefined) return { why: why.ResettingSentinel({ member: rediscovering.name }) };
+  const isGone = (peer: Monitored['peers'][number]): boolean =>
+    (id === undefined ? peer.down : peer.id === id) && !all.some((each) => each.id === peer.id);
+  const reset = all.find(({ masters }) => masters.some(({ peers }) => peers.some(isGone)));
+  if (reset === undefined) return undefined;
+  const down = all.flatMap(({ masters }) => masters).find((master) => master.down);
+  if (down !== undefined) return { why: why.MonitoredMasterDown({ master: down.name }) };
+  return { reset, why: why.ResettingSentinel({ member: reset.name }) };
+}
