@@ -1,5 +1,6 @@
 import type { Database } from '../database.ts';
 import { fileKey, option } from '../patterns.ts';
+import { elasticsearch } from './profile.ts';
 
 export const ELASTICSEARCH: Database = {
   name: 'Elasticsearch',
@@ -30,4 +31,5 @@ export const ELASTICSEARCH: Database = {
   peerPorts: [9300],
   quorumProbes: /_cluster\/health(?!\S*local=true)/,
   noAuthentication: /^xpack\.security\.enabled=false$/,
+  profile: elasticsearch,
 };

@@ -1,5 +1,6 @@
 import type { Database } from '../database.ts';
 import { ELASTICSEARCH } from '../elasticsearch/index.ts';
+import { opensearch } from '../elasticsearch/profile.ts';
 
 export const OPENSEARCH: Database = {
   ...ELASTICSEARCH,
@@ -18,4 +19,5 @@ export const OPENSEARCH: Database = {
     user: 'non-root',
   }),
   noAuthentication: /^DISABLE_SECURITY_PLUGIN=true$/,
+  profile: opensearch,
 };

@@ -1,5 +1,6 @@
 import type { Database } from '../database.ts';
 import { fileKey } from '../patterns.ts';
+import { rabbitmq } from './profile.ts';
 
 export const RABBITMQ: Database = {
   name: 'RabbitMQ',
@@ -24,4 +25,5 @@ export const RABBITMQ: Database = {
   peerPorts: [4369, 25672],
   quorumProbes: /cluster_status|node-is-quorum-critical/,
   slowClients: /^(rabbitmq-diagnostics|rabbitmqctl)$/,
+  profile: rabbitmq,
 };

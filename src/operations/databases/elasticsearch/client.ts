@@ -1,0 +1,51 @@
+// The REST API, through curl in the node's container. pods/proxy cannot carry credentials.
+import { isRecord } from '../../../base/json.ts';
+import type { Container } from '../../base/observed.ts';
+import { shortened } from '../../base/text.ts';
+import type { Peer, Session } from '../driver.ts';
+import { CREDENTIALS, shell } from '../shell/script.ts';
+import REQUEST from './request.sh?raw' with { type: 'text' };
+
+/** The routing table takes about 100 bytes for each copy of a shard. */
+const MAX_BYTES = 64 * 2 ** 20;
+
+/** Settings with dots in their names are read here, because a shell drops such variables. */
+const variable = ({ env = [] }: Container, name: RegExp): string | undefined =>
+  env.find((each) => name.test(each.name))?.value;
+
+function endpointOf(container: Container): { readonly port: string; readonly tls: string } {
+  const port = variable(container, /^(http\.port|ES_SETTING_HTTP_PORT|\w+SEARCH_HTTP_PORT_NUMBER)$/);
+  const named = container.ports?.find(({ name = '' }) => /^(https?|rest(-api)?)$/.test(name))?.containerPort;
+  const tls = variable(container, /\.(http\.ssl|ssl\.http)\.enabled$|_HTTP_SSL_ENABLED$|SEARCH_ENABLE_REST_TLS$/);
+  return { port: /^\d+/.exec(port ?? '')?.[0] ?? `${named ?? 9200}`, tls: tls === 'yes' ? 'true' : (tls ?? '') };
+}
+
+function errorIn(status: number, body: string): Error {
+  const hint = status === 401 ? '. Name the credentials in the DataPolicy, in spec.connection' : '';
+  const { error } = (body.startsWith('{') ? JSON.parse(body) : {}) as { error?: unknown };
+  const text = isRecord(error) ? `${error.type}: ${error.reason}` : body;
+  return new Error(`HTTP ${status} (${shortened(text)})${hint}`);
+}
+
+/** Parses the output of request.sh. It throws the first error. */
+export function responsesIn(output: string): readonly unknown[] {
+  return [...output.matchAll(/([\s\S]*?)\n(\d{3})\n/g)].map(([, body = '', status]) => {
+    if (Number(status) >= 300) throw errorIn(Number(status), body.trim());
+    return body.trim() === '' ? {} : JSON.parse(body);
+  });
+}
+
+/** Sends one method to several paths of a member. */
+export type Send = (member: Peer, method: string, paths: readonly string[], body?: object) => Promise<readonly unknown[]>;
+
+/** `user` is the built-in administrator, whose password the images take from a variable. */
+export const sender =
+  (session: Session, user: string): Send =>
+  async (member, method, paths, body) => {
+    const { port, tls } = endpointOf(member.container);
+    const where = [`${session.connection.port ?? port}`, tls, member.pod.status?.podIP ?? ''];
+    const command = shell([CREDENTIALS, REQUEST], user, ...where, method, body ? JSON.stringify(body) : '', ...paths);
+    const responses = responsesIn(await session.exec(member, command, { maxBytes: MAX_BYTES }));
+    if (responses.length !== paths.length) throw new Error('the response is incomplete');
+    return responses;
+  };

@@ -1,0 +1,51 @@
+import { unless } from '../../base/member-facts.ts';
+import { askAny, askEach, type Peer, type Report, type Session } from '../driver.ts';
+import type { Send } from './client.ts';
+import { why } from './reasons.ts';
+import { type ClusterState, LOCAL_PATH, localOf, STATE_PATHS, stateOf } from './state.ts';
+import { mayStop, whyNotLeave, whyRecovering, whyUnhealthy } from './verdicts.ts';
+
+/** Asks each member which node it is. */
+export const identify = ({ members }: Session, send: Send): Promise<Record<string, Report>> =>
+  askEach(members, async (member) => localOf((await send(member, 'GET', [LOCAL_PATH]))[0]));
+
+/** The cluster state, and the member that supplied it. */
+export const readState = (members: readonly Peer[], send: Send): Promise<{ state: ClusterState; via: Peer }> =>
+  askAny(members, async (via) => ({ state: stateOf(await send(via, 'GET', STATE_PATHS)), via }));
+
+/** A member that does not respond may still be in the cluster. */
+export const idOf = ({ name, pod }: Peer, report: Report | undefined, { nodes }: ClusterState): string | undefined =>
+  report?.id ?? nodes.find((node) => node.name === name || node.address === pod.status?.podIP)?.id;
+
+function reportOf(id: string, state: ClusterState): Report {
+  const recovering = whyRecovering(id, state);
+  const canVote = state.nodes.some((node) => node.id === id && node.canVote);
+  return {
+    ...(canVote && { role: id === state.master ? 'leader' : 'follower', term: state.term, voters: state.voters.length }),
+    healthy: unless(whyUnhealthy(id, state)),
+    recovering: recovering === undefined ? { value: false } : { value: true, why: recovering },
+    mayStop: mayStop(id, state),
+  };
+}
+
+export async function observe(session: Session, send: Send): Promise<Record<string, Report>> {
+  const locals = await identify(session, send);
+  const responding = session.members.filter(({ name }) => locals[name]?.id != null);
+  // Without an elected master each attempt takes seconds, and an eviction cannot wait for all members.
+  const asked = responding.toSorted((a, b) => Number(b.ready) - Number(a.ready) || Number(a.leaving) - Number(b.leaving));
+  const found = await readState(asked.slice(0, 2), send).catch((error: Error) => error);
+  const report = (member: Peer): Report => {
+    const local = locals[member.name] ?? {};
+    // A node refuses to start on the data of any later version.
+    const own = local.id == null ? local : { ...local, format: local.version ?? null };
+    if (found instanceof Error)
+      return local.id == null ? own : { ...own, healthy: unless(why.ClusterStateUnavailable({ error: found.message })) };
+    const { state } = found;
+    return {
+      ...own,
+      ...(local.id != null && reportOf(local.id, state)),
+      ...(member.leaving && { mayLeave: unless(whyNotLeave(idOf(member, local, state), state)) }),
+    };
+  };
+  return Object.fromEntries(session.members.map((member) => [member.name, report(member)]));
+}

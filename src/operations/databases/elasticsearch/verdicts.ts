@@ -1,0 +1,85 @@
+import { type DatabaseVerdict, unless } from '../../base/member-facts.ts';
+import type { Reason } from '../../base/reason.ts';
+import { why } from './reasons.ts';
+import type { ClusterState, Copy, Shard } from './state.ts';
+
+const isActive = ({ state }: Copy): boolean => state === 'STARTED' || state === 'RELOCATING';
+const named = ({ index, shard }: Shard) => ({ index, shard });
+const hasJoined = (id: string | undefined, { nodes }: ClusterState): boolean => nodes.some((node) => node.id === id);
+
+/** It is being restored, or will be shortly. A replica that no node may take stays unassigned, and waiting for it would not end. */
+const isRecovering = ({ state, unassigned_info: info }: Copy): boolean =>
+  state === 'INITIALIZING' ||
+  (state === 'UNASSIGNED' && (info?.delayed === true || /^(fetching|throttled|deciders_throttled|delayed)/.test(info?.allocation_status ?? '')));
+
+/** The shards that have a copy on a node, or on their way to it. */
+export const shardsOn = (id: string, { shards }: ClusterState): readonly Shard[] =>
+  shards.filter(({ copies }) => copies.some(({ node, relocating_node }) => node === id || relocating_node === id));
+
+/** The target of a relocation is not recovering: the source still serves that copy. */
+export function whyRecovering(id: string, { shards }: ClusterState): Reason | undefined {
+  const { length } = shards.filter(({ copies }) => copies.some(({ node, state }) => node === id && state === 'INITIALIZING'));
+  return length > 0 ? why.ShardsInitializing({ shards: length }) : undefined;
+}
+
+export const whyUnhealthy = (id: string, state: ClusterState): Reason | undefined =>
+  hasJoined(id, state) ? whyRecovering(id, state) : why.NodeNotJoined({});
+
+/** The voting nodes that would remain, if they would be no majority. */
+export function quorumWithout(id: string, state: ClusterState): { left: number; voters: number } | undefined {
+  const left = state.voters.filter((voter) => voter !== id && hasJoined(voter, state)).length;
+  return left * 2 > state.voters.length ? undefined : { left, voters: state.voters.length };
+}
+
+function whyRed({ shards }: ClusterState): Reason | undefined {
+  const red = shards.find(({ copies }) => !copies.some(isActive));
+  return red && why.PrimaryUnassigned(named(red));
+}
+
+export function mayStop(id: string, state: ClusterState): DatabaseVerdict {
+  const held = state.shards.filter(({ copies }) => copies.some((copy) => copy.node === id && isActive(copy)));
+  const only = held.find(({ copies }) => copies.length > 1 && copies.filter(isActive).length === 1);
+  const recovering = held.find(({ copies }) => copies.some(isRecovering));
+  const objection = (only && why.OnlyStartedCopy(named(only))) ?? (recovering && why.CopyRecovering(named(recovering))) ?? whyRed(state);
+  if (objection !== undefined) return unless(objection);
+  const quorum = quorumWithout(id, state);
+  // Of two master-eligible nodes only one votes, and `beforeStop` moves that vote.
+  const hasSubstitute = state.nodes.some((node) => node.canVote && ![...state.voters, ...state.exclusions].includes(node.id));
+  if (quorum !== undefined && !hasSubstitute)
+    return { value: false, why: why.VotingQuorumAtRisk(quorum), downtimeOnly: quorum.voters === 1 };
+  const single = held.find(({ copies }) => copies.length === 1);
+  return single ? { value: false, why: why.IndexWithoutReplica(named(single)), downtimeOnly: true } : { value: true };
+}
+
+/** The votes that must go with a member. One that is not in the cluster may be any voter that is missing. */
+export const votesOf = (id: string | undefined, state: ClusterState): readonly string[] =>
+  state.voters.filter((voter) => (hasJoined(id, state) ? voter === id : !hasJoined(voter, state)));
+
+export function whyNotLeave(id: string | undefined, state: ClusterState): Reason | undefined {
+  const shards = id === undefined ? 0 : shardsOn(id, state).length;
+  if (shards > 0) return why.HoldsShards({ shards });
+  // Its volume may have the last copy.
+  const red = whyRed(state);
+  if (red !== undefined) return red;
+  const degraded = hasJoined(id, state) ? undefined : state.shards.find(({ copies }) => !copies.every(isActive));
+  if (degraded !== undefined) return why.ReplicaUnassigned(named(degraded));
+  return votesOf(id, state).length > 0 ? why.InVotingConfiguration({}) : undefined;
+}
+
+interface Explanation {
+  readonly can_move_to_other_node?: string;
+  readonly node_allocation_decisions?: readonly {
+    readonly deciders?: readonly { readonly decider: string; readonly decision: string; readonly explanation: string }[];
+  }[];
+}
+
+/** Reads an answer of `_cluster/allocation/explain` about a shard on an excluded node. */
+export function whyStuck(shard: Shard, answer: unknown): Reason | undefined {
+  const { can_move_to_other_node, node_allocation_decisions = [] } = answer as Explanation;
+  if (can_move_to_other_node !== 'no') return undefined;
+  const objections = node_allocation_decisions.flatMap(({ deciders = [] }) => deciders).filter(({ decision }) => decision === 'NO');
+  // Every node that has a copy says same_shard, so any other objection tells more.
+  const { decider = 'none', explanation = 'there is no other data node' } =
+    objections.find((each) => !['same_shard', 'filter'].includes(each.decider)) ?? objections[0] ?? {};
+  return why.ShardCannotMove({ ...named(shard), decider, explanation: explanation.slice(0, 200) });
+}

@@ -1,0 +1,128 @@
+import { unless } from '../../base/member-facts.ts';
+import { type Action, askAny, type Peer, type Report, type Session, type Step } from '../driver.ts';
+import type { DataProfile } from '../profile.ts';
+import { shell } from '../shell/script.ts';
+import CHANGE from './change.erl?raw' with { type: 'text' };
+import { type Broker, brokerOf, type Cluster, clusterOf, replicaOn } from './cluster.ts';
+import { why } from './reasons.ts';
+import SURVEY from './survey.erl?raw' with { type: 'text' };
+import { mayStop, planDrain, whyNotLeave, whyRecovering, whyUnhealthy } from './verdicts.ts';
+
+const CHANGES_PER_STEP = 20;
+const ACTION_TIMEOUT_MS = 120_000;
+
+/** The tools authenticate with the Erlang cookie. One scheduler that does not spin makes them cheaper. */
+const TOOL = `export RABBITMQ_CTL_ERL_ARGS="+S 1:1 +SDcpu 1:1 +sbwt none +sbwtdcpu none +sbwtdio none \${RABBITMQ_CTL_ERL_ARGS:-}"
+reply=$("$@" 2>&1) || { printf '%s\\n' "$reply" | grep . | head -n 3 | cut -c 1-300 >&2; exit 1; }
+printf '%s\\n' "$reply"`;
+
+const tool = (session: Session, member: Peer, ...words: readonly string[]): Promise<string> =>
+  session.exec(member, shell([TOOL], ...words), { timeoutMs: ACTION_TIMEOUT_MS });
+
+/** Each start of a tool costs most of a second of CPU, so one node answers for all. */
+const survey = (session: Session): Promise<{ cluster: Cluster; via: Peer }> =>
+  askAny(session.members, async (via) => {
+    const output = await session.exec(via, shell([TOOL], 'rabbitmqctl', 'eval'), { input: SURVEY, maxBytes: 64 * 2 ** 20 });
+    return { cluster: clusterOf(output, session.maxLag), via };
+  });
+
+function reportOf(broker: Broker, cluster: Cluster): Report {
+  const { node: id, version } = broker;
+  if (version === undefined) return { id, silent: `the other nodes cannot reach ${id}` };
+  const recovering = whyRecovering(broker, cluster);
+  const lags = cluster.groups.flatMap((group) => replicaOn(id, group)?.lag ?? []);
+  return {
+    ...{ id, version, voters: cluster.nodes.length },
+    // RabbitMQ supports no downgrade to an earlier minor version.
+    format: version.split('.', 2).join('.'),
+    ...(lags.length > 0 && { lag: lags.reduce((a, b) => Math.max(a, b)) }),
+    healthy: unless(whyUnhealthy(broker, cluster)),
+    recovering: recovering === undefined ? { value: false } : { value: true, why: recovering },
+    mayStop: mayStop(broker, cluster),
+  };
+}
+
+async function observe(session: Session): Promise<Record<string, Report>> {
+  const { cluster } = await survey(session);
+  const report = (member: Peer): Report => {
+    const broker = brokerOf(member, cluster);
+    if (broker !== undefined)
+      return { ...reportOf(broker, cluster), ...(member.leaving && { mayLeave: unless(whyNotLeave(broker, cluster)) }) };
+    // One that is Ready outside the cluster may have queues of its own.
+    if (member.ready) return { healthy: unless(why.NotClustered({})), mayStop: unless(why.NotClustered({})), mayLeave: unless(why.NotClustered({})) };
+    return { silent: 'it has not joined the cluster', ...(member.leaving && { mayLeave: { value: true } }) };
+  };
+  return Object.fromEntries(session.members.map((member) => [member.name, report(member)]));
+}
+
+/** An action that knows the cluster, and its member's pod and node if they exist. */
+const action =
+  (step: (context: { session: Session; state: string | undefined; cluster: Cluster; via: Peer; peer: Peer | undefined; broker: Broker | undefined }) => Promise<Step>): Action =>
+  async (session, { member, id, state }) => {
+    const { cluster, via } = await survey(session);
+    const peer = session.members.find(({ name }) => name === member);
+    const broker = brokerOf(peer ?? { name: member }, cluster) ?? cluster.nodes.find(({ node }) => node === id);
+    return step({ session, state, cluster, via, peer, broker });
+  };
+
+/** The state of a task that put its member into maintenance mode. Maintenance that the user began is not ours to end. */
+const OURS = 'maintenance';
+
+async function enterMaintenance(session: Session, peer: Peer | undefined, broker: Broker | undefined, state: string | undefined): Promise<Step> {
+  if (peer === undefined || !broker?.running || broker.maintenance) return { done: true };
+  if (state === OURS) await tool(session, peer, 'rabbitmq-upgrade', 'drain');
+  return { done: false, why: why.NotInMaintenance({}), state: OURS };
+}
+
+/** Maintenance mode closes the node's client connections and moves its queue leaders. */
+const beforeStop = action(async ({ session, peer, broker, state, cluster }) =>
+  cluster.nodes.length === 1 ? { done: true } : enterMaintenance(session, peer, broker, state),
+);
+
+/** A node that restarts leaves maintenance mode by itself; one whose restart was cancelled does not. */
+const revive = action(async ({ session, peer, broker, state }) => {
+  if (state !== OURS || peer === undefined || !broker?.running || !broker.maintenance) return { done: true };
+  await tool(session, peer, 'rabbitmq-upgrade', 'revive');
+  return { done: false, why: why.Reviving({}) };
+});
+
+const drain = action(async ({ session, state, cluster, via, peer, broker }) => {
+  if (broker === undefined) return { done: true };
+  const leaving = session.members.flatMap((member) => (member.leaving && brokerOf(member, cluster)?.node) || []);
+  const { changes, blocked } = planDrain(broker.node, leaving, cluster);
+  if (blocked !== undefined) return { done: false, blocked: true, why: blocked };
+  const objection = whyNotLeave(broker, cluster);
+  // Maintenance mode stops the node's replicas, so it comes last.
+  if (objection?.reason !== 'HostsReplicas') return enterMaintenance(session, peer, broker, state);
+  if (changes.length > 0) {
+    const encoded = Buffer.from(JSON.stringify(changes.slice(0, CHANGES_PER_STEP))).toString('base64');
+    const input = `Input = <<"${encoded}">>,\n${CHANGE}`;
+    await session.exec(via, shell([TOOL], 'rabbitmqctl', 'eval'), { input, timeoutMs: ACTION_TIMEOUT_MS });
+  }
+  return { done: false, why: objection, remaining: Number(objection.params.queues) };
+});
+
+/** A node that is forgotten while its pod runs would join again by peer discovery as soon as its container restarts. */
+const afterLeave = action(async ({ session, via, broker }) => {
+  if (broker === undefined) return { done: true };
+  if (broker.version === undefined) await tool(session, via, 'rabbitmqctl', 'forget_cluster_node', '--', broker.node);
+  return { done: false, why: why.NodeNotForgotten({ node: broker.node }) };
+});
+
+/** The member that restarted last leads no queue. */
+const afterRollout: Action = async (session) => {
+  await askAny(session.members, (member) => tool(session, member, 'rabbitmq-queues', 'rebalance', 'all', '--silent'));
+  return { done: true };
+};
+
+export const rabbitmq: DataProfile = {
+  name: 'rabbitmq',
+  images: ['rabbitmq'],
+  unit: 'entries',
+  votes: true,
+  verdicts: true,
+  observe: [],
+  driver: { observe, actions: { beforeStop, afterStart: revive, drain, cancelDrain: revive, afterLeave, afterRollout } },
+  timeoutSeconds: 14,
+  idleSeconds: 120,
+};

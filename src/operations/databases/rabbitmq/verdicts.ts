@@ -1,0 +1,98 @@
+import type { DatabaseVerdict } from '../../base/member-facts.ts';
+import type { Reason } from '../../base/reason.ts';
+import { type Broker, type Cluster, type Group, groupsOn, type Replica, replicaOn } from './cluster.ts';
+import { why } from './reasons.ts';
+
+const named = ({ vhost, name }: Group) => ({ vhost, queue: name });
+const isInSync = ({ state, lag }: Replica, { maxLag }: Cluster): boolean =>
+  (state === 'leader' || state === 'follower') && lag != null && lag <= maxLag;
+const votersOf = ({ replicas }: Group): readonly Replica[] => replicas.filter(({ voter }) => voter !== false);
+const replicated = (node: string, cluster: Cluster) => groupsOn(node, cluster).filter(({ kind }) => kind !== 'classic');
+
+export function whyRecovering({ node, booting }: Broker, cluster: Cluster): Reason | undefined {
+  if (booting) return why.BrokerBooting({});
+  const group = replicated(node, cluster).find((each) => /^(recover|receive_snapshot)/.test(replicaOn(node, each)!.state));
+  return group && why.QueueReplicaRecovering(named(group));
+}
+
+export function whyUnhealthy(broker: Broker, cluster: Cluster): Reason | undefined {
+  if (broker.booting) return why.BrokerBooting({});
+  if (!broker.running) return why.BrokerStopped({});
+  if (broker.maintenance) return why.InMaintenance({});
+  for (const group of replicated(broker.node, cluster)) {
+    const replica = replicaOn(broker.node, group)!;
+    // A new replica does not vote until it has caught up, and a group without a leader is not this node's fault.
+    if (replica.voter === false || isInSync(replica, cluster)) continue;
+    if (!group.replicas.some(({ state }) => state === 'leader') && replica.state !== 'recover') continue;
+    return replica.state === 'follower'
+      ? why.QueueReplicaBehind({ ...named(group), entries: replica.lag ?? null })
+      : why.QueueReplicaDown({ ...named(group), state: replica.state });
+  }
+  return undefined;
+}
+
+function whyCritical(node: string, group: Group, cluster: Cluster): Reason | undefined {
+  const voters = votersOf(group);
+  const left = voters.filter((replica) => replica.node !== node && isInSync(replica, cluster)).length;
+  return left * 2 > voters.length ? undefined : why.QuorumCritical({ ...named(group), left, replicas: voters.length });
+}
+
+function whyClassic(node: string, cluster: Cluster): Reason | undefined {
+  const queues = groupsOn(node, cluster).filter(({ kind }) => kind === 'classic');
+  return queues[0] && why.HostsClassicQueue({ ...named(queues[0]), queues: queues.length });
+}
+
+export function mayStop({ node }: Broker, cluster: Cluster): DatabaseVerdict {
+  const critical = replicated(node, cluster).filter((group) => whyCritical(node, group, cluster) !== undefined);
+  // With fewer than three replicas no restart keeps a majority, however long it waits.
+  const degraded = critical.find((group) => votersOf(group).length >= 3);
+  const group = degraded ?? critical[0];
+  const objection = group === undefined ? whyClassic(node, cluster) : whyCritical(node, group, cluster);
+  return objection === undefined ? { value: true } : { value: false, why: objection, downtimeOnly: degraded === undefined };
+}
+
+/** What no drain can solve. The internal groups lose the node only after its pod is gone, so they need a majority without it. */
+function whyStuck(node: string, cluster: Cluster): Reason | undefined {
+  const internal = groupsOn(node, cluster).filter(({ kind }) => kind === 'internal');
+  return whyClassic(node, cluster) ?? internal.flatMap((group) => whyCritical(node, group, cluster) ?? [])[0];
+}
+
+const queuesOn = (node: string, cluster: Cluster) => replicated(node, cluster).filter(({ kind }) => kind !== 'internal');
+
+export function whyNotLeave({ node, running, maintenance }: Broker, cluster: Cluster): Reason | undefined {
+  const { length: queues } = queuesOn(node, cluster);
+  if (queues > 0) return why.HostsReplicas({ queues });
+  return whyStuck(node, cluster) ?? (running && !maintenance ? why.NotInMaintenance({}) : undefined);
+}
+
+export interface Change extends Pick<Group, 'kind' | 'vhost' | 'name'> {
+  readonly change: 'add' | 'delete';
+  readonly node: string;
+}
+
+/**
+ * The next changes that take a node's replicas away, or why that is impossible. A queue first gets replicas on remaining nodes up
+ * to its declared size, and loses this one only once those are in sync.
+ */
+export function planDrain(node: string, leaving: readonly string[], cluster: Cluster): { readonly changes: readonly Change[]; readonly blocked?: Reason } {
+  const stuck = whyStuck(node, cluster);
+  if (stuck !== undefined) return { changes: [], blocked: stuck };
+  const remaining = cluster.nodes.filter((each) => each.node !== node && !leaving.includes(each.node));
+  const load = new Map(remaining.filter((each) => each.running && !each.maintenance).map((each) => [each.node, groupsOn(each.node, cluster).length]));
+  const changes: Change[] = [];
+  for (const group of queuesOn(node, cluster)) {
+    const { kind, vhost, name, size } = group;
+    const kept = group.replicas.filter((replica) => remaining.some((each) => each.node === replica.node));
+    if (!kept.every((replica) => replica.voter !== false && isInSync(replica, cluster))) continue;
+    if (kept.length >= Math.max(1, size)) {
+      changes.push({ change: 'delete', kind, vhost, name, node });
+      continue;
+    }
+    const [target] = [...load].filter(([each]) => replicaOn(each, group) === undefined).toSorted((a, b) => a[1] - b[1]);
+    if (target === undefined || remaining.length < size)
+      return { changes: [], blocked: why.NoNodeForReplica({ ...named(group), replicas: size, nodes: remaining.length }) };
+    load.set(target[0], target[1] + 1);
+    changes.push({ change: 'add', kind, vhost, name, node: target[0] });
+  }
+  return { changes };
+}
