@@ -102,13 +102,16 @@ export async function startTrial(
   }
 }
 
+const profileOf = ({ profile }: Pick<Trial, 'profile'>) => PROFILES.find(({ name }) => name === profile);
+
 /** Each starts a disruption and returns; the caller waits for the set to settle. */
 const operations = (trial: Trial): Record<string, [title: string, run: Hook]> => ({
   rollout: [
     'a rolling update',
     async (t) => {
-      for (const { metadata } of await t.sets())
-        if (trial.upgrade) expect(await t.setImage(trial.upgrade.image, metadata.name)).toEqual([]);
+      for (const { metadata, spec } of await t.sets())
+        if (spec.template.metadata.labels['app.kubernetes.io/name'] !== t.db.name) continue;
+        else if (trial.upgrade) expect(await t.setImage(trial.upgrade.image, metadata.name)).toEqual([]);
         else await t.kube.ok(['rollout', 'restart', `sts/${metadata.name}`]);
     },
   ],
@@ -135,7 +138,7 @@ const operations = (trial: Trial): Record<string, [title: string, run: Hook]> =>
       const [member, pods] = [`${t.set}-${replicas - 1}`, (await t.db.pods()).length];
       await t.scale(replicas - 1);
       const isHalfway = async () => {
-        if (!t.hasPolicy) return (await t.db.pods()).length < pods;
+        if (!t.hasPolicy || !profileOf(trial).driver?.actions?.drain) return (await t.db.pods()).length < pods;
         const { action, message } = await t.db.status();
         return (action?.name === 'drain' && ((await trial.halfway?.(t)) ?? true)) || `${member}: ${message}`;
       };
@@ -166,7 +169,7 @@ async function reportWithoutPolicy(t: TrialSet, title: string, run: Hook) {
 
 async function printCost(t: TrialSet, profile: string) {
   if (t.cluster.pid === undefined) return;
-  const { idleSeconds = 60 } = PROFILES.find(({ name }) => name === profile);
+  const { idleSeconds = 60 } = profileOf({ profile });
   const { netMs, grossMs } = await observationCost(t.cluster.pid, () => t.facts());
   const percent = (ms: number) => `${(ms / idleSeconds / 10).toFixed(2)} % of a core`;
   console.log(

@@ -86,11 +86,14 @@ async function beforeStop(context: Context): Promise<Step> {
   const [id = task.id] = await context.ids(({ name }) => name === task.member);
   if (id === undefined) return DONE;
   const hasSubstitute = state.nodes.some((node) => node.canVote && node.id !== id);
-  if (state.voters.includes(id) && quorumWithout(id, state) !== undefined && hasSubstitute) return takeVotes(context, [id]);
+  if (state.voters.includes(id) && quorumWithout(id, state) !== undefined && hasSubstitute)
+    return takeVotes(context, [id]);
   if (shardsOn(id, state).length === 0) return DONE;
   const enable = settingIn(state, ENABLE);
   if ((enable.value ?? 'all').toLowerCase() === 'all')
-    return changes.enable === undefined ? storing({ ...changes, enable }, ENABLE) : set(context, enable.level, ENABLE, 'primaries');
+    return changes.enable === undefined
+      ? storing({ ...changes, enable }, ENABLE)
+      : set(context, enable.level, ENABLE, 'primaries');
   // It only shortens the recovery: acknowledged writes are in the translog.
   await request('POST', '_flush?filter_path=_shards.failed').catch(() => undefined);
   return DONE;
@@ -111,7 +114,9 @@ async function afterStart(context: Context): Promise<Step> {
 async function moveShards({ state, request }: Context, id: string): Promise<Step> {
   const shards = shardsOn(id, state);
   const progress = { done: false, remaining: shards.length, why: why.HoldsShards({ shards: shards.length }) };
-  const isMoving = shards.some(({ copies }) => copies.some((copy) => copy.state === 'RELOCATING' || copy.state === 'INITIALIZING'));
+  const isMoving = shards.some(({ copies }) =>
+    copies.some((copy) => copy.state === 'RELOCATING' || copy.state === 'INITIALIZING'),
+  );
   if (isMoving) return progress;
   const { index, shard, copies } = shards[0]!;
   const about = { index, shard, primary: copies.some(({ node, primary }) => node === id && primary), current_node: id };
@@ -127,12 +132,17 @@ async function drain(context: Context): Promise<Step> {
   const wanted = state.nodes.filter((node) => node.holdsData && leaving.includes(node.id)).map((node) => node.id);
   const current = excludedIn(state);
   const unrecorded = without(without(wanted, current), changes.excluded);
-  if (unrecorded.length > 0) return storing({ ...changes, excluded: [...(changes.excluded ?? []), ...unrecorded] }, EXCLUDE);
+  if (unrecorded.length > 0)
+    return storing({ ...changes, excluded: [...(changes.excluded ?? []), ...unrecorded] }, EXCLUDE);
   const list = [...new Set([...without(current, changes.excluded), ...wanted])];
   if (list.toSorted().join() !== current.toSorted().join()) return setExcluded(context, list);
   if (id !== undefined && shardsOn(id, state).length > 0) return moveShards(context, id);
   const objection = whyNotLeave(id, state);
-  if (objection === undefined && !state.nodes.some((node) => node.id === id && node.canVote && !state.exclusions.includes(id))) return DONE;
+  if (
+    objection === undefined &&
+    !state.nodes.some((node) => node.id === id && node.canVote && !state.exclusions.includes(id))
+  )
+    return DONE;
   if (objection !== undefined && objection.reason !== 'InVotingConfiguration')
     return { done: false, why: objection, blocked: objection.reason === 'PrimaryUnassigned' };
   if (!state.nodes.some((node) => node.canVote && !leaving.includes(node.id)))
@@ -142,9 +152,13 @@ async function drain(context: Context): Promise<Step> {
 }
 
 const afterLeave = async (context: Context): Promise<Step> =>
-  context.state.nodes.some(({ id }) => id === context.task.id) ? { done: false, why: why.NodeStillListed({}) } : undo(context);
+  context.state.nodes.some(({ id }) => id === context.task.id)
+    ? { done: false, why: why.NodeStillListed({}) }
+    : undo(context);
 
-const STEPS = { beforeStop, afterStart, drain, cancelDrain: undo, afterLeave } satisfies Partial<Record<ActionName, unknown>>;
+const STEPS = { beforeStop, afterStart, drain, cancelDrain: undo, afterLeave } satisfies Partial<
+  Record<ActionName, unknown>
+>;
 
 async function contextOf(session: Session, task: Task, send: Send): Promise<Context> {
   const { state, via } = await readState(session.members, send);

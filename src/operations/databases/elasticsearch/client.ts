@@ -36,7 +36,12 @@ export function responsesIn(output: string): readonly unknown[] {
 }
 
 /** Sends one method to several paths of a member. */
-export type Send = (member: Peer, method: string, paths: readonly string[], body?: object) => Promise<readonly unknown[]>;
+export type Send = (
+  member: Peer,
+  method: string,
+  paths: readonly string[],
+  body?: object,
+) => Promise<readonly unknown[]>;
 
 /** `user` is the built-in administrator, whose password the images take from a variable. */
 export const sender =

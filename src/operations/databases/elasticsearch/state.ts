@@ -14,7 +14,11 @@ export interface Copy {
   readonly primary: boolean;
   readonly node: string | null;
   readonly relocating_node: string | null;
-  readonly unassigned_info?: { readonly delayed?: boolean; readonly allocation_status?: string };
+  readonly unassigned_info?: {
+    readonly reason?: string;
+    readonly delayed?: boolean;
+    readonly allocation_status?: string;
+  };
 }
 
 export interface Shard {
@@ -37,7 +41,15 @@ export interface ClusterState {
   readonly settings: Readonly<Record<Level, Readonly<Record<string, string | readonly string[] | undefined>>>>;
 }
 
-const COPY_FIELDS = ['state', 'primary', 'node', 'relocating_node', 'unassigned_info.delayed', 'unassigned_info.allocation_status'];
+const COPY_FIELDS = [
+  'state',
+  'primary',
+  'node',
+  'relocating_node',
+  'unassigned_info.reason',
+  'unassigned_info.delayed',
+  'unassigned_info.allocation_status',
+];
 const WAIT = 'master_timeout=3s';
 
 export const LOCAL_PATH = '_nodes/_local/process?filter_path=nodes.*.version';
@@ -101,7 +113,10 @@ export function localOf(response: unknown): { readonly id: string; readonly vers
 }
 
 /** The level whose value of a setting is in effect, and that value. A transient one overrides a persistent one. */
-export function settingIn({ settings }: ClusterState, name: string): { readonly level: Level; readonly value: string | null } {
+export function settingIn(
+  { settings }: ClusterState,
+  name: string,
+): { readonly level: Level; readonly value: string | null } {
   const level = settings.transient[name] === undefined ? 'persistent' : 'transient';
   return { level, value: settings[level][name]?.toString() ?? null };
 }

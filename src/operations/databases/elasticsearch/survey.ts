@@ -21,7 +21,11 @@ function reportOf(id: string, state: ClusterState): Report {
   const recovering = whyRecovering(id, state);
   const canVote = state.nodes.some((node) => node.id === id && node.canVote);
   return {
-    ...(canVote && { role: id === state.master ? 'leader' : 'follower', term: state.term, voters: state.voters.length }),
+    ...(canVote && {
+      role: id === state.master ? 'leader' : 'follower',
+      term: state.term,
+      voters: state.voters.length,
+    }),
     healthy: unless(whyUnhealthy(id, state)),
     recovering: recovering === undefined ? { value: false } : { value: true, why: recovering },
     mayStop: mayStop(id, state),
@@ -32,14 +36,18 @@ export async function observe(session: Session, send: Send): Promise<Record<stri
   const locals = await identify(session, send);
   const responding = session.members.filter(({ name }) => locals[name]?.id != null);
   // Without an elected master each attempt takes seconds, and an eviction cannot wait for all members.
-  const asked = responding.toSorted((a, b) => Number(b.ready) - Number(a.ready) || Number(a.leaving) - Number(b.leaving));
+  const asked = responding.toSorted(
+    (a, b) => Number(b.ready) - Number(a.ready) || Number(a.leaving) - Number(b.leaving),
+  );
   const found = await readState(asked.slice(0, 2), send).catch((error: Error) => error);
   const report = (member: Peer): Report => {
     const local = locals[member.name] ?? {};
     // A node refuses to start on the data of any later version.
     const own = local.id == null ? local : { ...local, format: local.version ?? null };
     if (found instanceof Error)
-      return local.id == null ? own : { ...own, healthy: unless(why.ClusterStateUnavailable({ error: found.message })) };
+      return local.id == null
+        ? own
+        : { ...own, healthy: unless(why.ClusterStateUnavailable({ error: found.message })) };
     const { state } = found;
     return {
       ...own,

@@ -4,13 +4,15 @@ import { why } from './reasons.ts';
 import type { ClusterState, Copy, Shard } from './state.ts';
 
 const isActive = ({ state }: Copy): boolean => state === 'STARTED' || state === 'RELOCATING';
+const hasLeft = ({ unassigned_info: info }: Copy): boolean => info?.reason === 'NODE_LEFT';
 const named = ({ index, shard }: Shard) => ({ index, shard });
 const hasJoined = (id: string | undefined, { nodes }: ClusterState): boolean => nodes.some((node) => node.id === id);
 
 /** It is being restored, or will be shortly. A replica that no node may take stays unassigned, and waiting for it would not end. */
 const isRecovering = ({ state, unassigned_info: info }: Copy): boolean =>
   state === 'INITIALIZING' ||
-  (state === 'UNASSIGNED' && (info?.delayed === true || /^(fetching|throttled|deciders_throttled|delayed)/.test(info?.allocation_status ?? '')));
+  (state === 'UNASSIGNED' &&
+    (info?.delayed === true || /^(fetching|throttled|deciders_throttled|delayed)/.test(info?.allocation_status ?? '')));
 
 /** The shards that have a copy on a node, or on their way to it. */
 export const shardsOn = (id: string, { shards }: ClusterState): readonly Shard[] =>
@@ -18,7 +20,9 @@ export const shardsOn = (id: string, { shards }: ClusterState): readonly Shard[]
 
 /** The target of a relocation is not recovering: the source still serves that copy. */
 export function whyRecovering(id: string, { shards }: ClusterState): Reason | undefined {
-  const { length } = shards.filter(({ copies }) => copies.some(({ node, state }) => node === id && state === 'INITIALIZING'));
+  const { length } = shards.filter(({ copies }) =>
+    copies.some(({ node, state }) => node === id && state === 'INITIALIZING'),
+  );
   return length > 0 ? why.ShardsInitializing({ shards: length }) : undefined;
 }
 
@@ -38,16 +42,25 @@ function whyRed({ shards }: ClusterState): Reason | undefined {
 
 export function mayStop(id: string, state: ClusterState): DatabaseVerdict {
   const held = state.shards.filter(({ copies }) => copies.some((copy) => copy.node === id && isActive(copy)));
-  const only = held.find(({ copies }) => copies.length > 1 && copies.filter(isActive).length === 1);
+  // With one data node, no replica is ever assigned.
+  const isAlone =
+    !state.nodes.some((node) => node.holdsData && node.id !== id) &&
+    state.shards.every(({ copies }) => !copies.some(hasLeft));
+  const only = held.find(({ copies }) => !isAlone && copies.length > 1 && copies.filter(isActive).length === 1);
   const recovering = held.find(({ copies }) => copies.some(isRecovering));
-  const objection = (only && why.OnlyStartedCopy(named(only))) ?? (recovering && why.CopyRecovering(named(recovering))) ?? whyRed(state);
+  const objection =
+    (only && why.OnlyStartedCopy(named(only))) ??
+    (recovering && why.CopyRecovering(named(recovering))) ??
+    whyRed(state);
   if (objection !== undefined) return unless(objection);
   const quorum = quorumWithout(id, state);
   // Of two master-eligible nodes only one votes, and `beforeStop` moves that vote.
-  const hasSubstitute = state.nodes.some((node) => node.canVote && ![...state.voters, ...state.exclusions].includes(node.id));
+  const hasSubstitute = state.nodes.some(
+    (node) => node.canVote && ![...state.voters, ...state.exclusions].includes(node.id),
+  );
   if (quorum !== undefined && !hasSubstitute)
     return { value: false, why: why.VotingQuorumAtRisk(quorum), downtimeOnly: quorum.voters === 1 };
-  const single = held.find(({ copies }) => copies.length === 1);
+  const single = held.find(({ copies }) => copies.filter(isActive).length === 1);
   return single ? { value: false, why: why.IndexWithoutReplica(named(single)), downtimeOnly: true } : { value: true };
 }
 
@@ -69,7 +82,11 @@ export function whyNotLeave(id: string | undefined, state: ClusterState): Reason
 interface Explanation {
   readonly can_move_to_other_node?: string;
   readonly node_allocation_decisions?: readonly {
-    readonly deciders?: readonly { readonly decider: string; readonly decision: string; readonly explanation: string }[];
+    readonly deciders?: readonly {
+      readonly decider: string;
+      readonly decision: string;
+      readonly explanation: string;
+    }[];
   }[];
 }
 
@@ -77,7 +94,9 @@ interface Explanation {
 export function whyStuck(shard: Shard, answer: unknown): Reason | undefined {
   const { can_move_to_other_node, node_allocation_decisions = [] } = answer as Explanation;
   if (can_move_to_other_node !== 'no') return undefined;
-  const objections = node_allocation_decisions.flatMap(({ deciders = [] }) => deciders).filter(({ decision }) => decision === 'NO');
+  const objections = node_allocation_decisions
+    .flatMap(({ deciders = [] }) => deciders)
+    .filter(({ decision }) => decision === 'NO');
   // Every node that has a copy says same_shard, so any other objection tells more.
   const { decider = 'none', explanation = 'there is no other data node' } =
     objections.find((each) => !['same_shard', 'filter'].includes(each.decider)) ?? objections[0] ?? {};

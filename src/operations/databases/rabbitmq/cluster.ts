@@ -43,7 +43,10 @@ export function clusterOf(output: string, maxLag: number): Cluster {
 }
 
 /** A node is named after its pod's host name or address. */
-export function brokerOf({ name, pod }: Pick<Peer, 'name'> & Partial<Pick<Peer, 'pod'>>, { nodes }: Cluster): Broker | undefined {
+export function brokerOf(
+  { name, pod }: Pick<Peer, 'name'> & Partial<Pick<Peer, 'pod'>>,
+  { nodes }: Cluster,
+): Broker | undefined {
   const hostOf = ({ node }: Broker): string => node.slice(node.indexOf('@') + 1);
   return (
     nodes.find(({ host }) => host?.split('.')[0] === name) ??
@@ -51,6 +54,8 @@ export function brokerOf({ name, pod }: Pick<Peer, 'name'> & Partial<Pick<Peer, 
   );
 }
 
-export const replicaOn = (node: string, { replicas }: Group): Replica | undefined => replicas.find((each) => each.node === node);
+export const replicaOn = (node: string, { replicas }: Group): Replica | undefined =>
+  replicas.find((each) => each.node === node);
 
-export const groupsOn = (node: string, { groups }: Cluster): readonly Group[] => groups.filter((group) => replicaOn(node, group));
+export const groupsOn = (node: string, { groups }: Cluster): readonly Group[] =>
+  groups.filter((group) => replicaOn(node, group));

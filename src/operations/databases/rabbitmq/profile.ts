@@ -22,7 +22,10 @@ const tool = (session: Session, member: Peer, ...words: readonly string[]): Prom
 /** Each start of a tool costs most of a second of CPU, so one node answers for all. */
 const survey = (session: Session): Promise<{ cluster: Cluster; via: Peer }> =>
   askAny(session.members, async (via) => {
-    const output = await session.exec(via, shell([TOOL], 'rabbitmqctl', 'eval'), { input: SURVEY, maxBytes: 64 * 2 ** 20 });
+    const output = await session.exec(via, shell([TOOL], 'rabbitmqctl', 'eval'), {
+      input: SURVEY,
+      maxBytes: 64 * 2 ** 20,
+    });
     return { cluster: clusterOf(output, session.maxLag), via };
   });
 
@@ -47,9 +50,17 @@ async function observe(session: Session): Promise<Record<string, Report>> {
   const report = (member: Peer): Report => {
     const broker = brokerOf(member, cluster);
     if (broker !== undefined)
-      return { ...reportOf(broker, cluster), ...(member.leaving && { mayLeave: unless(whyNotLeave(broker, cluster)) }) };
+      return {
+        ...reportOf(broker, cluster),
+        ...(member.leaving && { mayLeave: unless(whyNotLeave(broker, cluster)) }),
+      };
     // One that is Ready outside the cluster may have queues of its own.
-    if (member.ready) return { healthy: unless(why.NotClustered({})), mayStop: unless(why.NotClustered({})), mayLeave: unless(why.NotClustered({})) };
+    if (member.ready)
+      return {
+        healthy: unless(why.NotClustered({})),
+        mayStop: unless(why.NotClustered({})),
+        mayLeave: unless(why.NotClustered({})),
+      };
     return { silent: 'it has not joined the cluster', ...(member.leaving && { mayLeave: { value: true } }) };
   };
   return Object.fromEntries(session.members.map((member) => [member.name, report(member)]));
@@ -57,7 +68,16 @@ async function observe(session: Session): Promise<Record<string, Report>> {
 
 /** An action that knows the cluster, and its member's pod and node if they exist. */
 const action =
-  (step: (context: { session: Session; state: string | undefined; cluster: Cluster; via: Peer; peer: Peer | undefined; broker: Broker | undefined }) => Promise<Step>): Action =>
+  (
+    step: (context: {
+      session: Session;
+      state: string | undefined;
+      cluster: Cluster;
+      via: Peer;
+      peer: Peer | undefined;
+      broker: Broker | undefined;
+    }) => Promise<Step>,
+  ): Action =>
   async (session, { member, id, state }) => {
     const { cluster, via } = await survey(session);
     const peer = session.members.find(({ name }) => name === member);
@@ -68,7 +88,12 @@ const action =
 /** The state of a task that put its member into maintenance mode. Maintenance that the user began is not ours to end. */
 const OURS = 'maintenance';
 
-async function enterMaintenance(session: Session, peer: Peer | undefined, broker: Broker | undefined, state: string | undefined): Promise<Step> {
+async function enterMaintenance(
+  session: Session,
+  peer: Peer | undefined,
+  broker: Broker | undefined,
+  state: string | undefined,
+): Promise<Step> {
   if (peer === undefined || !broker?.running || broker.maintenance) return { done: true };
   if (state === OURS) await tool(session, peer, 'rabbitmq-upgrade', 'drain');
   return { done: false, why: why.NotInMaintenance({}), state: OURS };
@@ -122,7 +147,10 @@ export const rabbitmq: DataProfile = {
   votes: true,
   verdicts: true,
   observe: [],
-  driver: { observe, actions: { beforeStop, afterStart: revive, drain, cancelDrain: revive, afterLeave, afterRollout } },
+  driver: {
+    observe,
+    actions: { beforeStop, afterStart: revive, drain, cancelDrain: revive, afterLeave, afterRollout },
+  },
   timeoutSeconds: 14,
   idleSeconds: 120,
 };

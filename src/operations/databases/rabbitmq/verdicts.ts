@@ -11,7 +11,9 @@ const replicated = (node: string, cluster: Cluster) => groupsOn(node, cluster).f
 
 export function whyRecovering({ node, booting }: Broker, cluster: Cluster): Reason | undefined {
   if (booting) return why.BrokerBooting({});
-  const group = replicated(node, cluster).find((each) => /^(recover|receive_snapshot)/.test(replicaOn(node, each)!.state));
+  const group = replicated(node, cluster).find((each) =>
+    /^(recover|receive_snapshot)/.test(replicaOn(node, each)!.state),
+  );
   return group && why.QueueReplicaRecovering(named(group));
 }
 
@@ -48,7 +50,9 @@ export function mayStop({ node }: Broker, cluster: Cluster): DatabaseVerdict {
   const degraded = critical.find((group) => votersOf(group).length >= 3);
   const group = degraded ?? critical[0];
   const objection = group === undefined ? whyClassic(node, cluster) : whyCritical(node, group, cluster);
-  return objection === undefined ? { value: true } : { value: false, why: objection, downtimeOnly: degraded === undefined };
+  return objection === undefined
+    ? { value: true }
+    : { value: false, why: objection, downtimeOnly: degraded === undefined };
 }
 
 /** What no drain can solve. The internal groups lose the node only after its pod is gone, so they need a majority without it. */
@@ -57,7 +61,8 @@ function whyStuck(node: string, cluster: Cluster): Reason | undefined {
   return whyClassic(node, cluster) ?? internal.flatMap((group) => whyCritical(node, group, cluster) ?? [])[0];
 }
 
-const queuesOn = (node: string, cluster: Cluster) => replicated(node, cluster).filter(({ kind }) => kind !== 'internal');
+const queuesOn = (node: string, cluster: Cluster) =>
+  replicated(node, cluster).filter(({ kind }) => kind !== 'internal');
 
 export function whyNotLeave({ node, running, maintenance }: Broker, cluster: Cluster): Reason | undefined {
   const { length: queues } = queuesOn(node, cluster);
@@ -74,11 +79,19 @@ export interface Change extends Pick<Group, 'kind' | 'vhost' | 'name'> {
  * The next changes that take a node's replicas away, or why that is impossible. A queue first gets replicas on remaining nodes up
  * to its declared size, and loses this one only once those are in sync.
  */
-export function planDrain(node: string, leaving: readonly string[], cluster: Cluster): { readonly changes: readonly Change[]; readonly blocked?: Reason } {
+export function planDrain(
+  node: string,
+  leaving: readonly string[],
+  cluster: Cluster,
+): { readonly changes: readonly Change[]; readonly blocked?: Reason } {
   const stuck = whyStuck(node, cluster);
   if (stuck !== undefined) return { changes: [], blocked: stuck };
   const remaining = cluster.nodes.filter((each) => each.node !== node && !leaving.includes(each.node));
-  const load = new Map(remaining.filter((each) => each.running && !each.maintenance).map((each) => [each.node, groupsOn(each.node, cluster).length]));
+  const load = new Map(
+    remaining
+      .filter((each) => each.running && !each.maintenance)
+      .map((each) => [each.node, groupsOn(each.node, cluster).length]),
+  );
   const changes: Change[] = [];
   for (const group of queuesOn(node, cluster)) {
     const { kind, vhost, name, size } = group;
@@ -90,7 +103,10 @@ export function planDrain(node: string, leaving: readonly string[], cluster: Clu
     }
     const [target] = [...load].filter(([each]) => replicaOn(each, group) === undefined).toSorted((a, b) => a[1] - b[1]);
     if (target === undefined || remaining.length < size)
-      return { changes: [], blocked: why.NoNodeForReplica({ ...named(group), replicas: size, nodes: remaining.length }) };
+      return {
+        changes: [],
+        blocked: why.NoNodeForReplica({ ...named(group), replicas: size, nodes: remaining.length }),
+      };
     load.set(target[0], target[1] + 1);
     changes.push({ change: 'add', kind, vhost, name, node: target[0] });
   }

@@ -1,11 +1,8 @@
 # shellcheck shell=sh disable=SC2154
-# $1 names what to do.
+# Changes the cluster. The arguments are failover, reshard or fix with their options, or a command of the server.
 ok() { reply=$(cli "$@" 2>&1); case $reply in OK*) ;; *) echo "$1 $2: $reply" >&2; exit 1 ;; esac; }
 
 case $1 in
-  observe)
-    cli INFO && cli CLUSTER INFO && cli CLUSTER NODES || exit
-    cli CONFIG GET min-replicas-to-write 2>/dev/null | sed -n '2s/^/min_replicas_to_write:/p' ;;
   failover)
     ok CLUSTER FAILOVER
     # The server gives up after 5 s.

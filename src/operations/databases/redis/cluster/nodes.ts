@@ -1,4 +1,5 @@
 // What the members of a Redis Cluster report, parsed.
+import { mountHolding } from '../../../base/facts/lasting.ts';
 import type { Peer } from '../../driver.ts';
 import { infoOf, versionIn } from '../info.ts';
 
@@ -29,6 +30,8 @@ export interface Node extends Entry, Pick<Peer, 'name' | 'leaving' | 'outdated'>
   readonly linkUp: boolean;
   readonly offset: number;
   readonly minReplicas: number;
+  /** It saves its data, and on a claim. */
+  readonly durable: boolean;
   readonly keys: number;
   readonly dataBytes: number;
   /** Up to maxmemory; Infinity without one. */
@@ -52,11 +55,14 @@ function entryOf(line: string): Entry {
   };
 }
 
+function isOnClaim(directory: string | undefined, { container, pod }: Peer): boolean {
+  const mount = directory === undefined ? undefined : mountHolding(directory, container);
+  return pod.spec.volumes?.some((volume) => volume.name === mount?.name && 'persistentVolumeClaim' in volume) ?? false;
+}
+
 /** Parses the output of INFO, CLUSTER INFO and CLUSTER NODES. Null while the server loads its data and refuses the last. */
-export function nodeOf(
-  { name, leaving, outdated }: Pick<Peer, 'name' | 'leaving' | 'outdated'>,
-  text: string,
-): Node | null {
+export function nodeOf(peer: Peer, text: string): Node | null {
+  const { name, leaving, outdated } = peer;
   const info = infoOf(text);
   const number = (key: string): number => Number(info.get(key) ?? 0);
   const view = (text.match(/^[0-9a-f]{40} .*/gm) ?? []).map(entryOf);
@@ -72,6 +78,7 @@ export function nodeOf(
     linkUp: info.get('master_link_status') === 'up',
     offset: number(own.masterId === null ? 'master_repl_offset' : 'slave_repl_offset'),
     minReplicas: number('min_replicas_to_write'),
+    durable: info.get('persistent') === 'true' && isOnClaim(/^directory=(.+)/m.exec(text)?.[1], peer),
     keys: [...text.matchAll(/^db\d+:keys=(\d+)/gm)].reduce((sum, [, keys]) => sum + Number(keys), 0),
     dataBytes: number('used_memory_dataset'),
     freeBytes: number('maxmemory') === 0 ? Number.POSITIVE_INFINITY : number('maxmemory') - number('used_memory'),
@@ -79,6 +86,10 @@ export function nodeOf(
 }
 
 export const isFailing = ({ flags }: Entry): boolean => flags.some((flag) => /^(fail\??|noaddr|handshake)$/.test(flag));
+
+/** A master that serves slots, and to which no replica is assigned. */
+export const isAlone = ({ id, slots, view }: Node): boolean =>
+  slots > 0 && !view.some(({ masterId }) => masterId === id);
 
 /** The masters that serve slots. */
 export const mastersIn = (nodes: readonly Node[]): readonly Node[] => nodes.filter(({ slots }) => slots > 0);

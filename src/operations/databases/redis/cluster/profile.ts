@@ -7,10 +7,14 @@ import { shell } from '../../shell/script.ts';
 import { infoOf, modeIn } from '../info.ts';
 import { DISCOVER, LOGIN } from '../login.ts';
 import { cluster as why } from '../reasons.ts';
+import STORAGE from '../storage.sh?raw' with { type: 'text' };
 import COMMANDS from './commands.sh?raw' with { type: 'text' };
-import { isFailing, knows, masterOf, type Node, nodeOf } from './nodes.ts';
+import { isAlone, isFailing, knows, masterOf, type Node, nodeOf } from './nodes.ts';
 import { type Layout, layoutOf, type Move, nextToLeave, nextToReturn } from './plan.ts';
-import { type Cluster, lagOf, successorOf, whyNotStop, whyRecovering, whyUnhealthy } from './verdicts.ts';
+import { type Cluster, lagOf, mayStop, successorOf, whyRecovering, whyUnhealthy } from './verdicts.ts';
+
+const OBSERVE = `cli INFO && cli CLUSTER INFO && cli CLUSTER NODES || exit
+cli CONFIG GET min-replicas-to-write 2>/dev/null | sed -n '2s/^/min_replicas_to_write:/p'`;
 
 const MAX_REQUERIES = 5;
 const BATCH_TIMEOUT_MS = 120_000;
@@ -24,7 +28,7 @@ async function survey(session: Session): Promise<Cluster & { readonly others: Re
   const found = new Map<string, Node>();
   const query = (members: Session['members']) =>
     askEach(members, async (member) => {
-      const text = await session.exec(member, shell([...LOGIN, COMMANDS], 'observe'));
+      const text = await session.exec(member, shell([...LOGIN, OBSERVE, STORAGE]));
       const [node, info] = [nodeOf(member, text), infoOf(text)];
       if (node !== null) found.set(member.name, node);
       if (modeIn(info) === 'standalone') return { profile: 'redis' };
@@ -58,7 +62,7 @@ function reportOf(node: Node, cluster: Cluster): Report {
     ...(lag !== undefined && { lag }),
     healthy: unless(whyUnhealthy(node, cluster)),
     recovering: recovering === undefined ? { value: false } : { value: true, why: recovering },
-    mayStop: unless(whyNotStop(node, cluster)),
+    mayStop: mayStop(node, cluster),
   };
 }
 
@@ -101,6 +105,7 @@ const beforeStop: Action = async (session, { member }) => {
       ? { done: false, why: why.FailingOver({ to: masterOf(node, cluster.nodes)?.name ?? '' }) }
       : { done: true };
   }
+  if (isAlone(node)) return { done: true };
   const to = successorOf(node, cluster);
   if (to === undefined) return { done: false, blocked: true, why: why.SlotsWithoutReplica({ slots: node.slots }) };
   return perform(session, cluster, { kind: 'failover', to, why: why.FailingOver({ to: to.name }) });

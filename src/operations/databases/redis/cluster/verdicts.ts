@@ -1,6 +1,7 @@
+import { type DatabaseVerdict, unless } from '../../../base/member-facts.ts';
 import type { Reason } from '../../../base/reason.ts';
 import { cluster as why } from '../reasons.ts';
-import { isFailing, masterOf, mastersIn, type Node, replicasOf, SLOTS } from './nodes.ts';
+import { isAlone, isFailing, masterOf, mastersIn, type Node, replicasOf, SLOTS } from './nodes.ts';
 
 /** The members that respond, and the lag in bytes that counts as caught up. */
 export interface Cluster {
@@ -53,7 +54,7 @@ export function whyNotServed(nodes: readonly Node[]): Reason | undefined {
 export const whyMigrating = ({ name, open }: Node): Reason | undefined =>
   open.length > 0 ? why.SlotsMigrating({ member: name, slots: open.slice(0, 5) }) : undefined;
 
-export function whyNotStop(node: Node, cluster: Cluster): Reason | undefined {
+function whyNotStop(node: Node, cluster: Cluster): Reason | undefined {
   // Before Valkey 8, a replica does not know of its master's migrations.
   const objection = whyMigrating(node);
   if (objection !== undefined) return objection;
@@ -64,4 +65,12 @@ export function whyNotStop(node: Node, cluster: Cluster): Reason | undefined {
   if (next === undefined) return why.SlotsWithoutReplica({ slots: node.slots });
   const left = healthyReplicas(master, cluster).filter((replica) => replica !== node && replica !== next).length;
   return left < next.minReplicas ? why.MinReplicasToWrite({ needed: next.minReplicas, left }) : undefined;
+}
+
+export function mayStop(node: Node, cluster: Cluster): DatabaseVerdict {
+  const objection = whyNotStop(node, cluster);
+  const downtimeOnly =
+    objection?.reason === 'MinReplicasToWrite' ||
+    (objection?.reason === 'SlotsWithoutReplica' && isAlone(node) && node.durable);
+  return { ...unless(objection), ...(downtimeOnly && { downtimeOnly }) };
 }

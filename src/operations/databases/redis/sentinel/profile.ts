@@ -53,7 +53,7 @@ const forget: Action = async (session, { id }) => {
   return next === undefined ? { done: true } : { done: false, why: next.why };
 };
 
-const RUNS_SENTINEL = /(^|[\s/])(redis|valkey)-(sentinel\s|server\s[^\n;]*--sentinel\b)/;
+const RUNS_SENTINEL = /(redis|valkey)-(sentinel\s+["']?[/$]|server\s[^\n;]*--sentinel\b)/;
 
 const runsSentinel = (container: Container): boolean =>
   imageName(container.image).name.endsWith('-sentinel') ||

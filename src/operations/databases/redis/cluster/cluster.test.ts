@@ -1,0 +1,214 @@
+import { describe, expect, it } from 'vitest';
+import type { Peer } from '../../driver.ts';
+import MASTER from '../testing/valkey-9-master.txt?raw' with { type: 'text' };
+import REPLICA from '../testing/valkey-9-replica.txt?raw' with { type: 'text' };
+import { type Node, nodeOf } from './nodes.ts';
+import { layoutOf, type Move, nextToLeave, nextToReturn } from './plan.ts';
+import { mayStop, successorOf, whyUnhealthy } from './verdicts.ts';
+
+const peer = (name: string, volume: object = { persistentVolumeClaim: {} }) =>
+  ({
+    ...{ name, leaving: false, outdated: false },
+    container: { volumeMounts: [{ name: 'data', mountPath: '/data' }] },
+    pod: { spec: { volumes: [{ name: 'data', ...volume }] } },
+  }) as unknown as Peer;
+const recorded = nodeOf(peer('db-0'), MASTER)!;
+
+/** A number is a master with that many slots; `'>1'` is a replica of db-1. Members from `replicas` on are leaving. */
+function clusterOf(
+  layout: readonly (number | string)[],
+  replicas = layout.length,
+  changes: Record<number, Partial<Node>> = {},
+) {
+  let next = 0;
+  const nodes = layout.map((each, ordinal): Node => {
+    const slots = typeof each === 'number' ? each : 0;
+    next += slots;
+    return {
+      ...{ ...recorded, name: `db-${ordinal}`, id: `id${ordinal}`, leaving: ordinal >= replicas, linkUp: true, slots },
+      masterId: typeof each === 'string' ? `id${each.slice(1)}` : null,
+      ranges: slots > 0 ? [`${next - slots}-${next - 1}`] : [],
+      ...changes[ordinal],
+    };
+  });
+  return { nodes: nodes.map((node): Node => ({ ...node, view: nodes })), maxLag: 0 };
+}
+const THREE = [5461, 5462, 5461, '>0', '>1', '>2'];
+const FOUR = [4096, 4096, 4096, 4096, '>0', '>1', '>2', '>3'];
+const without = (name: string, { nodes }: { nodes: readonly Node[] }) => ({
+  nodes: nodes.filter((node) => node.name !== name),
+  maxLag: 0,
+});
+
+function summary(move: Move | undefined): string | undefined {
+  if (move?.kind === 'reshard') return `${move.slots} slots ${move.from.name} > ${move.to.name}`;
+  if (move?.kind === 'replicate') return `${move.replica.name} replicates ${move.master.name}`;
+  if (move?.kind === 'failover') return `failover to ${move.to.name}`;
+  return move && `${move.kind} ${move.why.reason}`;
+}
+
+describe('the answers of Valkey 9', () => {
+  it('give the version of Valkey, the slots and the master', () => {
+    expect(recorded).toMatchObject({
+      version: '9.1.0',
+      slots: 5461,
+      masterId: null,
+      offset: 14112,
+      keys: 359,
+      busPort: 16379,
+    });
+    expect(nodeOf(peer('db-4'), REPLICA)).toMatchObject({
+      masterId: recorded.id,
+      linkUp: true,
+      offset: 14235,
+      epoch: 1,
+    });
+  });
+
+  it('do not count an open slot as served', () => {
+    const text = MASTER.replace(/(myself.* 0-5460)/, '$1 7000 [12->-66805d08] [9000-<-66805d08]');
+    expect(nodeOf(peer('db-0'), text)).toMatchObject({ slots: 5462, open: [12, 9000] });
+  });
+
+  it('show data as durable only if it is saved on a claim', () => {
+    const durable = (more: string, volume?: object) => nodeOf(peer('db-0', volume), MASTER + more)!.durable;
+    expect(durable('persistent:true\ndirectory=/data\n')).toBe(true);
+    expect(durable('persistent:true\ndirectory=/data\n', { emptyDir: {} })).toBe(false);
+    expect(durable('persistent:true\ndirectory=/tmp\n')).toBe(false);
+    expect(durable('persistent:\ndirectory=/data\n')).toBe(false);
+  });
+});
+
+describe('the health of a member', () => {
+  it.each<[Partial<Node>, string | undefined]>([
+    [{}, undefined],
+    [{ offset: recorded.offset - 1 }, 'ReplicaBehind'],
+    [{ linkUp: false }, 'MasterLinkDown'],
+    [{ syncing: true }, 'FullSyncRunning'],
+    [{ flags: ['slave', 'fail?'] }, 'MarkedAsFailing'],
+    [{ stateOk: false }, 'ClusterStateFail'],
+    [{ masterId: 'another' }, 'MasterNotObserved'],
+  ])('with %o is %s', (change, code) => {
+    const cluster = clusterOf(THREE, 6, { 3: change });
+    expect(whyUnhealthy(cluster.nodes[3]!, cluster)?.reason).toBe(code);
+  });
+
+  it('needs the masters to know it', () => {
+    const cluster = clusterOf(THREE);
+    expect(whyUnhealthy({ ...recorded, slots: 0 }, cluster)?.reason).toBe('NotInCluster');
+  });
+
+  it('does not depend on another shard', () => {
+    const cluster = without('db-1', clusterOf(THREE, 6, { 0: { stateOk: false }, 1: { flags: ['master', 'fail'] } }));
+    expect(whyUnhealthy(cluster.nodes[0]!, cluster)).toBeUndefined();
+  });
+});
+
+describe('a restart', () => {
+  const verdict = (ordinal: number, cluster: ReturnType<typeof clusterOf>) => {
+    const { value, why, downtimeOnly = false } = mayStop(cluster.nodes[ordinal]!, cluster);
+    return value || [why?.reason, downtimeOnly];
+  };
+
+  it('is safe for a replica, and for a master whose replica has caught up', () => {
+    expect([0, 3].map((ordinal) => verdict(ordinal, clusterOf(THREE)))).toEqual([true, true]);
+    expect(verdict(0, clusterOf(THREE, 6, { 0: { durable: true }, 3: { offset: 0 } }))).toEqual([
+      'SlotsWithoutReplica',
+      false,
+    ]);
+  });
+
+  it('is only downtime for a master without replicas if its data is durable', () => {
+    const masters = THREE.slice(0, 3);
+    expect(verdict(0, clusterOf(masters, 3, { 0: { durable: true } }))).toEqual(['SlotsWithoutReplica', true]);
+    expect(verdict(0, clusterOf(masters))).toEqual(['SlotsWithoutReplica', false]);
+  });
+
+  it('respects open slots and min-replicas-to-write', () => {
+    expect(verdict(0, clusterOf(THREE, 6, { 0: { open: [7] } }))).toEqual(['SlotsMigrating', false]);
+    expect(verdict(3, clusterOf(THREE, 6, { 0: { minReplicas: 1 } }))).toEqual(['MinReplicasToWrite', true]);
+    expect(verdict(3, clusterOf([...THREE, '>0'], 7, { 0: { minReplicas: 1 } }))).toBe(true);
+  });
+
+  it('fails over to an updated replica, and never to one that leaves', () => {
+    const successor = (replicas: number) => {
+      const cluster = clusterOf([...THREE, '>0'], replicas, { 3: { outdated: true } });
+      return successorOf(cluster.nodes[0]!, cluster)?.name;
+    };
+    expect([successor(7), successor(6)]).toEqual(['db-6', 'db-3']);
+  });
+});
+
+describe('a scale-down', () => {
+  it.each<[string, (number | string)[], Record<number, Partial<Node>>, string | undefined]>([
+    ['a second replica', [...THREE, '>0'], {}, undefined],
+    ['an empty master', [...THREE, 0], {}, undefined],
+    ['a second replica, while the first is behind', [...THREE, '>0'], { 3: { offset: 0 } }, 'wait ReassigningReplica'],
+    ['the only replica of one of three shards', THREE, {}, 'blocked TooFewShards'],
+    ['the only replica, if another is spare', [5461, 5462, 5461, '>0', '>1', '>1', '>2'], {}, 'db-5 replicates db-2'],
+    ['the only replica of one of four shards', FOUR, {}, '512 slots db-3 > db-0'],
+    ['the same with many keys', FOUR, { 3: { keys: 40_960_000 } }, '10 slots db-3 > db-0'],
+    ['the same with a full master', FOUR, { 0: { freeBytes: 1 } }, '512 slots db-3 > db-1'],
+    [
+      'the same without room',
+      FOUR,
+      { 0: { freeBytes: 1e5 }, 1: { freeBytes: 1e5 }, 2: { freeBytes: 1e5 } },
+      'blocked MaxMemoryTooLow',
+    ],
+    [
+      'the same after an interrupted batch',
+      FOUR,
+      { 0: { open: [12_288] }, 3: { open: [12_288] } },
+      'fix SlotsMigrating',
+    ],
+    ["the same during the user's resharding", FOUR, { 0: { open: [1] }, 1: { open: [1] } }, 'blocked SlotsMigrating'],
+    ['a master with two replicas', ['>6', 5462, 5461, '>6', '>1', '>2', 5461], {}, 'failover to db-0'],
+    ['an empty master with a replica', [...THREE, '>7', 0], {}, 'db-6 replicates db-0'],
+    ['a master of a cluster without replicas', [4096, 4096, 4096, 4096], {}, '512 slots db-3 > db-0'],
+  ])('of %s', (_, layout, changes, expected) => {
+    const last = layout.length - 1;
+    expect(summary(nextToLeave(`db-${last}`, clusterOf(layout, last, changes)))).toBe(expected);
+  });
+
+  it('moves no slots to a member that leaves, or to a shard without a replica', () => {
+    const layout = [4096, '>5', 4096, '>2', 4096, 4096, '>4'];
+    expect(summary(nextToLeave('db-6', clusterOf(layout, 5)))).toBe('512 slots db-4 > db-2');
+  });
+
+  it('judges a member that does not respond by what the others know', () => {
+    const next = (layout: (number | string)[]) => {
+      const name = `db-${layout.length - 1}`;
+      return summary(nextToLeave(name, without(name, clusterOf(layout, layout.length - 1))));
+    };
+    expect(next([...THREE, '>0'])).toBeUndefined();
+    expect(next(THREE)).toBe('blocked TooFewShards');
+    expect(next([4096, 4096, 4096, 4096])).toBe('blocked SlotsNotServed');
+  });
+});
+
+describe('a scale-down that is taken back', () => {
+  const layout = layoutOf('db-7', clusterOf(FOUR).nodes);
+  const next = (now: (number | string)[]) => summary(nextToReturn('db-7', layout, clusterOf(now)));
+
+  it('returns slots from the shards that gained them', () => {
+    expect(next([4196, 4396, 4096, 3696, ...FOUR.slice(4)])).toBe('300 slots db-1 > db-3');
+    expect(next(FOUR)).toBeUndefined();
+  });
+
+  it('follows a failover in either shard', () => {
+    expect(next(['>4', 4096, 4096, '>7', 4196, '>1', '>2', 3996])).toBe('100 slots db-4 > db-7');
+  });
+
+  it('leaves a dissolved shard as replicas', () => {
+    expect(next([5461, 5462, 5461, '>2', '>0', '>1', '>2', '>2'])).toBeUndefined();
+  });
+
+  it('introduces a member that was forgotten', () => {
+    const { nodes } = clusterOf(FOUR);
+    const forgetful = nodes.with(1, { ...nodes[1]!, view: nodes.slice(0, 7) });
+    expect(nextToReturn('db-7', layout, { nodes: forgetful, maxLag: 0 })).toMatchObject({
+      kind: 'meet',
+      by: { name: 'db-1' },
+    });
+  });
+});

@@ -1,0 +1,101 @@
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { soon } from './support/operated.ts';
+import { fromConda } from './support/releases.ts';
+import { describeTrial, imageOf } from './support/trial.ts';
+import type { TrialSet } from './support/trial-set.ts';
+
+const VERSION = '4.2.5';
+const program = fromConda(`rabbitmq-server=${VERSION}`, 'rabbitmq-server');
+const HOME = '/var/lib/rabbitmq';
+
+/** The paths of the official image. Several nodes share two cores, so none of them spins. */
+const image = imageOf(`rabbitmq:${VERSION}`, program, {
+  command: ['/usr/bin/env'],
+  path: program && [join(program, '../../lib/rabbitmq/sbin'), join(program, '..')],
+  env: {
+    HOME,
+    LANG: 'C.UTF-8',
+    RABBITMQ_MNESIA_BASE: `${HOME}/mnesia`,
+    RABBITMQ_ENABLED_PLUGINS_FILE: `${HOME}/enabled_plugins`,
+    RABBITMQ_LOG_BASE: '/tmp',
+    RABBITMQ_LOGS: '-',
+    RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: '+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none',
+  },
+});
+
+const evaluate = (t: TrialSet, pod: string, expression: string) => t.sh(pod, 'rabbitmqctl eval', expression);
+const resource = (name: string) => `rabbit_misc:r(<<"/">>, queue, <<"${name}">>)`;
+/** Declares a durable queue whose first replica is on the pod. */
+const declare = (t: TrialSet, pod: string, name: string, type: string, more = '') =>
+  evaluate(
+    t,
+    pod,
+    `{new, _} = rabbit_amqqueue:declare(${resource(name)}, true, false, [{<<"x-queue-type">>, longstr, <<"${type}">>}${more}], none, <<"test">>), ok.`,
+  );
+const remove = (t: TrialSet, name: string) => t.sh('rabbitmq-0', `rabbitmqctl delete_queue ${name}`);
+const replicas = async (t: TrialSet) =>
+  JSON.parse(await t.sh('rabbitmq-0', 'rabbitmqctl list_queues -q name members --formatter json'));
+const LAST = 'rabbit@rabbitmq-3.rabbitmq-nodes.default.svc.cluster.local';
+const FIRST = 'rabbit@rabbitmq-0.rabbitmq-nodes.default.svc.cluster.local';
+
+describeTrial({
+  profile: 'rabbitmq',
+  folder: 'rabbitmq',
+  images: [image],
+  version: VERSION,
+  olderImage: 'rabbitmq:4.1.4',
+  client: {
+    adapter: join(import.meta.dirname, 'support/clients/rabbitmq.mjs'),
+    packages: ['amqplib@0.10.9'],
+    env: { PASSWORD: 'change-me' },
+  },
+  async prepare(t) {
+    await declare(t, 'rabbitmq-0', 'numbers', 'quorum');
+    await declare(t, 'rabbitmq-0', 'log', 'stream');
+  },
+  facts: (members) => expect(members).toMatchObject(Array(3).fill({ voters: 3, mayStop: { value: true } })),
+  unsafe: {
+    code: 'QuorumCritical',
+    async make(t) {
+      await declare(t, 'rabbitmq-1', 'pair', 'quorum', ', {<<"x-quorum-initial-group-size">>, long, 2}');
+      await t.settled();
+      return 'rabbitmq-1';
+    },
+    undo: (t) => remove(t, 'pair'),
+  },
+  // A fourth node takes over the replicas of the first, so that they must move back before it may leave.
+  async beforeScaleDown(t) {
+    await t.scale(4);
+    await t.settled();
+    await t.sh('rabbitmq-0', `rabbitmq-queues add_member numbers ${LAST} voter`);
+    await soon(() => t.sh('rabbitmq-0', `rabbitmq-streams add_replica log ${LAST}`)).toBeDefined();
+    await t.settled();
+    await t.sh(
+      'rabbitmq-0',
+      `rabbitmq-queues delete_member numbers ${FIRST} && rabbitmq-streams delete_replica log ${FIRST}`,
+    );
+  },
+  halfway: async (t) => (await t.db.status()).action?.remaining > 0,
+  async afterScaleDown(t) {
+    for (const { members } of await replicas(t)) expect([members.length, members.includes(LAST)]).toEqual([3, false]);
+    expect(await t.sh('rabbitmq-0', 'rabbitmqctl cluster_status')).not.toContain(LAST);
+  },
+  extra: {
+    async 'holds a scale-down below the size of a queue, and one that would lose a classic queue'(t) {
+      const blockedBy = (reason: string) =>
+        soon(async () => (await t.db.status()).action).toMatchObject({ blocked: true, progress: { reason } });
+      await t.scale(2);
+      await blockedBy('NoNodeForReplica');
+      await declare(t, 'rabbitmq-2', 'single', 'classic');
+      await blockedBy('HostsClassicQueue');
+      await t.scale(3);
+      await t.settled();
+      await remove(t, 'single');
+    },
+    async 'takes a forgotten node back with its old volume'(t) {
+      await t.scale(4);
+      await t.settled(300_000);
+    },
+  },
+});
