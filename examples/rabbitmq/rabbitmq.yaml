@@ -19,7 +19,6 @@ data:
     cluster_formation.classic_config.nodes.1 = rabbit@rabbitmq-0.$(DOMAIN)
     cluster_formation.classic_config.nodes.2 = rabbit@rabbitmq-1.$(DOMAIN)
     cluster_formation.classic_config.nodes.3 = rabbit@rabbitmq-2.$(DOMAIN)
-    cluster_formation.classic_config.nodes.4 = rabbit@$(POD_NAME).$(DOMAIN)
 ---
 apiVersion: v1
 kind: Service

@@ -3,7 +3,7 @@ Call = fun(Node, M, F, A) -> rpc:call(Node, M, F, A, 3000) end,
 Members = rabbit_nodes:list_members(),
 Reachable = [N || N <- Members, lists:member(N, [node() | nodes()]), is_list(Call(N, rabbit_misc, version, []))],
 Running = [N || N <- Reachable, Call(N, rabbit, is_running, []) =:= true],
-true = lists:member(node(), Running),
+lists:member(node(), Running) orelse error(rabbit_is_not_running),
 Nodes = [case lists:member(N, Reachable) of
   false -> #{node => N};
   true -> #{node => N, running => lists:member(N, Running), booting => Call(N, rabbit, is_booting, []) =:= true,
