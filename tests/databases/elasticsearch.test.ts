@@ -42,6 +42,7 @@ describeTrial({
   images: [image],
   manifests: image === null ? [] : [certificate(), join(root, 'examples/elasticsearch/elasticsearch.yaml')],
   version: VERSION,
+  alsoTested: ['tls', 'authentication'],
   olderImage: `${IMAGE}:8.19.3`,
   client: {
     adapter: join(import.meta.dirname, 'support/clients/search.mjs'),

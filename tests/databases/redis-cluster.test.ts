@@ -26,6 +26,7 @@ describeTrial({
   folder: 'redis',
   images: [imageOf(`valkey/valkey:${VERSION}`, fromConda(`valkey-server=${VERSION}`, 'valkey-server'))],
   version: VERSION,
+  alsoTested: ['authentication'],
   olderImage: 'valkey/valkey:8.1.3',
   client: {
     adapter: join(import.meta.dirname, 'support/clients/redis.mjs'),

@@ -17,6 +17,7 @@ describeTrial({
   folder: 'redis',
   images: [imageOf(`redis:${VERSION}`, fromConda(`redis-server=${VERSION}`, 'redis-server'))],
   version: VERSION,
+  alsoTested: ['authentication'],
   client: {
     adapter: join(import.meta.dirname, 'support/clients/redis.mjs'),
     packages: ['ioredis@5.8.2'],

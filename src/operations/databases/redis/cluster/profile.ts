@@ -127,10 +127,10 @@ const cancelDrain: Action = async (session, { member, state }) => {
 /** A node that some member still knows comes back by gossip after a minute, so all forget it in one step. */
 const afterLeave: Action = async (session, { id }) => {
   const { nodes, others } = await survey(session);
-  const silent =
-    session.absent[0] ?? session.members.find(({ name }) => !nodes.some((node) => node.name === name))?.name;
-  if (silent !== undefined)
-    throw new Error(`${silent} cannot be told to forget it: ${others[silent]?.silent ?? 'it is not running'}`);
+  const silent = session.members.find(({ name, leaving }) => !leaving && !nodes.some((node) => node.name === name));
+  const missing = session.absent[0] ?? silent?.name;
+  if (missing !== undefined)
+    throw new Error(`${missing} cannot be told to forget it: ${others[missing]?.silent ?? 'it is not running'}`);
   // A member that never responded is known only as a failed node without slots.
   const failed = nodes.flatMap(({ view }) =>
     view.filter((entry) => isFailing(entry) && entry.slots === 0).map((entry) => entry.id),

@@ -45,13 +45,17 @@ async function observe(session: Session): Promise<Record<string, Report>> {
 /** Resets one Sentinel at a time until none counts the member's former ID. */
 const forget: Action = async (session, { id }) => {
   const { all, others } = await survey(session);
-  const silent = Object.entries(others).find(([name]) => !all.some((each) => each.name === name));
-  if (silent !== undefined) throw new Error(`${silent[0]} does not respond: ${silent[1].silent}`);
+  if (all.some((each) => each.id === id)) return { done: true };
+  const silent = session.members.find(({ name, leaving }) => !leaving && !all.some((each) => each.name === name));
+  if (silent !== undefined) throw new Error(`${silent.name} does not respond: ${others[silent.name]?.silent}`);
   const next = nextReset(id, all);
   const member = session.members.find(({ name }) => name === next?.reset?.name);
   if (member !== undefined) await session.exec(member, inSentinel(RESET));
   return next === undefined ? { done: true } : { done: false, why: next.why };
 };
+
+/** A Sentinel without a volume comes back with a new ID, and the others would count both. */
+const afterStart: Action = async (session, task) => (task.id === undefined ? { done: true } : forget(session, task));
 
 const RUNS_SENTINEL = /(redis|valkey)-(sentinel\s+["']?[/$]|server\s[^\n;]*--sentinel\b)/;
 
@@ -70,6 +74,5 @@ export const redisSentinel: DataProfile = {
   verdicts: true,
   discover: DISCOVER,
   observe: [],
-  // A Sentinel without a volume comes back with a new ID, and the others would count both.
-  driver: { observe, actions: { afterStart: forget, afterLeave: forget } },
+  driver: { observe, actions: { afterStart, afterLeave: forget } },
 };
