@@ -22,6 +22,18 @@ spec:
   ports:
     - { name: http, port: 9200 }
 ---
+# Without the security plugin, anything that can connect is an administrator.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: opensearch
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: opensearch
+  ingress:
+    - from: [{ podSelector: {} }]
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -44,11 +56,13 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/name: opensearch
+      app.kubernetes.io/instance: opensearch
       app.kubernetes.io/component: manager
   template:
     metadata:
       labels:
         app.kubernetes.io/name: opensearch
+        app.kubernetes.io/instance: opensearch
         app.kubernetes.io/component: manager
     spec:
       terminationGracePeriodSeconds: 120
@@ -60,6 +74,7 @@ spec:
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: opensearch
+              app.kubernetes.io/instance: opensearch
               app.kubernetes.io/component: manager
       containers:
         - name: opensearch
@@ -106,11 +121,13 @@ spec:
   selector:
     matchLabels:
       app.kubernetes.io/name: opensearch
+      app.kubernetes.io/instance: opensearch
       app.kubernetes.io/component: data
   template:
     metadata:
       labels:
         app.kubernetes.io/name: opensearch
+        app.kubernetes.io/instance: opensearch
         app.kubernetes.io/component: data
     spec:
       terminationGracePeriodSeconds: 120
@@ -122,6 +139,7 @@ spec:
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: opensearch
+              app.kubernetes.io/instance: opensearch
               app.kubernetes.io/component: data
       containers:
         - name: opensearch

@@ -1,4 +1,4 @@
-# Three Sentinels in a StatefulSet of their own, with a DataPolicy (docs/databases/redis-sentinel.md), and the two Redis members
+# Three Sentinels in a separate StatefulSet, with a DataPolicy (docs/databases/redis-sentinel.md), and the two Redis members
 # that they monitor. Clients ask the Sentinels for the master "main". On another cluster, install the operator first.
 apiVersion: v1
 kind: Secret

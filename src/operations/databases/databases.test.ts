@@ -30,12 +30,17 @@ describe('the registry', () => {
       'ledger-store',
       'postgresql',
       'patroni',
+      'redis-sentinel',
+      'redis-cluster',
       'redis',
       'etcd',
       'zookeeper',
       'mariadb',
       'mongodb',
+      'elasticsearch',
+      'opensearch',
       'kafka',
+      'rabbitmq',
     ]);
   });
 });

@@ -157,7 +157,13 @@ describe('facts', () => {
         voters: '3',
         persistent: 'false',
         directory: '/data',
+        profile: null,
       },
+    ],
+    [
+      'redis',
+      'redis_version:7.2.4\r\nserver_name:valkey\r\nvalkey_version:9.1.0\r\nserver_mode:cluster\r\n',
+      expect.objectContaining({ role: null, version: '9.1.0', profile: 'redis-cluster' }),
     ],
     [
       'etcd',

@@ -1,6 +1,6 @@
 // The cluster state, as the elected master reports it.
 
-export interface ClusterNode {
+interface ClusterNode {
   readonly id: string;
   readonly name: string;
   readonly address: string;
