@@ -1,6 +1,14 @@
 import type { Themes } from './operations/cluster.ts';
 
-const THEMES: readonly (keyof Themes)[] = ['snapshots', 'preemption', 'selfFencing', 'workloads', 'jobs', 'database'];
+const THEMES: readonly (keyof Themes)[] = [
+  'snapshots',
+  'preemption',
+  'selfFencing',
+  'workloads',
+  'jobs',
+  'database',
+  'sharded',
+];
 
 /** What `npm run simulate` was asked for. */
 export interface SimulateOptions {

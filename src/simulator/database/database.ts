@@ -113,6 +113,7 @@ export class Database {
   isMember = (pod: string): boolean => pod.replace(/-\d+$/, '') === this.set;
   runs = (member: string): boolean => (this.#copies.get(member)?.podUid ?? null) !== null;
   runsAs = (member: string, podUid: string): boolean => this.#copies.get(member)?.podUid === podUid;
+  answer = (member: string, path: string, post: unknown): unknown => this.dialect.answer(this, member, path, post);
   idOf = (member: string): string => this.#ids.get(member) ?? '';
   memberOf = (id: string): string => [...this.#ids].find(([, its]) => its === id)?.[0] ?? '';
   /** When it last added itself again after it was struck off. */

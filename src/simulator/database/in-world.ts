@@ -8,10 +8,12 @@ import { judgeWith } from '../../cluster/data-guard.ts';
 import type { MemberTransport } from '../../operations/members/index.ts';
 import { MemberTimeout } from '../../operations/members/transport.ts';
 import { DATA_POLICIES, DataPolicies, Guard } from '../../operations/policy/index.ts';
+import type { SeededRandom } from '../time/seeded-random.ts';
 import type { Program } from '../world/program.ts';
 import type { World } from '../world/world.ts';
 import { Database } from './database.ts';
 import type { Dialect } from './dialects.ts';
+import { ShardedDatabase } from './sharded.ts';
 
 /** The set that runs the database; its policy has the same name. */
 export const DATABASE = 'database';
@@ -19,17 +21,18 @@ const SET_KEY = `apps/statefulsets/default/${DATABASE}`;
 const PAUSE_MS = 100;
 const SILENT_AFTER_MS = 5_000;
 
-export function databaseOf(dialect: Dialect, { clock, journal, history }: World): Database {
-  const database = new Database(DATABASE, dialect, clock, {
-    versionOf(member, podUid) {
-      const pods = history.versions(`core/pods/default/${member}`).map(({ object }) => object);
-      const pod = pods.findLast((each) => each?.metadata.uid === podUid);
-      return Number(pod?.spec.containers[0].image.split(':')[1] ?? 1);
-    },
-    isKnown: (member, podUid) => history.now(`core/pods/default/${member}`)?.metadata.uid === podUid,
-    replicas: () => history.now(SET_KEY)?.spec.replicas ?? 0,
-    tell: (what, detail) => journal.add({ kind: 'data', what, detail }),
-  });
+const tagOf = ({ history }: World, member: string, podUid: string): string => {
+  const pods = history.versions(`core/pods/default/${member}`).map(({ object }) => object);
+  return pods.findLast((each) => each?.metadata.uid === podUid)?.spec.containers[0].image.split(':')[1] ?? '1';
+};
+
+const surroundingsIn = ({ history, journal }: World) => ({
+  isKnown: (member: string, podUid: string) => history.now(`core/pods/default/${member}`)?.metadata.uid === podUid,
+  tell: (what: string, detail: string) => journal.add({ kind: 'data', what, detail }),
+});
+
+/** Tells a database when the containers of its members start and exit. */
+function following<T extends Pick<Database, 'isMember' | 'started' | 'ended'>>({ journal }: World, database: T): T {
   journal.on((entry) => {
     if (entry.kind !== 'started' && entry.kind !== 'exited') return;
     const { pod, podUid, init } = entry.container;
@@ -40,8 +43,29 @@ export function databaseOf(dialect: Dialect, { clock, journal, history }: World)
   return database;
 }
 
+export function databaseOf(dialect: Dialect, world: World): Database {
+  const database = new Database(DATABASE, dialect, world.clock, {
+    ...surroundingsIn(world),
+    versionOf: (member, podUid) => Number(tagOf(world, member, podUid)),
+    replicas: () => world.history.now(SET_KEY)?.spec.replicas ?? 0,
+  });
+  return following(world, database);
+}
+
+export function shardedDatabaseOf(world: World, random: SeededRandom): ShardedDatabase {
+  const database = new ShardedDatabase(world.clock, random, {
+    ...surroundingsIn(world),
+    versionOf: (member, podUid) => tagOf(world, member, podUid),
+    isWanted(member) {
+      const [, set, ordinal] = /^(.*)-(\d+)$/.exec(member) ?? [];
+      return Number(ordinal) < world.history.now(`apps/statefulsets/default/${set}`)?.spec.replicas;
+    },
+  });
+  return following(world, database);
+}
+
 /** The database that a pod is a member of. */
-export type DatabaseOfPod = (namespace: string, pod: string) => Database | undefined;
+export type DatabaseOfPod = (namespace: string, pod: string) => Pick<Database, 'runsAs' | 'answer'> | undefined;
 
 /** How a program reaches the members: over the API server and their nodes, each of which may be away. */
 function memberTransport(
@@ -63,7 +87,7 @@ function memberTransport(
       const { name = '', namespace = '', uid = '' } = metadata;
       const database = members(namespace, name);
       if (!database?.runsAs(name, uid)) throw new Error('connection refused');
-      const answer = database.dialect.answer(database, name, path, post);
+      const answer = database.answer(name, path, post);
       await sleep(clock, random.int(1, 20));
       return isCut() ? silence() : answer;
     },

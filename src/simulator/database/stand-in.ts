@@ -4,8 +4,30 @@ import type { Dialect } from './dialects.ts';
 
 const request = (path: string, post?: object): Request => ({ http: { port: 1, path, ...(post && { post }) } });
 
-const factsTold = ({ observe }: DataProfile): readonly string[] =>
-  observe.flatMap(({ facts }) => Object.keys(facts ?? {}));
+const OF_A_DRIVER = ['role', 'received', 'applied', 'format'];
+
+const factsTold = ({ observe, driver, votes }: DataProfile): readonly string[] =>
+  driver === undefined
+    ? observe.flatMap(({ facts }) => Object.keys(facts ?? {})).map((name) => (name === 'lag' ? 'received' : name))
+    : [...OF_A_DRIVER, ...(votes ? ['term', 'voters', 'id'] : [])];
+
+const VERDICTS = ['healthy', 'mayStop', 'mayLeave'];
+
+/** The profile of databases that are not simulated. Its members have no objection to anything. */
+export const UNSIMULATED: DataProfile = {
+  name: 'not-simulated',
+  images: [],
+  unit: 'positions',
+  votes: false,
+  verdicts: true,
+  observe: [{ ...request('facts'), facts: Object.fromEntries(VERDICTS.map((name) => [name, { json: `.${name}` }])) }],
+};
+
+/** What they answer, whichever profile asks. */
+export const UNSIMULATED_FACTS: object = {
+  profile: UNSIMULATED.name,
+  ...Object.fromEntries(VERDICTS.map((name) => [name, true])),
+};
 
 /**
  * The spec of a profile that learns the same facts and knows the same acts as this one, in words that simulated members understand.
@@ -13,7 +35,7 @@ const factsTold = ({ observe }: DataProfile): readonly string[] =>
  */
 export function standInFor(profile: DataProfile): Omit<DataProfile, 'name'> {
   const { images, unit, votes, handOver, leave, forget } = profile;
-  const facts = Object.fromEntries(factsTold(profile).map((name) => [name, { json: `.${name}` }]));
+  const facts = Object.fromEntries(['profile', ...factsTold(profile)].map((name) => [name, { json: `.${name}` }]));
   const namesCandidate = /\{(candidate|id)\}/.test(JSON.stringify(handOver ?? {}));
   return {
     images,

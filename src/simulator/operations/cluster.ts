@@ -1,8 +1,11 @@
 import { DRIVER } from '../../api/shared/attachment.ts';
 import type { Target } from '../../client/client.ts';
 import { CRON_JOBS, STORAGE_CLASSES } from '../../client/resources.ts';
+import { targetOf } from '../../client/target-of.ts';
 import { ensureSnapshotKinds } from '../../cluster/snapshot-kinds.ts';
 import { VOLUME_SNAPSHOT_CLASSES } from '../../controllers/framework/snapshots.ts';
+import { DATA_POLICY_CRD } from '../../operations/crds/data-policy.ts';
+import { DATA_PROFILE_CRD } from '../../operations/crds/data-profile.ts';
 import { DIALECTS, type Dialect } from '../database/dialects.ts';
 import type { World } from '../world/world.ts';
 import { servePolicies } from './data.ts';
@@ -35,6 +38,8 @@ export interface Themes {
   readonly jobs: boolean;
   /** A database with a DataPolicy, and no other sets: its dialect; null: none. */
   readonly database: Dialect | null;
+  /** The same with a sharded database, whose profile has verdicts and long actions. */
+  readonly sharded: boolean;
 }
 
 const THEMES = 4;
@@ -47,10 +52,10 @@ const DATABASE_EVERY = 16;
 /** Themes of a seed, in turn. */
 export function themesOf(seed: number): Themes {
   const turn = Math.floor(seed) % THEMES;
-  if (Math.floor(seed) % DATABASE_EVERY === 9) {
-    const database = DIALECTS[Math.floor(seed / DATABASE_EVERY) % DIALECTS.length]!;
-    return { snapshots: false, preemption: false, selfFencing: false, workloads: false, jobs: false, database };
-  }
+  const alone = { snapshots: false, preemption: false, selfFencing: false, workloads: false, jobs: false };
+  if (Math.floor(seed) % DATABASE_EVERY === 9)
+    return { ...alone, database: DIALECTS[Math.floor(seed / DATABASE_EVERY) % DIALECTS.length]!, sharded: false };
+  if (Math.floor(seed) % DATABASE_EVERY === 14) return { ...alone, database: null, sharded: true };
   return {
     snapshots: turn === 1,
     preemption: turn === 2,
@@ -58,6 +63,7 @@ export function themesOf(seed: number): Themes {
     workloads: Math.floor(seed) % WORKLOADS_EVERY === 4,
     jobs: Math.floor(seed) % WORKLOADS_EVERY === 0,
     database: null,
+    sharded: false,
   };
 }
 
@@ -74,11 +80,12 @@ const storageClass = (name: string, scope: string, volumeBindingMode: string): o
 
 /** What an administrator has set up before anybody uses the cluster. */
 export async function setUpCluster(world: World, themes: Themes): Promise<void> {
-  const { snapshots, preemption, workloads, jobs, database } = themes;
+  const { snapshots, preemption, workloads, jobs, database, sharded } = themes;
   const { client, clock } = world;
   await client.create(STORAGE_CLASSES, storageClass(ZONAL, 'zone', 'WaitForFirstConsumer'));
   await client.create(STORAGE_CLASSES, storageClass(ANYWHERE, 'cluster', 'Immediate'));
   if (database !== null) await servePolicies(world);
+  if (sharded) for (const crd of [DATA_POLICY_CRD, DATA_PROFILE_CRD]) await client.create(targetOf(crd)!, crd);
   if (workloads) await makeStatelessNamespace(client);
   if (snapshots) {
     await ensureSnapshotKinds(client, clock);

@@ -168,7 +168,7 @@ const letGo: OperationDefinition = {
   },
 };
 
-const pausePolicy: OperationDefinition = {
+export const pausePolicy: OperationDefinition = {
   name: 'pause-policy',
   title: 'pauses a DataPolicy for a while',
   weight: 1,

@@ -2,12 +2,13 @@ import { autoscale } from './autoscalers.ts';
 import { createBudget, deleteBudget } from './budgets.ts';
 import { deleteClaim, deleteRevision, growClaim, ownClaim } from './claims.ts';
 import type { Themes } from './cluster.ts';
-import { DATA_OPERATIONS } from './data.ts';
+import { DATA_OPERATIONS, pausePolicy } from './data.ts';
 import { JOB_OPERATIONS } from './jobs.ts';
 import { deleteNode, drain, outOfService, selfFencing } from './nodes.ts';
 import type { OperationDefinition } from './operation.ts';
 import { deletePod, evictPod, expirePod, forceDeletePod, relabelPod, squatName, troublePod } from './pods.ts';
 import { createSet, deleteService, deleteSet } from './sets.ts';
+import { SHARDED_OPERATIONS } from './sharded.ts';
 import { deleteSnapshot, restoreSnapshot, takeSnapshot } from './snapshots.ts';
 import { SPEC_CHANGES } from './spec.ts';
 import { restart, roll, rollBad } from './template.ts';
@@ -53,9 +54,15 @@ export const OPERATIONS: readonly OperationDefinition[] = [
   autoscale,
   ...JOB_OPERATIONS,
   ...DATA_OPERATIONS,
+  ...SHARDED_OPERATIONS,
 ];
 
-export const operationsFor = ({ workloads, jobs, database }: Themes): readonly OperationDefinition[] =>
-  database === null
-    ? [...COMMON_OPERATIONS, ...(workloads ? [...WORKLOAD_OPERATIONS, autoscale] : []), ...(jobs ? JOB_OPERATIONS : [])]
-    : [...DATA_OPERATIONS, drain, outOfService, troublePod];
+export function operationsFor({ workloads, jobs, database, sharded }: Themes): readonly OperationDefinition[] {
+  if (sharded) return [...SHARDED_OPERATIONS, pausePolicy, drain, outOfService, troublePod];
+  if (database !== null) return [...DATA_OPERATIONS, drain, outOfService, troublePod];
+  return [
+    ...COMMON_OPERATIONS,
+    ...(workloads ? [...WORKLOAD_OPERATIONS, autoscale] : []),
+    ...(jobs ? JOB_OPERATIONS : []),
+  ];
+}

@@ -72,7 +72,7 @@ export class Generator {
 
   #draw(): Drawn | null {
     for (let i = 0; i < DRAWS; i++) {
-      const sort = this.#random.weighted(this.#world.database === null ? SORTS : SORTS_OF_ONE);
+      const sort = this.#random.weighted((this.#world.database ?? this.#world.sharded) === null ? SORTS : SORTS_OF_ONE);
       if (sort !== 'operation') {
         const fault = this.#random.weighted(sort === 'great fault' ? GREAT : SINGLE);
         const parameters = fault.draw(this.#random, this.#world);

@@ -10,6 +10,7 @@ import { drawSet } from '../operations/manifests.ts';
 import { repair } from '../operations/repair.ts';
 import { playScene } from '../operations/scenes/index.ts';
 import { SET_NAMES } from '../operations/sets.ts';
+import { drawShardedDatabase, repairSharded } from '../operations/sharded.ts';
 import { drawWorkload, FIRST_WORKLOADS } from '../operations/workloads.ts';
 import { SeededRandom } from '../time/seeded-random.ts';
 import { SELDOM_SIGNS_OF_LIFE } from '../world/signs-of-life.ts';
@@ -37,6 +38,8 @@ const COUNT = 296;
 /** One set needs less of both. */
 const DATABASE_FAULT_MS = 10 * MINUTE_MS;
 const DATABASE_COUNT = 120;
+/** Long actions need calm stretches to get anywhere. */
+const SHARDED_COUNT = 70;
 /** A world without faults has to come to rest within this: the longest upstream backoff is 1000 s. */
 const SETTLE_MS = 60 * MINUTE_MS;
 /** At rest: nothing that matters was written for this long. */
@@ -90,17 +93,18 @@ class SeedRun {
     const gates = { MaxUnavailableStatefulSet: seed % BUDGET_EVERY === 0 };
     const full = seed % FULL_EVERY === 0;
     const themes = themesOf(seed);
-    const { database } = themes;
+    const { database, sharded } = themes;
     const world = await World.start(
       {
         seed,
         nodes: WORLD_NODES,
         events: full,
         // A DataPolicy knows by them what it wrote.
-        managedFields: full || database !== null,
+        managedFields: full || database !== null || sharded,
         gates,
         signsOfLife: SELDOM_SIGNS_OF_LIFE,
         database,
+        sharded,
       },
       (started) => setUpCluster(started, themes),
     );
@@ -143,8 +147,8 @@ class SeedRun {
 
   async #faultPhase(world: World): Promise<void> {
     const { steps, seed } = this.#o;
-    const isSmall = world.database !== null;
-    const { faultMs = isSmall ? DATABASE_FAULT_MS : FAULT_MS, count = isSmall ? DATABASE_COUNT : COUNT } = this.#o;
+    const usualCount = world.sharded !== null ? SHARDED_COUNT : world.database !== null ? DATABASE_COUNT : COUNT;
+    const { faultMs = world.database === null ? FAULT_MS : DATABASE_FAULT_MS, count = usualCount } = this.#o;
     world.journal.add({ kind: 'phase', what: 'faults' });
     const began = world.clock.monotonic();
     const perform = (step: Step): void => {
@@ -157,7 +161,11 @@ class SeedRun {
         const parameters = drawDatabase(new SeededRandom(seed).fork('database'), themes.database.image);
         perform({ kind: 'operation', operation: 'create-database', parameters, atMs: 0 });
       }
-      for (const name of themes.database === null ? SET_NAMES.slice(0, FIRST_SETS) : []) {
+      if (themes.sharded) {
+        const parameters = drawShardedDatabase(new SeededRandom(seed).fork('database'));
+        perform({ kind: 'operation', operation: 'create-sharded', parameters, atMs: 0 });
+      }
+      for (const name of themes.database === null && !themes.sharded ? SET_NAMES.slice(0, FIRST_SETS) : []) {
         const manifest = drawSet(new SeededRandom(seed).fork(`set ${name}`), name);
         perform({ kind: 'operation', operation: 'create-set', parameters: { manifest }, atMs: 0 });
       }
@@ -205,7 +213,8 @@ class SeedRun {
     if (this.#finding !== null) return;
     world.heal();
     void repair(world);
-    if (world.database === null) playScene(world, this.#o.seed).catch(() => undefined);
+    if (world.sharded !== null) void repairSharded(world);
+    else if (world.database === null) playScene(world, this.#o.seed).catch(() => undefined);
     else void repairDatabase(world);
     world.journal.add({ kind: 'phase', what: 'healed' });
     const healedMs = world.clock.monotonic();

@@ -10,7 +10,14 @@ import { createScheduler } from '../../scheduler/scheduler.ts';
 import type { FeatureGates } from '../../schema/kind.ts';
 import type { Database } from '../database/database.ts';
 import type { Dialect } from '../database/dialects.ts';
-import { carryOutPolicies, type DatabaseOfPod, databaseOf, guardData } from '../database/in-world.ts';
+import {
+  carryOutPolicies,
+  type DatabaseOfPod,
+  databaseOf,
+  guardData,
+  shardedDatabaseOf,
+} from '../database/in-world.ts';
+import type { ShardedDatabase } from '../database/sharded.ts';
 import { SimulatedDisk, SOUND_DISK } from '../disk/simulated-disk.ts';
 import { Link } from '../network/link.ts';
 import { type Call, NetworkClient } from '../network/network-client.ts';
@@ -63,6 +70,8 @@ interface WorldOptions {
   readonly signsOfLife?: SignsOfLife;
   /** A database that the set `database` runs, operated by a DataPolicy; default: none. */
   readonly database?: Dialect | null;
+  /** The same, but a sharded database in one or two sets. */
+  readonly sharded?: boolean;
   /** Databases in other sets than that; DataPolicies are carried out for them too. */
   readonly members?: DatabaseOfPod;
 }
@@ -100,6 +109,7 @@ export class World {
   readonly supervisor: Supervisor;
   readonly dns: LinkedService & { readonly zone: () => Dns['zone'] | null };
   readonly database: Database | null;
+  readonly sharded: ShardedDatabase | null;
   /** Carries out DataPolicies; null without a database. */
   readonly policies: LinkedService | null;
   /** Plays nodes that users make; null in worlds that have no users. */
@@ -124,7 +134,9 @@ export class World {
     const { disk } = this;
     const database = options.database ? databaseOf(options.database, this) : null;
     this.database = database;
-    const members = options.members ?? (database === null ? null : () => database);
+    this.sharded = options.sharded ? shardedDatabaseOf(this, random.fork('sharded')) : null;
+    const own = database ?? this.sharded;
+    const members = options.members ?? (own === null ? null : () => own);
     this.server = new SimulatedServer({
       clock,
       random,

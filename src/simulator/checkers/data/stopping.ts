@@ -37,22 +37,26 @@ export const D1 = whenStopped(
     },
 );
 
-export const D2 = whenStopped(
-  'D2',
-  'only one member is voluntarily disrupted at a time, and its permit is stored first',
-  ({ clock }) => {
+export const D2: CheckerDefinition = {
+  id: 'D2',
+  title: 'only one member is voluntarily disrupted at a time, and its permit is stored first',
+  create(context) {
+    const database = context.world.database ?? context.world.sharded;
+    if (!database) return NONE;
     /** When each of them was stopped. */
     const away = new Map<string, number>();
-    return ({ name, pod }, stops) => {
+    const stops: Stops<typeof database> = new Stops(context, database, ({ name, pod }) => {
       for (const [member, sinceMs] of away) if (stops.isBackSince(member, sinceMs)) away.delete(member);
       away.delete(name);
       const others = [...away.keys()];
-      away.set(name, clock.monotonic());
-      if (others.length > 0) return `${others.join(', ')} is not back`;
-      return stops.policy?.status?.permit?.uid === pod.metadata.uid ? null : 'nobody had stored that it may go';
-    };
+      away.set(name, context.clock.monotonic());
+      if (others.length > 0) context.violated(`${name} was stopped, and ${others.join(', ')} is not back`);
+      else if (stops.policy?.status?.permit?.uid !== pod.metadata.uid)
+        context.violated(`${name} was stopped, and nobody had stored that it may go`);
+    });
+    return stops;
   },
-);
+};
 
 export const D3 = whenStopped(
   'D3',

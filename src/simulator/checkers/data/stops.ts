@@ -26,8 +26,8 @@ export interface Stop {
 }
 
 /** Tells of members that are stopped, whoever asks for it: what broke by itself, and what its user insisted on, is not among them. */
-export class Stops {
-  readonly database: Database;
+export class Stops<D extends Pick<Database, 'isMember'> = Database> {
+  readonly database: D;
   readonly #context: CheckerContext;
   readonly #onStop: (stop: Stop) => void;
   readonly #readySinceMs = new Map<string, number>();
@@ -41,14 +41,14 @@ export class Stops {
   /** Pods whose own nodes said that they ended. */
   readonly #ended = new Set<string>();
 
-  constructor(context: CheckerContext, database: Database, onStop: (stop: Stop) => void) {
+  constructor(context: CheckerContext, database: D, onStop: (stop: Stop) => void) {
     this.#context = context;
     this.database = database;
     this.#onStop = onStop;
   }
 
-  get set(): KubeObject | null {
-    return this.#context.history.now(SET_KEY);
+  #setOf(member: string): KubeObject | null {
+    return this.#context.history.now(setKey('default', member.replace(/-\d+$/, '')));
   }
 
   get policy(): KubeObject | null {
@@ -66,7 +66,8 @@ export class Stops {
 
   #noteLeft(): void {
     for (const name of this.#lastReadyMs.keys()) {
-      const isSurplus = this.set !== null && Number(name.split('-').at(-1)) >= replicasOf(this.set);
+      const set = this.#setOf(name);
+      const isSurplus = set !== null && Number(name.split('-').at(-1)) >= replicasOf(set);
       if (isSurplus && this.#context.history.now(`${PODS}${name}`) === null)
         this.#leftMs.set(name, this.#context.clock.monotonic());
     }
@@ -95,9 +96,9 @@ export class Stops {
         if (member !== undefined) this.#letGoAtMs.set(member, now);
       }
     }
-    if (key === SET_KEY && replicasOf(written.value) !== replicasOf(previous?.value ?? written.value))
-      this.#scaledAtMs = now;
-    if (key === SET_KEY || type === 'delete') this.#noteLeft();
+    const isSet = key.startsWith(SET_KEY);
+    if (isSet && replicasOf(written.value) !== replicasOf(previous?.value ?? written.value)) this.#scaledAtMs = now;
+    if (isSet || type === 'delete') this.#noteLeft();
     const name = key.slice(PODS.length);
     if (!key.startsWith(PODS) || !this.database.isMember(name)) return;
     const before = previous?.value;
@@ -125,7 +126,7 @@ export class Stops {
   }
 
   #stopped(pod: KubeObject, name: string): void {
-    const { set, policy } = this;
+    const [set, policy] = [this.#setOf(name), this.policy];
     if (set === null || policy === null || isTerminating(set) || replicasOf(set) === 0) return;
     if (
       !this.isSound(name) ||

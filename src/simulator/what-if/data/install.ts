@@ -7,7 +7,7 @@ import { DATA_PROFILES } from '../../../operations/databases/profile.ts';
 import { type DataProfile, profilesIn } from '../../../operations/members/index.ts';
 import { DATA_POLICIES, type DataPolicy } from '../../../operations/policy/index.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { standInFor } from '../../database/stand-in.ts';
+import { standInFor, UNSIMULATED } from '../../database/stand-in.ts';
 import type { World } from '../../world/world.ts';
 import { fresh } from '../live/objects.ts';
 import { apply, ensureNamespace } from '../manifests.ts';
@@ -31,6 +31,9 @@ export async function installProfiles(world: World, own: readonly Manifest[]): P
     const object = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataProfile', metadata: { name: profile.name }, spec };
     await apply(world, DATA_PROFILES, { source: 'stand-in', object });
   }
+  const { name, ...spec } = UNSIMULATED;
+  const object = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataProfile', metadata: { name }, spec };
+  await apply(world, DATA_PROFILES, { source: 'stand-in', object });
   return profiles;
 }
 
@@ -43,7 +46,10 @@ export async function installPolicy(
   const { name = '', namespace = 'default' } = object.metadata;
   const target: Target = { ...DATA_POLICIES, namespace };
   await ensureNamespace(world, namespace);
-  await apply(world, target, { source, object: fresh(object) });
+  // Simulated members need neither credentials nor TLS.
+  const { connection: { container } = {}, ...rest } = object.spec ?? {};
+  const spec = { ...rest, ...(container !== undefined && { connection: { container } }) };
+  await apply(world, target, { source, object: { ...fresh(object), spec } });
   const { status } = object as DataPolicy;
   if (status === undefined || livePods === undefined) return;
   const { permit } = status;

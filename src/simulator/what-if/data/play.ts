@@ -3,6 +3,7 @@ import { STATEFUL_SETS } from '../../../client/resources.ts';
 import {
   DATA_POLICIES,
   type DataPolicy,
+  setsOf as namesIn,
   policySpec,
   type StoredReason,
   withoutOverrideHint,
@@ -12,7 +13,9 @@ import type { Reason } from '../../../operations/base/reason.ts';
 import { type DataProfile, profileFor } from '../../../operations/members/index.ts';
 import { refusalReason } from '../../../operations/policy/index.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import { isReady } from '../../checkers/facts.ts';
 import type { DatabaseOfPod } from '../../database/in-world.ts';
+import { UNSIMULATED_FACTS } from '../../database/stand-in.ts';
 import type { JournalEntry } from '../../observe/journal.ts';
 import type { World } from '../../world/world.ts';
 import type { Conduct } from '../conduct.ts';
@@ -46,6 +49,9 @@ export class DataPlay {
   onEvent: () => void = () => {};
   readonly #o: DataOptions;
   readonly #withPolicy: ReadonlySet<string>;
+  readonly #inSeveralSets: ReadonlySet<string>;
+  /** StatefulSets whose policy is simulated, but not their database: the model has one leader and one StatefulSet. */
+  readonly #unsimulated = new Set<string>();
   #world!: World;
   #conduct!: Conduct;
   #profiles: readonly DataProfile[] = [];
@@ -53,14 +59,22 @@ export class DataPlay {
 
   constructor(options: DataOptions) {
     this.#o = options;
-    this.#withPolicy = new Set(
-      options.stage.data.policies.map(
-        ({ object: { metadata } }) => `${metadata.namespace ?? 'default'}/${metadata.name}`,
-      ),
+    const policies = options.stage.data.policies.map(({ object }) =>
+      namesIn(object).map((name) => `${object.metadata.namespace ?? 'default'}/${name}`),
     );
+    this.#withPolicy = new Set(policies.flat());
+    this.#inSeveralSets = new Set(policies.filter((keys) => keys.length > 1).flat());
   }
 
-  readonly databaseOf: DatabaseOfPod = (namespace, pod) => this.sets.get(`${namespace}/${setOfMember(pod)}`)?.database;
+  readonly databaseOf: DatabaseOfPod = (namespace, pod) => {
+    const key = `${namespace}/${setOfMember(pod)}`;
+    if (!this.#unsimulated.has(key)) return this.sets.get(key)?.database;
+    const runsAs = (name: string): boolean => {
+      const object = this.#world.history.now(`core/pods/${namespace}/${name}`);
+      return object !== null && isReady(object);
+    };
+    return { runsAs, answer: () => UNSIMULATED_FACTS };
+  };
 
   /** Prepares the stage, with profiles before it and policies after it. */
   async prepare(world: World, conduct: Conduct): Promise<void> {
@@ -77,8 +91,8 @@ export class DataPlay {
   /** For `withoutPolicies`: deletes the policies and their partitions. New sets start with them, so that both runs place pods alike. */
   async release(): Promise<void> {
     if (!this.#o.withoutPolicies) return;
-    for (const key of this.#withPolicy) {
-      const [namespace = '', name = ''] = key.split('/');
+    for (const { object } of this.#o.stage.data.policies) {
+      const { namespace = 'default', name = '' } = object.metadata;
       await this.#world.client.delete({ ...DATA_POLICIES, namespace }, name);
     }
     for (const set of setsOf(this.#world)) {
@@ -101,7 +115,10 @@ export class DataPlay {
   #add(object: KubeObject): void {
     const key = setKey(object);
     const set = object as unknown as StatefulSet;
-    const profile = profileFor(set, this.#profiles);
+    const matching = profileFor(set, this.#profiles);
+    if (matching !== undefined && (matching.verdicts === true || this.#inSeveralSets.has(key)))
+      this.#unsimulated.add(key);
+    const profile = this.#unsimulated.has(key) ? undefined : matching;
     if (!(this.#withPolicy.has(key) && profile !== undefined) && !speaksOfData(this.#o.scenario, object)) return;
     const { live } = this.#o.stage.data;
     const found = live && (live.found.get(key) ?? {});
@@ -171,12 +188,14 @@ export class DataPlay {
   /** Warns of policies that had no effect. */
   notes(): readonly string[] {
     return [...this.#withPolicy]
-      .filter((key) => !this.sets.has(key))
-      .map((key) =>
-        this.#world.history.versions(`apps/statefulsets/${key}`).length === 0
+      .filter((key) => !this.sets.has(key) || this.#unsimulated.has(key))
+      .map((key) => {
+        if (this.#unsimulated.has(key))
+          return `the database of ${key} is not simulated, so whether it loses writes is unknown. Its policy assumes that every Ready member is healthy and may stop, and that actions take no time`;
+        return this.#world.history.versions(`apps/statefulsets/${key}`).length === 0
           ? `DataPolicy ${key} has no effect: no StatefulSet has that name`
-          : `no DataProfile matches ${key}, so its writes are not simulated`,
-      );
+          : `no DataProfile matches ${key}, so its writes are not simulated`;
+      });
   }
 
   report(originMs: number): readonly DataReport[] {

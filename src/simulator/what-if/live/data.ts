@@ -1,6 +1,8 @@
 import type { DataPolicy, MemberStatus, PolicyStatus } from '../../../operations/base/data-policy.ts';
+import { policyFor, setsOf } from '../../../operations/base/data-policy.ts';
 import type { Pod, StatefulSet } from '../../../operations/base/observed.ts';
 import { listed } from '../../../operations/base/text.ts';
+import type { DataProfile } from '../../../operations/databases/profile.ts';
 import { profileOf } from '../../../operations/databases/profile.ts';
 import {
   type MemberTransport,
@@ -16,13 +18,21 @@ import type { Scenario } from '../scenario.ts';
 import { setKey } from '../sets.ts';
 import type { Snapshot } from './snapshot.ts';
 
+const profileOfSet = (set: KubeObject, { profiles }: Snapshot): DataProfile | undefined =>
+  profileFor(set as unknown as StatefulSet, [...profiles.flatMap((each) => profileOf(each) ?? []), ...PROFILES]);
+
+/** Only such databases are simulated. */
+const hasOneLeader = (set: KubeObject, policy: DataPolicy | undefined, snapshot: Snapshot): boolean =>
+  profileOfSet(set, snapshot)?.verdicts !== true && (policy === undefined || setsOf(policy).length === 1);
+
 async function answersOf(
   object: KubeObject,
-  { pods, profiles, takenMs }: Snapshot,
+  snapshot: Snapshot,
   transport: MemberTransport,
 ): Promise<readonly MemberStatus[]> {
   const set = object as unknown as StatefulSet;
-  const profile = profileFor(set, [...profiles.flatMap((each) => profileOf(each) ?? []), ...PROFILES]);
+  const { pods, takenMs } = snapshot;
+  const profile = profileOfSet(object, snapshot);
   if (profile === undefined) return [];
   const data = await queryMembers(
     set,
@@ -53,8 +63,13 @@ export async function withMembers(
   const notes = [...snapshot.notes];
   for (const set of snapshot.sets) {
     const key = setKey(set);
-    const policy: DataPolicy | undefined = snapshot.policies.find((each) => setKey(each) === key);
+    const policy: DataPolicy | undefined = policyFor(
+      set.metadata.namespace ?? '',
+      set.metadata.name ?? '',
+      snapshot.policies,
+    );
     if (policy === undefined && !speaksOfData(scenario, set)) continue;
+    if (!hasOneLeader(set, policy, snapshot)) continue;
     const status = policy?.status ?? {};
     const answers = await answersOf(set, snapshot, transport);
     const isFresh = leaderAmong(answers) !== undefined;
