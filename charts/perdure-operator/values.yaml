@@ -17,6 +17,9 @@ webhook:
   # With Ignore: still deny such a request if its StatefulSet has a DataPolicy.
   failClosedWithPolicy: true
 
+# Serve Prometheus metrics on port 8080, without authentication. They name pods and their roles.
+metrics: false
+
 replicas: 2
 resources:
   requests: { cpu: 10m, memory: 96Mi }

@@ -13,11 +13,12 @@ export function registerOperator(program: Command): void {
     .option('--context <context>', 'the kubeconfig context to use')
     .option('--kubeconfig <file>', 'the kubeconfig to use; default: the in-cluster configuration, then $KUBECONFIG')
     .option('--webhook <port>', 'serve the admission webhooks that block unsafe evictions, deletes and updates', portOf)
+    .option('--metrics <port>', 'serve Prometheus metrics over HTTP at /metrics', portOf)
     .addOption(
       new Option(
         '--release',
         'after uninstalling the operator: reset the partitions that it set to 0, and exit',
-      ).conflicts('webhook'),
+      ).conflicts(['webhook', 'metrics']),
     )
     .action(operate);
 }
@@ -31,6 +32,7 @@ function portOf(text: string): number {
 interface OperatorOptions {
   /** The webhook's port, if it is served. */
   readonly webhook?: number;
+  readonly metrics?: number;
   readonly release?: boolean;
 }
 
@@ -52,6 +54,7 @@ async function operate(options: ReachOptions & OperatorOptions, command: Command
       namespace: connection.namespace,
       clusterName: connection.server,
       webhookPort: options.webhook,
+      metricsPort: options.metrics,
       renewsCredentials: connection.currentToken !== undefined,
     });
   } finally {

@@ -9,6 +9,7 @@ import { registerEnvtest } from './envtest.ts';
 import { registerImage } from './image.ts';
 import { registerLogs } from './logs.ts';
 import { registerOperator } from './operator.ts';
+import { registerProfile } from './profile.ts';
 import { registerReset } from './reset.ts';
 import { registerRestore } from './restore.ts';
 import { registerSimulate } from './simulate.ts';
@@ -30,6 +31,7 @@ const COMMANDS = [
   registerSimulate,
   registerOperator,
   registerCrds,
+  registerProfile,
   registerBackup,
   registerRestore,
   registerCompletion,

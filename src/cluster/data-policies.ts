@@ -15,7 +15,7 @@ export interface DataPoliciesOptions {
   readonly informers: InformerFactory;
   readonly clock: Clock;
   readonly events: EventRecorders;
-  readonly server: Pick<ApiServer, 'judgeBy'>;
+  readonly server: Pick<ApiServer, 'judgeBy' | 'alsoExpose'>;
   /** Members are reached through the API, as on any other cluster. */
   readonly connection: Connection;
   readonly onError?: ((controller: string, key: string, error: unknown) => void) | undefined;
@@ -46,6 +46,7 @@ export async function followDataPolicies(options: DataPoliciesOptions): Promise<
       policies.stop();
       http.close();
     };
+    server.alsoExpose((text) => policies.writeMetrics(text));
     await policies.start();
     return new Loaded(common);
   };

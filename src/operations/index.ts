@@ -15,4 +15,5 @@ export { type OperationContext, OperationError, type Progress } from './base/con
 export { type CheckOptions, type CheckResult, check, checkManifests } from './check/check.ts';
 export { type ExplainOptions, explain } from './explain.ts';
 export { type OperatorOptions, type ReleaseOptions, releaseSets, runOperator } from './operator/index.ts';
+export { type ProfileTrial, type TryProfileOptions, tryProfile } from './try-profile.ts';
 export type { Chain, Evidence, Finding } from './why/index.ts';

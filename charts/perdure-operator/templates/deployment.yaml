@@ -5,7 +5,11 @@ spec:
   replicas: {{ .Values.replicas }}
   selector: { matchLabels: { app.kubernetes.io/name: perdure-operator } }
   template:
-    metadata: { labels: { app.kubernetes.io/name: perdure-operator } }
+    metadata:
+      labels: { app.kubernetes.io/name: perdure-operator }
+      {{- if .Values.metrics }}
+      annotations: { prometheus.io/scrape: "true", prometheus.io/port: "8080" }
+      {{- end }}
     spec:
       serviceAccountName: perdure-operator
       {{- include "perdure.pod" . | nindent 6 }}
@@ -16,8 +20,12 @@ spec:
           labelSelector: { matchLabels: { app.kubernetes.io/name: perdure-operator } }
       containers:
         - name: operator
-          command: [perdure, operator, --webhook, "9443"]
-          ports: [{ name: webhook, containerPort: 9443 }]
+          command: [perdure, operator, --webhook, "9443"{{ if .Values.metrics }}, --metrics, "8080"{{ end }}]
+          ports:
+            - { name: webhook, containerPort: 9443 }
+            {{- if .Values.metrics }}
+            - { name: metrics, containerPort: 8080 }
+            {{- end }}
           readinessProbe: { httpGet: { scheme: HTTPS, port: webhook, path: /readyz }, periodSeconds: 5, timeoutSeconds: 5 }
           # Keep serving until the pod has left the Service's endpoints.
           lifecycle: { preStop: { sleep: { seconds: 5 } } }

@@ -10,25 +10,13 @@ export const DATA_PROFILES: ResourceId = { group: 'perdure.dev', version: 'v1alp
 /** Selects the profile of a StatefulSet whose image names match none. */
 export const PROFILE_ANNOTATION = 'perdure.dev/data-profile';
 
-export type FactName =
-  | 'role'
-  | 'term'
-  | 'received'
-  | 'applied'
-  | 'version'
-  | 'format'
-  | 'voters'
-  | 'id'
-  | 'learner'
-  | 'persistent'
-  | 'directory'
-  | 'lag'
-  | 'shard'
-  | 'profile'
-  | VerdictName
-  | `${VerdictName}Reason`;
+export const FACT_NAMES = [
+  ...(['role', 'term', 'received', 'applied', 'lag', 'shard', 'version', 'format', 'voters', 'id'] as const),
+  ...(['learner', 'persistent', 'directory', 'profile', 'healthy', 'recovering', 'mayStop', 'mayLeave'] as const),
+  ...(['healthyReason', 'recoveringReason', 'mayStopReason', 'mayLeaveReason'] as const),
+] as const;
 
-type VerdictName = 'healthy' | 'recovering' | 'mayStop' | 'mayLeave';
+export type FactName = (typeof FACT_NAMES)[number];
 
 /** How to extract a fact from a response. */
 export interface Extraction {

@@ -9,7 +9,8 @@ function overridesOf({ port, username, passwordFile, passwordVariable, tls }: Co
     PERDURE_PORT: port,
     PERDURE_USERNAME: username,
     PERDURE_PASSWORD_FILE: passwordFile,
-    PERDURE_PASSWORD_VARIABLE: passwordVariable,
+    // Scripts evaluate it, so it must be a name whatever the CRD has accepted.
+    PERDURE_PASSWORD_VARIABLE: passwordVariable?.replace(/\W/g, '_'),
     PERDURE_TLS: tls === undefined ? undefined : (tls.enabled ?? true),
     PERDURE_TLS_CA: tls?.caFile,
     PERDURE_TLS_CERT: tls?.certFile,

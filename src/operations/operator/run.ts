@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { type Clock, systemClock } from '../../base/clock.ts';
+import type { MetricsText } from '../../base/prometheus.ts';
 import type { Client } from '../../client/client.ts';
 import { EventBroadcaster } from '../../client/events.ts';
 import type { PodExec } from '../../client/exec.ts';
@@ -9,6 +10,7 @@ import { isStatus } from '../../schema/status.ts';
 import { OperationError, type Progress } from '../base/context.ts';
 import { memberTransport } from '../members/index.ts';
 import { answerMutatingReview, answerReview, DATA_POLICIES, Guard } from '../policy/index.ts';
+import { serveMetrics } from './metrics-server.ts';
 import { startTerm } from './term.ts';
 import { serveWebhook } from './webhook-server.ts';
 
@@ -22,10 +24,12 @@ export interface OperatorOptions {
   readonly signal: AbortSignal;
   /** The namespace of the Lease and of the webhook's Secret. */
   readonly namespace: string;
-  /** Receives the log: steps named `lease` and `webhook`, and failures that are retried as warnings. */
+  /** Receives the log: steps named `lease`, `metrics` and `webhook`, and failures that are retried as warnings. */
   readonly onProgress?: (progress: Progress) => void;
   /** Serves the admission webhooks on this port; 0 picks a free one. Default: no webhooks. */
   readonly webhookPort?: number | undefined;
+  /** Serves Prometheus metrics over HTTP on this port; 0 picks a free one. Default: none. */
+  readonly metricsPort?: number | undefined;
   /** The holder identity in the Lease, unique among the replicas. Default: the host name and a UUID. */
   readonly identity?: string;
   /** How messages name the cluster. */
@@ -59,7 +63,7 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
   };
   const common = { client, clock, transport: memberTransport(client, clock), onError };
   const events = new EventBroadcaster(client, clock);
-  let stopTerm = (): void => {};
+  let term: ReturnType<typeof startTerm> | undefined;
   const onStale = (reason: string): void => {
     log(`releasing the Lease: ${reason}`);
     void election.resign();
@@ -68,18 +72,26 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
     ...{ client, clock, namespace, name: LEASE, identity },
     onStarted() {
       log(`managing the DataPolicies of ${clusterName}`);
-      stopTerm = startTerm({ ...common, events, servesWebhook: webhookPort !== undefined, onStale });
+      term = startTerm({ ...common, events, servesWebhook: webhookPort !== undefined, onStale });
     },
     onStopped() {
       log('lost the Lease');
-      stopTerm();
+      term?.stop();
+      term = undefined;
     },
     onError: (error) => onError(`lease ${namespace}/${LEASE}`, error),
   });
   let stopWebhook = async (): Promise<void> => {};
+  let stopMetrics = (): void => {};
+  const writeMetrics = (text: MetricsText): void => {
+    text.family('perdure_operator_leader', 'gauge', 'Whether this replica holds the Lease.').sample({}, term ? 1 : 0);
+    term?.writeMetrics(text);
+  };
   signal.addEventListener('abort', end);
   try {
     if (signal.aborted) return;
+    if (options.metricsPort !== undefined)
+      stopMetrics = await serveMetrics(options.metricsPort, writeMetrics, logger('metrics'));
     if (webhookPort !== undefined) {
       const guard = new Guard(common);
       stopWebhook = await serveWebhook({
@@ -94,6 +106,7 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
   } finally {
     signal.removeEventListener('abort', end);
     await Promise.all([election.stop(), stopWebhook()]);
+    stopMetrics();
     events.stop();
   }
 }

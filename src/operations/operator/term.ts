@@ -19,19 +19,22 @@ interface TermOptions extends Omit<DataPoliciesOptions, 'informers'> {
   readonly onStale: (reason: string) => void;
 }
 
-/** Starts what only the holder of the Lease runs, on new watches. Returns the function that stops it. */
-export function startTerm(options: TermOptions): () => void {
+/** Starts what only the holder of the Lease runs, on new watches. */
+export function startTerm(options: TermOptions): Pick<DataPolicies, 'stop' | 'writeMetrics'> {
   const { client, clock, servesWebhook, onError, onStale } = options;
   const informers = new InformerFactory(client, clock);
   const policies = new DataPolicies({ ...options, informers });
   policies.start().catch((error: unknown) => onError('controller', error));
   const stopChecks = checkCaches({ client, clock, informers, onStale });
   const stopFailClosed = servesWebhook ? keepFailClosed(client, clock, informers, onError) : undefined;
-  return () => {
-    stopChecks();
-    stopFailClosed?.();
-    policies.stop();
-    informers.stop();
+  return {
+    writeMetrics: (text) => policies.writeMetrics(text),
+    stop() {
+      stopChecks();
+      stopFailClosed?.();
+      policies.stop();
+      informers.stop();
+    },
   };
 }
 

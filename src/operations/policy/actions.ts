@@ -17,14 +17,7 @@ import { isDown, leaveGate } from './verdict-gates.ts';
 
 const MAX_STATE_BYTES = 4096;
 
-function describeAction({
-  name: operation,
-  member,
-  blocked,
-  remaining,
-  progress: cause,
-  error,
-}: ActionStatus): Reason {
+function describeAction({ name: operation, member, blocked, remaining, progress: cause, error }: ActionStatus): Reason {
   const details = Object.entries({ member, remaining, cause, error }).filter(([, value]) => value !== undefined);
   const params = { operation, ...Object.fromEntries(details) };
   return blocked === true ? progress.ActionBlocked(params) : progress.ActionRunning(params);

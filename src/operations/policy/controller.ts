@@ -1,3 +1,4 @@
+import type { MetricsText } from '../../base/prometheus.ts';
 import type { EventRecorders } from '../../client/events.ts';
 import type { Informer } from '../../client/informer.ts';
 import type { InformerFactory } from '../../client/informer-factory.ts';
@@ -13,6 +14,7 @@ import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts
 import { decide, needsAnswers } from './decide.ts';
 import { Executor, type Observation } from './executor.ts';
 import { isMemberStatusOutdated } from './members.ts';
+import { writePolicyMetrics } from './metrics.ts';
 import { isPartitionManaged, releasePartition } from './partition.ts';
 import { indexBySet, setKeysOf } from './policy-index.ts';
 import { PolicyReader, type PolicyTarget, readPolicyOf } from './reader.ts';
@@ -20,7 +22,7 @@ import { about, progress } from './reasons.ts';
 import { reconcileServices } from './services.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 import { hasServices, statusAfter, withAnswers, withPhase, withServices } from './status.ts';
-import { storeStatus } from './store.ts';
+import { OutdatedCrd, storeStatus } from './store.ts';
 
 const WORKERS = 8;
 const MAX_BACKOFF_MS = 30_000;
@@ -100,6 +102,10 @@ export class DataPolicies {
     this.#queue.start();
   }
 
+  writeMetrics(text: MetricsText): void {
+    if (!this.#stopped) writePolicyMetrics(text, this.#policies.list());
+  }
+
   stop(): void {
     this.#stopped = true;
     this.#queue.stop();
@@ -135,7 +141,13 @@ export class DataPolicies {
       : (await this.#options.client.list<DataPolicy>({ ...DATA_POLICIES, namespace })).items;
     const found = await this.#reader.at(policy, sets);
     const conflict = whyContested(policy, rivals) ?? whyMixed(found.snapshot);
-    return conflict === undefined ? this.#step(key, found) : this.#report(policy, 'Held', name, conflict);
+    if (conflict !== undefined) return this.#report(policy, 'Held', name, conflict);
+    return this.#step(key, found).catch(async (error: unknown) => {
+      const latest = error instanceof OutdatedCrd ? await this.#reader.policy(namespace, name) : null;
+      if (latest === null) throw error;
+      await this.#report(latest, 'Held', name, progress.OutdatedCRD({}));
+      return MAX_BACKOFF_MS;
+    });
   }
 
   async #release(namespace: string, name: string): Promise<void> {

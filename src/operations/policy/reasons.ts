@@ -119,6 +119,8 @@ export const progress = reasons({
     `StatefulSet ${p.name} already has DataPolicy ${p.policy}. Delete one of the two policies, or change spec.sets`,
   ProfilesDiffer: (p: { profiles: readonly string[] }) =>
     `the StatefulSets have different profiles (${listed(p.profiles)}). Give each database its own DataPolicy`,
+  OutdatedCRD: (_: None) =>
+    'the DataPolicy CRD is too old to store the actions of this profile. Update it with: perdure crds | kubectl apply -f -',
   NextStatefulSet: (p: { name: string }) => `continuing with StatefulSet ${p.name}`,
   StatefulSetNotObserved: (_: None) => 'waiting for the StatefulSet controller',
   OnDeleteStrategy: (_: None) => 'the update strategy is OnDelete, so the policy cannot order updates',

@@ -9,8 +9,14 @@ import {
   OVERRIDE_ANNOTATION,
   type PolicyStatus,
 } from '../base/data-policy.ts';
-import type { Statement } from './reasons.ts';
+import { progress, type Statement } from './reasons.ts';
 import { withEvents } from './status.ts';
+
+export class OutdatedCrd extends Error {
+  constructor() {
+    super(progress.OutdatedCRD({}).message);
+  }
+}
 
 /**
  * Stores a status, and removes the override annotation if it was used. Both writes carry the resourceVersion that was read, so of two
@@ -32,8 +38,7 @@ export async function storeStatus(
   if (deepEqual(status, policy.status ?? {})) return;
   const stored = await client.update(target, { ...current, status } as KubeObject, 'status');
   // An action that is not stored could not be undone after a restart.
-  if (status.action !== undefined && stored.status?.action === undefined)
-    throw new Error('the DataPolicy CRD is outdated. Update it with: perdure crds | kubectl apply -f -');
+  if (status.action !== undefined && stored.status?.action === undefined) throw new OutdatedCrd();
 }
 
 const MAX_TRIES = 5;

@@ -1,3 +1,4 @@
+import { policyFor } from '../../operations/base/data-policy.ts';
 import { type Chain, explain, summary } from '../../operations/why/index.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { observedIn } from '../what-if/observed.ts';
@@ -14,10 +15,10 @@ type Explain = typeof explain;
 
 /** How a StatefulSet differs from its spec, without asking `why`. A DataPolicy's partition delays an update but does not waive it. */
 function differences(context: CheckerContext, set: KubeObject): readonly string[] {
-  const { namespace, name } = set.metadata;
-  const policy = context.history.now(`perdure.dev/datapolicies/${namespace}/${name}`);
+  const { namespace = '', name = '' } = set.metadata;
+  const policy = policyFor(namespace, name, [...context.history.all('perdure.dev/datapolicies').values()]);
   const found = shortcomings(context, set);
-  if (policy === null || policy.spec?.paused === true) return found;
+  if (policy === undefined || policy.spec?.paused === true) return found;
   const isOutdated = membersOf(context, set).some((pod) => revisionOf(pod) !== set.status?.updateRevision);
   if (isOutdated && set.spec.updateStrategy?.type !== 'OnDelete') found.push('its DataPolicy has pods to update');
   if ((policy.status?.phase ?? 'Settled') !== 'Settled') found.push(`its DataPolicy is ${policy.status.phase}`);

@@ -38,7 +38,7 @@ import {
   probeTimeout,
   readinessNeedsPeers,
 } from './probes.ts';
-import { memberLags, memberSilent, noLeader, policyCannotWork, votersLeft } from './reported.ts';
+import { memberLags, memberSilent, memberUnhealthy, noLeader, policyCannotWork, votersLeft } from './reported.ts';
 import { heapTooLarge, noMemoryRequest, quantityUnit } from './resources.ts';
 import { configFixed, durabilityOff, envOrder, openToAll, passwordWritten, startScriptSkipped } from './settings.ts';
 import { noSpread, onePlace, spreadOfOthers } from './spread.ts';
@@ -128,6 +128,7 @@ export const CHECKS: readonly Check[] = [
   budgetsApart,
   livenessOfLeader,
   memberLags,
+  memberUnhealthy,
   noNodeToReturnTo,
   claimsDiffer,
   classGone,

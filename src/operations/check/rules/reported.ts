@@ -1,6 +1,7 @@
 // Checks of what the members report when they are queried, and of the DataPolicy that queries them.
 import { logsOf } from '../../base/commands.ts';
 import { policySpec } from '../../base/data-policy.ts';
+import { ordinalIn } from '../../base/facts/owner.ts';
 import { policyOf } from '../../base/facts/policy.ts';
 import { fix } from '../../base/finding.ts';
 import type { SetDataFacts } from '../../base/member-facts.ts';
@@ -11,6 +12,7 @@ import { PROFILE_ANNOTATION, profileOf } from '../../databases/profile.ts';
 import { partnersOf, totalReplicas } from '../../databases/roles.ts';
 import { lagsOf } from '../../members/may-stop.ts';
 import { profileFor } from '../../members/select.ts';
+import { objectionToHealth } from '../../members/verdicts.ts';
 import { editSet } from '../fixes.ts';
 import { check } from '../rule.ts';
 import type { Target } from '../target.ts';
@@ -50,7 +52,7 @@ export const memberLags = check({
   },
   find(target) {
     const data = reportsOf(target);
-    if (data?.members.filter(({ role }) => role === 'leader').length !== 1) return null;
+    if (data?.members.filter(({ role }) => role === 'leader').length !== 1 || data.verdicts === true) return null;
     const policy = policyOf(target.set, target.world);
     const maxLag = policy === undefined ? 0 : policySpec(policy).maxLag;
     const members = data.members
@@ -67,13 +69,39 @@ export const memberLags = check({
   },
 });
 
+export const memberUnhealthy = check({
+  id: 'member-unhealthy',
+  severity: 'risk',
+  summary: 'The database reports a member as unhealthy or recovering',
+  rule: { text: 'A pod can be Ready while its member is out of the cluster, out of sync or still recovering.', source },
+  find(target) {
+    const own = reportsOf(target)?.members.filter(({ name }) => ordinalIn(target.set, name) >= 0) ?? [];
+    const members = own.flatMap((member) => {
+      const why = objectionToHealth(member);
+      return why === null ? [] : [{ name: member.name, cause: { ...why } }];
+    });
+    const [first] = members;
+    if (first === undefined) return null;
+    return {
+      says: reason('MembersUnhealthy', { members }, (p) =>
+        listed(
+          p.members.map(({ cause }) => cause.message),
+          2,
+        ),
+      ),
+      ways: [fix('read its log', logsOf(target.namespace, first.name, target.main.name))],
+    };
+  },
+});
+
 export const memberSilent = check({
   id: 'member-silent',
   severity: 'note',
   summary: 'A member did not report its role',
   rule: { text: 'A member that does not respond counts neither as a copy nor as a vote.', source },
   find(target) {
-    const silent = reportsOf(target)?.members.filter(({ role }) => role === null) ?? [];
+    const silent =
+      reportsOf(target)?.members.filter(({ role, healthy }) => role === null && healthy === undefined) ?? [];
     if (silent.length === 0) return null;
     return {
       says: reason(
@@ -133,8 +161,8 @@ export const policyCannotWork = check({
         ways: [editSet(target, 'use the RollingUpdate strategy')],
       };
     const custom = beside.flatMap((object) => (object.kind === 'DataProfile' ? (profileOf(object) ?? []) : []));
-    if (profileFor(set, [...custom.filter(({ images }) => Array.isArray(images)), ...PROFILES]) !== undefined)
-      return null;
+    const profiles = [...custom.filter(({ images }) => Array.isArray(images)), ...PROFILES];
+    if (profileFor(set, profiles, policySpec(policyOf(set, world)).connection.container) !== undefined) return null;
     return {
       says: reason(
         'PolicyWithoutProfile',

@@ -84,6 +84,13 @@ export const LIVE_CASES: readonly LiveCase[] = [
     ...reporting(false, LEADER, {}, { received: 40 }),
   },
   {
+    check: 'member-unhealthy',
+    severity: 'risk',
+    reason: 'MembersUnhealthy',
+    params: { members: [{ name: 'web-1' }] },
+    ...reporting(false, LEADER, { healthy: { value: false } }, {}),
+  },
+  {
     check: 'member-silent',
     severity: 'note',
     reason: 'MemberStateUnknown',

@@ -20,9 +20,11 @@ export const mayNotStop = cause({
         (p) => `${listed(p.pods)} cannot be stopped safely now: ${p.cause.message}`,
       ),
       rule: {
-        text: data.votes
-          ? 'Voters that do not respond do not count towards the quorum. Without a quorum, the database can neither commit writes nor elect a leader.'
-          : "Replication is asynchronous. Writes that no follower has received are lost with the leader's volume, or in a failover.",
+        text: data.verdicts
+          ? 'The database reports whether the other members could keep all data available and writable without this one.'
+          : data.votes
+            ? 'Voters that do not respond do not count towards the quorum. Without a quorum, the database can neither commit writes nor elect a leader.'
+            : "Replication is asynchronous. Writes that no follower has received are lost with the leader's volume, or in a failover.",
         source: 'docs/why.md, members that keep data',
       },
     };

@@ -8,7 +8,10 @@ export const severalLeaders = cause({
   kind: 'StatefulSet',
   applies(set, { observed: { data } }) {
     if (data === undefined || data.set !== set.metadata.name || data.namespace !== set.metadata.namespace) return null;
-    const leaders = data.members.filter(({ role }) => role === 'leader');
+    const all = data.members.filter(({ role }) => role === 'leader');
+    // Each shard has its own leader.
+    const contested = all.find((one) => all.some((other) => other !== one && other.shard === one.shard));
+    const leaders = all.filter(({ shard }) => shard === contested?.shard);
     if (leaders.length < 2) return null;
     const newest = Math.max(...leaders.map(({ term }) => term ?? 0));
     const stale = leaders.filter(({ term }) => term !== null && term < newest).map(({ name }) => name);

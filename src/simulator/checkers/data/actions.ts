@@ -29,7 +29,7 @@ export const A1 = whenStopped(
   'A1',
   'no member is stopped that a partition needs, or that is recovering',
   ({ name }, database, { clock }) => {
-    if (database.isRecovering(name)) return 'it was recovering';
+    if (database.isRecovering(name) && database.replicasOn(name) > 0) return 'it was recovering';
     const forMs = clock.monotonic() - (database.neededSinceMs(name) ?? Number.POSITIVE_INFINITY);
     return forMs > JUDGED_WITHIN_MS ? `a partition had needed it for ${Math.round(forMs / 1000)} s` : null;
   },

@@ -1,0 +1,79 @@
+import type { MetricLabels, MetricsText } from '../../base/prometheus.ts';
+import { parseTime } from '../../base/time.ts';
+import type { DataPolicy, MemberStatus, PolicyStatus } from '../base/data-policy.ts';
+
+/** Labels and value. An unknown value has no sample, so it is never taken for 0. */
+type Sample = readonly [MetricLabels, number | boolean | undefined];
+type Samples = (status: PolicyStatus) => readonly Sample[];
+
+const PHASES = ['Settled', 'Updating', 'Waiting', 'Held', 'Paused'];
+
+const ofMembers =
+  (sample: (member: MemberStatus, status: PolicyStatus) => Sample): Samples =>
+  (status) =>
+    (status.members ?? []).map((member) => {
+      const [labels, value] = sample(member, status);
+      return [{ pod: member.name, ...labels }, value];
+    });
+
+const lag = (field: 'lagReceived' | 'lagApplied'): Samples =>
+  ofMembers((member, { unit = '' }) => [{ unit }, member[field]]);
+
+const GAUGES: readonly (readonly [string, string, Samples])[] = [
+  [
+    'policy_phase',
+    'Whether the DataPolicy is in this phase.',
+    ({ phase }) => PHASES.map((each) => [{ phase: each }, each === phase]),
+  ],
+  [
+    'policy_held',
+    'Present while the DataPolicy is held, with the reason and its subject.',
+    ({ phase, reason = '', subject = '' }) => (phase === 'Held' ? [[{ reason, subject }, 1]] : []),
+  ],
+  [
+    'policy_action_start_time_seconds',
+    'When the long action in progress started.',
+    ({ action }) =>
+      action ? [[{ action: action.name, pod: action.member ?? '' }, parseTime(action.since) / 1000]] : [],
+  ],
+  [
+    'policy_action_remaining',
+    'Partitions, shards or slots that the long action has left.',
+    ({ action }) => (action ? [[{ action: action.name, pod: action.member ?? '' }, action.remaining]] : []),
+  ],
+  [
+    'policy_last_failover_time_seconds',
+    'When the newest failover in the timeline was observed.',
+    ({ timeline = [] }) =>
+      timeline
+        .filter(({ reason }) => reason === 'Failover')
+        .slice(-1)
+        .map(({ time }) => [{}, parseTime(time) / 1000]),
+  ],
+  ['member_up', 'Whether the member answered the last query.', ofMembers(({ silent }) => [{}, silent === undefined])],
+  [
+    'member_role',
+    'Present for the role that the member reports.',
+    ofMembers(({ role, shard = '' }) => [{ role: role ?? '', shard }, role && 1]),
+  ],
+  ['member_healthy', "The database's verdict on the member's health.", ofMembers(({ healthy }) => [{}, healthy])],
+  [
+    'member_may_stop',
+    'Whether the member could stop without losing data or the quorum.',
+    ofMembers(({ mayStop }) => [{}, mayStop]),
+  ],
+  ['member_lag_received', "How much of the leader's log the member has not received.", lag('lagReceived')],
+  ['member_lag_applied', "How much of the leader's log the member has not applied.", lag('lagApplied')],
+];
+
+/** Writes what the policies' statuses record. A scrape queries no member. */
+export function writePolicyMetrics(text: MetricsText, policies: readonly DataPolicy[]): void {
+  for (const [name, help, samples] of GAUGES) {
+    text.family(`perdure_${name}`, 'gauge', help);
+    for (const { metadata, status = {} } of policies) {
+      const policy = { namespace: metadata.namespace ?? '', policy: metadata.name ?? '' };
+      for (const [labels, value] of samples(status))
+        if (value !== undefined) text.sample({ ...policy, ...labels }, Number(value));
+    }
+  }
+}
