@@ -1,5 +1,6 @@
 // Verdicts, long actions and policies over several StatefulSets, on the simulator's sharded database.
 import { afterEach, expect, it } from 'vitest';
+import type { ApiServer } from '../../src/apiserver/server.ts';
 import { MetricsText } from '../../src/base/prometheus.ts';
 import { PODS, STATEFUL_SETS } from '../../src/client/resources.ts';
 import { DATA_POLICIES, IDLE_PARTITION, refusalReason } from '../../src/operations/policy/index.ts';
@@ -15,6 +16,7 @@ const [POLICIES, SETS, MEMBERS] = [DATA_POLICIES, STATEFUL_SETS, PODS].map((each
 const MINUTE = 60_000;
 
 let world: World;
+let server: ApiServer;
 /** Actions sent to the database and pods that stop, without repeats. */
 let log: string[];
 afterEach(() => world.stop());
@@ -53,7 +55,11 @@ async function settled() {
 async function start(replicas: Record<string, number>) {
   const nodes = [{ name: 'n1' }, { name: 'n2' }];
   const themes = { database: null, sharded: true };
-  world = await World.start({ seed: 1, nodes, controllerManagers: 1, sharded: true }, (started) =>
+  const up = (started) => {
+    server = started;
+  };
+  const outside = { serverOptions: () => ({}), up, down: () => {}, controllers: {} };
+  world = await World.start({ seed: 1, nodes, controllerManagers: 1, sharded: true, outside }, (started) =>
     setUpCluster(started, themes),
   );
   await pass(1000);
@@ -66,7 +72,7 @@ async function start(replicas: Record<string, number>) {
       entry.kind === 'data'
         ? `${entry.what} ${entry.detail}`
         : entry.kind === 'exited' && `stop ${entry.container.pod}`;
-    const short = line && line.replace(/^upgrade .*/, 'upgrade');
+    const short = String(line || '').replace(/^upgrade .*/, 'upgrade');
     if (short && log.at(-1) !== short) log.push(short);
   });
   expect(status().phase).toBe('Settled');
@@ -116,7 +122,7 @@ it('holds a scale-down whose data has nowhere to go, and gives up a lost member 
   await until(() => status().reason === 'ActionBlocked');
   expect(status()).toMatchObject({ phase: 'Held', override: expect.stringMatching(/let-go=database-2$/) });
   // As if the webhook had been away.
-  world.server.api.judgeBy(null);
+  server.judgeBy(null);
   await settle(world.client.delete(MEMBERS, 'database-2'));
   await until(() => status().reason === 'GoneBeforeDrained');
   await pass(5 * MINUTE);

@@ -2,7 +2,7 @@ import { PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError, pause, unlessCancelled } from '../base/context.ts';
 import type { Pod, StatefulSet } from '../base/observed.ts';
-import { type DataProfile, type MemberFacts, memberTransport, queryMembers } from '../members/index.ts';
+import { credentialsIn, type DataProfile, type MemberFacts, memberTransport, queryDatabase } from '../members/index.ts';
 import { chooseSource } from './choose-source.ts';
 import { referenceTo, runningPods } from './workload.ts';
 
@@ -30,7 +30,9 @@ export async function findLeader(
   for (let attempt = 1; ; attempt++) {
     const { items } = await client.list<KubeObject>({ ...PODS, namespace });
     const pods = runningPods(set, items as unknown as readonly Pod[]);
-    const asked = queryMembers(set, pods, profile, memberTransport(client, clock, ANSWER_MS), () => clock.now());
+    const transport = memberTransport(client, clock, ANSWER_MS);
+    const credentials = () => credentialsIn(client, namespace, profile.connection ?? {});
+    const asked = queryDatabase({ sets: [{ set, pods }], profile, transport, credentials }, () => clock.now());
     const choice = chooseSource((await unlessCancelled(signal, asked)).members);
     if ('leader' in choice) {
       const pod = pods.find(({ metadata }) => metadata.name === choice.leader.name)!;

@@ -122,7 +122,9 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
     (imagePullSecrets as Reference[]).map((each) => each.name),
   );
   const { configMaps, secrets } = namesNeeded(typed);
-  const policies = await tryRead(here(DATA_POLICIES), isDeployment(set) ? [] : [name]);
+  const inNamespace = isDeployment(set) ? [] : await tryRead(here(DATA_POLICIES));
+  const policies = [policyFor(set.metadata.namespace ?? '', name, inNamespace) ?? []].flat();
+  const logins = policies.map((policy) => policySpec(policy).connection.secret?.name);
   const claims = await tryRead(here(PERSISTENT_VOLUME_CLAIMS));
   const namedClaims = namedClaimsOf(typed, claims);
   const objects = [
@@ -137,7 +139,7 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
     ...(await tryRead(here(ROLES), bound('Role'))),
     ...bindings,
     ...(await read(here(CONFIG_MAPS), configMaps)),
-    ...(await read(here(SECRETS), withSecrets ? [...secrets, ...pulls] : [])),
+    ...(await read(here(SECRETS), withSecrets ? [...secrets, ...pulls, ...logins] : [])),
     ...(await read(here(SERVICES))).filter((service) => isServiceOf(typed, pods, service)),
     ...(await read(here(POD_DISRUPTION_BUDGETS))).filter(selectsBy('selector')),
     // A policy for all pods belongs to the namespace, and would isolate whatever else runs in the target.

@@ -1,10 +1,13 @@
 import { isRecord } from '../../base/json.ts';
 import { parseTime } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
+import { isStatus } from '../../schema/status.ts';
 import { type Context, OperationError } from '../base/context.ts';
+import { policySpec } from '../base/data-policy.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { BackupProfile } from '../databases/backup-profile.ts';
 import { type DataProfile, profileFor, profilesIn } from '../members/index.ts';
+import { readPolicyOf } from '../policy/reader.ts';
 import { readKeys } from './age/keys.ts';
 import { type Backup, type BackupStatus, FORMAT_VERSION } from './format.ts';
 import { findLeader, type Leader } from './leader.ts';
@@ -39,6 +42,12 @@ export interface Source {
 
 const LEADER_ATTEMPTS = 3;
 
+/** Without its policy's connection settings, a backup uses those that it discovers. */
+function unlessForbidden(error: unknown): null {
+  if (isStatus(error, 'Forbidden')) return null;
+  throw error;
+}
+
 export async function openSource(context: Context, options: SourceOptions): Promise<Source> {
   const { client } = context;
   const { namespace, name, kind, keyFile } = options;
@@ -50,7 +59,10 @@ export async function openSource(context: Context, options: SourceOptions): Prom
     throw new OperationError(
       `the Deployment has ${set.spec.replicas} replicas. Only one with exactly 1 can be backed up, because its pods do not replicate each other`,
     );
-  const profile = profileFor(set, await profilesIn(client));
+  const policy = isDeployment(set) ? null : await readPolicyOf(client, namespace, name).catch(unlessForbidden);
+  const { connection } = policySpec(policy ?? undefined);
+  const matching = profileFor(set, await profilesIn(client), connection.container);
+  const profile = matching && { ...matching, connection };
   if (profile?.backup === undefined)
     throw new OperationError(
       `${profile === undefined ? 'no profile matches its images' : `profile ${profile.name} has no backup commands`}. See docs/backup-profiles.md`,

@@ -4,10 +4,17 @@ import type { Container } from '../base/observed.ts';
 import type { Session } from '../databases/driver.ts';
 import type { DataProfile } from '../databases/profile.ts';
 
-function overridesOf({ port, username, passwordFile, passwordVariable, tls }: Connection): Record<string, unknown> {
+function overridesOf({
+  port,
+  username,
+  secret,
+  passwordFile,
+  passwordVariable,
+  tls,
+}: Connection): Record<string, unknown> {
   return {
     PERDURE_PORT: port,
-    PERDURE_USERNAME: username,
+    PERDURE_USERNAME: secret?.usernameKey === undefined ? username : undefined,
     PERDURE_PASSWORD_FILE: passwordFile,
     // Scripts evaluate it, so it must be a name whatever the CRD has accepted.
     PERDURE_PASSWORD_VARIABLE: passwordVariable?.replace(/\W/g, '_'),

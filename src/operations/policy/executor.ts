@@ -1,7 +1,7 @@
 import { sleep } from '../../base/clock.ts';
 import type { EventRecorder } from '../../client/events.ts';
 import { PODS } from '../../client/resources.ts';
-import type { ActionStatus, PolicyStatus } from '../base/data-policy.ts';
+import { type ActionStatus, POLICY_ANNOTATION, type PolicyStatus } from '../base/data-policy.ts';
 import type { SetFacts } from '../base/facts/set-facts.ts';
 import { afterStep } from './actions.ts';
 import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts';
@@ -100,10 +100,10 @@ export class Executor {
     const write = (facts: SetFacts, wanted: number) =>
       writePartition(this.#options.client, objectOf(facts), wanted, snapshot.policy);
     for (const facts of waiting.filter(isManaged))
-      if (waitingPartition(facts) !== facts.partition || needsAdoption(facts))
+      if (waitingPartition(facts) !== facts.partition || needsAdoption(facts, snapshot.policy))
         await write(facts, waitingPartition(facts));
     if (partition !== undefined) await write(active!, partition);
-    else if (isManaged(active!) && needsAdoption(active!)) await write(active!, active!.partition);
+    else if (isManaged(active!) && needsAdoption(active!, snapshot.policy)) await write(active!, active!.partition);
   }
 
   async #step(found: Observation, action: ActionStatus): Promise<void> {
@@ -136,6 +136,9 @@ export class Executor {
   }
 }
 
-/** Whether the partition lacks its annotation or still has us as its field manager, as after an upgrade of the operator. */
-const needsAdoption = (facts: SetFacts): boolean =>
-  recordedPartition(objectOf(facts)) === undefined || ownsPartitionField(objectOf(facts));
+/** Whether the annotations are missing or name another policy, or we are still the partition's field manager, as after an upgrade. */
+function needsAdoption(facts: SetFacts, policy = facts.name): boolean {
+  const set = objectOf(facts);
+  const named = set.metadata.annotations?.[POLICY_ANNOTATION] ?? facts.name;
+  return recordedPartition(set) === undefined || named !== policy || ownsPartitionField(set);
+}

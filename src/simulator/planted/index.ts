@@ -1,4 +1,5 @@
 import type { Themes } from '../operations/cluster.ts';
+import { ACTION_BUGS } from './actions.ts';
 import { AROUND_BUGS } from './around.ts';
 import type { PlantedBug } from './bug.ts';
 import { CLIENT_BUGS } from './client.ts';
@@ -42,4 +43,5 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...FORGOTTEN_BUGS,
   ...WHY_BUGS,
   ...only('database', DATA_BUGS),
+  ...only('sharded', ACTION_BUGS),
 ];

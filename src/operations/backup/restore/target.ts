@@ -1,6 +1,7 @@
 import { NAMESPACES, PERSISTENT_VOLUME_CLAIMS, STORAGE_CLASSES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
+import { policySpec } from '../../base/data-policy.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import type { BackupProfile } from '../../databases/backup-profile.ts';
 import { profileOf } from '../../databases/profile.ts';
@@ -65,11 +66,13 @@ export async function targetOf(
     saved = [found, ...inClass(storageClass, saved)];
   }
   // The cluster's profile comes first, because the user can fix that one.
-  const profile = [
+  const named = [
     ...(await profilesIn(client)).filter((each) => !PROFILES.includes(each)),
     ...saved.flatMap((object) => (object.kind === 'DataProfile' ? (profileOf(object) ?? []) : [])),
     ...PROFILES,
   ].find(({ name }) => name === spec.profile);
+  const { connection } = policySpec(saved.find(({ kind }) => kind === 'DataPolicy'));
+  const profile = named && { ...named, connection };
   const commands = profile?.backup;
   if (profile === undefined || commands === undefined || (withLog && !(commands.log && commands.recover)))
     throw new OperationError(

@@ -1,7 +1,7 @@
 import { Writable } from 'node:stream';
 import type { Context } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { commandIn, containerFor, type DataProfile } from '../../members/index.ts';
+import { commandIn, containerFor, credentialsIn, type DataProfile } from '../../members/index.ts';
 import { type Streams, type Transferred, transfer } from './transfer.ts';
 
 /** For arguments such as `{from}`. */
@@ -29,9 +29,14 @@ export function memberOf(
 ): Member {
   const database = containerFor(set, profile);
   const place = { namespace: set.metadata.namespace ?? '', pod, container: other ?? database?.name ?? '' };
-  const run: Member['run'] = (words, values = {}, streams = {}) => {
+  const run: Member['run'] = async (words, values = {}, streams = {}) => {
     const filled = words.map((word) => word.replace(/^\{(\w+)\}$/, (whole, name) => String(values[name] ?? whole)));
-    return transfer(context, { ...place, command: commandIn(database, profile, filled) }, streams);
+    const { username, password } = await credentialsIn(context.client, place.namespace, profile.connection ?? {});
+    const secrets = {
+      ...(username && { PERDURE_USERNAME: username }),
+      ...(password && { PERDURE_PASSWORD: password }),
+    };
+    return transfer(context, { ...place, command: commandIn(database, profile, filled) }, streams, secrets);
   };
   const text: Member['text'] = async (command, values) => {
     const chunks: Buffer[] = [];

@@ -3,7 +3,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { nameSuffix } from '../../../base/random.ts';
 import type { ExecRequest } from '../../../client/exec.ts';
 import type { Context } from '../../base/context.ts';
-import { compact, NO_SHELL } from '../../databases/shell/script.ts';
+import { assign, compact, NO_SHELL } from '../../databases/shell/script.ts';
 import { Digest } from '../stores/digest.ts';
 import bootstrap from './bootstrap.sh?raw' with { type: 'text' };
 import measure from './measure.sh?raw' with { type: 'text' };
@@ -65,17 +65,20 @@ const withoutShell = (message: string): Error | undefined =>
 /**
  * Runs a command in a container, and proves that its output or input arrived whole: length and SHA-256 are computed at both ends.
  * The status of the exec request itself is not trusted. The container needs `sh`, `cat`, `tee`, `wc`, and `sha256sum` or `openssl`.
+ * `secrets` become environment variables without being the argument of any process.
  * @throws CommandFailed, or Error if the transfer failed
  */
 export async function transfer(
   { client, clock, random, signal }: Context,
   request: ExecRequest,
   { input, output }: Streams,
+  secrets: Readonly<Record<string, string>> = {},
 ): Promise<Transferred> {
   signal.throwIfAborted();
   const tag = `perdure-${nameSuffix(random, 12)}`;
   const direction = input !== undefined ? 'in' : output !== undefined ? 'out' : 'none';
-  const words = Buffer.from(encodeWords([compact(measure), tag, direction, ...request.command]));
+  const exports = Object.entries(secrets).map(([name, value]) => `export ${assign(name, value)}\n`);
+  const words = Buffer.from(encodeWords([exports.join('') + compact(measure), tag, direction, ...request.command]));
   const digest = new Digest();
   const connection = new AbortController();
   const cancel = (): void => connection.abort(signal.reason);
