@@ -14,7 +14,14 @@ import {
 import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import { isStatus, StatusError } from '../../schema/status.ts';
-import { DATA_POLICIES, IDLE_PARTITION, OVERRIDE_ANNOTATION, PARTITION_ANNOTATION } from '../base/data-policy.ts';
+import {
+  DATA_POLICIES,
+  IDLE_PARTITION,
+  OVERRIDE_ANNOTATION,
+  PARTITION_ANNOTATION,
+  policyFor,
+  policySpec,
+} from '../base/data-policy.ts';
 import type { Container, Pod, StatefulSet } from '../base/observed.ts';
 import { DATA_PROFILES } from '../databases/profile.ts';
 import { claimSizesOf, namedClaimsOf, RESTORE_ANNOTATION } from './claims.ts';
@@ -122,8 +129,10 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
     (imagePullSecrets as Reference[]).map((each) => each.name),
   );
   const { configMaps, secrets } = namesNeeded(typed);
-  const inNamespace = isDeployment(set) ? [] : await tryRead(here(DATA_POLICIES));
-  const policies = [policyFor(set.metadata.namespace ?? '', name, inNamespace) ?? []].flat();
+  const named = await tryRead(here(DATA_POLICIES), isDeployment(set) ? [] : [name]);
+  // A policy for several StatefulSets has another name. Finding it needs permission to list, which a backup does not require.
+  const others = named.length > 0 || isDeployment(set) ? [] : await read(here(DATA_POLICIES)).catch(() => []);
+  const policies = [policyFor(set.metadata.namespace ?? '', name, [...named, ...others]) ?? []].flat();
   const logins = policies.map((policy) => policySpec(policy).connection.secret?.name);
   const claims = await tryRead(here(PERSISTENT_VOLUME_CLAIMS));
   const namedClaims = namedClaimsOf(typed, claims);
