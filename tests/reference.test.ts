@@ -9,6 +9,7 @@ import { annotationsPage } from '../tools/docs/annotations.ts';
 import { checksPage } from '../tools/docs/checks.ts';
 import { cliPage } from '../tools/docs/cli.ts';
 import { crdsPage } from '../tools/docs/crds.ts';
+import { databasesPage } from '../tools/docs/databases.ts';
 import { policyReasonsPage } from '../tools/docs/policy-reasons.ts';
 
 it.for([
@@ -16,6 +17,7 @@ it.for([
   ['checks', checksPage],
   ['cli', cliPage],
   ['crds', crdsPage],
+  ['databases', databasesPage],
   ['policy-reasons', policyReasonsPage],
 ] as const)('docs/reference/%s.md is up to date; "npm run docs" regenerates it', async ([name, generate]) => {
   await expect(generate()).toMatchFileSnapshot(`../docs/reference/${name}.md`);

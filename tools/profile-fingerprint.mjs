@@ -1,10 +1,11 @@
 // Identifies the source of a database's profiles, so that a recorded trial (tests/databases/results) can be told from a stale one.
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const DATABASES = fileURLToPath(new URL('../src/operations/databases', import.meta.url));
+const RESULTS = fileURLToPath(new URL('../tests/databases/results', import.meta.url));
 const TEST_FILE = /\.test\.ts$|(^|\/)testing\//;
 
 /** SHA-256 over the names and contents of the files in src/operations/databases/FOLDER, except tests and `testing/`. */
@@ -17,4 +18,10 @@ export function fingerprintOf(folder) {
     hash.update(`${name}\0${content.length}\0`).update(content);
   }
   return hash.digest('hex');
+}
+
+/** The results in tests/databases/results. */
+export function recordedTrials() {
+  const names = existsSync(RESULTS) ? readdirSync(RESULTS).sort() : [];
+  return names.map((name) => JSON.parse(readFileSync(join(RESULTS, name), 'utf8')));
 }

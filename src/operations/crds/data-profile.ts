@@ -154,7 +154,7 @@ const spec = object(
             'any sends it to one member that responds, and only once for all members unless it contains {member}. Default: member.',
           ),
           facts: mapOf(
-            'How to extract facts from the response. {member} is the name of the pod. See docs/profiles.md for the keys.',
+            'How to extract facts from the response. {member} is the name of the pod. See docs/write-a-profile.md for the keys.',
             extraction,
           ),
         },

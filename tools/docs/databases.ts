@@ -1,0 +1,47 @@
+import { existsSync } from 'node:fs';
+import { PROFILES } from '../../src/operations/databases/index.ts';
+import type { DataProfile } from '../../src/operations/databases/profile.ts';
+import { recordedTrials } from '../profile-fingerprint.mjs';
+import { code, page, table } from './markdown.ts';
+
+interface RecordedTrial {
+  readonly profile: string;
+  readonly folder: string;
+  readonly versions: readonly string[];
+  readonly tested: readonly string[];
+}
+
+/** Heading, the name that a trial records, and whether the profile has the feature at all. */
+const FEATURES: readonly (readonly [string, string, (profile: DataProfile) => boolean])[] = [
+  ['Facts', 'facts', () => true],
+  ['Rollout', 'rollout', () => true],
+  ['Drain', 'drain', () => true],
+  ['Scale-down', 'scale-down', () => true],
+  ['Backup', 'backup', ({ backup }) => backup !== undefined],
+  ['Point-in-time recovery', 'pitr', ({ backup }) => backup?.log !== undefined],
+];
+
+function rowOf(profile: DataProfile, trial: RecordedTrial | undefined): readonly string[] {
+  const { name, images } = profile;
+  const hasPage = (each = ''): boolean => existsSync(new URL(`../../docs/databases/${each}.md`, import.meta.url));
+  const manual = [name, trial?.folder].find(hasPage);
+  return [
+    manual === undefined ? code(name) : `[${code(name)}](../databases/${manual}.md)`,
+    images.map(code).join(', '),
+    trial?.versions.join(', ') ?? 'none',
+    ...FEATURES.map(([, key, has]) => (!has(profile) ? 'no' : trial?.tested.includes(key) ? 'yes' : 'not tested')),
+  ];
+}
+
+export function databasesPage(): string {
+  const trials: readonly RecordedTrial[] = recordedTrials();
+  const rows = PROFILES.toSorted((a, b) => (a.name < b.name ? -1 : 1)).map((profile) =>
+    rowOf(profile, trials.find((trial) => trial.profile === profile.name)),
+  );
+  return page('Supported databases', 'the profiles and tests/databases/results', [
+    '"yes" means that a test ran the operation on the real server, in one of the listed versions. "not tested" means that Perdure attempts it, and no such test has passed.',
+    'The servers come from conda-forge, Maven Central, Debian or their source code. The public container images were not run.',
+    table(['Profile', 'Images', 'Versions tested', ...FEATURES.map(([heading]) => heading)], rows),
+    '[Profiles](../profiles.md) explains how one is selected, and how it logs in.',
+  ]);
+}
