@@ -106,6 +106,20 @@ it('moves the data before a member is removed, across restarts of the operator',
   expect(log).toEqual(['exclude database-4', 'stop database-4', 'unregister database-4']);
 });
 
+it('drains the last member of a StatefulSet that is scaled to 0, unless all are', async () => {
+  await start({ 'database-data': 1, database: 3 });
+  await scale(0, 'database-data');
+  await settled();
+  expect(log).toEqual(['exclude database-data-0', 'stop database-data-0', 'unregister database-data-0']);
+  log = [];
+  await scale(0);
+  await pass(MINUTE);
+  expect([log.toSorted(), status().phase]).toEqual([
+    ['stop database-0', 'stop database-1', 'stop database-2'],
+    'Settled',
+  ]);
+});
+
 it('undoes a drain when the scale-down is taken back, even while the operator is down', async () => {
   await start({ database: 5 });
   await scale(4);

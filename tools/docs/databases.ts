@@ -36,7 +36,10 @@ function rowOf(profile: DataProfile, trial: RecordedTrial | undefined): readonly
 export function databasesPage(): string {
   const trials: readonly RecordedTrial[] = recordedTrials();
   const rows = PROFILES.toSorted((a, b) => (a.name < b.name ? -1 : 1)).map((profile) =>
-    rowOf(profile, trials.find((trial) => trial.profile === profile.name)),
+    rowOf(
+      profile,
+      trials.find((trial) => trial.profile === profile.name),
+    ),
   );
   return page('Supported databases', 'the profiles and tests/databases/results', [
     '"yes" means that a test ran the operation on the real server, in one of the listed versions. "not tested" means that Perdure attempts it, and no such test has passed.',

@@ -99,7 +99,7 @@ spec:
                           - member
                           - any
                       facts:
-                        description: How to extract facts from the response. {member} is the name of the pod. See docs/profiles.md for the keys.
+                        description: How to extract facts from the response. {member} is the name of the pod. See docs/write-a-profile.md for the keys.
                         type: object
                         additionalProperties:
                           type: object

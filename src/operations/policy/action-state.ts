@@ -8,7 +8,7 @@ import { hasAction } from '../members/query.ts';
 import { outdatedOf } from './fence.ts';
 import { updateGate } from './gates.ts';
 import { about, progress, type Statement } from './reasons.ts';
-import { focusOn } from './sets.ts';
+import { focusOn, isStopped } from './sets.ts';
 import { type PolicySnapshot, reportOf } from './snapshot.ts';
 
 /** A member is not left prepared for a restart that no rollout or client has wanted for this long. */
@@ -123,7 +123,7 @@ export const actionEvent = (
 export function checkAction(given: PolicySnapshot, permit: Permit | undefined): ActionState {
   const { action: stored } = given.status;
   const snapshot = focusOn(stored?.member, given);
-  const { profile, override, facts } = snapshot;
+  const { profile, override } = snapshot;
   if (
     stored !== undefined &&
     override === stored.name &&
@@ -137,8 +137,8 @@ export function checkAction(given: PolicySnapshot, permit: Permit | undefined): 
       return { action, step: false, permit, events, overrideUsed: true };
     }
   }
-  // A StatefulSet that is scaled to 0 has only stopped, and continues where it was.
-  if (profile === undefined || (stored !== undefined && facts.replicas === 0))
+  // A database that is scaled to 0 has only stopped, and continues where it was.
+  if (profile === undefined || (stored !== undefined && isStopped(snapshot)))
     return { action: stored, step: false, permit, events: [] };
   const isFree = stored === undefined || stored.name === 'afterRollout';
   const next = (isFree ? unprepared(given) : undefined) ?? (stored && advance(stored, permit, snapshot));

@@ -11,7 +11,7 @@ import { causeOf, responds } from '../members/verdicts.ts';
 import { actionEvent, newAction } from './action-state.ts';
 import { type Decision, type DecisionBase, held, holdingWith, overrideCommand } from './decision.ts';
 import { about, gate, progress } from './reasons.ts';
-import { allMembers } from './sets.ts';
+import { allMembers, isStopped } from './sets.ts';
 import { type PolicySnapshot, reportOf, whyUnhealthy } from './snapshot.ts';
 import { isDown, leaveGate } from './verdict-gates.ts';
 
@@ -126,7 +126,7 @@ export function drainGate(name: string, snapshot: PolicySnapshot): Reason | null
 /** Runs `afterRollout` while all members are healthy. Its decision has `afterRolloutDue: false` at the end; null if it is not due. */
 export function afterRollout(snapshot: PolicySnapshot, base: DecisionBase): Decision | null {
   const { status, facts, spec, override } = snapshot;
-  if (status.afterRolloutDue !== true || facts.replicas === 0) return null;
+  if (status.afterRolloutDue !== true || isStopped(snapshot)) return null;
   const action = base.action ?? newAction('afterRollout', undefined, snapshot);
   const busy = { ...base, requeueMs: spec.observeMs };
   const isOverridden = override === action.name;

@@ -20,6 +20,7 @@ import { indexBySet, setKeysOf } from './policy-index.ts';
 import { PolicyReader, type PolicyTarget, readPolicyOf } from './reader.ts';
 import { about, progress } from './reasons.ts';
 import { reconcileServices } from './services.ts';
+import { isStopped } from './sets.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 import { hasServices, statusAfter, withAnswers, withPhase, withServices } from './status.ts';
 import { OutdatedCrd, storeStatus } from './store.ts';
@@ -204,9 +205,10 @@ export class DataPolicies {
   }
 
   /** Members are queried at rest too, so that failovers are recorded and the metrics stay current. */
-  #untilIdleQuery(key: string, { spec, profile, facts }: ObjectSnapshot): number {
+  #untilIdleQuery(key: string, snapshot: ObjectSnapshot): number {
+    const { spec, profile } = snapshot;
     const idleMs = spec.idleMs ?? (this.#queries.get(key)?.idleSeconds ?? IDLE_SECONDS) * 1000;
-    const isOff = idleMs === 0 || profile === undefined || facts.replicas === 0;
+    const isOff = idleMs === 0 || profile === undefined || isStopped(snapshot);
     return isOff ? Number.POSITIVE_INFINITY : this.#remaining(key, idleMs);
   }
 

@@ -22,16 +22,15 @@ import { updateGate } from './gates.ts';
 import { checkPermit, type PermitState } from './permit.ts';
 import { about, progress, queued } from './reasons.ts';
 import { scaleDown } from './scale-down.ts';
-import { governedSets, hasWork } from './sets.ts';
+import { governedSets, hasWork, isStopped } from './sets.ts';
 import { getsNewTemplate, isObserved, type ObjectSnapshot, type PolicySnapshot, whyUnavailable } from './snapshot.ts';
 
 /** Whether the next decision depends on what the members report. An idle set's does not. */
-export function needsAnswers({ facts, status, spec }: ObjectSnapshot): boolean {
-  const due = outdatedOf(facts).length + (facts.replicas === 0 ? 0 : facts.condemned.length);
-  const isBusy = status.permit !== undefined || (status.action !== undefined && facts.replicas > 0);
-  return (
-    isBusy || (!spec.paused && !facts.onDelete && (due > 0 || (status.afterRolloutDue === true && facts.replicas > 0)))
-  );
+export function needsAnswers(snapshot: ObjectSnapshot): boolean {
+  const { facts, status, spec } = snapshot;
+  if (isStopped(snapshot)) return status.permit !== undefined;
+  const isDue = outdatedOf(facts).length + facts.condemned.length > 0 || status.afterRolloutDue === true;
+  return status.permit !== undefined || status.action !== undefined || (!spec.paused && !facts.onDelete && isDue);
 }
 
 /**
@@ -171,7 +170,7 @@ function finish(snapshot: PolicySnapshot, base: DecisionBase, state: PermitState
   const done = { ...base, revision, events: [...base.events, ...completed] };
   const raised = partition === IDLE_PARTITION ? {} : { partition: IDLE_PARTITION };
   const next = governedSets(snapshot).slice(1).find(hasWork);
-  if (next !== undefined) {
+  if (next !== undefined && !isStopped(snapshot)) {
     const why = about(next.name, progress.NextStatefulSet({ name: next.name }));
     return { ...done, ...raised, phase: 'Updating', why, requeueMs: 1 };
   }

@@ -15,13 +15,13 @@ import {
 import { canSwitchOver, singleLeaderGate, switchoverTo, whyNeeded } from './gates.ts';
 import type { PermitState } from './permit.ts';
 import { about, gate, progress, queued } from './reasons.ts';
-import { allMembers } from './sets.ts';
+import { allMembers, isStopped } from './sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnhealthy } from './snapshot.ts';
 import { leaveGate } from './verdict-gates.ts';
 
 /**
  * The next step of a scale-down: the highest ordinal is removed once the remaining members have all its data. Null if there is
- * nothing to remove, or if the set is scaled to 0, which only stops it and keeps its volumes.
+ * nothing to remove, or if the database is scaled to 0, which only stops it and keeps its volumes.
  */
 export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: DecisionBase): Decision | null {
   const { facts, override } = snapshot;
@@ -29,7 +29,7 @@ export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: D
   // A member that is already down is removed out of turn; otherwise two would be down.
   const begun = permit?.member ?? given.action?.member;
   const pod = facts.condemned.find(({ metadata }) => metadata.name === begun) ?? facts.condemned[0];
-  if (pod === undefined || facts.replicas === 0) return null;
+  if (pod === undefined || isStopped(snapshot)) return null;
   const name = pod.metadata.name ?? '';
   const waiting = awaitAction({ pod, action: 'drain' }, snapshot, given);
   if (waiting !== null) return waiting;
@@ -106,7 +106,7 @@ function removeVoter(name: string, snapshot: PolicySnapshot, removing: Decision)
   return {
     ...removing,
     permit: { ...(removing.permit ?? permitFor(name, null, 'Leave', snapshot)), voters: before },
-    removeVoter: { member: name, id, by: snapshot.facts.members[0]!.name },
+    removeVoter: { member: name, id, by: allMembers(snapshot)[0]!.name },
     events: isRetry ? removing.events : [...removing.events, about(name, progress.RemovingVoter({ member: name }))],
   };
 }
@@ -125,7 +125,7 @@ export function recheckRemoval(pod: Pod, snapshot: PolicySnapshot): GateResult {
 
 /** Whether a member may be removed for good, apart from its drain and its place in the membership. */
 export function removalGate(pod: Pod, snapshot: PolicySnapshot): GateResult {
-  const { facts, data, profile } = snapshot;
+  const { data, profile } = snapshot;
   const name = pod.metadata.name ?? '';
   if (profile === undefined) return null;
   for (const member of allMembers(snapshot)) {
@@ -140,7 +140,7 @@ export function removalGate(pod: Pod, snapshot: PolicySnapshot): GateResult {
     const switchover = canSwitchOver(name, snapshot) ? switchoverTo(name, allMembers(snapshot), snapshot) : undefined;
     if (switchover !== undefined) return switchover;
     // Voters elect a new leader themselves.
-    if (data?.votes !== true) return gate.LeaderCannotLeave({ candidate: facts.members[0]?.name ?? '' });
+    if (data?.votes !== true) return gate.LeaderCannotLeave({ candidate: allMembers(snapshot)[0]?.name ?? '' });
   }
   // It leaves the membership first, which lowers the quorum.
   if (profile.leave !== undefined) return null;

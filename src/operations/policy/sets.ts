@@ -32,7 +32,11 @@ export function focusOn<T extends ObjectSnapshot>(member: string | undefined, sn
   return { ...snapshot, facts: owner.facts, partners: others };
 }
 
-const isShrinking = ({ replicas, condemned }: SetFacts): boolean => replicas > 0 && condemned.length > 0;
+/** Scaling all StatefulSets to 0 only stops the database, and its volumes stay. While others run, it removes members. */
+export const isStopped = (snapshot: Pick<ObjectSnapshot, 'facts' | 'partners'>): boolean =>
+  governedSets(snapshot).every(({ replicas }) => replicas === 0);
+
+const isShrinking = ({ condemned }: SetFacts): boolean => condemned.length > 0;
 
 const isRolling = (facts: SetFacts): boolean =>
   !isObserved(facts) ||

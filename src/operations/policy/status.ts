@@ -13,7 +13,7 @@ import { formatBarrier } from './format-barrier.ts';
 import { membersAfter } from './members.ts';
 import type { Statement } from './reasons.ts';
 import { leaderAfter } from './roles.ts';
-import { governedMembers } from './sets.ts';
+import { governedMembers, isStopped } from './sets.ts';
 import { imageOf, type ObjectSnapshot, type PolicySnapshot, reportOf, withPartnersOf } from './snapshot.ts';
 
 const MAX_ENTRIES = 30;
@@ -140,7 +140,7 @@ export function statusAfter(snapshot: PolicySnapshot, decision: Decision): Polic
     ...(action === undefined ? {} : { action }),
     ...((decision.afterRolloutDue ?? afterRolloutDue) === true && { afterRolloutDue: true }),
     ...(switchovers === 0 ? {} : { handOvers: switchovers }),
-    ...(members === undefined || snapshot.facts.replicas === 0 ? {} : { members }),
+    ...(members === undefined || isStopped(snapshot) ? {} : { members }),
     ...(formats.length === 0 ? {} : { formats }),
     ...(timeline.length === 0 ? {} : { timeline }),
   };

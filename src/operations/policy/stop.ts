@@ -12,7 +12,7 @@ import { stillDown } from './permit.ts';
 import { gate, health, oneAtATime } from './reasons.ts';
 import { lossOnRestart } from './restart-loss.ts';
 import { isVoter, recheckRemoval, removalGate } from './scale-down.ts';
-import { allMembers, governedMembers } from './sets.ts';
+import { allMembers, governedMembers, isStopped } from './sets.ts';
 import {
   dataImage,
   getsNewTemplate,
@@ -117,8 +117,8 @@ export function judgeWithoutQuery(
 ): Verdict | null {
   const { facts, status, override, profile, spec } = snapshot;
   const name = pod.metadata.name ?? '';
-  // A set that is deleted or scaled to 0 stops as a whole, and its volumes stay.
-  if (facts.set.metadata.deletionTimestamp !== undefined || facts.replicas === 0) return ALLOWED;
+  // A set that is deleted, or a database that is scaled to 0, stops as a whole, and its volumes stay.
+  if (facts.set.metadata.deletionTimestamp !== undefined || isStopped(snapshot)) return ALLOWED;
   // Upstream's API server admits a forced deletion twice: before it marks the pod, and before it removes it.
   if (pod.metadata.deletionGracePeriodSeconds === 0) return ALLOWED;
   if (override === name) return { ...allowedWithPermit(pod, snapshot, 'LetGo'), overrideUsed: true };

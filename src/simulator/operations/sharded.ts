@@ -99,7 +99,10 @@ const scaleSharded: OperationDefinition = {
     if (setsOf(world).length === 0) return null;
     const { metadata, spec } = random.pick(setsOf(world));
     const change = membersOf(world).length <= 3 ? random.pick([-1, 1, 2]) : random.pick([-2, -1, -1, 1]);
-    return { name: metadata.name, replicas: Math.max(1, Math.min(5, spec.replicas + change)) };
+    return {
+      name: metadata.name,
+      replicas: Math.max(metadata.name === DATABASE ? 1 : 0, Math.min(5, spec.replicas + change)),
+    };
   },
   perform: (world, { name, replicas }) => patchSpec(world, name as string, { replicas }),
 };
