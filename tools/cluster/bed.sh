@@ -22,6 +22,7 @@ TOOLS=$(dirname "$(readlink -f "$0")")
   source "$TOOLS/lib/pki.sh"
   source "$TOOLS/lib/registry.sh"
   source "$TOOLS/lib/images.sh"
+  source "$TOOLS/lib/databases.sh"
   source "$TOOLS/lib/control-plane.sh"
   source "$TOOLS/lib/nodes.sh"
   source "$TOOLS/lib/operator.sh"
@@ -75,6 +76,7 @@ run_tests() {
   fi
   # Built here because the tests run in the hub, which cannot reach the npm registry.
   push_operator_image
+  push_database_images
   run node node_modules/vitest/vitest.mjs run --config vitest.cluster.config.ts "$@"
 }
 

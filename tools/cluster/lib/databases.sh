@@ -1,0 +1,42 @@
+# shellcheck shell=bash
+# MongoDB, Kafka and their writer, from the same releases as the trials in tests/databases. They are large, so `up` leaves them out.
+
+# Packs a directory as /opt/NAME.
+opt_layer() { tar -C "$2" --exclude=./include --transform "s,^\.,opt/$1,S" --mode=a+rX -cf "$3" .; } # NAME DIRECTORY FILE
+
+# Calls a function in tests/databases/support that installs a release, and packs the release.
+release_layer() { # NAME MODULE FUNCTION ARGUMENT... FILE
+  local program
+  program=$(cd "$CHECKOUT" && node --input-type=module -e '
+    const [path, name, ...args] = process.argv.slice(1);
+    const { module } = await (await import("vite")).runnerImport("./tests/databases/support/" + path);
+    console.log(module[name](...args));' "${@:2:$#-2}")
+  [ -x "$program" ] || fail "cannot install $1"
+  opt_layer "$1" "$(dirname "$(dirname "$program")")" "${!#}"
+}
+
+drivers_layer() { # FILE
+  mkdir -p "$STATE/drivers"
+  npm install --silent --ignore-scripts --prefix "$STATE/drivers" mongodb@6.22.0 kafkajs@2.2.4
+  opt_layer writer "$STATE/drivers" "$1"
+}
+
+push_database_images() {
+  local base=$LAYERS/base.tar support=$CHECKOUT/tests/databases/support
+  cached "$LAYERS/mongodb-8.0.23.tar" release_layer mongodb releases.ts fromConda mongodb=8.0.23 mongod
+  cached "$LAYERS/mongosh-2.12.0.tar" release_layer mongosh releases.ts fromNpm mongosh@2.12.0 mongosh
+  push_image library/mongo:8.0.23 \
+    '{"Env":["'"$IMAGE_PATH"':/opt/mongodb/bin:/opt/mongosh/bin","MONGOSH_FORCE_DISABLE_TELEMETRY_FOR_TESTING=1"]}' \
+    "$base" "$LAYERS"/{node-22,mongodb-8.0.23,mongosh-2.12.0}.tar
+
+  cached "$LAYERS/openjdk-17.tar" conda_layer openjdk=17
+  cached "$LAYERS/kafka-4.1.2.tar" release_layer kafka kafka/release.ts kafkaRelease 4.1.2
+  push_image apache/kafka:4.1.2 \
+    '{"Env":["'"$IMAGE_PATH"':/opt/kafka/bin","KAFKA_JVM_PERFORMANCE_OPTS=-XX:+UseSerialGC -XX:TieredStopAtLevel=1"],"User":"1000","Entrypoint":["entrypoint.sh"]}' \
+    "$base" "$LAYERS"/{openjdk-17,kafka-4.1.2}.tar
+
+  cached "$LAYERS/drivers.tar" drivers_layer
+  tar -C "$support" --mtime=@0 --transform 's,^,opt/writer/,' -cf "$STATE/writer.tar" trial-writer.mjs clients/{mongodb,kafka}.mjs
+  push_image example/writer:1 '{"Env":["'"$IMAGE_PATH"'"],"WorkingDir":"/opt/writer","Entrypoint":["node","trial-writer.mjs"]}' \
+    "$base" "$LAYERS"/{node-22,drivers}.tar "$STATE/writer.tar"
+}
