@@ -2,7 +2,7 @@
 import { afterEach, expect, it } from 'vitest';
 import type { ApiServer } from '../../src/apiserver/server.ts';
 import { MetricsText } from '../../src/base/prometheus.ts';
-import { PODS, STATEFUL_SETS } from '../../src/client/resources.ts';
+import { NODES, PODS, STATEFUL_SETS } from '../../src/client/resources.ts';
 import { DATA_POLICIES, IDLE_PARTITION, refusalReason } from '../../src/operations/policy/index.ts';
 import { writePolicyMetrics } from '../../src/operations/policy/metrics.ts';
 import { setUpCluster } from '../../src/simulator/operations/cluster.ts';
@@ -118,6 +118,17 @@ it('drains the last member of a StatefulSet that is scaled to 0, unless all are'
     ['stop database-0', 'stop database-1', 'stop database-2'],
     'Settled',
   ]);
+});
+
+it('removes a member that was never scheduled', async () => {
+  await start({ database: 3 });
+  for (const name of ['n1', 'n2'])
+    await settle(world.client.patch(NODES, name, 'merge', { spec: { unschedulable: true } }));
+  await scale(4);
+  await pass(MINUTE);
+  await scale(3);
+  await settled();
+  expect(log).toEqual(['exclude database-3', 'unregister database-3']);
 });
 
 it('undoes a drain when the scale-down is taken back, even while the operator is down', async () => {

@@ -76,4 +76,11 @@ describe.skipIf(!kubectl || !older || !newer)('examples/redis under write load',
     await db.settled(3, NEW);
     await db.nothingIsLost();
   });
+
+  it('records a failover that the policy did not request', async () => {
+    const from = `redis-${await db.leader()}`;
+    await soon(() => cli(0, '-p', '26379', 'SENTINEL', 'FAILOVER', 'main')).toContain('OK');
+    await soon(async () => (await db.timeline()).at(-1)).toMatchObject({ reason: 'Failover', params: { from } });
+    await soon(() => db.kube.ok(['get', 'events', '--field-selector=reason=Failover', '-o', 'name'])).not.toBe('');
+  });
 });

@@ -144,7 +144,15 @@ function startReplica(clock: ManualClock, identity: string, client = cluster.cli
   const lines: string[] = [];
   const stop = new AbortController();
   const onProgress = (progress) => lines.push(progress.description ?? progress.message);
-  const running = runOperator({ client, clock, signal: stop.signal, ...IN_DEFAULT, identity, onProgress });
+  const running = runOperator({
+    client,
+    clock,
+    signal: stop.signal,
+    ...IN_DEFAULT,
+    identity,
+    onProgress,
+    metricsPort: 0,
+  });
   onTestFinished(async () => {
     stop.abort();
     await running;
@@ -154,7 +162,11 @@ function startReplica(clock: ManualClock, identity: string, client = cluster.cli
       await clock.advance(2000);
       expect(lines.filter((line) => line.startsWith(start))).toHaveLength(count);
     }, 20_000);
-  return { lines, logs };
+  const metrics = async () => {
+    const [port] = lines.find((line) => line.startsWith('serving metrics')).match(/\d+$/);
+    return (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+  };
+  return { lines, logs, metrics };
 }
 
 it('waits for a lease that it lost, and leads again', async () => {
@@ -177,6 +189,10 @@ it('gives the lease to another replica when its watches deliver nothing', async 
   await standby.logs('managing');
   for (let seconds = 0; seconds < 60; seconds += 2) await clock.advance(2000);
   expect(standby.lines.join()).not.toContain('releasing');
+  expect(await standby.metrics()).toMatch(
+    /^perdure_operator_leader 1$[\s\S]*^perdure_policy_phase\{.*policy="ledger-store"\} 1$/m,
+  );
+  expect(await deaf.metrics()).toMatch(/^perdure_operator_leader 0\n$/m);
   expect((await cluster.client.get(...LEASE)).spec.holderIdentity).toBe('standby');
 });
 

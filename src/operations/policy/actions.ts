@@ -13,7 +13,7 @@ import { type Decision, type DecisionBase, held, holdingWith, overrideCommand } 
 import { about, gate, progress } from './reasons.ts';
 import { allMembers, isStopped } from './sets.ts';
 import { type PolicySnapshot, reportOf, whyUnhealthy } from './snapshot.ts';
-import { isDown, leaveGate } from './verdict-gates.ts';
+import { isDown, isDrained, leaveGate } from './verdict-gates.ts';
 
 const MAX_STATE_BYTES = 4096;
 
@@ -99,9 +99,6 @@ export function prepare(pod: Pod | null, snapshot: PolicySnapshot, base: Decisio
 /** `afterLeave` needs the record of a drain, even if the profile has nothing to move. */
 const drains = ({ profile }: PolicySnapshot): boolean =>
   hasAction(profile, 'drain') || hasAction(profile, 'afterLeave');
-
-const isDrained = (name: string, action: ActionStatus | undefined): boolean =>
-  action?.name === 'drain' && action.member === name && action.done === true;
 
 /** Moves the data off a member whose removal has passed the gates. Null once the database says that it may leave. */
 export function drain(name: string, snapshot: PolicySnapshot, base: DecisionBase): Decision | null {

@@ -1,7 +1,9 @@
 // The gates that rest on what the database itself says about a member.
+import type { ActionStatus } from '../base/data-policy.ts';
 import { isReady } from '../base/facts/pod-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
+import { hasAction } from '../members/query.ts';
 import { errorOf, objectionToLeave, objectionToStop, verdicts, whyRecovering } from '../members/verdicts.ts';
 import { unlessDowntimeAllowed } from './reasons.ts';
 import { type PolicySnapshot, reportOf } from './snapshot.ts';
@@ -28,9 +30,15 @@ export function stopGate(pod: Pod, snapshot: PolicySnapshot, purpose: 'Update' |
   return isUnknown && !down ? verdicts.StopUnknown(errorOf(report)) : null;
 }
 
+export const isDrained = (name: string, action: ActionStatus | undefined): boolean =>
+  action?.name === 'drain' && action.member === name && action.done === true;
+
 /** Why the database objects to the removal of this member. */
 export function leaveGate(name: string, snapshot: PolicySnapshot): Reason | null {
   const report = reportOf(name, snapshot);
   if (report?.mayLeave !== undefined) return objectionToLeave(report);
+  // A pod that is not running, such as one that was never scheduled, is not queried. The drain has asked the others about it.
+  const { action } = snapshot.status;
+  if (report === undefined && hasAction(snapshot.profile, 'drain') && isDrained(name, action)) return null;
   return snapshot.profile?.verdicts === true ? verdicts.LeaveUnknown(errorOf(report)) : null;
 }
