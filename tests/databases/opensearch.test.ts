@@ -1,4 +1,4 @@
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { fromConda } from './support/releases.ts';
@@ -8,8 +8,13 @@ import { describeTrial } from './support/trial.ts';
 const VERSION = '3.5.0';
 const program = fromConda(`opensearch=${VERSION}`, 'opensearch');
 const [home, javaHome] = ['libexec/opensearch', 'lib/jvm'].map((path) => program && join(program, '../..', path));
-// The package lacks this directory, and the server does not start without it.
-if (home !== null) mkdirSync(join(home, 'plugins'), { recursive: true });
+if (home !== null) {
+  // The package lacks this directory, and the server does not start without it.
+  mkdirSync(join(home, 'plugins'), { recursive: true });
+  // Loading the other modules would take most of each start.
+  for (const module of readdirSync(join(home, 'modules')))
+    if (module !== 'transport-netty4') rmSync(join(home, 'modules', module), { recursive: true });
+}
 const { trial, expectNothingLeftBehind } = searchTrial('opensearch-data', 'curl http://localhost:9200');
 
 describeTrial({

@@ -68,7 +68,7 @@ describeTrial({
   async beforeScaleDown(t) {
     await t.scale(4);
     await t.settled();
-    await t.sh('rabbitmq-0', `rabbitmq-queues add_member numbers ${LAST} voter`);
+    await t.sh('rabbitmq-0', `rabbitmq-queues add_member numbers ${LAST}`);
     await soon(() => t.sh('rabbitmq-0', `rabbitmq-streams add_replica log ${LAST}`)).toBeDefined();
     await t.settled();
     await t.sh(

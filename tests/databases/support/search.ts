@@ -1,4 +1,5 @@
 // What the trials of Elasticsearch and OpenSearch share.
+import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -18,6 +19,7 @@ export function searchImage(match: string, name: string, home: string | null, ja
   const entrypoint = join(KEPT, 'search-entrypoint.sh');
   mkdirSync(KEPT, { recursive: true });
   copyFileSync(join(import.meta.dirname, 'images/search-entrypoint.sh'), entrypoint);
+  spawnSync('cc', ['-shared', '-fPIC', '-o', join(KEPT, 'open-files.so'), join(import.meta.dirname, 'images/open-files.c')]);
   const env = { ES_JAVA_HOME: javaHome, OPENSEARCH_JAVA_HOME: javaHome };
   return imageOf(match, '/bin/bash', { command: ['/bin/bash', entrypoint, name, home], env });
 }

@@ -18,7 +18,7 @@ END
 # Several of these share two cores in a test.
 {
   grep -vE 'G1|gc\.log|InitiatingHeap|HeapDump|ErrorFile' "$release/config/jvm.options"
-  printf '%s\n' -XX:+UseSerialGC -XX:-UseG1GC -XX:TieredStopAtLevel=1 -XX:-AlwaysPreTouch -XX:-BytecodeVerificationRemote
+  printf '%s\n' -XX:+UseParallelGC -XX:ParallelGCThreads=1 -XX:-UseG1GC -XX:TieredStopAtLevel=1 -XX:-AlwaysPreTouch -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote
 } > $config/jvm.options
 export ES_PATH_CONF=$config OPENSEARCH_PATH_CONF=$config
 [ -z "$ELASTIC_PASSWORD" ] || "$release/bin/$name-keystore" add -xf bootstrap.password <<< "$ELASTIC_PASSWORD"
@@ -26,4 +26,5 @@ settings=(-E "path.data=$home/data" -E path.logs=/tmp/logs -E cluster.routing.al
 while IFS= read -r -d '' variable; do
   [[ ! $variable =~ ^[a-z_]+\.[a-z_.]+= ]] || settings+=(-E "$variable")
 done < /proc/$$/environ
+[ "$(ulimit -Hn)" -ge 65535 ] || export LD_PRELOAD=${0%/*}/open-files.so
 exec "$release/bin/$name" "${settings[@]}"
