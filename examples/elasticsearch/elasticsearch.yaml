@@ -1,4 +1,4 @@
-# Three Elasticsearch nodes with TLS, a password and a DataPolicy (docs/databases/opensearch.md). On another cluster, install the
+# Three Elasticsearch nodes with TLS, a password and a DataPolicy (docs/databases/elasticsearch.md). On another cluster, install the
 # operator first. The nodes share one self-signed certificate. Create it before you apply this file:
 #   openssl req -x509 -newkey rsa:2048 -nodes -days 365 -subj /CN=elasticsearch -keyout tls.key -out tls.crt
 #   kubectl create secret tls elasticsearch-tls --cert=tls.crt --key=tls.key

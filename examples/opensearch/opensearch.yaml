@@ -1,4 +1,4 @@
-# OpenSearch with three cluster managers and three data nodes under one DataPolicy (docs/databases/opensearch.md).
+# OpenSearch with three cluster managers and three data nodes under one DataPolicy (docs/databases/elasticsearch.md).
 # The security plugin is off: configure it before you store real data. On another cluster, install the operator first.
 apiVersion: v1
 kind: Service

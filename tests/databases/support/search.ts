@@ -19,7 +19,13 @@ export function searchImage(match: string, name: string, home: string | null, ja
   const entrypoint = join(KEPT, 'search-entrypoint.sh');
   mkdirSync(KEPT, { recursive: true });
   copyFileSync(join(import.meta.dirname, 'images/search-entrypoint.sh'), entrypoint);
-  spawnSync('cc', ['-shared', '-fPIC', '-o', join(KEPT, 'open-files.so'), join(import.meta.dirname, 'images/open-files.c')]);
+  spawnSync('cc', [
+    '-shared',
+    '-fPIC',
+    '-o',
+    join(KEPT, 'open-files.so'),
+    join(import.meta.dirname, 'images/open-files.c'),
+  ]);
   const env = { ES_JAVA_HOME: javaHome, OPENSEARCH_JAVA_HOME: javaHome };
   return imageOf(match, '/bin/bash', { command: ['/bin/bash', entrypoint, name, home], env });
 }

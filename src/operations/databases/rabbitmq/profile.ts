@@ -6,7 +6,7 @@ import CHANGE from './change.erl?raw' with { type: 'text' };
 import { type Broker, brokerOf, type Cluster, clusterOf, replicaOn } from './cluster.ts';
 import { why } from './reasons.ts';
 import SURVEY from './survey.erl?raw' with { type: 'text' };
-import { mayStop, planDrain, whyNotLeave, whyRecovering, whyUnhealthy } from './verdicts.ts';
+import { mayStop, planDrain, strayIn, whyNotLeave, whyRecovering, whyUnhealthy } from './verdicts.ts';
 
 const CHANGES_PER_STEP = 20;
 const ACTION_TIMEOUT_MS = 120_000;
@@ -61,7 +61,9 @@ async function observe(session: Session): Promise<Record<string, Report>> {
         mayStop: unless(why.NotClustered({})),
         mayLeave: unless(why.NotClustered({})),
       };
-    return { silent: 'it has not joined the cluster', ...(member.leaving && { mayLeave: { value: true } }) };
+    const stray = strayIn(cluster);
+    const mayLeave = unless(stray && whyNotLeave(stray, cluster));
+    return { silent: 'it has not joined the cluster', ...(member.leaving && { mayLeave }) };
   };
   return Object.fromEntries(session.members.map((member) => [member.name, report(member)]));
 }
@@ -111,7 +113,8 @@ const revive = action(async ({ session, peer, broker, state }) => {
   return { done: false, why: why.Reviving({}) };
 });
 
-const drain = action(async ({ session, state, cluster, via, peer, broker }) => {
+const drain = action(async ({ session, state, cluster, via, peer, broker: known }) => {
+  const broker = known ?? strayIn(cluster);
   if (broker === undefined) return { done: true };
   const leaving = session.members.flatMap((member) => (member.leaving && brokerOf(member, cluster)?.node) || []);
   const { changes, blocked } = planDrain(broker.node, leaving, cluster);

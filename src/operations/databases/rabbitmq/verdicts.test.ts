@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type Broker, brokerOf, type Cluster, clusterOf, type Group, type Replica } from './cluster.ts';
 import RECORDED from './testing/rabbitmq-4.2.json' with { type: 'json' };
-import { mayStop, planDrain, whyNotLeave, whyRecovering, whyUnhealthy } from './verdicts.ts';
+import { mayStop, planDrain, strayIn, whyNotLeave, whyRecovering, whyUnhealthy } from './verdicts.ts';
 
 /** A group with a replica on each letter of `on`. The first leads. */
 const group = (kind: Group['kind'], on: string, changes: Record<string, Partial<Replica>> = {}, size = 3): Group => ({
@@ -106,6 +106,11 @@ describe('a scale-down', () => {
     expect(plan([group('quorum', 'abd')], 'abd')).toBe('NoNodeForReplica');
     expect(plan([group('classic', 'd')])).toBe('HostsClassicQueue');
     expect(plan([group('internal', 'ad')], 'ad')).toBe('QuorumCritical');
+  });
+
+  it('suspects a node that is down and still has queues', () => {
+    const nodes = [broker('a', { version: '4' }), { node: 'b' }, { node: 'c' }];
+    expect(strayIn({ nodes, groups: [group('internal', 'abc'), group('quorum', 'ac')], maxLag: 0 })?.node).toBe('c');
   });
 
   it('ends with an empty node in maintenance mode', () => {

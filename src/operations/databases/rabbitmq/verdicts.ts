@@ -70,7 +70,13 @@ export function whyNotLeave({ node, running, maintenance }: Broker, cluster: Clu
   return whyStuck(node, cluster) ?? (running && !maintenance ? why.NotInMaintenance({}) : undefined);
 }
 
-export interface Change extends Pick<Group, 'kind' | 'vhost' | 'name'> {
+/** A node that is down and still has queues. A member that matches no node's name may be this one. */
+export const strayIn = (cluster: Cluster): Broker | undefined =>
+  cluster.nodes.find(
+    ({ node, version }) => version === undefined && groupsOn(node, cluster).some(({ kind }) => kind !== 'internal'),
+  );
+
+interface Change extends Pick<Group, 'kind' | 'vhost' | 'name'> {
   readonly change: 'add' | 'delete';
   readonly node: string;
 }
