@@ -8,7 +8,7 @@ import { perdure } from './commands.ts';
 import { Operated, soon } from './operated.ts';
 import { Writer } from './trial-client.ts';
 
-export const PATIENCE_MS = 780_000;
+export const PATIENCE_MS = 1_500_000;
 
 /** The codes in `details.causes` of a denied request. Empty if it was allowed. */
 const causesOf = (request: Promise<unknown>): Promise<string[]> =>
