@@ -94,10 +94,14 @@ afterAll(() => bed('uninstall-operator'));
 describe.each(DATABASES)('$name loses no acknowledged write', { timeout: 2 * PATIENCE_MS }, (database) => {
   const { name, set, replicas, image } = database;
   let t: TrialSet;
-  const clean = () =>
-    kube.ok(['delete', 'datapolicy,sts,pod,pvc,pdb', '--all', '--cascade=foreground'], { timeoutMs: PATIENCE_MS });
+  async function clean() {
+    await kube.ok(['delete', 'datapolicy,sts', '--all', '--cascade=orphan']);
+    await kube.ok(['delete', 'pod,pvc,pdb,controllerrevision', '--all', '--grace-period=1'], {
+      timeoutMs: PATIENCE_MS,
+    });
+  }
 
-  beforeAll(async () => {
+  it('from its start', async () => {
     await clean();
     const documents = parseAllDocuments(readFileSync(join(root, 'examples', name, `${name}.yaml`), 'utf8'));
     const objects = documents.map((document) => document.toJS());
@@ -116,7 +120,7 @@ describe.each(DATABASES)('$name loses no acknowledged write', { timeout: 2 * PAT
     await apply(kube, { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'writer' }, spec });
     await soon(t.writer.totals).toBeDefined();
     await t.writer.advances();
-  }, 2 * PATIENCE_MS);
+  });
   afterAll(clean);
 
   async function nothingIsLost(what: string) {

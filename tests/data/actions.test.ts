@@ -1,10 +1,12 @@
 // Verdicts, long actions and policies over several StatefulSets, on the simulator's sharded database.
 import { afterEach, expect, it } from 'vitest';
 import type { ApiServer } from '../../src/apiserver/server.ts';
+import { sleep } from '../../src/base/clock.ts';
 import { MetricsText } from '../../src/base/prometheus.ts';
 import { NODES, PODS, STATEFUL_SETS } from '../../src/client/resources.ts';
 import { DATA_POLICIES, IDLE_PARTITION, refusalReason } from '../../src/operations/policy/index.ts';
 import { writePolicyMetrics } from '../../src/operations/policy/metrics.ts';
+import { ShardedDatabase } from '../../src/simulator/database/sharded.ts';
 import { setUpCluster } from '../../src/simulator/operations/cluster.ts';
 import { SHARDED_OPERATIONS } from '../../src/simulator/operations/sharded.ts';
 import { World } from '../../src/simulator/world/world.ts';
@@ -32,15 +34,14 @@ const partition = (name) =>
 const scale = (replicas, name = 'database') => perform('scale-sharded', { name, replicas });
 const patch = (change) => settle(world.client.patch(POLICIES, 'database', 'merge', change));
 const override = (value) => patch({ metadata: { annotations: { 'perdure.dev/let-go': value } } });
-const evict = (name) =>
-  settle(
-    world.client
-      .createSub(MEMBERS, name, 'eviction', { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } })
-      .then(
-        () => 'evicted',
-        (error) => refusalReason(error)?.reason ?? error,
-      ),
-  );
+const evicting = (name) =>
+  world.client
+    .createSub(MEMBERS, name, 'eviction', { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name } })
+    .then(
+      () => 'evicted',
+      (error) => refusalReason(error)?.reason ?? error,
+    );
+const evict = (name) => settle(evicting(name));
 
 async function until(holds: () => boolean) {
   await world.clock.run(world.clock.now() + 30 * MINUTE, holds);
@@ -169,6 +170,19 @@ it('prepares a member for an eviction, and undoes that if the client gives up', 
   expect(await evict('database-2')).toBe('evicted');
   await settled();
   expect(log).toEqual(restarts('database-2'));
+});
+
+it('lets an eviction through although each query is slower than its retries', async () => {
+  await start({ database: 4 });
+  const { answer } = ShardedDatabase.prototype;
+  world.sharded.answer = (member, path) =>
+    sleep(world.clock, path === 'status' ? 20_000 : 0).then(() => answer.call(world.sharded, member, path));
+  const outcomes = [];
+  for (let attempt = 0; attempt < 60 && !outcomes.includes('evicted'); attempt++) {
+    void evicting('database-1').then((outcome) => outcomes.push(outcome));
+    await pass(5000);
+  }
+  expect(outcomes).toContain('evicted');
 });
 
 it("refuses an eviction with the database's verdict", async () => {

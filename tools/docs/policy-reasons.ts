@@ -13,7 +13,7 @@ const EXAMPLES: Readonly<Record<string, Param>> = {
   ...{ image: 'postgres:16', format: '17', imageFormats: ['16'], members: ['db-0'], replicas: 3, directory: '/data' },
   ...{ profile: 'postgresql', revision: 'db-6f7d9c', user: 'admin', action: 'Evict' },
   ...{ error: 'no response within 5 s', policyStatus: 'updating db-2' },
-  ...{ operation: 'drain', remaining: 12, shard: 'a', policy: 'db', profiles: ['etcd', 'redis'] },
+  ...{ operation: 'drain', afterStop: false, remaining: 12, shard: 'a', policy: 'db', profiles: ['etcd', 'redis'] },
   cause: { message: "(the database's reason)" },
 };
 

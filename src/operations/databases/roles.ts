@@ -28,7 +28,7 @@ const sharesService = (a: StatefulSet, b: StatefulSet): boolean =>
   Boolean(a.spec.serviceName) && a.spec.serviceName === b.spec.serviceName;
 
 /** Whether the first StatefulSet's template names a pod of the second, or has the second in a `…HOST` variable. */
-function refersTo({ spec }: StatefulSet, { metadata }: StatefulSet): boolean {
+export function refersTo({ spec }: StatefulSet, { metadata }: StatefulSet): boolean {
   const name = (metadata.name ?? '').replace(/[^\w-]/g, '\\$&');
   const pattern = `(?<![\\w-])${name}-\\d+\\.|HOST","value":"${name}[".]`;
   return new RegExp(pattern).test(JSON.stringify(spec.template.spec));

@@ -143,6 +143,16 @@ describe('primary and replicas as two StatefulSets', () => {
     expect(discoverPartners(set(), all, PROFILES)).toEqual([]);
   });
 
+  it('are found by the address of the primary', () => {
+    const containers = [{ name: 'db', image: 'postgres:17', args: ['--host=primary-0.db'] }];
+    const all = [
+      over(set(), { spec: { template: { spec: { containers } } } }),
+      component('primary'),
+      component('other'),
+    ];
+    expect(discoverPartners(all[0], all, PROFILES)).toEqual([all[1]]);
+  });
+
   it('measure lag against the primary, and report none without it', async () => {
     const lags = async (some) => {
       const data = await query({ sets: some, profile: own, transport: answering(answers) });

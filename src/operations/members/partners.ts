@@ -1,5 +1,6 @@
 import type { StatefulSet } from '../base/observed.ts';
 import type { DataProfile } from '../databases/profile.ts';
+import { refersTo } from '../databases/roles.ts';
 import { profileFor } from './select.ts';
 
 const [NAME, INSTANCE, COMPONENT] = ['name', 'instance', 'component'].map((key) => `app.kubernetes.io/${key}`) as [
@@ -14,21 +15,30 @@ export function installationLabels({ metadata: { labels = {} } }: StatefulSet): 
   return name && instance && component ? { [NAME]: name, [INSTANCE]: instance } : null;
 }
 
-/** The StatefulSets that a chart installed as other components of the same database: primary and replicas, masters and data nodes. */
+function isOtherComponent(other: StatefulSet, set: StatefulSet): boolean {
+  const labels = installationLabels(set);
+  const { labels: its = {} } = other.metadata;
+  if (labels === null || its[COMPONENT] === set.metadata.labels?.[COMPONENT]) return false;
+  return Object.entries(labels).every(([key, value]) => its[key] === value);
+}
+
+/**
+ * The other StatefulSets of the same database, such as primary and replicas, or masters and data nodes: those that a chart installed
+ * as other components, and those that this one's pod template names.
+ */
 export function discoverPartners(
   set: StatefulSet,
   candidates: readonly StatefulSet[],
   profiles: readonly DataProfile[],
 ): readonly StatefulSet[] {
-  const labels = installationLabels(set);
   const profile = profileFor(set, profiles);
-  if (labels === null || profile === undefined) return [];
+  if (profile === undefined) return [];
   return candidates.filter(
     (other) =>
       other.metadata.namespace === set.metadata.namespace &&
+      other.metadata.name !== set.metadata.name &&
       other.spec.replicas !== 0 &&
-      Object.entries(labels).every(([key, value]) => other.metadata.labels?.[key] === value) &&
-      other.metadata.labels?.[COMPONENT] !== set.metadata.labels?.[COMPONENT] &&
+      (isOtherComponent(other, set) || refersTo(set, other)) &&
       profileFor(other, profiles) === profile,
   );
 }

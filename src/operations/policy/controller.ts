@@ -212,10 +212,12 @@ export class DataPolicies {
     return isOff ? Number.POSITIVE_INFINITY : this.#remaining(key, idleMs);
   }
 
-  async #observe(target: PolicyTarget): Promise<Observation> {
+  async #observe(before: PolicyTarget): Promise<Observation> {
     const { clock } = this.#options;
     const startedAt = clock.monotonic();
-    const snapshot = withAnswers(target.snapshot, await this.#database.query(target), clock.now());
+    const data = await this.#database.query(before);
+    const target = await this.#reader.withRenewal(before);
+    const snapshot = withAnswers(target.snapshot, data, clock.now());
     const { driver, idleSeconds } = snapshot.profile ?? {};
     // A driver's tools may take longer than the interval, and must not run without a break.
     this.#queries.set(keyOf(target.policy), { at: driver === undefined ? startedAt : clock.monotonic(), idleSeconds });

@@ -74,8 +74,8 @@ export class Executor {
     const { client, recorder } = this.#options;
     await storeStatus(client, found.policy, status, overrideUsed);
     await this.#label(found, status);
-    for (const { reason, message, override } of [...(found.snapshot.changes ?? []), ...events]) {
-      if (reason === 'Failover') recorder.event(found.set, 'Warning', reason, message);
+    for (const { reason, params, message, override } of [...(found.snapshot.changes ?? []), ...events]) {
+      if (reason === 'Failover') recorder.event(found.set, params.afterStop ? 'Normal' : 'Warning', reason, message);
       else recorder.event(found.set, override === undefined ? 'Normal' : 'Warning', 'DataPolicy', message);
     }
   }

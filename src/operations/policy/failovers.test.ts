@@ -26,6 +26,10 @@ it('tells a requested switchover from a failover', () => {
   expect(reasonAfter({ action: { name: 'beforeStop', member: 'db-2' } })).toBe('Failover');
 });
 
+it('marks an election that follows a permitted stop', () => {
+  expect(changes({ ...known, permit: { member: 'db-0' } }, data(SILENT, LEADER))[0][1].afterStop).toBe(true);
+});
+
 it('follows each shard separately', () => {
   const leaders = ['a', 'b'].map((shard, at) => ({ member: `db-${at}`, shard }));
   const reported = data({ ...LEADER, shard: 'a' }, SILENT, { ...LEADER, shard: 'b' });

@@ -41,7 +41,9 @@ export function leadersAfter(
       ...(leader.term !== undefined && { term: leader.term }),
       ...inShard,
     };
-    const why = wasRequested(last.member, status) ? progress.SwitchoverComplete(change) : progress.Failover(change);
+    const why = wasRequested(last.member, status)
+      ? progress.SwitchoverComplete(change)
+      : progress.Failover({ ...change, ...(status.permit?.member === last.member && { afterStop: true }) });
     events.push(about(leader.member, why));
   }
   return { leaders, events };

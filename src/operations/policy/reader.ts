@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
+import { deepEqual } from '../../base/json.ts';
 import type { Client } from '../../client/client.ts';
 import { PODS, STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -82,7 +83,7 @@ export class PolicyReader {
     const { client, clock } = this.#options;
     const sets = objects as unknown as readonly StatefulSet[];
     const [own, profiles] = await Promise.all([this.#podsOf(sets), profilesIn(client, { strictly: true })]);
-    const discovered = await this.#partnersOf(sets, profiles);
+    const discovered = await this.#partnersOf(sets, profiles, policy);
     const pods = [...own, ...(await this.#podsOf(discovered))];
     const now = clock.now();
     const world = new World({ ...NOTHING_OBSERVED, statefulSets: [...sets, ...discovered], pods }, now);
@@ -117,16 +118,37 @@ export class PolicyReader {
     return (await Promise.all(lists)).flat();
   }
 
-  async #partnersOf(sets: readonly StatefulSet[], profiles: readonly DataProfile[]): Promise<readonly StatefulSet[]> {
+  async #partnersOf(sets: readonly StatefulSet[], profiles: readonly DataProfile[], { status }: DataPolicy) {
     const [first] = sets;
     const matchLabels = first && installationLabels(first);
-    if (!matchLabels) return [];
+    const roles = status?.members?.map(({ role }) => role) ?? [];
+    // Without such labels the whole namespace is searched, which is worth it only for a missing leader.
+    if (!first || (!matchLabels && (roles.includes('leader') || !roles.includes('follower')))) return [];
     const { items } = await this.#options.client.list<KubeObject>(
       { ...STATEFUL_SETS, namespace: first.metadata.namespace ?? '' },
-      { labelSelector: labelSelectorMatcher({ matchLabels }).toString() },
+      matchLabels ? { labelSelector: labelSelectorMatcher({ matchLabels }).toString() } : {},
     );
     const others = items.filter(({ metadata }) => !sets.some((set) => set.metadata.name === metadata.name));
     return discoverPartners(first, others as unknown as readonly StatefulSet[], profiles);
+  }
+
+  /**
+   * Each retry of an eviction renews its `beforeStop` in the status. If a query takes longer than a client waits between retries,
+   * every decision would end in a conflict, so that one change is taken over.
+   */
+  async withRenewal(target: PolicyTarget): Promise<PolicyTarget> {
+    const { metadata, status } = target.policy;
+    const policy =
+      status?.action?.name === 'beforeStop' ? await this.policy(metadata.namespace ?? '', metadata.name ?? '') : null;
+    const gist = ({ metadata: { uid, generation, annotations }, status: each }: DataPolicy) => ({
+      uid,
+      generation,
+      annotations,
+      ...each,
+      action: { ...each?.action, wantedAt: '' },
+    });
+    if (policy === null || !deepEqual(gist(policy), gist(target.policy))) return target;
+    return { ...target, policy, snapshot: { ...target.snapshot, status: policy.status ?? {} } };
   }
 
   /** Whether a StatefulSet's spec or this member's pod has changed since it was read. A query that times out takes seconds. */

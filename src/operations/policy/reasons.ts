@@ -63,7 +63,7 @@ export const health = reasons({
 /** Why a member may not be updated, removed or stopped now. "It" is that member. */
 export const gate = reasons({
   NoProfile: (_: None) => 'no DataProfile matches the StatefulSet. Name one in its annotation perdure.dev/data-profile',
-  NoLeader: (_: None) => 'there is no leader',
+  NoLeader: (_: None) => 'there is no leader. If it runs in another StatefulSet, list both in spec.sets',
   MultipleLeaders: (p: { leaders: readonly string[] }) => `${listed(p.leaders)} each report being the leader`,
   PausedBeforeLeader: (_: None) => 'it is the leader, and rollout.pauseBeforeLeader is set',
   PausedBeforePossibleLeader: (_: None) =>
@@ -150,8 +150,8 @@ export const progress = reasons({
   SwitchoverFailed: (p: Switchover & { error?: string }) =>
     `the switchover from ${p.from} to ${p.to} failed${detail(p.error)}`,
   SwitchoverComplete: (p: LeaderChange) => `${p.to} took over from ${p.from} as the leader${inShard(p)}`,
-  Failover: (p: LeaderChange) =>
-    `failover: ${p.to} replaced ${p.from} as the leader${inShard(p)}; the policy did not request it`,
+  Failover: (p: LeaderChange & { afterStop?: boolean }) =>
+    `failover: ${p.to} replaced ${p.from} as the leader${inShard(p)}${p.afterStop ? `, after ${p.from} was stopped` : '; the policy did not request it'}`,
   ActionStarted: (p: OfAction) => `started ${activity(p)}`,
   ActionRunning: (p: Advance) =>
     `${activity(p)}${detail(p.cause?.message ?? (p.remaining === undefined ? undefined : `${p.remaining} left`))}${p.error === undefined ? '' : `; the last attempt failed: ${p.error}`}`,
