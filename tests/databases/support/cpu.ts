@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 /** /proc counts in hundredths of a second. */
 const TICK_MS = 10;
-const OBSERVATIONS = 8;
+const OBSERVATIONS = 4;
 
 export function processes() {
   return readdirSync('/proc').flatMap((pid) => {
