@@ -44,6 +44,10 @@ describeTrial({
   folder: 'rabbitmq',
   images: [image],
   version: VERSION,
+  // Each query starts an Erlang VM.
+  adapt(object) {
+    if (object.kind === 'DataPolicy') object.spec.observeSeconds = 5;
+  },
   olderImage: 'rabbitmq:4.1.4',
   client: {
     adapter: join(import.meta.dirname, 'support/clients/rabbitmq.mjs'),

@@ -154,6 +154,6 @@ export const rabbitmq: DataProfile = {
     observe,
     actions: { beforeStop, afterStart: revive, drain, cancelDrain: revive, afterLeave, afterRollout },
   },
-  timeoutSeconds: 14,
+  timeoutSeconds: 30,
   idleSeconds: 120,
 };
