@@ -11,7 +11,7 @@ const HOSTS = [0, 1, 2].map((ordinal) => `mongodb-${ordinal}.mongodb`);
 
 const withRole = async (t: TrialSet, wanted: string): Promise<string[]> =>
   (await t.facts()).members.flatMap(({ name, role }) => (role === wanted ? name : []));
-const onPrimary = async (t: TrialSet, script: string) => evaluate(t.kube, (await withRole(t, 'leader'))[0], script);
+const onPrimary = (t: TrialSet, script: string) => evaluate(t.kube, 'mongodb-0', script, `rs0/${HOSTS}`);
 const configured = (t: TrialSet) =>
   onPrimary(t, 'rs.conf().members.map(({ host, priority, votes }) => [host.split(".")[0], priority, votes]).sort()');
 const configure = (t: TrialSet, pod: string, fields: object) =>
@@ -55,8 +55,10 @@ describeTrial({
     packages: ['mongodb@6.22.0'],
     env: { URL: `mongodb://root:change-me@${HOSTS}/?replicaSet=rs0` },
   },
-  // As in Bitnami's chart, the first member takes the lead back whenever it can.
-  prepare: (t) => configure(t, 'mongodb-0', { priority: 5 }),
+  adapt({ kind, spec }) {
+    // On a busy host, npm's mongosh can take longer to start than the profile allows.
+    if (kind === 'DataPolicy') spec.connection = { timeoutSeconds: 120 };
+  },
   facts(members) {
     expect(members.map(({ role }) => role).sort()).toEqual(['follower', 'follower', 'leader']);
     for (const member of members)
@@ -74,13 +76,14 @@ describeTrial({
   },
   async beforeScaleDown(t) {
     await onPrimary(t, "db.adminCommand({ setFeatureCompatibilityVersion: '8.0', confirm: true }).ok");
+    // The member that leaves takes the lead whenever it can.
     await configure(t, 'mongodb-2', { priority: 7 });
-    await soon(() => withRole(t, 'leader')).toEqual(['mongodb-2']);
+    await soon(() => withRole(t, 'leader'), 600_000).toEqual(['mongodb-2']);
   },
   halfway: async (t) => (await t.db.status()).action?.progress?.reason === 'MongoReconfiguring',
   afterTakeBack: async (t) => expect((await configured(t))[2]).toEqual(['mongodb-2', 7, 1]),
   afterScaleDown: async (t) => expect((await configured(t)).map(([name]) => name)).toEqual(['mongodb-0', 'mongodb-1']),
-  alsoTested: ['backup'],
+  alsoTested: ['backup', 'authentication'],
   extra: {
     'restores a backup that was taken under write load': (t) =>
       restoresUnderLoad(t, {

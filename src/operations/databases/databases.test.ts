@@ -36,6 +36,8 @@ describe('the registry', () => {
       'etcd',
       'zookeeper',
       'mariadb',
+      'mysql-group-replication',
+      'mysql',
       'mongodb',
       'elasticsearch',
       'opensearch',

@@ -53,7 +53,10 @@ export interface Session {
 }
 
 /** What is known about one member. An omitted fact is unknown. */
-export type Report = Partial<Omit<MemberFacts, 'name' | 'at'>>;
+export interface Report extends Partial<Omit<MemberFacts, 'name' | 'at'>> {
+  /** Replaces the profile's unit, if that depends on the database's settings. */
+  readonly unit?: string;
+}
 
 /** The subject of an action. Everything here is stored in the policy's status, so it survives a restart of the operator. */
 export interface Task {

@@ -95,10 +95,14 @@ export async function queryDatabase(
   if (other !== undefined)
     return queryDatabase({ ...access, profile: { ...other, connection: profile.connection } }, now, others);
   const related = relatedSets(access, reports);
-  const members = namesIn(related).map((name) => ({ name, ...UNKNOWN, ...reports[name], at: now() }));
+  const members = namesIn(related).map((name) => {
+    const { unit: _, ...facts } = reports[name] ?? {};
+    return { name, ...UNKNOWN, ...facts, at: now() };
+  });
+  const unit = Object.values(reports).find((report) => report.unit !== undefined)?.unit ?? profile.unit;
   const { name: set = '', namespace = '' } = sets[0].set.metadata;
   return {
-    ...{ set, namespace, profile: profile.name, unit: profile.unit, votes: profile.votes },
+    ...{ set, namespace, profile: profile.name, unit, votes: profile.votes },
     ...(profile.verdicts === true && { verdicts: true }),
     ...(related.length > 1 && { partners: related.slice(1).map((each) => each.set.metadata.name ?? '') }),
     members: withPositions(members, profile),

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import type { Kube } from '../../e2e/support/kubectl.ts';
-import { fromConda, fromNpm, KEPT } from './releases.ts';
+import { fromConda, fromNpm } from './releases.ts';
 import { imageOf } from './trial.ts';
 
 /** `mongo:VERSION` with the programs of the official image: mongod, mongos, mongosh and the database tools. */
@@ -9,18 +9,18 @@ export function mongoImage(version: string) {
     fromConda(`mongodb=${version}`, 'mongod'),
     fromConda('mongo-tools', 'mongodump'),
     fromNpm('mongosh@2.12.0', 'mongosh'),
-    process.execPath,
+    fromConda('nodejs=24', 'node'),
   ];
   if (programs.includes(null)) return null;
   return imageOf(`mongo:${version}`, programs[0], {
     path: programs.map((program) => dirname(program)),
-    expose: [KEPT, dirname(process.execPath)],
-    env: { MONGOSH_FORCE_DISABLE_TELEMETRY_FOR_TESTING: '1' },
+    // The official build of mongosh starts from a snapshot. The compile cache makes up for a part of that.
+    env: { MONGOSH_FORCE_DISABLE_TELEMETRY_FOR_TESTING: '1', NODE_COMPILE_CACHE: '/tmp/node-cache' },
   });
 }
 
-/** Evaluates a script as root, on the pod's own server, and returns its value. */
-export async function evaluate(kube: Kube, pod: string, script: string) {
+/** Evaluates a script as root, on the pod's own server or the primary of a replica set, and returns its value. */
+export async function evaluate(kube: Kube, pod: string, script: string, host = '127.0.0.1') {
   const login = `db.auth('root', process.env.MONGO_INITDB_ROOT_PASSWORD); db.getMongo().setReadPref('primaryPreferred')`;
   const command = [
     'env',
@@ -28,6 +28,7 @@ export async function evaluate(kube: Kube, pod: string, script: string) {
     'mongosh',
     '--quiet',
     '--json=relaxed',
+    `--host=${host}`,
     'admin',
     '--eval',
     login,

@@ -25,4 +25,5 @@ export const MARIADB: Database = {
   }),
   noAuthentication: /^(MYSQL|MARIADB)_ALLOW_EMPTY_(ROOT_)?PASSWORD=(yes|true|1)$/i,
   profile: mariadb,
+  variants: [],
 };

@@ -14,7 +14,7 @@ for (const { name, collection } of all) {
   const { valid, errors } = collection.validate();
   if (!valid) throw new Error(name + ' is invalid: ' + errors.join('; '));
 }
-row(...(all.length === 0 ? ['skipped', 'there are no collections'] : ['detail', all.length + ' collections with their indexes']));`;
+row(...(all.length === 0 ? ['skipped', 'there are no collections'] : ['detail', 'collections validated with their indexes: ' + all.length]));`;
 
 /** The user's query is an expression of mongosh. Of a cursor, the first document is printed. */
 const QUERY = `db = admin.getSiblingDB(env.PERDURE_DATABASE || 'test');`;

@@ -1,5 +1,6 @@
 import type { Database } from '../database.ts';
 import { fileKey, option } from '../patterns.ts';
+import { mysql, mysqlGroupReplication } from './profile.ts';
 
 export const MYSQL: Database = {
   name: 'MySQL',
@@ -33,4 +34,6 @@ export const MYSQL: Database = {
   quorumProbes: /wsrep_cluster_status/,
   slowClients: /^(mysql|mysqladmin)$/,
   noAuthentication: /^MYSQL_ALLOW_EMPTY_(ROOT_)?PASSWORD=(yes|true|1)$/i,
+  profile: mysql,
+  variants: [mysqlGroupReplication],
 };

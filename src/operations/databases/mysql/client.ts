@@ -1,0 +1,57 @@
+import type { Peer, Report, Session } from '../driver.ts';
+import { CREDENTIALS, shell } from '../shell/script.ts';
+import login from './login.sh?raw' with { type: 'text' };
+import { parseServer, type Server } from './server.ts';
+import status from './status.sh?raw' with { type: 'text' };
+
+/** The name of the client. */
+export type Flavor = 'mysql' | 'mariadb';
+
+/** Defines `connect`, `sql`, `$version` and `$log_bin`. */
+export const loginTo = (flavor: Flavor): readonly string[] => [`flavor=${flavor}`, CREDENTIALS, login];
+
+/** A member that answered twice. Members are not queried at the same instant, so each comparison sets one's earlier state against another's later one. */
+export interface Sample {
+  readonly peer: Peer;
+  readonly before: Server;
+  readonly now: Server;
+}
+
+const GALERA = 'this profile does not support Galera, where every member accepts writes';
+
+export const execute = (session: Session, member: Peer, statement: string): Promise<string> =>
+  session.exec(member, shell([...loginTo('mysql'), 'sql -e "$1"'], statement), { timeoutMs: 90_000 });
+
+async function query(session: Session, flavor: Flavor, peer: Peer): Promise<Server> {
+  const server = parseServer(await session.exec(peer, shell([...loginTo(flavor), status])));
+  if (server.galera) throw new Error(GALERA);
+  return server;
+}
+
+/** Queries all members again until `isLevel` holds, at most `retries` times, to tell a difference from writes in flight. */
+export async function sampleAll(
+  session: Session,
+  flavor: Flavor,
+  retries: number,
+  isLevel: (samples: readonly Sample[]) => boolean,
+): Promise<{ readonly samples: readonly Sample[]; readonly silent: Readonly<Record<string, Report>> }> {
+  const silent: Record<string, Report> = {};
+  const round = async (members: readonly { peer: Peer; before?: Server }[]): Promise<readonly Sample[]> => {
+    const answers = members.map(({ peer, before }) =>
+      query(session, flavor, peer).then(
+        (now) => [{ peer, before: before ?? now, now }],
+        (error: Error) => {
+          silent[peer.name] = { silent: error.message };
+          return [];
+        },
+      ),
+    );
+    return (await Promise.all(answers)).flat();
+  };
+  let samples = await round(session.members.map((peer) => ({ peer })));
+  for (let retry = 0; retry < retries && !isLevel(samples); retry++) {
+    await session.pause();
+    samples = await round(samples);
+  }
+  return { samples, silent };
+}

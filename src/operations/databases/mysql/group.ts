@@ -1,0 +1,106 @@
+// The verdicts of Group Replication.
+import { unless, YES } from '../../base/member-facts.ts';
+import type { Reason } from '../../base/reason.ts';
+import type { Report } from '../driver.ts';
+import type { Sample } from './client.ts';
+import { sizeOf, subtract, union } from './gtid-set.ts';
+import { mysql } from './reasons.ts';
+import { errantIn } from './replication.ts';
+import type { GroupMember } from './server.ts';
+
+export interface Group {
+  /** As a member of the majority sees it: the primary, if it answered. */
+  readonly view: readonly GroupMember[];
+  /** The members that answered, and are ONLINE both in that view and in their own. */
+  readonly online: readonly Sample[];
+  readonly singlePrimary: boolean;
+}
+
+const viewOf = ({ now }: Sample): readonly GroupMember[] => now.group?.view ?? [];
+export const entryOf = (sample: Sample, view = viewOf(sample)): GroupMember | undefined =>
+  view.find(({ id }) => id === sample.now.id);
+const majorityOf = (members: number): number => Math.floor(members / 2) + 1;
+
+/** The group, or why there is none to judge by. A member that is cut off goes on calling itself ONLINE. */
+export function groupOf(samples: readonly Sample[]): Group | Reason {
+  const quorate = samples.filter((each) => {
+    const reachable = viewOf(each).filter(({ state }) => state !== 'UNREACHABLE');
+    return entryOf(each)?.state === 'ONLINE' && reachable.length >= majorityOf(viewOf(each).length);
+  });
+  const witness = quorate.find((each) => entryOf(each)?.role === 'PRIMARY') ?? quorate[0];
+  if (witness === undefined) return mysql.MysqlNoQuorum({});
+  const view = viewOf(witness);
+  if (quorate.some((each) => !entryOf(each, view) && !entryOf(witness, viewOf(each))))
+    return mysql.MysqlSeparateGroups({});
+  const online = quorate.filter((each) => entryOf(each, view)?.state === 'ONLINE');
+  return { view, online, singlePrimary: witness.now.group?.singlePrimary === true };
+}
+
+export const lagOf = ({ now }: Sample, { online }: Group): number =>
+  sizeOf(subtract(union(...online.map(({ before }) => before.applied)), now.applied));
+
+/** Why the others would be no majority while a member is down, or after it has left. */
+export function whyNeeded(sample: Sample, { view }: Group, left = false): Reason | null {
+  if (entryOf(sample, view) === undefined) return null;
+  const remaining = view.filter(({ id, state }) => state === 'ONLINE' && id !== sample.now.id).length;
+  const members = view.length - (left ? 1 : 0);
+  const majority = majorityOf(members);
+  return remaining >= majority ? null : mysql.MysqlGroupMajority({ remaining, members, majority });
+}
+
+/** Why a pod may not be deleted for good. `sample` is absent if it does not respond. */
+export function whyStaying(
+  pod: string,
+  sample: Sample | undefined,
+  group: Group,
+  samples: readonly Sample[],
+): Reason | null {
+  const { view, online } = group;
+  if (sample === undefined) {
+    const unclaimed = view.filter(({ id }) => !samples.some(({ now }) => now.id === id));
+    const label = ({ host }: GroupMember): string => host.replace(/\..*/, '');
+    if (unclaimed.some((each) => label(each) === pod)) return mysql.MysqlStillInGroup({});
+    const usesPodNames = online.every((each) => label(entryOf(each)!) === each.peer.name);
+    return usesPodNames || unclaimed.length === 0 ? null : mysql.MysqlMemberUnidentified({});
+  }
+  if (entryOf(sample, view) !== undefined) return mysql.MysqlStillInGroup({});
+  return errantIn(sample.before.applied, union(...online.map(({ now }) => now.applied)), 'the group');
+}
+
+function stateOf(sample: Sample, group: Group): string {
+  const states = [entryOf(sample)?.state ?? 'OFFLINE', entryOf(sample, group.view)?.state ?? 'OFFLINE'];
+  return states.find((each) => each !== 'ONLINE') ?? (group.online.includes(sample) ? 'ONLINE' : 'UNREACHABLE');
+}
+
+/** `pods`: all that should exist, whether or not they answered. */
+export function groupReports(
+  samples: readonly Sample[],
+  pods: readonly string[],
+  maxLag: number,
+): Record<string, Report> {
+  const group = groupOf(samples);
+  const reportOf = (pod: string): Report => {
+    const sample = samples.find(({ peer }) => peer.name === pod);
+    const mayLeave = unless('reason' in group ? group : whyStaying(pod, sample, group, samples));
+    if (sample === undefined) return { mayLeave };
+    const { id, version, format } = sample.now;
+    const isRecovering = entryOf(sample)?.state === 'RECOVERING';
+    const recovering = isRecovering
+      ? { value: true, why: mysql.MysqlMemberState({ state: 'RECOVERING' }) }
+      : { value: false };
+    const own = { id, version, format, recovering, mayLeave };
+    if ('reason' in group) return { ...own, healthy: unless(group), mayStop: unless(group) };
+    const [state, lag] = [stateOf(sample, group), lagOf(sample, group)];
+    const lagging = lag > maxLag ? mysql.MysqlLagging({ lag, maxLag }) : null;
+    const role = entryOf(sample, group.view)?.role === 'PRIMARY' ? 'leader' : 'follower';
+    const isAlone = pods.length === 1 && group.view.length === 1;
+    const needed = isAlone ? null : whyNeeded(sample, group);
+    return {
+      ...own,
+      ...{ lag, voters: group.view.length, role: state === 'ONLINE' && group.singlePrimary ? role : null },
+      healthy: unless(state === 'ONLINE' ? lagging : mysql.MysqlMemberState({ state })),
+      mayStop: needed === null ? YES : { ...unless(needed), downtimeOnly: group.view.length <= 2 },
+    };
+  };
+  return Object.fromEntries(pods.map((pod) => [pod, reportOf(pod)]));
+}

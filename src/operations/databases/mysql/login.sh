@@ -1,0 +1,56 @@
+# shellcheck shell=sh disable=SC2154,SC2034
+# $flavor is mysql or mariadb. Defines `connect PROGRAM` and `sql`, and sets $version and $log_bin. The socket is tried first, unless
+# the policy sets a port or TLS.
+client=$(command -v "$flavor" || command -v mysql) || { echo "the image has no $flavor client" >&2; exit 1; }
+secret PERDURE_USERNAME MARIADB_ROOT_USER MYSQL_ROOT_USER MARIADB_MASTER_ROOT_USER MYSQL_MASTER_ROOT_USER
+username=${secret:-root}
+secret "${PERDURE_PASSWORD_VARIABLE:-PERDURE_PASSWORD}" PERDURE_PASSWORD MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD \
+  MARIADB_MASTER_ROOT_PASSWORD MYSQL_MASTER_ROOT_PASSWORD MYSQL_PWD
+# A password in an option file would take precedence, so those are read only if there is no other.
+defaults=${secret:+--no-defaults} socket='' tls=''
+export MYSQL_PWD="$secret"
+if [ -z "${PERDURE_PORT:-}${PERDURE_TLS:-}" ] && [ -r /proc/net/unix ]; then
+  while read -r _ _ _ flags _ _ _ path; do
+    case $flags$path in *mysqlx*) ;; 00010000/*mysql* | 00010000/*maria*) [ ! -S "$path" ] || socket=$path ;; esac
+  done </proc/net/unix
+fi
+# A Service named mysql sets MYSQL_PORT to a URL.
+for port in "${PERDURE_PORT:-}" "${MARIADB_PORT_NUMBER:-}" "${MYSQL_PORT_NUMBER:-}" "${MYSQL_TCP_PORT:-}" "${MYSQL_PORT:-}" 3306; do
+  case $port in '' | *[!0-9]*) ;; *) break ;; esac
+done
+# The certificate is checked against the CA only: it does not name the loopback address.
+ca=${PERDURE_TLS_CA:-}
+[ "${PERDURE_TLS_INSECURE:-}" != true ] || ca=''
+case $flavor:${PERDURE_TLS:-}:$ca in
+  mariadb:true:) tls='--ssl --skip-ssl-verify-server-cert' ;;
+  mariadb:true:*) tls=--ssl ;;
+  mariadb:false:*) tls=--skip-ssl ;;
+  mysql:true:) tls=--ssl-mode=REQUIRED ;;
+  mysql:true:*) tls=--ssl-mode=VERIFY_CA ;;
+  mysql:false:*) tls='--ssl-mode=DISABLED --get-server-public-key' ;;
+esac
+connect() {
+  program=$1
+  shift
+  if [ -n "$socket" ]; then set -- --host=localhost --protocol=socket --socket="$socket" "$@"
+  else set -- --host=127.0.0.1 --protocol=tcp --port="$port" ${ca:+--ssl-ca="$ca"} \
+    ${PERDURE_TLS_CERT:+--ssl-cert="$PERDURE_TLS_CERT"} ${PERDURE_TLS_KEY:+--ssl-key="$PERDURE_TLS_KEY"} "$@"; fi
+  # shellcheck disable=SC2086
+  "$program" $defaults $tls --user="$username" --default-character-set=utf8mb4 "$@"
+}
+sql() { connect "$client" --connect-timeout=3 --batch --skip-column-names "$@"; }
+probe() { answer=$(sql -e "SELECT CONCAT_WS(' ', 'server', @@version, @@log_bin + 0, @@skip_networking + 0)" 2>&1); }
+if ! probe; then
+  first=$answer
+  # An account such as root@127.0.0.1 cannot use the socket.
+  if [ -z "$socket" ] || ! { socket='' && probe; }; then
+    case $first in *'Access denied'*) first="$first (set spec.connection.secret in the DataPolicy)" ;; esac
+    printf '%s\n' "$first" >&2
+    exit 1
+  fi
+fi
+answer=${answer##*server }
+version=${answer%% *} answer=${answer#* }
+log_bin=${answer%% *}
+# The official images initialize a new data directory with a temporary server.
+[ "${answer#* }" = 0 ] || { echo 'the server is starting up: it does not accept network connections yet' >&2; exit 1; }

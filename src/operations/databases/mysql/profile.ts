@@ -1,0 +1,49 @@
+import type { Action, Session, Task } from '../driver.ts';
+import type { DataProfile } from '../profile.ts';
+import { dumpBackup } from './backup.ts';
+import { execute, type Sample, sampleAll } from './client.ts';
+import { groupOf, groupReports, lagOf } from './group.ts';
+import { beforeStop, cancelDrain, drain, type Plan } from './group-actions.ts';
+import { replicationDriver } from './replication.ts';
+
+const COMMON = {
+  images: ['mysql', 'mysql-server', 'percona', 'percona-server'],
+  unit: 'transactions',
+  observe: [],
+  backup: dumpBackup('mysql'),
+};
+
+export const mysql: DataProfile = { ...COMMON, name: 'mysql', votes: false, driver: replicationDriver('mysql') };
+
+const sampleGroup = (session: Session) =>
+  sampleAll(session, 'mysql', 5, (samples) => {
+    const group = groupOf(samples);
+    return 'reason' in group || group.online.every((each) => lagOf(each, group) === 0);
+  });
+
+const action =
+  (plan: (samples: readonly Sample[], task: Task) => Plan): Action =>
+  async (session, task) => {
+    const { run, ...step } = plan((await sampleGroup(session)).samples, task);
+    if (run !== undefined) await execute(session, run.on, run.statement);
+    return step;
+  };
+
+export const mysqlGroupReplication: DataProfile = {
+  ...COMMON,
+  name: 'mysql-group-replication',
+  votes: true,
+  verdicts: true,
+  // Where the settings are in a file, the `mysql` profile finds the group and names this one.
+  matches: ({ command = [], args = [] }) =>
+    /group[-_]replication[-_]group[-_]name/.test([...command, ...args].join(' ')),
+  driver: {
+    async observe(session) {
+      const { samples, silent } = await sampleGroup(session);
+      const pods = [...session.members.map(({ name }) => name), ...session.absent];
+      const reports = groupReports(samples, pods, session.maxLag);
+      return Object.fromEntries(session.members.map(({ name }) => [name, { ...reports[name], ...silent[name] }]));
+    },
+    actions: { beforeStop: action(beforeStop), drain: action(drain), cancelDrain: action(cancelDrain) },
+  },
+};

@@ -1,0 +1,121 @@
+// Asynchronous replication, for MySQL and MariaDB. The policy's gates compare the positions; the verdicts here only object.
+import { unless } from '../../base/member-facts.ts';
+import type { Reason } from '../../base/reason.ts';
+import { shortened } from '../../base/text.ts';
+import type { Driver, Report } from '../driver.ts';
+import { type Flavor, type Sample, sampleAll } from './client.ts';
+import { formatGtidSet, type GtidSet, sizeOf, subtract, union } from './gtid-set.ts';
+import { mysql } from './reasons.ts';
+import type { Coordinates, Server } from './server.ts';
+
+interface Progress {
+  readonly received?: number | null;
+  readonly applied?: number | null;
+  /** It holds writes that the primary does not. */
+  readonly diverged?: Reason | null;
+  readonly misdirected?: Reason;
+}
+
+const roleOf = ({ channels, readOnly }: Server): 'leader' | 'follower' | null =>
+  channels.length > 0 ? 'follower' : readOnly ? null : 'leader';
+const receivedBy = ({ applied, channels }: Server): GtidSet =>
+  union(applied, ...channels.map(({ retrieved }) => retrieved));
+
+export function errantIn(own: GtidSet, theirs: GtidSet, source: string): Reason | null {
+  const errant = subtract(own, theirs);
+  const count = sizeOf(errant);
+  return count === 0 ? null : mysql.MysqlErrantTransactions({ count, gtids: shortened(formatGtidSet(errant)), source });
+}
+
+/** A replica's position counts only transactions of the primary, so errant ones cannot hide missing ones. */
+function byGtids({ before, now }: Sample, primary: Sample): Progress {
+  const wanted = primary.before.logged;
+  const share = (set: GtidSet): number => sizeOf(wanted) - sizeOf(subtract(wanted, set));
+  return {
+    received: share(receivedBy(now)),
+    applied: share(now.applied),
+    diverged: errantIn(before.applied, union(primary.now.logged, primary.now.applied), primary.peer.name),
+  };
+}
+
+/** Bytes from the start of the oldest binary log. Null for a place that is not in the logs. */
+function bytesTo(place: Coordinates | undefined, { logs }: Server): number | null {
+  const index = logs.findIndex(({ file }) => file === place?.file);
+  if (place === undefined || index === -1) return null;
+  return logs.slice(0, index).reduce((sum, { offset }) => sum + offset, place.offset);
+}
+
+function byOffsets({ before, now }: Sample, primary: Sample): Progress {
+  const source = primary.peer.name;
+  const toPrimary = ({ channels }: Server) => channels.find((each) => each.source === primary.now.id);
+  const channel = toPrimary(now);
+  if (channel === undefined)
+    return { misdirected: mysql.MysqlOtherSource({ host: now.channels[0]?.host ?? '', source }) };
+  const { read } = toPrimary(before) ?? channel;
+  const log = primary.now.logs.find(({ file }) => file === read.file);
+  const isAhead =
+    log === undefined ? read.file > (primary.now.logs.at(-1)?.file ?? read.file) : read.offset > log.offset;
+  if (isAhead) return { diverged: mysql.MysqlAheadOfSource({ ...read, source }) };
+  return { received: bytesTo(channel.read, primary.now), applied: bytesTo(channel.executed, primary.now) };
+}
+
+function whyStopped({ channels }: Server): Reason | null {
+  const disconnected = channels.find(({ receiver }) => receiver !== 'Yes');
+  if (disconnected) return mysql.MysqlReceiverStopped({ source: disconnected.host, errno: disconnected.receiverError });
+  const stopped = channels.find(({ applier }) => applier !== 'Yes');
+  return stopped ? mysql.MysqlApplierStopped({ errno: stopped.applierError }) : null;
+}
+
+/** `isComplete`: every member answered, so a primary that is not among them is in another StatefulSet. */
+export function replicationReports(samples: readonly Sample[], isComplete: boolean): Record<string, Report> {
+  const leaders = samples.filter(({ now }) => roleOf(now) === 'leader');
+  const [primary] = leaders.length === 1 ? leaders : [];
+  const usesGtids = samples.every(({ now }) =>
+    now.channels.length === 0 ? now.hasGtids : now.channels.every((each) => each.usesGtids),
+  );
+  const progressOf = (sample: Sample): Progress => {
+    const { before, now } = sample;
+    if (now.channels.length === 0) {
+      const position = usesGtids ? sizeOf(before.logged) : bytesTo(before.logs.at(-1), now);
+      return { received: position, applied: position };
+    }
+    if (primary !== undefined) return (usesGtids ? byGtids : byOffsets)(sample, primary);
+    // While the primary is down, these show which replica has the most.
+    const isComparable = usesGtids && !isComplete && sizeOf(receivedBy(now)) > 0;
+    return isComparable ? { received: sizeOf(receivedBy(now)), applied: sizeOf(now.applied) } : {};
+  };
+  const replicas = samples.filter(({ now }) => roleOf(now) === 'follower');
+  const receiving = replicas.filter(
+    (each) => each.now.channels.some(({ receiver }) => receiver === 'Yes') && !progressOf(each).diverged,
+  );
+  const broken = replicas.filter((each) => !receiving.includes(each)).map(({ peer }) => peer.name);
+  const last = receiving.length === 1 && broken.length > 0 ? receiving[0] : undefined;
+  const reportOf = (sample: Sample): Report => {
+    const { version, format, directory } = sample.now;
+    const { received = null, applied = null, diverged, misdirected } = progressOf(sample);
+    const objection = diverged ?? whyStopped(sample.now) ?? misdirected;
+    return {
+      ...{ role: roleOf(sample.now), version, format, directory, received, applied },
+      ...(!usesGtids && { unit: 'bytes' }),
+      ...(objection && { healthy: unless(objection) }),
+      ...(sample === last && { mayStop: unless(mysql.MysqlLastReplica({ broken })) }),
+      ...(diverged && { mayLeave: unless(diverged) }),
+    };
+  };
+  return Object.fromEntries(samples.map((sample) => [sample.peer.name, reportOf(sample)]));
+}
+
+/** A replica that was queried after the primary seems to have more. The engine itself queries again for those that seem to lag. */
+const isLevel = (samples: readonly Sample[]): boolean =>
+  Object.values(replicationReports(samples, true)).every(({ mayLeave }) => mayLeave === undefined);
+
+export const replicationDriver = (flavor: Flavor): Driver => ({
+  async observe(session) {
+    const inGroup = (samples: readonly Sample[]): boolean => samples.some(({ now }) => now.group !== undefined);
+    const { samples, silent } = await sampleAll(session, flavor, 2, (all) => inGroup(all) || isLevel(all));
+    if (inGroup(samples))
+      return Object.fromEntries(session.members.map(({ name }) => [name, { profile: 'mysql-group-replication' }]));
+    const isComplete = session.absent.length === 0 && samples.length === session.members.length;
+    return { ...silent, ...replicationReports(samples, isComplete) };
+  },
+});

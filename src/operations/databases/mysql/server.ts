@@ -1,0 +1,128 @@
+import { type GtidSet, parseGtidPosition, parseGtidSet, union } from './gtid-set.ts';
+
+export interface Coordinates {
+  readonly file: string;
+  readonly offset: number;
+}
+
+/** One connection of a replica to a source. */
+export interface Channel {
+  readonly host: string;
+  /** The source's `Server.id`, as of the last connection. */
+  readonly source: string;
+  /** `Yes`, `No` or `Connecting`. */
+  readonly receiver: string;
+  readonly applier: string;
+  /** Error texts may quote row data, so only the numbers are kept. */
+  readonly receiverError: number;
+  readonly applierError: number;
+  /** False for a MariaDB replica that uses file and offset. */
+  readonly usesGtids: boolean;
+  readonly retrieved: GtidSet;
+  readonly read: Coordinates;
+  readonly executed: Coordinates;
+}
+
+/** A row of `replication_group_members`. */
+export interface GroupMember {
+  readonly id: string;
+  readonly host: string;
+  readonly state: string;
+  readonly role: string;
+  readonly version: string;
+}
+
+/** The state of a MySQL or MariaDB server. */
+export interface Server {
+  /** MySQL's `server_uuid`, or MariaDB's `server_id`. */
+  readonly id: string;
+  readonly version: string;
+  readonly format: string;
+  readonly directory: string;
+  readonly readOnly: boolean;
+  readonly galera: boolean;
+  /** Whether each transaction gets a GTID. */
+  readonly hasGtids: boolean;
+  /** What its replicas should have, if it is a source. */
+  readonly logged: GtidSet;
+  /** What it has applied, if it is a replica. */
+  readonly applied: GtidSet;
+  /** Its binary logs, each with the offset of its end. */
+  readonly logs: readonly Coordinates[];
+  readonly channels: readonly Channel[];
+  /** Present if Group Replication is configured, even if it is stopped. */
+  readonly group?: { readonly singlePrimary: boolean; readonly view: readonly GroupMember[] };
+}
+
+type Row = Readonly<Record<string, string>>;
+
+const ENTITIES: Row = { lt: '<', gt: '>', amp: '&', quot: '"' };
+/** Counted in the size of an encrypted binary log, but not in its offsets. */
+const ENCRYPTION_HEADER_BYTES = 512;
+
+/** All rows of the client's XML output. Column names are in lower case, with MySQL 8.4's terms. */
+function rowsOf(xml: string): readonly Row[] {
+  return [...xml.matchAll(/<row>(.*?)<\/row>/gs)].map(([, row = '']) =>
+    Object.fromEntries(
+      [...row.matchAll(/<field name="([^"]*)">([^<]*)<\/field>/g)].map(([, name = '', value = '']) => [
+        name.toLowerCase().replace('master', 'source').replace('slave', 'replica'),
+        value.replace(/&(\w+);/g, (whole, entity) => ENTITIES[entity] ?? whole),
+      ]),
+    ),
+  );
+}
+
+const channelOf = (row: Row): Channel => ({
+  host: row.source_host ?? '',
+  source: row.source_uuid ?? row.source_server_id ?? '',
+  receiver: row.replica_io_running ?? '',
+  applier: row.replica_sql_running ?? '',
+  receiverError: Number(row.last_io_errno ?? 0),
+  applierError: Number(row.last_sql_errno ?? 0),
+  usesGtids: row.using_gtid !== 'No',
+  retrieved: union(parseGtidSet(row.retrieved_gtid_set ?? ''), parseGtidPosition(row.gtid_io_pos ?? '')),
+  read: { file: row.source_log_file ?? '', offset: Number(row.read_source_log_pos) },
+  executed: { file: row.relay_source_log_file ?? '', offset: Number(row.exec_source_log_pos) },
+});
+
+/** A release series shares a format. Before 8.0.34, each MySQL 8.0 release could change it. */
+function formatOf(version: string): string {
+  const [major, minor, patch] = version.split('.');
+  return major === '8' && minor === '0' && Number(patch) < 34 ? version : `${major}.${minor}`;
+}
+
+/** Parses the output of status.sh. */
+export function parseServer(xml: string): Server {
+  const rows = rowsOf(xml);
+  const having = (column: string): readonly Row[] => rows.filter((row) => column in row);
+  const variables: Row = Object.fromEntries(having('variable_name').map((row) => [row.variable_name, row.value]));
+  const [own] = having('version');
+  const version = /^[\d.]+/.exec(own?.version ?? '')?.[0];
+  if (own === undefined || version === undefined || variables.server_id === undefined)
+    throw new Error('the answer of the server is incomplete');
+  const executed = parseGtidSet(own.gtid_executed ?? '');
+  const view = having('member_state').map((row) => ({
+    ...{ id: row.member_id ?? '', host: row.member_host ?? '', state: row.member_state ?? '' },
+    ...{ role: row.member_role ?? '', version: row.member_version ?? '' },
+  }));
+  const singlePrimary = variables.group_replication_single_primary_mode === 'ON';
+  return {
+    id: variables.server_uuid ?? variables.server_id,
+    version,
+    format: formatOf(version),
+    directory: (variables.datadir ?? '').replace(/\/$/, ''),
+    readOnly: !/^(0|OFF)$/.test(variables.read_only ?? ''),
+    galera: variables.wsrep_on === 'ON',
+    hasGtids: (variables.gtid_mode ?? variables.log_bin) === 'ON',
+    logged: union(executed, parseGtidPosition(own.gtid_binlog_pos ?? '')),
+    applied: union(executed, parseGtidPosition(own.gtid_replica_pos ?? '')),
+    logs: having('log_name').map((row) => ({
+      file: row.log_name ?? '',
+      offset: Number(row.file_size) - (row.encrypted === 'Yes' ? ENCRYPTION_HEADER_BYTES : 0),
+    })),
+    channels: having('source_host')
+      .filter((row) => !row.channel_name?.startsWith('group_replication_'))
+      .map(channelOf),
+    ...(variables.group_replication_group_name && { group: { singlePrimary, view } }),
+  };
+}

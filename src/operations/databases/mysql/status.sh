@@ -1,0 +1,18 @@
+# shellcheck shell=sh disable=SC2154
+# Prints what server.ts parses.
+group='SELECT member_id, member_host, member_state, member_role, member_version FROM performance_schema.replication_group_members;'
+case $version in
+  *MariaDB*) replication='SHOW ALL SLAVES STATUS;' ;;
+  5.*) replication='SHOW SLAVE STATUS;' ;;
+  8.0.1[0-9]* | 8.0.2[01]*) replication="SHOW SLAVE STATUS; $group" ;;
+  *) replication="SHOW REPLICA STATUS; $group" ;;
+esac
+[ "$log_bin" = 0 ] || replication="$replication SHOW BINARY LOGS;"
+# SHOW VARIABLES cuts long values off.
+case $version in
+  *MariaDB*) executed='@@gtid_binlog_pos AS gtid_binlog_pos, @@gtid_slave_pos AS gtid_slave_pos' ;;
+  *) executed='@@global.gtid_executed AS gtid_executed' ;;
+esac
+sql --xml --column-names -e "$replication SELECT @@version AS version, $executed; SHOW GLOBAL VARIABLES WHERE Variable_name IN
+  ('server_id', 'server_uuid', 'datadir', 'read_only', 'log_bin', 'gtid_mode', 'wsrep_on', 'group_replication_group_name',
+  'group_replication_single_primary_mode')"

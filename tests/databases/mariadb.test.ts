@@ -1,0 +1,45 @@
+import { spawnSync } from 'node:child_process';
+import { expect } from 'vitest';
+import { adaptToHost, BACKUP_TRIAL, CREATE_TABLE, clientOf, mariadbImage, sql } from './support/mysql.ts';
+import { soon } from './support/operated.ts';
+import { describeTrial } from './support/trial.ts';
+
+const { stdout } = spawnSync('/usr/sbin/mariadbd', ['--version'], { encoding: 'utf8' });
+
+describeTrial({
+  profile: 'mariadb',
+  folder: 'mariadb',
+  images: [mariadbImage()],
+  version: /\d+\.\d+\.\d+/.exec(stdout ?? '')?.[0],
+  olderImage: 'mariadb:10.6.21',
+  adapt: adaptToHost,
+  client: clientOf('mariadb'),
+  prepare: (t) => sql(t.kube, 'mariadb-0', CREATE_TABLE),
+  facts: (members) =>
+    expect(members).toMatchObject(['leader', 'follower', 'follower'].map((role) => ({ role, received: 2 }))),
+  unsafe: {
+    async make(t) {
+      await sql(t.kube, 'mariadb-2', 'STOP SLAVE IO_THREAD');
+      return 'mariadb-1';
+    },
+    code: 'MysqlLastReplica',
+    undo: (t) => sql(t.kube, 'mariadb-2', 'START SLAVE'),
+  },
+  alsoTested: ['backup', 'authentication'],
+  extra: {
+    ...BACKUP_TRIAL,
+    async 'gates a rollout by bytes if a replica uses file and offset'(t) {
+      await sql(t.kube, 'mariadb-1', 'STOP SLAVE; CHANGE MASTER TO MASTER_USE_GTID = no; START SLAVE IO_THREAD');
+      await sql(t.kube, 'mariadb-0', 'CREATE DATABASE unapplied');
+      const { unit, members } = await t.facts();
+      expect(unit).toBe('bytes');
+      expect(members[1].received).toBe(members[0].received);
+      expect(members[1].applied).toBeLessThan(members[0].received);
+      expect(members[1].healthy.why.reason).toBe('MysqlApplierStopped');
+      await sql(t.kube, 'mariadb-1', 'START SLAVE');
+      await t.kube.ok(['rollout', 'restart', 'sts/mariadb']);
+      await t.settled();
+      await soon(async () => new Set((await t.facts()).members.map(({ applied }) => applied)).size).toBe(1);
+    },
+  },
+});
