@@ -124,7 +124,7 @@ const operations = (trial: Trial): Record<string, [title: string, run: Hook]> =>
       // Volumes stay with their node, so a second member on it could never be evicted.
       const selector = `--pod-selector=statefulset.kubernetes.io/pod-name=${name}`;
       await t.kube
-        .ok(['drain', spec.nodeName, selector], { timeoutMs: PATIENCE_MS })
+        .ok(['drain', spec.nodeName, selector, '--delete-emptydir-data'], { timeoutMs: PATIENCE_MS })
         .finally(() => t.kube.ok(['uncordon', spec.nodeName]));
       await soon(async () => (await t.db.pods()).map(({ metadata }) => metadata.name)).toContain(name);
     },
