@@ -62,7 +62,7 @@ const ADAPTERS = [
   /^dns\/(server|adapters\/)/,
   /^proxy\/adapters\//,
   /^operations\/backup\/(stores|age)\//,
-  /^operations\/operator\/(keys|registration|run|webhook-server)\.ts$/,
+  /^operations\/operator\/(keys|metrics-server|registration|run|webhook-server)\.ts$/,
   /^cluster\//,
   /^cli\//,
   /^testing\//,

@@ -2,7 +2,7 @@ import type { KubeObject } from '../schema/object.ts';
 import { contextOf, failedTo, type OperationContext, OperationError, unlessCancelled } from './base/context.ts';
 import type { SetDataFacts } from './base/member-facts.ts';
 import { listed } from './base/text.ts';
-import { checkedProfile } from './crds/check-profile.ts';
+import { checkedProfile } from './members/check-profile.ts';
 import { type DataProfile, profilesIn, queryDatabase } from './members/index.ts';
 import { accessTo } from './members/query-set.ts';
 import { type TracedQuery, traced } from './members/trace.ts';

@@ -4,8 +4,8 @@ import { prune } from '../../schema/structural/prune.ts';
 import type { Schema } from '../../schema/structural/schema.ts';
 import { validateObject } from '../../schema/structural/validate-object.ts';
 import { OperationError } from '../base/context.ts';
+import { DATA_PROFILE_CRD } from '../crds/data-profile.ts';
 import { type DataProfile, FACT_NAMES, profileOf } from '../databases/profile.ts';
-import { DATA_PROFILE_CRD } from './data-profile.ts';
 
 /** The profile in an object that no API server has validated. It also rejects unknown facts, which the CRD accepts. */
 export function checkedProfile(object: KubeObject): DataProfile {
