@@ -7,7 +7,7 @@ import { kafka } from './profile.ts';
 import features from './testing/features.txt?raw' with { type: 'text' };
 import quorum from './testing/quorum.txt?raw' with { type: 'text' };
 import topics from './testing/topics.txt?raw' with { type: 'text' };
-import { reportOf } from './verdicts.ts';
+import { reportOf, whyUnknownStays } from './verdicts.ts';
 
 const nodeText = (id: number) =>
   `id=${id}\nroles=broker${id < 100 ? ',controller' : ''}\nminInSync=2\nlistening=true\n`;
@@ -182,6 +182,18 @@ describe("Kafka's driver", () => {
     const mayLeave = async (answers) =>
       (await kafka.driver.observe(recorded(answers, [100]).session))['kafka-100'].mayLeave.value;
     expect([await mayLeave({}), await mayLeave({ '--describe': '' })]).toEqual([false, true]);
+  });
+
+  it('does not drain a silent member while no broker can list the partitions', () => {
+    expect(
+      whyUnknownStays(
+        cluster(
+          [],
+          [],
+          [0, 1, 2].map((id) => node(id, { isBroker: false })),
+        ),
+      ).reason,
+    ).toBe('KafkaQueryFailed');
   });
 
   it('objects to everything if the cluster cannot be queried', async () => {

@@ -20,9 +20,7 @@ const observe: Driver['observe'] = async (session) => {
       reports[name] = { ...ownReport(node), healthy: unknown, mayStop: unknown, mayLeave: unknown };
     } else reports[name] = { ...reportOf(node, cluster), format };
   }
-  // Without a broker to ask, a silent member may hold any partition.
-  const seesPartitions = !(cluster instanceof Error) && client.members((node) => node.isBroker).length > 0;
-  const leaving = seesPartitions ? { mayLeave: unless(whyUnknownStays(cluster)) } : {};
+  const leaving = cluster instanceof Error ? {} : { mayLeave: unless(whyUnknownStays(cluster)) };
   for (const name of session.absent) reports[name] = leaving;
   for (const [name, silent] of client.silent) reports[name] = { silent, ...leaving };
   return reports;
@@ -43,6 +41,6 @@ export const kafka: DataProfile = {
   verdicts: true,
   observe: [],
   driver: { observe, actions: { drain, cancelDrain, afterLeave, afterRollout } },
-  timeoutSeconds: 30,
+  timeoutSeconds: 40,
   idleSeconds: 600,
 };

@@ -85,7 +85,7 @@ tool=$(PATH=$home/bin:$PATH; command -v "kafka-$name.sh" || command -v "kafka-$n
   { echo "this image has no kafka-$name.sh" >&2; exit 1; }
 
 # The server's options would open its JMX, debug and exporter ports again, and reserve its heap. Kafka's scripts create LOG_DIR.
-unset JMX_PORT KAFKA_JMX_PORT KAFKA_OPTS KAFKA_DEBUG KAFKA_GC_LOG_OPTS JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS
+unset JMX_PORT KAFKA_JMX_PORT KAFKA_OPTS KAFKA_DEBUG KAFKA_GC_LOG_OPTS JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
 export LOG_DIR=/tmp KAFKA_HEAP_OPTS='-Xms16m -Xmx256m' KAFKA_JMX_OPTS=-Djava.awt.headless=true
 export KAFKA_JVM_PERFORMANCE_OPTS='-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData'
 # Reading the logging configuration would take a third of the tool's time.

@@ -81,6 +81,8 @@ function whyItStays(id: number, cluster: Cluster): Reason | null {
 
 /** A member whose node ID is unknown holds nothing if every voter and replica belongs to a member that responded. */
 export function whyUnknownStays({ nodes, quorum, partitions }: Cluster): Reason | null {
+  if (![...nodes.values()].some((node) => node.isBroker))
+    return WHY.KafkaQueryFailed({ error: 'no broker is running' });
   const ids = new Set([
     ...quorum.filter((each) => each.votes).map((each) => each.id),
     ...partitions.flatMap((each) => each.replicas),
