@@ -11,6 +11,11 @@ export interface BackupProfile {
   readonly count?: Command;
   /** Puts what `save` printed on new volumes, at the survey's `{locations}`. */
   readonly load: Command;
+  /**
+   * True if members cannot copy the data from the first one: `load` runs for each, and all start together.
+   * It also gets `{members}`, their pod names, and `{token}`, which identifies the restore.
+   */
+  readonly loadsEveryMember?: boolean;
   /** Replays what was loaded, along `{term}` and until `{at}`, before any member runs. Prints what it found as JSON. */
   readonly recover?: Command;
   /** Removes what only the first start needed. */

@@ -33,6 +33,7 @@ describe('the registry', () => {
       'redis-sentinel',
       'redis-cluster',
       'redis',
+      'etcd-secure',
       'etcd',
       'zookeeper',
       'mariadb',

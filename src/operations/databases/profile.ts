@@ -3,7 +3,7 @@ import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import type { ActionName, Connection } from '../base/data-policy.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
 import type { BackupProfile } from './backup-profile.ts';
-import type { Driver } from './driver.ts';
+import type { Driver, Session } from './driver.ts';
 
 export const DATA_PROFILES: ResourceId = { group: 'perdure.dev', version: 'v1alpha1', resource: 'dataprofiles' };
 
@@ -82,6 +82,8 @@ export interface DataProfile {
   readonly driver?: Driver;
   /** Built-in profiles only: of those with the same images, the first that matches is used. Default: it matches. */
   readonly matches?: (container: Container, set: StatefulSet) => boolean;
+  /** Built-in profiles only: runs beside `observe`, and names the profile to use instead, if any. It must not reject. */
+  readonly detect?: (session: Session) => Promise<string | undefined>;
   /**
    * True if the members report `healthy`, `mayStop` and `mayLeave`, and roles are only for display. Otherwise those are computed
    * from roles and positions, and a verdict that a member does report can only object.

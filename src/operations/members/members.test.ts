@@ -239,7 +239,7 @@ describe('asking', () => {
       throw new MemberTimeout('no answer within 5 s');
     };
     await queryMembers(set(), [pod(0)], etcd, { http }, () => NOW);
-    expect(paths).toEqual(['v3/maintenance/status']);
+    expect(paths).toEqual(['v3/maintenance/status', 'v3/kv/range']);
   });
 
   it('passes on no word of a member that could mean more than a name', async () => {

@@ -30,7 +30,9 @@ const MAX_REQUERIES = 8;
  */
 async function observe(profile: DataProfile, session: Session): Promise<Reports> {
   const driver = driverOf(profile);
-  const reports: Record<string, Report> = { ...(await driver.observe(session)) };
+  const [first, other] = await Promise.all([driver.observe(session), profile.detect?.(session)]);
+  if (other !== undefined) return Object.fromEntries(session.members.map(({ name }) => [name, { profile: other }]));
+  const reports: Record<string, Report> = { ...first };
   if (profile.verdicts === true) return reports;
   const leaders = Object.values(reports).filter(({ role }) => role === 'leader');
   const most = Math.max(

@@ -35,12 +35,12 @@ export const fromNpm = (release: string, program: string) =>
     ['npm', 'install', '--global', '--ignore-scripts', '--prefix', prefix, release],
   ]);
 
-/** An images.yaml in which each image is a program of the machine. */
-export function imagesOf(name: string, programs: Record<string, string>): string {
+/** An images.yaml in which each image is a program of the machine. `tools` are further directories for its PATH. */
+export function imagesOf(name: string, programs: Record<string, string>, tools: readonly string[] = []): string {
   const images = Object.entries(programs).map(([match, path]) => ({
     match,
     command: [path],
-    path: [dirname(path)],
+    path: [dirname(path), ...tools],
     expose: [KEPT],
   }));
   const file = join(KEPT, `${name}.yaml`);

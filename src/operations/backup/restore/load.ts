@@ -8,7 +8,7 @@ import { mismatch } from '../transfer/receipt.ts';
 import type { Recovered } from './journal.ts';
 import { LOADER, loaderPod, loaderPodName } from './loader.ts';
 import { create, type Run } from './run.ts';
-import { firstMember } from './storage.ts';
+import { firstMember, loadedMembers, startingAt } from './storage.ts';
 import { claimIn, type Target } from './target.ts';
 import { untilGone, untilPod } from './wait.ts';
 
@@ -26,6 +26,9 @@ export const locationsOf = ({ stored }: Run): { readonly locations: string } => 
 /** The argument `{host}`: the first member's DNS name, without the cluster's domain. Empty if it has none. */
 const hostOf = ({ set, namespace }: Target): string =>
   set.spec.serviceName ? `${firstMember(set)}.${set.spec.serviceName}.${namespace}.svc` : '';
+
+export const membersOf = ({ target }: Pick<Run, 'target'>): readonly string[] =>
+  loadedMembers(target.set, target.profile, target.test);
 
 export async function startLoader(run: Run): Promise<void> {
   const { context, target, patienceMs } = run;
@@ -51,15 +54,32 @@ export async function startLoader(run: Run): Promise<void> {
   });
 }
 
-export async function loadData(run: Run): Promise<void> {
+export async function loadData(run: Run, members = membersOf(run)): Promise<void> {
   const { context, stored, target } = run;
   const { source, bytes } = stored.backup.status;
   const input = withProgress(context, stored.data(), source?.bytes ?? bytes);
   const failed = failedTo(context, 'the data could not be loaded');
-  const values = { ...locationsOf(run), host: hostOf(target) };
+  const values = {
+    ...locationsOf(run),
+    host: hostOf(target),
+    members: members.join('\n'),
+    token: run.journal.state.token,
+  };
   const arrived = await loaderOf(run).run(target.commands.load, values, { input }).catch(failed);
   const wrong = source && mismatch(source, arrived);
   if (wrong) failed(new Error(`it is not what the source sent: ${wrong}`));
+}
+
+/** Loads the members after the first, one at a time, since their loaders have one name. */
+export async function loadOthers(run: Run): Promise<void> {
+  const { target, stored } = run;
+  const members = membersOf(run);
+  for (let index = 1; index < members.length; index++) {
+    await stopLoader(run);
+    const other = { ...run, target: { ...target, ...startingAt(index, target.set, target.storage, stored.backup) } };
+    await startLoader(other);
+    await loadData(other, members);
+  }
 }
 
 export async function loadLog(run: Run): Promise<void> {

@@ -10,7 +10,7 @@ import { nullIfMissing } from '../manifests.ts';
 import { type Member, memberOf } from '../transfer/member.ts';
 import { isDeployment, podsOfDeployment, resourceOf } from '../workload.ts';
 import { joinReplicaSet, joinStatefulSet, releaseLoader } from './adopt.ts';
-import { locationsOf, stopLoader } from './load.ts';
+import { locationsOf, membersOf, stopLoader } from './load.ts';
 import { applyPolicy } from './place.ts';
 import { releaseFields } from './release-fields.ts';
 import { create, type Run } from './run.ts';
@@ -71,7 +71,10 @@ export async function startMember(run: Run): Promise<void> {
     await stopLoader(run);
     if (isDeployment(set)) await joinReplicaSet(run);
     context.signal.throwIfAborted();
-    await create(run, sets, { ...set, spec: { ...set.spec, replicas: 1 } } as unknown as KubeObject);
+    await create(run, sets, {
+      ...set,
+      spec: { ...set.spec, replicas: membersOf(run).length },
+    } as unknown as KubeObject);
   }
   await journal.save({ reached: 'started' });
   if (storage.loadsInMember && !isDeployment(set)) await joinStatefulSet(run);

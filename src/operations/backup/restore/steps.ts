@@ -1,12 +1,11 @@
 import { counted, listed } from '../../base/text.ts';
 import { withProgress } from '../transfer/progress.ts';
 import { checkFiles, checkServer } from './checks.ts';
-import { loadData, loadLog, recover, startLoader } from './load.ts';
+import { loadData, loadLog, loadOthers, membersOf, recover, startLoader } from './load.ts';
 import { loaderPodName } from './loader.ts';
 import { prepare } from './place.ts';
 import type { Run } from './run.ts';
 import { startMember, startOthers } from './start.ts';
-import { firstMember } from './storage.ts';
 
 export interface PlannedStep {
   /** Stable, for programs. */
@@ -51,6 +50,7 @@ export function loadingSteps({ target, pieces, at, verify }: Omit<Run, 'journal'
     ({ metadata, spec }) => `claim ${metadata.name} (${spec.resources?.requests?.storage})`,
   );
   const verifiers = (commands.checks ?? []).filter(({ stage }) => stage === 'files').map(({ name }) => name);
+  const others = membersOf({ target }).slice(1);
   const log = counted(pieces.length, 'log piece');
   return [
     {
@@ -75,15 +75,17 @@ export function loadingSteps({ target, pieces, at, verify }: Omit<Run, 'journal'
       ...{ name: 'recover', judgesBackup: true, run: recover },
       description: `recover the database${at !== undefined && pieces.length > 0 ? ` to ${at}` : ''}`,
     }),
+    ...when(others.length > 0, { name: 'load-others', description: `load ${listed(others)}`, run: loadOthers }),
   ];
 }
 
 /** From the recovered volume on. Each can be repeated. */
 export function startingSteps({ target }: Omit<Run, 'journal'>): readonly Step[] {
   const { set, test } = target;
-  const others = (set.spec.replicas ?? 1) - 1;
+  const members = membersOf({ target });
+  const others = (set.spec.replicas ?? 1) - members.length;
   return [
-    { name: 'start', description: `start ${firstMember(set)}`, judgesBackup: true, run: startMember },
+    { name: 'start', description: `start ${listed(members)}`, judgesBackup: true, run: startMember },
     { name: 'check', description: 'check the restored database', judgesBackup: true, run: checkServer },
     ...when(!test, {
       ...{ name: 'finish', run: startOthers },

@@ -48,6 +48,22 @@ function claimsOf(set: StatefulSet, ordinal: number, sizes: Readonly<Record<stri
   });
 }
 
+/** The pods that a restore loads: the first member, or all of them if they cannot copy it and this is not a test. */
+export function loadedMembers(set: StatefulSet, profile: DataProfile, test: boolean): readonly string[] {
+  const length = profile.backup?.loadsEveryMember && !test ? Math.max(1, set.spec.replicas ?? 1) : 1;
+  return Array.from({ length }, (_, index) => `${set.metadata.name}-${startOf(set) + index}`);
+}
+
+/** The StatefulSet and its storage as if the member at this index were the first. */
+export function startingAt(index: number, set: StatefulSet, storage: Storage, backup: Backup) {
+  const start = startOf(set) + index;
+  const newClaims = claimsOf(set, start, backup.status.inventory?.claimSizes ?? {}).map(({ claim }) => claim);
+  return {
+    set: { ...set, spec: { ...set.spec, ordinals: { start } } },
+    storage: { ...storage, newClaims, otherClaims: [] },
+  };
+}
+
 /** Where the backup does not say, the data is taken to be on the first kind of volume that the database can write to. */
 function dataVolumes(set: StatefulSet, profile: DataProfile, { status }: Backup): readonly string[] {
   const located = status.inventory?.locations?.map(({ volume }) => volume);

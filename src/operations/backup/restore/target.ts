@@ -11,7 +11,7 @@ import { type FieldManagers, recordedManagers, withoutManagers } from '../field-
 import { nullIfMissing } from '../manifests.ts';
 import type { StoredBackup } from '../stored.ts';
 import { isWorkload } from '../workload.ts';
-import { type Storage, storageOf } from './storage.ts';
+import { loadedMembers, type Storage, storageOf } from './storage.ts';
 
 /** Marks a namespace in which a test may overwrite and delete. */
 export const TEST_LABEL = 'perdure.dev/restore-test';
@@ -89,6 +89,12 @@ export async function targetOf(
   const set = { ...found, metadata: { ...found.metadata, namespace } } as unknown as StatefulSet;
   const isClaim = ({ kind }: KubeObject): boolean => kind === 'PersistentVolumeClaim';
   const storage = storageOf(set, profile, stored.backup, objects.filter(isClaim), storageClass);
+  const templates = (set.spec.volumeClaimTemplates ?? []).map((each) => each.metadata?.name);
+  const shared = stored.backup.status.inventory?.locations?.find(({ volume }) => !templates.includes(volume));
+  if (shared !== undefined && loadedMembers(set, profile, test).length > 1)
+    throw new OperationError(
+      `every member must be loaded before it starts, and ${shared.path} is not on a volumeClaimTemplate. Add one named ${shared.volume} to manifests.yaml, or set replicas to 1 there`,
+    );
   const rest = objects.filter((object) => object !== found && !isClaim(object));
   return { namespace, test, profile, commands, set, changed, storage, fieldManagers, objects: rest };
 }

@@ -1,6 +1,6 @@
 import type { Database } from '../database.ts';
 import { fileKey, option } from '../patterns.ts';
-import { etcd } from './profile.ts';
+import { etcd, etcdSecure } from './profile.ts';
 
 export const ETCD: Database = {
   name: 'etcd',
@@ -22,5 +22,6 @@ export const ETCD: Database = {
   unsafeSettings: /unsafe[-_]no[-_]fsync(?!=false)\b/i,
   noAuthentication: /^ALLOW_NONE_AUTHENTICATION=(yes|true)$/,
   profile: etcd,
+  variants: [etcdSecure],
   failover: { stepsDown: true },
 };

@@ -1,10 +1,49 @@
+import type { Session } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
+import { discover, etcdBackup } from './backup.ts';
+import { NEEDS_LOGIN } from './client.ts';
+import { hasRootPassword, needsTls } from './connection.ts';
+import { secureDriver } from './secure.ts';
+
+export const etcdSecure: DataProfile = {
+  name: 'etcd-secure',
+  images: ['etcd'],
+  matches: (container) => needsTls(container) || hasRootPassword(container),
+  unit: 'entries',
+  votes: true,
+  verdicts: true,
+  discover,
+  observe: [],
+  driver: secureDriver,
+  timeoutSeconds: 20,
+  backup: etcdBackup,
+};
+
+/** Authentication is turned on in the data, and before 3.6 the status queries succeed without a login. A read does not. */
+async function detect({ members, connection, http }: Session): Promise<string | undefined> {
+  const { tls, username, secret, passwordFile, passwordVariable } = connection;
+  if (
+    (tls !== undefined && tls.enabled !== false) ||
+    (username ?? secret ?? passwordFile ?? passwordVariable) !== undefined
+  )
+    return etcdSecure.name;
+  const read = { key: btoa('perdure'), count_only: true, serializable: true };
+  const answers = members.map((member) =>
+    http(member, connection.port ?? 2379, 'v3/kv/range', read).then(
+      () => undefined,
+      (error: Error) => (NEEDS_LOGIN.test(error.message) ? etcdSecure.name : Promise.reject(error)),
+    ),
+  );
+  return Promise.any(answers).catch(() => undefined);
+}
 
 export const etcd: DataProfile = {
   name: 'etcd',
   images: ['etcd'],
   unit: 'entries',
   votes: true,
+  detect,
+  discover,
   observe: [
     {
       http: { port: 2379, path: 'v3/maintenance/status', post: {} },
@@ -32,4 +71,5 @@ export const etcd: DataProfile = {
   ],
   handOver: { http: { port: 2379, path: 'v3/maintenance/transfer-leadership', post: { targetID: '{id}' } } },
   leave: { http: { port: 2379, path: 'v3/cluster/member/remove', post: { ID: '{id}' } } },
+  backup: etcdBackup,
 };

@@ -1,0 +1,85 @@
+import type { Peer, Session } from '../driver.ts';
+import { CREDENTIALS, NO_SHELL, shell } from '../shell/script.ts';
+import { flagsFor, hasRootPassword } from './connection.ts';
+import login from './login.sh?raw' with { type: 'text' };
+
+/** What etcd answers to a request without a login. */
+export const NEEDS_LOGIN = /user name is empty|user name not found/;
+
+/** etcdctl logs each retry as JSON before its own message. */
+function rethrow(error: Error): never {
+  throw new Error(/^(?:Error:|Failed to) .*/m.exec(error.message)?.[0] ?? error.message);
+}
+
+/** Runs etcdctl against one member. Only a password needs a shell, because etcdctl takes none from its standard input. */
+export async function etcdctl(session: Session, member: Peer, ...args: readonly string[]): Promise<string> {
+  const { connection } = session;
+  const words = [...flagsFor(member, connection), ...args];
+  const withLogin = (): Promise<string> =>
+    session.exec(member, shell([CREDENTIALS, login, 'etcdctl "$@"'], ...words)).catch((error: Error) => {
+      if (!NO_SHELL.test(error.message)) rethrow(error);
+      throw new Error(
+        'etcd needs a login, and the image has no shell to pass one. Set ETCDCTL_USER and ETCDCTL_PASSWORD in the container, or name a client certificate in connection.tls',
+      );
+    });
+  const hasPassword = (connection.secret ?? connection.passwordFile ?? connection.passwordVariable) !== undefined;
+  if (hasPassword || hasRootPassword(member.container)) return withLogin();
+  return session
+    .exec(member, ['etcdctl', ...words], { bare: true })
+    .catch((error: Error) => (NEEDS_LOGIN.test(error.message) ? withLogin() : rethrow(error)));
+}
+
+/** IDs have 64 bits, so they are read as text. */
+const parse = (text: string) => JSON.parse(text.replace(/("(?:ID|member_id|leader)":)(\d+)/g, '$1"$2"'));
+
+/** From `etcdctl endpoint status`. */
+export interface Status {
+  readonly id: string;
+  /** Null if it knows of no leader. */
+  readonly leader: string | null;
+  readonly term: number;
+  readonly received: number;
+  readonly applied: number;
+  readonly version: string;
+  /** Reported since 3.6. */
+  readonly storageVersion: string | null;
+  readonly isCorrupt: boolean;
+}
+
+export function parseStatus(text: string): Status {
+  const endpoints = parse(text);
+  if (endpoints?.length !== 1) throw new Error('etcdctl did not query exactly one member; unset ETCDCTL_ENDPOINTS');
+  const { header, leader, raftTerm, raftIndex, raftAppliedIndex, version, storageVersion, errors } =
+    endpoints[0].Status;
+  return {
+    ...{ id: header.member_id, leader: leader ?? null, term: raftTerm, version },
+    ...{ received: raftIndex, applied: raftAppliedIndex, storageVersion: storageVersion || null },
+    isCorrupt: (errors ?? []).some((error: string) => error.includes('CORRUPT') && error.includes(header.member_id)),
+  };
+}
+
+/** From `etcdctl member list`. */
+export interface Entry {
+  readonly id: string;
+  /** Empty until it has started. */
+  readonly name: string;
+  readonly isLearner: boolean;
+}
+
+export const parseMembers = (text: string): readonly Entry[] =>
+  parse(text).members.map(
+    ({ ID, name = '', isLearner = false }: { ID: string; name?: string; isLearner?: boolean }) => ({
+      id: ID,
+      name,
+      isLearner,
+    }),
+  );
+
+export const statusOf = async (session: Session, member: Peer): Promise<Status> =>
+  parseStatus(await etcdctl(session, member, 'endpoint', 'status', '--write-out=json'));
+
+export const membersAt = async (session: Session, member: Peer): Promise<readonly Entry[]> =>
+  parseMembers(await etcdctl(session, member, 'member', 'list', '--write-out=json'));
+
+/** etcdctl prints IDs in decimal and takes them in hexadecimal. */
+export const hex = (id: string): string => BigInt(id).toString(16);

@@ -1,0 +1,75 @@
+// How etcdctl reaches a member from inside its container. The official image has no shell, so this is read from the pod.
+import type { Connection } from '../../base/data-policy.ts';
+import { commandLine } from '../../base/facts/settings.ts';
+import type { Container } from '../../base/observed.ts';
+import type { Peer } from '../driver.ts';
+
+const variable = ({ env = [] }: Container, name: string) => env.findLast((each) => each.name === name);
+const nameOf = (prefix: string, flag: string): string => `${prefix}_${flag.toUpperCase().replaceAll('-', '_')}`;
+
+/** One of the server's settings, from its flag or its variable. References to other variables are not expanded. */
+function settingOf(container: Container, flag: string): string | undefined {
+  const given = new RegExp(`(?:^|\\s)--?${flag}[= ]\\s*["']?([^\\s"']+)`).exec(commandLine(container))?.[1];
+  return given ?? variable(container, nameOf('ETCD', flag))?.value;
+}
+
+const urlsOf = (container: Container, flag: string): readonly string[] => settingOf(container, flag)?.split(',') ?? [];
+
+/** Whether the container shows that clients must use TLS. One plain listener is enough for the `etcd` profile. */
+export function needsTls(container: Container): boolean {
+  const listening = urlsOf(container, 'listen-client-urls');
+  const urls = listening.length > 0 ? listening : urlsOf(container, 'advertise-client-urls');
+  return urls.some((url) => url.startsWith('https:')) && !urls.some((url) => /^http:\/\/(?!127\.|localhost)/.test(url));
+}
+
+/** Bitnami's image turns authentication on with this password. */
+export const hasRootPassword = (container: Container): boolean =>
+  ['ETCD_ROOT_PASSWORD', 'ETCD_ROOT_PASSWORD_FILE'].some((name) => variable(container, name) !== undefined);
+
+function expanded(text: string, { pod, container }: Peer, depth = 0): string {
+  const fields: Record<string, string | undefined> = {
+    'metadata.name': pod.metadata.name,
+    'metadata.namespace': pod.metadata.namespace,
+    'status.podIP': pod.status.podIP,
+  };
+  return text.replace(/\$[({]?(\w+)[)}]?/g, (whole, name: string) => {
+    const { value, valueFrom } = variable(container, name) ?? {};
+    if (value !== undefined && depth < 4) return expanded(value, { pod, container } as Peer, depth + 1);
+    return fields[name === 'HOSTNAME' ? 'metadata.name' : (valueFrom?.fieldRef?.fieldPath ?? '')] ?? whole;
+  });
+}
+
+/**
+ * The flags for etcdctl. The connection stays inside the pod, so the server's certificate is verified only if the policy names a
+ * CA. A server that asks for a client certificate is given its own.
+ */
+export function flagsFor(member: Peer, { port, tls }: Connection): readonly string[] {
+  const { container, name } = member;
+  const setting = (flag: string): string | undefined => {
+    const value = settingOf(container, flag);
+    return value && expanded(value, member);
+  };
+  const urls = (flag: string) => [...(setting(flag) ?? '').matchAll(/(https?):\/\/([^,]+):(\d+)/g)];
+  const listening = urls('listen-client-urls');
+  const advertised = urls('advertise-client-urls');
+  const [, scheme, bound = '0.0.0.0', found = '2379'] =
+    listening.find((url) => Number(url[3]) === port) ?? listening[0] ?? [];
+  const isSecure = tls === undefined ? (scheme ?? advertised[0]?.[1]) === 'https' : tls.enabled !== false;
+  const verifies = isSecure && tls?.caFile !== undefined && tls.insecureSkipVerify !== true;
+  // Any other advertised name could be a Service, which leads to any member.
+  const ownName = advertised.map((url) => url[2]!).find((host) => host.split('.')[0] === name && !host.includes('$'));
+  const local = /^(0\.0\.0\.0|\[::\])$|\$/.test(bound) ? '127.0.0.1' : bound;
+  const ownCertificate = setting('trusted-ca-file') ? [setting('cert-file'), setting('key-file')] : [];
+  const [cert, key] = tls?.certFile === undefined ? ownCertificate : [tls.certFile, tls.keyFile];
+  const flags = {
+    endpoints: `${isSecure ? 'https' : 'http'}://${verifies ? (ownName ?? local) : local}:${port ?? found}`,
+    ...(isSecure && { cert, key, ...(verifies ? { cacert: tls.caFile } : { 'insecure-skip-tls-verify': 'true' }) }),
+    // The default of 2 s includes the login, for which a busy server must compute a bcrypt hash.
+    'dial-timeout': '8s',
+    'command-timeout': '8s',
+  };
+  // etcdctl exits if a flag has a variable too.
+  return Object.entries(flags)
+    .filter(([flag, value]) => value !== undefined && variable(container, nameOf('ETCDCTL', flag)) === undefined)
+    .map(([flag, value]) => `--${flag}=${value}`);
+}

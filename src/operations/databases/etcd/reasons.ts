@@ -1,0 +1,18 @@
+import { reasons } from '../../base/reason.ts';
+import { counted } from '../../base/text.ts';
+
+export const ETCD_REASONS = reasons({
+  EtcdMembersUnknown: (p: { error: string }) => `the member list is unknown: ${p.error}`,
+  EtcdNoLeader: (p: { member: string }) => `${p.member} does not follow a leader of the newest term`,
+  EtcdNotMember: (p: { member: string }) => `${p.member} is not in the member list`,
+  EtcdCorrupt: (p: { member: string }) => `${p.member} has raised the CORRUPT alarm`,
+  EtcdLagging: (p: { lag: number }) => `it is ${counted(p.lag, 'entry', 'entries')} behind the leader`,
+  EtcdQuorumAtRisk: (p: { voters: number; caughtUp: number; needed: number }) =>
+    `the quorum is ${p.needed} of ${p.voters} voters, and only ${p.caughtUp} of the others are healthy`,
+  EtcdStillMember: (p: { member: string }) => `${p.member} is still in the member list`,
+  EtcdMemberUnidentified: (p: { member: string }) =>
+    `${p.member} does not respond, and its ID is unknown; remove it with etcdctl member remove`,
+  EtcdMovingLeader: (p: { to: string }) => `moving the leadership to ${p.to}`,
+  EtcdAlreadyRemoved: (p: { member: string }) =>
+    `${p.member} has already been removed from the member list; add it with etcdctl member add, and start it on an empty volume`,
+});

@@ -1,0 +1,17 @@
+# shellcheck shell=sh disable=SC2154
+# etcdctl writes a snapshot only to a file. Twice its size must be free, so that the server has room to grow meanwhile.
+needed=$(($(size) / 512)) scratch=''
+for each in "$data" "${TMPDIR:-/tmp}"; do
+  free=$(df -Pk "$each" | sed -n '2s/^[^ ]* *[0-9]* *[0-9]* *\([0-9]*\) .*/\1/p')
+  if [ -z "$scratch" ] && [ -w "$each" ] && [ "${free:-0}" -gt "$needed" ]; then scratch=$each; fi
+done
+[ -n "$scratch" ] || fail "neither $data nor ${TMPDIR:-/tmp} has $needed KiB free for the snapshot"
+# What a killed backup left.
+find "$scratch" -maxdepth 1 -name '.perdure-snapshot.*' -mmin +60 -exec rm -f {} + 2>/dev/null || :
+file=$scratch/.perdure-snapshot.$$
+trap 'rm -f "$file" "$file.part"' EXIT
+trap 'exit 1' HUP INT PIPE TERM
+log=$(etcdctl snapshot save "$file" 2>&1) || fail "$log"
+exec <"$file"
+rm "$file"
+cat

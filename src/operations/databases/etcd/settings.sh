@@ -1,0 +1,21 @@
+# shellcheck shell=sh disable=SC2034
+# The server's settings, from its flags (see `discover`) or its variables.
+fail() { echo "$*" >&2; exit 1; }
+# expand TEXT: replaces $(NAME) and ${NAME}.
+expand() {
+  text=$1
+  for _ in 1 2 3 4 5 6 7 8; do
+    case $text in *\$[\(\{]*[\)\}]*) ;; *) break ;; esac
+    rest=${text#*\$[\({]}
+    text=${text%%\$[\({]*}$(printenv "${rest%%[\)\}]*}" || :)${rest#*[\)\}]}
+  done
+  printf '%s\n' "$text"
+}
+name=$(expand "${PERDURE_ETCD_NAME:-${ETCD_NAME:-default}}")
+peer=$(expand "${PERDURE_ETCD_PEER:-${ETCD_INITIAL_ADVERTISE_PEER_URLS:-http://localhost:2380}}")
+data=$(expand "${PERDURE_ETCD_DATA:-${ETCD_DATA_DIR:-$name.etcd}}")
+wal=$(expand "${PERDURE_ETCD_WAL:-${ETCD_WAL_DIR:-}}")
+case $data in /*) ;; *) data=$PWD/$data ;; esac
+# etcdctl had the offline commands until 3.5.
+utility=etcdutl
+command -v etcdutl >/dev/null || utility=etcdctl
