@@ -48,7 +48,8 @@ export async function installPolicy(
   await ensureNamespace(world, namespace);
   // Simulated members need neither credentials nor TLS.
   const { connection: { container } = {}, ...rest } = object.spec ?? {};
-  const spec = { ...rest, ...(container !== undefined && { connection: { container } }) };
+  // Queries at rest only feed the status, and their writes would keep a step from settling.
+  const spec = { ...rest, idleSeconds: 0, ...(container !== undefined && { connection: { container } }) };
   await apply(world, target, { source, object: { ...fresh(object), spec } });
   const { status } = object as DataPolicy;
   if (status === undefined || livePods === undefined) return;

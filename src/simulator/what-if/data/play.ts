@@ -38,6 +38,9 @@ export interface DataOptions {
 export const playsData = ({ stage, scenario }: DataOptions): boolean =>
   stage.data.policies.length > 0 || speaksOfData(scenario);
 
+/** The simulated database reports these itself, at the moment when they happen. */
+const LEADER_CHANGES: readonly (string | undefined)[] = ['Failover', 'SwitchoverComplete'];
+
 /** Identifies a reason apart from its figures: a lag keeps growing while the reason stays the same. */
 const gistOf = ({ reason, subject, params }: StoredReason): string =>
   JSON.stringify([reason, subject, params], (_, value) => (typeof value === 'number' ? 0 : value));
@@ -138,7 +141,11 @@ export class DataPlay {
       this.#record({ set: setKey(policy), kind, reason, subject, params, ...(override && { override }), says });
     };
     for (const entry of status.timeline ?? [])
-      if (entry.override === undefined && !old.timeline?.some((each) => deepEqual(each, entry)))
+      if (
+        entry.override === undefined &&
+        !LEADER_CHANGES.includes(entry.reason) &&
+        !old.timeline?.some((each) => deepEqual(each, entry))
+      )
         add('policy', entry, entry.says);
     // The timeline has only the first reason of a hold.
     if (status.phase === 'Held' && (old.phase !== 'Held' || gistOf(status) !== gistOf(old)))
