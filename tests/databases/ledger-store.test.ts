@@ -5,6 +5,7 @@ import { parseAllDocuments } from 'yaml';
 import { root } from '../e2e/support/perdure.ts';
 import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
 import { Operated, soon } from './support/operated.ts';
+import { recordIfPassed } from './support/result.ts';
 
 const SET = 'ledger-store';
 const [OLD, NEW] = ['2.8.1', '2.9.0'];
@@ -25,6 +26,12 @@ function manifests() {
 }
 
 describe.skipIf(kubectl === undefined)('ledger-store under write load', () => {
+  recordIfPassed({
+    profile: 'ledger-store',
+    folder: 'ledger-store',
+    versions: [OLD, NEW],
+    tested: ['facts', 'rollout'],
+  });
   let cluster: Cluster;
   let db: Operated;
   beforeAll(async () => {

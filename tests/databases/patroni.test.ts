@@ -7,6 +7,7 @@ import { root } from '../e2e/support/perdure.ts';
 import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
 import { backUp, perdure, psqlIn, restore, type Saved } from './support/commands.ts';
 import { fromConda } from './support/releases.ts';
+import { recordIfPassed } from './support/result.ts';
 
 const EXAMPLE = join(root, 'examples', 'patroni');
 const PATRONI = '/usr/bin/patroni';
@@ -61,6 +62,12 @@ it('perdure check has nothing to say of examples/patroni', async () => {
 });
 
 describe.skipIf(kubectl === undefined || lacks !== '')(`Patroni in three zones, under write load${lacks}`, () => {
+  recordIfPassed({
+    profile: 'patroni',
+    folder: 'patroni',
+    versions: VERSIONS,
+    tested: ['facts', 'rollout', 'drain', 'scale-down', 'backup', 'pitr'],
+  });
   let home: string;
   let store: string;
   let images: string;

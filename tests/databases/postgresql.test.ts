@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
@@ -10,6 +10,7 @@ import { hasPostgres } from '../e2e/support/postgres.ts';
 import { S3, s3Lacks } from '../e2e/support/s3.ts';
 import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
 import { backUp, psqlIn, restore, type Saved } from './support/commands.ts';
+import { recordIfPassed } from './support/result.ts';
 
 const KEY = 'AGE-SECRET-KEY-1EGTZVFFV20835NWYV6270LXYVK2VKNX2MMDKWYKLMGR48UAWX40Q2P2LM0';
 /** Tells Bitnami's image that its init scripts have run. */
@@ -41,6 +42,12 @@ spec:
 `;
 
 describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log', () => {
+  recordIfPassed({
+    profile: 'postgresql',
+    folder: 'postgresql',
+    versions: hasPostgres ? readdirSync('/usr/lib/postgresql').slice(-1) : [],
+    tested: ['facts', 'backup', 'pitr'],
+  });
   let home: string;
   let store: string;
   let cluster: Cluster;

@@ -6,11 +6,18 @@ import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
 import { backUp, restore } from './support/commands.ts';
 import { Operated, soon } from './support/operated.ts';
 import { fromConda, imagesOf } from './support/releases.ts';
+import { recordIfPassed } from './support/result.ts';
 
 const [OLD, NEW] = ['7.2.8', '7.4.0'];
 const [older, newer] = [OLD, NEW].map((version) => fromConda(`redis-server=${version}`, 'redis-server'));
 
 describe.skipIf(!kubectl || !older || !newer)('examples/redis under write load', () => {
+  recordIfPassed({
+    profile: 'redis',
+    folder: 'redis',
+    versions: [OLD, NEW],
+    tested: ['facts', 'rollout', 'drain', 'scale-down', 'backup'],
+  });
   let cluster: Cluster;
   let db: Operated;
   beforeAll(async () => {

@@ -11,6 +11,7 @@ import { type Cluster, kubectl, startCluster } from './cluster.ts';
 import { observationCost } from './cpu.ts';
 import { soon } from './operated.ts';
 import { KEPT } from './releases.ts';
+import { writeResult } from './result.ts';
 import type { TrialClient } from './trial-client.ts';
 import { PATIENCE_MS, TrialSet } from './trial-set.ts';
 
@@ -216,12 +217,9 @@ export function describeTrial(trial: Trial): void {
     });
     afterAll(async () => {
       await t?.cluster.remove();
-      if (MODE !== 'full' || pending > 0 || process.env.PERDURE_UPSTREAM) return;
+      if (MODE !== 'full' || pending > 0) return;
       const versions = [trial.version, ...(trial.upgrade ? [trial.upgrade.version] : [])];
-      const results = join(import.meta.dirname, '..', 'results');
-      const result = { profile, folder, test, versions, tested: [...tested, ...(trial.alsoTested ?? [])], fingerprint };
-      mkdirSync(results, { recursive: true });
-      writeFileSync(join(results, `${profile}.json`), `${JSON.stringify(result, null, 2)}\n`);
+      writeResult({ profile, folder, versions, tested: [...tested, ...(trial.alsoTested ?? [])] }, test, fingerprint);
     });
 
     step('starts, and why shows the facts of its members', ['facts'], async () => {
