@@ -248,7 +248,7 @@ function insideSteps({ support, spec, netns, hostname, sysctls, cgroups }: Launc
 
 const isDirectory = (mount: MountSpec): boolean =>
   mount.layers !== undefined || statSync(mount.hostPath, { throwIfNoEntry: false })?.isDirectory() === true;
-const depth = (mount: MountSpec): number => mount.containerPath.split('/').length;
+const depth = (mount: MountSpec): number => normalize(`/${mount.containerPath}/`).split('/').length;
 
 /** `absent`: directories of the machine that a container does not show. */
 function allMounts(what: Launch, absent: readonly string[]): MountSpec[] {

@@ -152,6 +152,20 @@ describe.skipIf(missing.length > 0)('process runtime', () => {
       await next.dispose();
     }));
 
+  it('mounts a file over a directory whose path ends in a slash, whichever is listed first', () =>
+    inWorld(async (world, exit) => {
+      const [volume, file] = [join(world.directory, 'volume'), join(world.directory, 'file')];
+      mkdirSync(volume);
+      writeFileSync(file, 'inner\n');
+      const mounts = [
+        { hostPath: file, containerPath: '/data/file', readOnly: true },
+        { hostPath: volume, containerPath: '/data/', readOnly: false },
+      ];
+      await run(world, 'cat /data/file', { mounts });
+      await exit;
+      expect(log(world).map((line) => line.slice(9))).toEqual(['inner']);
+    }));
+
   it('shows volumes, its own hosts and host name, and nothing private of the host', () =>
     inWorld(async (world, exit) => {
       const volume = join(world.directory, 'volume');
