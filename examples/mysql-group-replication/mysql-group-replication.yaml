@@ -1,5 +1,6 @@
-# Three MySQL members in a single-primary group, with a DataPolicy (docs/databases/mysql.md). On another cluster, install the operator
-# first. The first member bootstraps the group once. After all members were down, bootstrap it yourself on the most advanced one.
+# Three MySQL members in a single-primary group, with a DataPolicy (docs/databases/mysql-group-replication.md). On another cluster,
+# install the operator first.
+# The first member bootstraps the group once. After all members were down, bootstrap it yourself on the most advanced one.
 apiVersion: v1
 kind: Secret
 metadata:

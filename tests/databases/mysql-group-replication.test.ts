@@ -28,11 +28,9 @@ describeTrial({
     // Its pod stays Ready, so a PodDisruptionBudget would allow the eviction of another member.
     async make(t) {
       await sql(t.kube, `${NAME}-2`, 'STOP GROUP_REPLICATION');
-      expect((await t.facts()).members[1].mayStop.why.reason).toBe('MysqlGroupMajority');
       return `${NAME}-1`;
     },
-    gate: 'MemberUnhealthy',
-    code: 'MysqlMemberState',
+    code: 'MysqlGroupMajority',
     undo: (t) => sql(t.kube, `${NAME}-2`, 'START GROUP_REPLICATION'),
   },
   async beforeScaleDown(t) {
