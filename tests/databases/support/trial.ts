@@ -265,7 +265,9 @@ export function describeTrial(trial: Trial): void {
 
     if (trial.olderImage !== undefined)
       step('refuses an image that is older than the data', ['downgrade-barrier'], async () => {
-        expect((await t.setImage(trial.olderImage)).slice(0, 2)).toEqual(['DataPolicy', 'ImageOlderThanData']);
+        const hasRun = trial.olderImage.endsWith(`:${trial.version}`);
+        const reason = hasRun ? 'ImageFormatMismatch' : 'ImageOlderThanData';
+        expect((await t.setImage(trial.olderImage)).slice(0, 2)).toEqual(['DataPolicy', reason]);
       });
     step('prints the CPU cost of an observation', [], async () => {
       await t.writer.stop();
