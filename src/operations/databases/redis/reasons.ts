@@ -11,7 +11,7 @@ export const cluster = reasons({
   MasterNotObserved: (p: { master: string }) => `its master ${p.master} is not among the members that respond`,
   ReplicaBehind: (p: { bytes: number }) => `it is ${p.bytes} bytes behind its master`,
   SlotsWithoutReplica: (p: { slots: number }) =>
-    `it serves ${p.slots} slots and has no replica that could take over. Add one with CLUSTER REPLICATE`,
+    `it serves ${p.slots} slots and has no healthy replica that could take over`,
   MinReplicasToWrite: (p: { needed: number; left: number }) =>
     `its shard would have ${p.left} replicas, and min-replicas-to-write is ${p.needed}`,
   SlotsMigrating: (p: { member: string; slots: number[] }) =>

@@ -159,5 +159,7 @@ export const redisCluster: DataProfile = {
   verdicts: true,
   discover: DISCOVER,
   observe: [],
+  // Charts limit the container to a fraction of a core, and the client starts several times.
+  timeoutSeconds: 10,
   driver: { observe, actions: { beforeStop, drain, cancelDrain, afterLeave } },
 };
