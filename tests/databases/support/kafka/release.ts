@@ -48,6 +48,5 @@ export function kafkaRelease(version: string): string | null {
 }
 
 export const LEAN_JVM = {
-  KAFKA_HEAP_OPTS: '-Xmx384m',
   KAFKA_JVM_PERFORMANCE_OPTS: '-XX:+UseSerialGC -XX:TieredStopAtLevel=1',
 };
