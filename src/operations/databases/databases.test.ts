@@ -44,6 +44,7 @@ describe('the registry', () => {
       'opensearch',
       'kafka',
       'rabbitmq',
+      'cassandra',
     ]);
   });
 });

@@ -1,5 +1,6 @@
 import type { Database } from '../database.ts';
 import { fileKey } from '../patterns.ts';
+import { cassandra } from './profile.ts';
 
 export const CASSANDRA: Database = {
   name: 'Cassandra',
@@ -22,4 +23,5 @@ export const CASSANDRA: Database = {
   }),
   peerPorts: [7000],
   slowClients: /^(nodetool|cqlsh)$/,
+  profile: cassandra,
 };

@@ -1,0 +1,76 @@
+import type { Reason } from '../../base/reason.ts';
+import type { Action, Session, Step, Task } from '../driver.ts';
+import { parseActivity } from './answers.ts';
+import { begin, nodetool, sstableVersions, survey } from './client.ts';
+import { CASSANDRA_REASONS as WHY } from './reasons.ts';
+import { entryOf, whyIrreplaceable, whyItOwnsTokens, whyOthersNeed } from './verdicts.ts';
+
+const DONE: Step = { done: true };
+const blocked = (why: Reason): Step => ({ done: false, blocked: true, why });
+
+/** The state once a decommission may have been requested. */
+const REQUESTED = 'requested';
+
+async function subjectOf(session: Session, task: Task) {
+  const { members, description } = await survey(session);
+  if (description instanceof Error) throw description;
+  return {
+    cluster: { ...description, members },
+    member: members.find(({ name }) => name === task.member),
+    peer: session.members.find(({ name }) => name === task.member),
+  };
+}
+
+export const drain: Action = async (session, task) => {
+  const { cluster, member, peer } = await subjectOf(session, task);
+  if (whyItOwnsTokens(member, cluster, task.id) === null) return DONE;
+  if (member === undefined || peer === undefined) return blocked(WHY.CassandraNotRunning({ member: task.member }));
+  const { mode } = member;
+  if (mode === 'STARTING' || mode === 'JOINING') return { done: false, why: WHY.CassandraStarting({ mode }) };
+  const progress: Step = { done: false, why: WHY.CassandraDecommissioning({ unsent: member.unsent ?? null }) };
+  if (member.unsent != null || entryOf(member, member) === undefined) return progress;
+
+  // Streams that failed are resumed by the same command, and what they sent already takes up space.
+  const why = whyOthersNeed(member, cluster) ?? (mode === 'NORMAL' ? whyIrreplaceable(member, cluster) : null);
+  if (why !== null) return blocked(why);
+  if (task.state !== REQUESTED) return { ...progress, state: REQUESTED };
+  await begin(session, peer, 'decommission').catch((error: Error) => {
+    if (!/still decommissioning/.test(error.message)) throw error;
+  });
+  return progress;
+};
+
+/** Only a restart aborts a decommission. The node keeps its tokens and its data until it announces that it has left. */
+export const cancelDrain: Action = async (session, task) => {
+  if (task.state !== REQUESTED) return DONE;
+  const { cluster, member, peer } = await subjectOf(session, task);
+  const waiting: Step = { done: false, why: WHY.CassandraAbortingDecommission({ member: task.member }) };
+  const left = blocked(WHY.CassandraAlreadyLeft({ member: task.member }));
+  if (member === undefined || peer === undefined)
+    return whyItOwnsTokens(undefined, cluster, task.id) === null ? left : waiting;
+  if (member.mode === 'NORMAL') return DONE;
+  if (member.mode === 'STARTING' || member.mode === 'JOINING') return waiting;
+  if (entryOf(member, member) === undefined) return left;
+  const why = whyOthersNeed(member, cluster);
+  if (why !== null) return blocked(why);
+  // Between the last stream and the announcement, a restart could leave it neither in the ring nor decommissioned.
+  const { mode, unsent } = parseActivity(await nodetool(session, peer, 'netstats'));
+  if (mode === 'LEAVING' && unsent === 0) return waiting;
+  // The command ends with its container.
+  await begin(session, peer, 'stopdaemon').catch(() => false);
+  return waiting;
+};
+
+/** The state names the last member that is done, so that an SSTable that the server does not own cannot hold the action. */
+export const afterRollout: Action = async (session, { state = '' }) => {
+  const pending = session.members.filter(({ name }) => name > state).toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  for (const [index, peer] of pending.entries()) {
+    if ((await sstableVersions(session, peer)).length <= 1) continue;
+    // The command interrupts running compactions, its own included.
+    const isRunning = /upgrade sstables/i.test(await nodetool(session, peer, 'compactionstats'));
+    const isComplete = !isRunning && (await begin(session, peer, 'upgradesstables'));
+    const why = WHY.CassandraUpgradingSSTables({ member: peer.name });
+    return { done: false, why, remaining: pending.length - index, ...(isComplete && { state: peer.name }) };
+  }
+  return DONE;
+};

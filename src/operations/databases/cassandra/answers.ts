@@ -1,0 +1,113 @@
+// Parses what nodetool and our scripts print.
+
+/** One server, from its own configuration and process. */
+export interface Node {
+  /** Its address in the ring. */
+  readonly address: string;
+  readonly version: string | null;
+  /** It accepts CQL connections. */
+  readonly listening: boolean;
+  /** In bytes, of the fullest data directory. */
+  readonly free: number | null;
+}
+
+/** Java prints IPv6 addresses in full, and Kubernetes does not. */
+const canonical = (address: string): string =>
+  address.includes(':') ? new URL(`http://[${address.replace(/%.*/, '')}]`).hostname.slice(1, -1) : address;
+
+export function parseNode(text: string, podAddress: string): Node {
+  const field = (name: string): string => new RegExp(`^${name}=(.*)$`, 'm').exec(text)?.[1] ?? '';
+  const free = [...text.matchAll(/^free=(\d+)$/gm)].map(([, size]) => Number(size) * 1024);
+  return {
+    address: canonical(field('address') || podAddress),
+    version: field('version') || null,
+    listening: field('listening') === 'true',
+    free: free.length === 0 ? null : Math.min(...free),
+  };
+}
+
+/** A line of `nodetool status`. */
+export interface Endpoint {
+  readonly address: string;
+  readonly id: string | null;
+  /** Up or Down, then Normal, Leaving, Joining or Moving: `UN`. */
+  readonly state: string;
+  readonly datacenter: string;
+  readonly rack: string;
+  /** In bytes. */
+  readonly load: number | null;
+}
+
+const UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
+
+/** The ring as one node sees it. */
+export function parseStatus(text: string): readonly Endpoint[] {
+  const ring: Endpoint[] = [];
+  let datacenter = '';
+  for (const line of text.split('\n')) {
+    datacenter = /^Datacenter: (.*)/.exec(line)?.[1] ?? datacenter;
+    const [, state, address = '', size = '', unit = ''] = /^([UD?][NLJM])\s+(\S+)\s+(\S+)\s+(\S+)/.exec(line) ?? [];
+    if (state === undefined) continue;
+    ring.push({
+      address: canonical(address),
+      id: /\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b/.exec(line)?.[0] ?? null,
+      state,
+      datacenter,
+      rack: line.trim().split(/\s+/).at(-1) ?? '',
+      load: UNITS.includes(unit) ? Math.ceil(Number(size.replace(',', '.')) * 1024 ** UNITS.indexOf(unit)) : null,
+    });
+  }
+  return ring;
+}
+
+export interface Keyspace {
+  readonly name: string;
+  /** Null for SimpleStrategy, which counts the whole ring. */
+  readonly datacenter: string | null;
+  readonly replicas: number;
+}
+
+export interface Description {
+  /** The schema version of each node that could be reached, by address. */
+  readonly schemas: ReadonlyMap<string, string>;
+  /** One entry for each replication factor. */
+  readonly keyspaces: readonly Keyspace[];
+}
+
+/** Parses `nodetool describecluster` of Cassandra 4.0 or later. */
+export function parseDescription(text: string): Description {
+  const schemas = [...text.matchAll(/^\s+([0-9a-f-]{36}): \[(.*)\]/gm)].flatMap(([, version, addresses]) =>
+    addresses!.split(', ').map((address) => [canonical(address), version!] as const),
+  );
+  const keyspaces = [...text.matchAll(/^\s+(\S+) -> Replication class: (\S+) \{(.*)\}/gm)].flatMap(
+    ([, name, strategy, options]) =>
+      [...options!.matchAll(/([^\s,=][^,=]*)=(\d+)/g)].map(([, key, replicas]) => ({
+        name: name!,
+        datacenter: strategy === 'SimpleStrategy' ? null : key!,
+        replicas: Number(replicas),
+      })),
+  );
+  if (schemas.length === 0 || keyspaces.length === 0)
+    throw new Error(
+      'nodetool describecluster listed no schema version or no keyspace; Cassandra 4.0 or later is needed',
+    );
+  return { schemas: new Map(schemas), keyspaces };
+}
+
+/** What `nodetool netstats` reports. */
+export interface Activity {
+  /** Such as NORMAL, JOINING, LEAVING, DECOMMISSION_FAILED or DECOMMISSIONED. */
+  readonly mode: string;
+  /** Bytes that it has yet to send; null if it is sending nothing. */
+  readonly unsent: number | null;
+}
+
+export function parseActivity(text: string): Activity {
+  const mode = /^Mode: (\w+)/m.exec(text)?.[1];
+  if (mode === undefined) throw new Error('nodetool netstats reported no mode');
+  const streams = [
+    ...text.matchAll(/Sending \d+ files, (\d+) bytes total\. Already sent \d+ files[^,]*, (\d+) bytes/g),
+  ];
+  const unsent = streams.reduce((sum, [, total, sent]) => sum + Number(total) - Number(sent), 0);
+  return { mode, unsent: streams.length === 0 ? null : unsent };
+}

@@ -1,0 +1,128 @@
+import { unless } from '../../base/member-facts.ts';
+import type { Reason } from '../../base/reason.ts';
+import type { Report } from '../driver.ts';
+import type { Description, Endpoint, Node } from './answers.ts';
+import { CASSANDRA_REASONS as WHY } from './reasons.ts';
+
+/** A member whose server runs. */
+export interface Member extends Node {
+  readonly name: string;
+  /** Its own view of the ring. Empty before it has joined. */
+  readonly ring: readonly Endpoint[];
+  /** Queried only if it does not see itself as UN. */
+  readonly mode: string;
+  readonly unsent?: number | null;
+}
+
+export interface Cluster extends Description {
+  readonly members: readonly Member[];
+}
+
+export const entryOf = ({ address }: Node, { ring }: Member): Endpoint | undefined =>
+  ring.find((each) => each.address === address);
+
+/** The other members that are in the ring. One that has left stops following it. */
+const peersOf = (member: Member | undefined, { members }: Cluster): readonly Member[] =>
+  members.filter((each) => each !== member && entryOf(each, each) !== undefined);
+
+const nameAt = (address: string, { members }: Cluster): string =>
+  members.find((each) => each.address === address)?.name ?? address;
+
+const releaseOf = ({ version }: Node): string | null => /^\d+\.\d+/.exec(version ?? '')?.[0] ?? null;
+
+/** Nodes of different releases compute different versions of one schema, so only those of one release are compared. */
+function hasOddSchema(member: Member, cluster: Cluster): boolean {
+  const versions = cluster.members
+    .filter((each) => releaseOf(each) === releaseOf(member))
+    .flatMap(({ address }) => cluster.schemas.get(address) ?? []);
+  const own = cluster.schemas.get(member.address);
+  return own !== undefined && versions.filter((version) => version === own).length * 2 <= versions.length;
+}
+
+/** A single node that is cut off sees all others as down, so it takes half of the members to call one unhealthy. */
+function whyUnhealthy(member: Member, cluster: Cluster): Reason | null {
+  const { name, address } = member;
+  if (entryOf(member, member) === undefined) return WHY.CassandraNotInRing({ address });
+  if (!member.listening) return WHY.CassandraNotListening({ address });
+  const views = [member, ...peersOf(member, cluster)];
+  const against = views.filter((view) => entryOf(member, view)?.state !== 'UN');
+  const [view] = against;
+  if (view !== undefined && (view === member || against.length * 2 >= views.length))
+    return WHY.CassandraNotNormal({ node: name, state: entryOf(member, view)?.state ?? 'absent', seenBy: view.name });
+  return hasOddSchema(member, cluster) ? WHY.CassandraSchemaDiffers({ nodes: [name] }) : null;
+}
+
+/** Any two nodes may share a token range, so every other node must be up and normal in the view of every other member. */
+export function whyOthersNeed(member: Member, cluster: Cluster): Reason | null {
+  const peers = peersOf(member, cluster);
+  const id = entryOf(member, member)?.id;
+  const isOther = (each: Endpoint): boolean => each.address !== member.address && (each.id === null || each.id !== id);
+  for (const view of peers.length === 0 ? [member] : peers) {
+    const odd = view.ring.find((each) => isOther(each) && each.state !== 'UN');
+    if (odd) return WHY.CassandraNotNormal({ node: nameAt(odd.address, cluster), state: odd.state, seenBy: view.name });
+    const unknown = peers.find((each) => entryOf(each, view) === undefined);
+    if (unknown) return WHY.CassandraNotNormal({ node: unknown.name, state: 'absent', seenBy: view.name });
+  }
+  const nodes = peers.filter((each) => hasOddSchema(each, { ...cluster, members: peers })).map(({ name }) => name);
+  return nodes.length === 0 ? null : WHY.CassandraSchemaDiffers({ nodes });
+}
+
+/**
+ * Why a member may still own tokens. One that does not respond is known by its host ID if there is one. Otherwise it owns none
+ * only if the others account for the whole ring.
+ */
+export function whyItOwnsTokens(member: Member | undefined, cluster: Cluster, id?: string): Reason | null {
+  const peers = peersOf(member, cluster);
+  if (member !== undefined && member.mode !== 'DECOMMISSIONED')
+    return WHY.CassandraOwnsTokens({ nodes: [member.name] });
+  if (peers.length === 0) return WHY.CassandraQueryFailed({ error: 'no other node is in the ring' });
+  const isIts = (each: Endpoint): boolean => {
+    if (member !== undefined) return each.address === member.address;
+    return id === undefined ? !peers.some(({ address }) => address === each.address) : each.id === id;
+  };
+  const nodes = [...new Set(peers.flatMap(({ ring }) => ring.filter(isIts).map(({ address }) => address)))];
+  return nodes.length === 0 ? null : WHY.CassandraOwnsTokens({ nodes });
+}
+
+/** Why the others cannot take over its tokens with the same redundancy. */
+export function whyIrreplaceable(member: Member, cluster: Cluster): Reason | null {
+  const own = entryOf(member, member);
+  if (own === undefined) return WHY.CassandraNotInRing({ address: member.address });
+  const others = member.ring.filter((each) => each !== own);
+  const local = others.filter(({ datacenter }) => datacenter === own.datacenter);
+  const racks = new Set(local.map(({ rack }) => rack));
+  for (const { name: keyspace, datacenter, replicas } of cluster.keyspaces) {
+    if (datacenter !== null && datacenter !== own.datacenter) continue;
+    const nodes = (datacenter === null ? others : local).length;
+    if (replicas > nodes) return WHY.CassandraTooFewNodes({ keyspace, replicas, nodes });
+    if (datacenter !== null && !racks.has(own.rack) && replicas > racks.size)
+      return WHY.CassandraTooFewRacks({ keyspace, rack: own.rack });
+  }
+  if (own.load === null) return WHY.CassandraSpaceUnknown({ node: member.name });
+  // With few tokens or one other node in its rack, a single node receives everything.
+  for (const { name: node, address, free } of peersOf(member, cluster)) {
+    if (!local.some((each) => each.address === address)) continue;
+    if (free === null) return WHY.CassandraSpaceUnknown({ node });
+    if (free < own.load) return WHY.CassandraNoSpace({ node, needed: own.load, free });
+  }
+  return null;
+}
+
+/** What a member knows without the others. A release changes the system tables, so the release is the format. */
+export function ownReport(member: Member): Report {
+  const { mode, version } = member;
+  const isStarting = mode === 'STARTING' || mode === 'JOINING';
+  return {
+    id: entryOf(member, member)?.id ?? null,
+    version,
+    format: releaseOf(member),
+    recovering: isStarting ? { value: true, why: WHY.CassandraStarting({ mode }) } : { value: false },
+  };
+}
+
+export const reportOf = (member: Member, cluster: Cluster): Report => ({
+  ...ownReport(member),
+  healthy: unless(whyUnhealthy(member, cluster)),
+  mayStop: unless(whyOthersNeed(member, cluster)),
+  mayLeave: unless(whyItOwnsTokens(member, cluster)),
+});

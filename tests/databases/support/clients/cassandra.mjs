@@ -1,0 +1,50 @@
+import { randomBytes } from 'node:crypto';
+import cassandra from 'cassandra-driver';
+
+const { quorum } = cassandra.types.consistencies;
+const SCHEMA = [
+  "CREATE KEYSPACE IF NOT EXISTS shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 3}",
+  'CREATE TABLE IF NOT EXISTS shop.orders (n int PRIMARY KEY)',
+  'CREATE TABLE IF NOT EXISTS shop.ballast (n int PRIMARY KEY, bytes blob)',
+];
+let [client, isPrepared] = [undefined, false];
+
+/** Pods come back with new addresses, so a client that fails is replaced. */
+async function using(work) {
+  client ??= new cassandra.Client({
+    contactPoints: process.env.HOSTS.split(','),
+    localDataCenter: 'dc1',
+    queryOptions: { consistency: quorum, isIdempotent: true },
+  });
+  const current = client;
+  try {
+    return await work(current);
+  } catch (error) {
+    if (client === current) client = undefined;
+    current.shutdown().catch(() => {});
+    throw error;
+  }
+}
+
+/** The ballast gives a decommission something to stream. */
+async function prepare(session) {
+  for (const statement of SCHEMA) await session.execute(statement);
+  for (let n = 0; n < 200; n++)
+    await session.execute('INSERT INTO shop.ballast (n, bytes) VALUES (?, ?)', [n, randomBytes(100_000)], {
+      prepare: true,
+    });
+  isPrepared = true;
+}
+
+export const write = (n) =>
+  using(async (session) => {
+    if (!isPrepared) await prepare(session);
+    await session.execute(`INSERT INTO shop.orders (n) VALUES (${n})`);
+  });
+
+export const readAll = () =>
+  using(async (session) => {
+    const numbers = [];
+    for await (const { n } of await session.execute('SELECT n FROM shop.orders')) numbers.push(n);
+    return numbers;
+  });
