@@ -97,7 +97,8 @@ describeTrial({
       await t.settled();
       await remove(t, 'single');
     },
-    async 'takes a forgotten node back with its old volume'(t) {
+    async 'takes a forgotten node back on a new volume'(t) {
+      await t.kube.ok(['delete', 'pvc', 'data-rabbitmq-3']);
       await t.scale(4);
       await t.settled(300_000);
     },
