@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
 import { Operated, soon } from './support/operated.ts';
@@ -11,7 +12,9 @@ describe.skipIf(!kubectl || !older || !newer)('examples/etcd under write load', 
   let cluster: Cluster;
   let db: Operated;
   beforeAll(async () => {
-    cluster = await startCluster({ images: imagesOf('etcd', { [image(OLD)]: older, [image(NEW)]: newer }) });
+    cluster = await startCluster({
+      images: imagesOf('etcd', { [image(OLD)]: older, [image(NEW)]: newer }, [dirname(older)]),
+    });
     db = await Operated.in(cluster, 'etcd');
     await db.applyExample();
   });
@@ -54,5 +57,22 @@ describe.skipIf(!kubectl || !older || !newer)('examples/etcd under write load', 
   it('hands over when the node of the leader is drained', async () => {
     await db.drainLeader();
     await db.nothingIsLost();
+  });
+
+  it('holds a scale-down once authentication is on, until the policy has a login', async () => {
+    await db.kube.ok(['delete', 'pod', 'writer', '--now']);
+    await db.post(0, 2379, 'v3/auth/user/add', { name: 'root', password: 'root-secret' });
+    await db.post(0, 2379, 'v3/auth/user/grant', { user: 'root', role: 'root' });
+    await db.post(0, 2379, 'v3/auth/enable');
+    await db.kube.ok(['scale', 'sts/etcd', '--replicas=2']);
+    await soon(async () => (await db.status()).action?.error).toContain('user name is empty');
+    expect(await db.events()).not.toContain('RemovingVoter etcd-2');
+    expect(await db.pods()).toHaveLength(3);
+
+    await db.kube.ok(['create', 'secret', 'generic', 'root', '--from-literal=password=root-secret']);
+    await db.configure({ connection: { secret: { name: 'root' } } });
+    await db.settled(2, NEW);
+    await soon(() => db.facts('voters')).toEqual([2, 2]);
+    expect(JSON.stringify(await db.status())).not.toContain('root-secret');
   });
 });
