@@ -16,6 +16,8 @@ function release(): string | null {
     const artifact = `-Dartifact=org.elasticsearch.distribution.integ-test-zip:elasticsearch:${VERSION}:zip`;
     spawnSync('mvn', ['--batch-mode', 'dependency:copy', artifact, `-DoutputDirectory=${KEPT}`], { stdio: 'ignore' });
     spawnSync('unzip', ['-q', `${home}.zip`, '-d', KEPT]);
+    // The pods run as another user.
+    spawnSync('chmod', ['-R', 'a+rX', home]);
   }
   return existsSync(home) ? home : null;
 }
