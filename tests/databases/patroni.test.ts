@@ -199,7 +199,8 @@ describe.skipIf(kubectl === undefined || lacks !== '')(`Patroni in three zones, 
     for (const job of ['backup', 'backup-log', 'restore-test']) {
       await kube.ok(['create', 'job', `--from=cronjob/${job}`, job]);
       await eventually(() => field(kube, `job ${job}`, '.status.conditions')).toMatch(/Complete|Failed/);
-      expect(await kube.ok(['logs', `job/${job}`])).toMatch(/^[^!]*all data until[^!]*$/);
+      // The volume with the socket is not saved, so the backup does not claim to have all data.
+      expect(await kube.ok(['logs', `job/${job}`])).toMatch(/^[^!]* until \d[^!]*$/);
     }
     expect(JSON.parse(await field(kube, 'restores', '.items[0].status'))).toMatchObject({
       phase: 'Succeeded',
@@ -232,7 +233,9 @@ describe.skipIf(kubectl === undefined || lacks !== '')(`Patroni in three zones, 
     const serving = Number(await sql(kube, 'select extract(epoch from pg_postmaster_start_time()) * 1000'));
     const inOrder = [ordered, Date.parse(startedAt), made, serving, Date.parse(startedAt) + rtoSeconds * 1000, ended];
     expect(inOrder).toEqual(inOrder.toSorted((a, b) => a - b));
-    expect(text).toContain(`after ${Math.round(rtoSeconds)} s (RTO), with all data until ${holdsUntil}`);
+    expect(text).toMatch(
+      new RegExp(`after ${Math.round(rtoSeconds)} s \\(RTO\\), with .*contents until ${holdsUntil}`),
+    );
 
     await settled(kube, 3);
     const asClient = 'host=pg-primary user=postgres password=change-me';
