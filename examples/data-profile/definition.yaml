@@ -600,6 +600,9 @@ spec:
                           - name
                           - stage
                           - command
+                    loadsEveryMember:
+                      description: "True if members cannot copy the data from the first one: load runs for each, and all start together."
+                      type: boolean
                     keepsPosition:
                       description: False if a restored database does not report the log position of its source.
                       type: boolean
