@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { PROFILES } from '../../src/operations/databases/index.ts';
 import type { DataProfile } from '../../src/operations/databases/profile.ts';
 import { recordedTrials } from '../profile-fingerprint.mjs';
@@ -6,7 +6,6 @@ import { code, page, table } from './markdown.ts';
 
 interface RecordedTrial {
   readonly profile: string;
-  readonly folder: string;
   readonly versions: readonly string[];
   readonly tested: readonly string[];
 }
@@ -21,10 +20,23 @@ const FEATURES: readonly (readonly [string, string, (profile: DataProfile) => bo
   ['Point-in-time recovery', 'pitr', ({ backup }) => backup?.log !== undefined],
 ];
 
+const PAGES = new URL('../../docs/databases/', import.meta.url);
+
+/** The page with the profile's name or, for a driver, one that it shares and whose introduction names it. */
+function pageOf({ name, driver }: DataProfile): string | undefined {
+  const pages = readdirSync(PAGES)
+    .sort()
+    .map((file) => file.replace(/\.md$/, ''));
+  const introduces = (each: string): boolean =>
+    readFileSync(new URL(`${each}.md`, PAGES), 'utf8')
+      .split('\n## ')[0]!
+      .includes(code(name));
+  return pages.find((each) => each === name) ?? (driver && pages.find(introduces));
+}
+
 function rowOf(profile: DataProfile, trial: RecordedTrial | undefined): readonly string[] {
   const { name, images } = profile;
-  const hasPage = (each = ''): boolean => existsSync(new URL(`../../docs/databases/${each}.md`, import.meta.url));
-  const manual = [name, trial?.folder].find(hasPage);
+  const manual = pageOf(profile);
   return [
     manual === undefined ? code(name) : `[${code(name)}](../databases/${manual}.md)`,
     images.map(code).join(', '),
