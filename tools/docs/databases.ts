@@ -1,14 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { PROFILES } from '../../src/operations/databases/index.ts';
 import type { DataProfile } from '../../src/operations/databases/profile.ts';
-import { recordedTrials } from '../profile-fingerprint.mjs';
+import { type RecordedTrial, recordedTrials } from '../profile-fingerprint.mjs';
 import { code, page, table } from './markdown.ts';
-
-interface RecordedTrial {
-  readonly profile: string;
-  readonly versions: readonly string[];
-  readonly tested: readonly string[];
-}
 
 /** Heading, the name that a trial records, and whether the profile has the feature at all. */
 const FEATURES: readonly (readonly [string, string, (profile: DataProfile) => boolean])[] = [
@@ -46,7 +40,7 @@ function rowOf(profile: DataProfile, trial: RecordedTrial | undefined): readonly
 }
 
 export function databasesPage(): string {
-  const trials: readonly RecordedTrial[] = recordedTrials();
+  const trials = recordedTrials();
   const rows = PROFILES.toSorted((a, b) => (a.name < b.name ? -1 : 1)).map((profile) =>
     rowOf(
       profile,

@@ -31,7 +31,11 @@ export interface DatabaseAccess {
 const ACTION_TIMEOUT_SECONDS = 30;
 
 function peersOf({ set, pods }: RunningSet, profile: DataProfile) {
-  const facts = setFacts(set, new World({ ...NOTHING_OBSERVED, statefulSets: [set], pods }, 0));
+  // A Deployment that is backed up has neither ordinals nor this field.
+  const isStatefulSet = set.spec.updateStrategy !== undefined;
+  const facts = isStatefulSet
+    ? setFacts(set, new World({ ...NOTHING_OBSERVED, statefulSets: [set], pods }, 0))
+    : { members: [], condemned: [] as readonly Pod[], updateRevision: '' };
   const members = pods.map((pod): Peer => {
     const container = containerFor(set, profile);
     if (container === undefined)

@@ -60,7 +60,7 @@ export function parseStatus(text: string): readonly Endpoint[] {
   return ring;
 }
 
-export interface Keyspace {
+interface Keyspace {
   readonly name: string;
   /** Null for SimpleStrategy, which counts the whole ring. */
   readonly datacenter: string | null;
@@ -95,7 +95,7 @@ export function parseDescription(text: string): Description {
 }
 
 /** What `nodetool netstats` reports. */
-export interface Activity {
+interface Activity {
   /** Such as NORMAL, JOINING, LEAVING, DECOMMISSION_FAILED or DECOMMISSIONED. */
   readonly mode: string;
   /** Bytes that it has yet to send; null if it is sending nothing. */
