@@ -25,7 +25,8 @@ export async function installProfiles(world: World, own: readonly Manifest[]): P
   const profiles = all.filter((profile) => all.find(({ name }) => name === profile.name) === profile);
   // Stored profiles are tried in the order of their names: no built-in one may take an image from a user's.
   const taken = new Set<string>();
-  for (const profile of profiles) {
+  // A stored profile cannot say when it matches, so a variant gets only the images that its main profile lacks.
+  for (const profile of profiles.toSorted((a, b) => Number('matches' in a) - Number('matches' in b))) {
     const spec = { ...standInFor(profile), images: profile.images.filter((image) => !taken.has(image)) };
     for (const image of profile.images) taken.add(image);
     const object = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataProfile', metadata: { name: profile.name }, spec };
