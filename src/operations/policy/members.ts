@@ -11,9 +11,11 @@ import type { ObjectSnapshot } from './snapshot.ts';
 /** Lag changes with every database write, and each status update is a write to the cluster's store. */
 const LAG_REFRESH_MS = 60_000;
 
-const stableFields = ({ observedAt: _, lagReceived = 0, lagApplied = 0, silent: __, ...rest }: MemberStatus) => ({
+const stableFields = ({ observedAt: _, lagReceived = 0, lagApplied = 0, silent, ...rest }: MemberStatus) => ({
   ...rest,
   lags: lagReceived + lagApplied > 0,
+  // An error may quote a port or a time.
+  silent: silent?.replace(/\d+/g, ''),
 });
 
 /** `status.members`. A change is recorded at once, a persisting lag once a minute, and unknown values are omitted. */

@@ -10,6 +10,7 @@ import {
   planDrain,
   planReturn,
   reassignment,
+  reversed,
   whyNoSpace,
   withMoves,
 } from './moves.ts';
@@ -124,7 +125,7 @@ export const cancelDrain: Action = onNode(
     const { client, cluster, id } = subject;
     if (task.state === undefined) return DONE;
     const away = movesAway(id, cluster.partitions);
-    await reassign(client, ['--cancel', '--preserve-throttles'], away);
+    await reassign(client, ['--execute', '--additional'], away.map(reversed));
     if (away.length > 0) return moving(away.length);
 
     const waiting = planReturn(id, cluster.partitions, decodeLedger(ledgerOf(task)));

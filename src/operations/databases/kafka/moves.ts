@@ -129,6 +129,13 @@ export const movesAway = (from: number, partitions: readonly Partition[]): reado
     .filter(({ removing }) => removing.includes(from))
     .flatMap((partition) => partition.adding.slice(0, 1).map((to) => ({ partition, from, to })));
 
+/** Replaces a move in progress with its opposite. Kafka's own `--cancel` would leave the replica last in the preference order. */
+export const reversed = ({ partition, from, to }: Move): Move => ({
+  partition: { ...partition, replicas: partition.replicas.filter((id) => id !== from) },
+  from: to,
+  to: from,
+});
+
 /** The moves that return the recorded replicas. A partition that was reassigned again since then is left alone. */
 export const planReturn = (to: number, partitions: readonly Partition[], ledger: Ledger): readonly Move[] =>
   partitions.flatMap((partition) => {
