@@ -159,7 +159,7 @@ describe("Kafka's driver", () => {
   it('cancels what is in progress, then returns what has moved', async () => {
     const first = recorded();
     await cancelDrain(first.session, { ...task, state: '2 c4SikY:0' });
-    expect(first.changes.map(([mode]) => mode)).toEqual(['--cancel']);
+    expect(first.changes).toEqual([['--execute', [orders(0, [100, 0, 1])]]]);
     const moved = topics.replace(/Replicas: 2,0,1,100.*/, 'Replicas: 2,0,1\tIsr: 2,0,1');
     const second = recorded({ '--describe': moved });
     await cancelDrain(second.session, { ...task, state: '2 c4SikY:0' });
