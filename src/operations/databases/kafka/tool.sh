@@ -90,6 +90,9 @@ export LOG_DIR=/tmp KAFKA_HEAP_OPTS='-Xms16m -Xmx256m' KAFKA_JMX_OPTS=-Djava.awt
 export KAFKA_JVM_PERFORMANCE_OPTS='-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData'
 # Reading the logging configuration would take a third of the tool's time.
 export KAFKA_LOG4J_OPTS=-Dlog4j2.loggerContextFactory=org.apache.logging.log4j.simple.SimpleLoggerContextFactory
-output=$(printf '%s\n' "$(cat)" | { properties "$@" | "$tool" "$bootstrap" "$target" "$option" /dev/stdin "$@" 2>&1; } 3<&0) ||
+# kafka-cluster.sh takes these options after its subcommand, the other tools before it.
+subcommand=''
+[ "$name" != cluster ] || { subcommand=$1; shift; }
+output=$(printf '%s\n' "$(cat)" | { properties "$@" | "$tool" $subcommand "$bootstrap" "$target" "$option" /dev/stdin "$@" 2>&1; } 3<&0) ||
   { printf '%s\n' "$output" | grep -v '^[[:space:]]*\(at \|\.\.\. \|$\)' | tail -n 2 >&2; exit 1; }
 printf '%s\n' "$output"
