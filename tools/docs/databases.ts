@@ -48,7 +48,7 @@ export function databasesPage(): string {
     ),
   );
   return page('Supported databases', 'the profiles and tests/databases/results', [
-    '"yes" means that a test ran the operation on the real server, in one of the listed versions. "not tested" means that Perdure attempts it, and no such test has passed.',
+    '"yes" means that a test ran the operation on the real server, in one of the listed versions. "not tested" means that Perdure attempts it, and no complete passing run of such a test is recorded.',
     'The servers come from conda-forge, Maven Central, Debian or their source code. The public container images were not run.',
     table(['Profile', 'Images', 'Versions tested', ...FEATURES.map(([heading]) => heading)], rows),
     '[Profiles](../profiles.md) explains how one is selected, and how it logs in.',

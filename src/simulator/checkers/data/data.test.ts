@@ -95,7 +95,7 @@ test('D2: a second member is stopped, or one without a permit', () => {
   expect(fewer.violations, 'it left, and is added anew').toEqual([]);
   const silent = benchOf('D2');
   stop(silent, 0, false);
-  expect(silent.violations).toEqual(['database-0 was stopped, and nobody had stored that it may go']);
+  expect(silent.violations).toEqual(['database-0 was stopped, and no permit for it was stored']);
 });
 
 test('D3: a leader leaves for good, or a voter with its vote', () => {

@@ -52,7 +52,7 @@ export const D2: CheckerDefinition = {
       away.set(name, context.clock.monotonic());
       if (others.length > 0) context.violated(`${name} was stopped, and ${others.join(', ')} is not back`);
       else if (stops.policy?.status?.permit?.uid !== pod.metadata.uid)
-        context.violated(`${name} was stopped, and nobody had stored that it may go`);
+        context.violated(`${name} was stopped, and no permit for it was stored`);
     });
     return stops;
   },
