@@ -3,12 +3,19 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
 import { Operated, soon } from './support/operated.ts';
 import { fromConda, fromGo, imagesOf } from './support/releases.ts';
+import { recordIfPassed } from './support/result.ts';
 
 const [OLD, NEW] = ['3.4.16', '3.5.21'];
 const [older, newer] = [fromConda(`etcd=${OLD}`, 'etcd'), fromGo('go.etcd.io/etcd/server/v3', `v${NEW}`, 'etcd')];
 const image = (version) => `quay.io/coreos/etcd:v${version}`;
 
 describe.skipIf(!kubectl || !older || !newer)('examples/etcd under write load', () => {
+  recordIfPassed({
+    profile: 'etcd',
+    folder: 'etcd',
+    versions: [OLD, NEW],
+    tested: ['facts', 'rollout', 'drain', 'scale-down'],
+  });
   let cluster: Cluster;
   let db: Operated;
   beforeAll(async () => {

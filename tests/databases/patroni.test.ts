@@ -200,13 +200,14 @@ describe.skipIf(kubectl === undefined || lacks !== '')(`Patroni in three zones, 
       await kube.ok(['create', 'job', `--from=cronjob/${job}`, job]);
       await eventually(() => field(kube, `job ${job}`, '.status.conditions')).toMatch(/Complete|Failed/);
       // The volume with the socket is not saved, so the backup does not claim to have all data.
-      expect(await kube.ok(['logs', `job/${job}`])).toMatch(/^[^!]* until \d[^!]*$/);
+      expect(await kube.ok(['logs', `job/${job}`])).toMatch(/^[^!]*(database contents|the log) until \d[^!]*$/);
     }
     expect(JSON.parse(await field(kube, 'restores', '.items[0].status'))).toMatchObject({
       phase: 'Succeeded',
       logPieces: 1,
     });
-    expect(await field(kube, 'backups', '.items[0].status.verifiedAt')).not.toBe('');
+    const tested = await field(kube, 'restores', '.items[0].spec.backup');
+    expect(await field(kube, `backup ${tested}`, '.status.verifiedAt')).not.toBe('');
     await eventually(() =>
       field(kube, 'sts,pods,pvc,configmaps,services -n restore-tests', '.items[*].metadata.name'),
     ).toBe('kube-root-ca.crt');
