@@ -113,7 +113,19 @@ describe('architecture', () => {
   });
 
   it('has no cycle between the folders of src/operations', () => {
-    const order = ['base', 'crds', 'databases', 'members', 'policy', 'operator', 'why', 'check', 'backup', ''];
+    const order = [
+      'base',
+      'crds',
+      'databases',
+      'members',
+      'policy',
+      'schedules',
+      'operator',
+      'why',
+      'check',
+      'backup',
+      '',
+    ];
     const rank = (name: string) => order.indexOf(layerOf(name.slice('operations/'.length)));
     const inside = files.filter(({ name }) => name.startsWith('operations/'));
     expect(inside.filter(({ name }) => rank(name) < 0).map(({ name }) => name)).toEqual([]);

@@ -9,7 +9,6 @@ import { has } from './e2e/support/kubectl.ts';
 import { root } from './e2e/support/perdure.ts';
 
 const CHART = 'charts/perdure-operator';
-const KINDS = ['data-policy', 'data-profile'];
 const helm = ['helm', 'helm4', 'helm3'].find(has);
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 const objects = (text: string): KubeObject[] => parseAllDocuments(text).flatMap((each) => each.toJS() ?? []);
@@ -20,7 +19,10 @@ const manifests = objects(read('examples/operator/operator.yaml')).filter(({ kin
 it.each([
   ['examples/data-policy/definition.yaml', ['DataPolicy']],
   ['examples/data-profile/definition.yaml', ['DataProfile']],
-  ['examples/backups/definitions.yaml', ['Backup', 'Restore']],
+  ['examples/backups/definitions.yaml', ['Backup', 'Restore', 'BackupSchedule']],
+  [`${CHART}/definitions/backup.yaml`, ['Backup']],
+  [`${CHART}/definitions/restore.yaml`, ['Restore']],
+  [`${CHART}/definitions/backup-schedule.yaml`, ['BackupSchedule']],
   [`${CHART}/definitions/data-policy.yaml`, ['DataPolicy']],
   [`${CHART}/definitions/data-profile.yaml`, ['DataProfile']],
 ])('%s is current (if not, run "npm run generate:crds")', (path, kinds) => {
@@ -46,7 +48,7 @@ describe.skipIf(helm === undefined)('rendered by Helm', () => {
   };
 
   it('equals the manifests and the CRDs', () => {
-    const definitions = KINDS.map((kind) => parse(read(`examples/${kind}/definition.yaml`)));
+    const definitions = structuredClone(CRDS);
     for (const { metadata } of definitions) metadata.annotations = { 'helm.sh/resource-policy': 'keep' };
     expect(byName(rendered())).toEqual(byName([...manifests, ...definitions]));
   });

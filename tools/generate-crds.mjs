@@ -7,7 +7,10 @@ import { prepare, root } from './prepare.mjs';
 const COPIES = {
   'examples/data-policy/definition.yaml': ['datapolicies'],
   'examples/data-profile/definition.yaml': ['dataprofiles'],
-  'examples/backups/definitions.yaml': ['backups', 'restores'],
+  'examples/backups/definitions.yaml': ['backups', 'restores', 'backupschedules'],
+  'charts/perdure-operator/definitions/backup.yaml': ['backups'],
+  'charts/perdure-operator/definitions/restore.yaml': ['restores'],
+  'charts/perdure-operator/definitions/backup-schedule.yaml': ['backupschedules'],
   'charts/perdure-operator/definitions/data-policy.yaml': ['datapolicies'],
   'charts/perdure-operator/definitions/data-profile.yaml': ['dataprofiles'],
 };

@@ -1,4 +1,4 @@
-# What the jobs of backups.yaml need outside their namespace: a namespace for restore tests, and read access to cluster-scoped objects.
+# What the jobs of schedule.yaml and backups.yaml need outside their namespace: a namespace for restore tests, and read access to cluster-scoped objects.
 # Apply it once, without -n. It grants this to the jobs in the namespace default. For the jobs in another namespace, such as shop:
 #   kubectl create rolebinding backups-shop -n restore-tests --role backups --serviceaccount shop:backups
 #   kubectl create clusterrolebinding backups-shop --clusterrole backups --serviceaccount shop:backups
@@ -20,7 +20,7 @@ rules:
     resources: [configmaps, endpoints, persistentvolumeclaims, pods, secrets, serviceaccounts, services]
     verbs: [get, list, watch, create, update, patch, delete]
   - apiGroups: [apps, policy, networking.k8s.io, rbac.authorization.k8s.io]
-    resources: [statefulsets, poddisruptionbudgets, networkpolicies, roles, rolebindings]
+    resources: [statefulsets, deployments, replicasets, poddisruptionbudgets, networkpolicies, roles, rolebindings]
     verbs: [get, list, create, patch, delete]
   - apiGroups: [""]
     resources: [events]
@@ -47,6 +47,9 @@ rules:
     verbs: [get]
   - apiGroups: [perdure.dev]
     resources: [dataprofiles]
+    verbs: [list]
+  - apiGroups: [snapshot.storage.k8s.io]
+    resources: [volumesnapshotclasses]
     verbs: [list]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

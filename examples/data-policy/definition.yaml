@@ -149,6 +149,10 @@ spec:
                       description: How long a member must stay healthy before the next one is disrupted. Default 10.
                       type: integer
                       minimum: 0
+                    requireBackupSeconds:
+                      description: Start a rollout only if a backup of at most this age has passed a restore test. A BackupSchedule for the StatefulSet then takes and tests one.
+                      type: integer
+                      minimum: 1
                     pauseBeforeLeader:
                       description: Hold the rollout before the leader is switched over or updated.
                       type: boolean

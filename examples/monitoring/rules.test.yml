@@ -68,3 +68,50 @@ tests:
           - exp_labels: { severity: warning, namespace: n, pod: db-1, owner_name: db }
             exp_annotations: { summary: n/db-1 is 5000 behind its leader }
       - { eval_time: 10m, alertname: ReplicationLag, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
+      - { series: 'perdure_backup_condition{namespace="n",schedule="db",condition="Current"}', values: "1 0 1x5" }
+      - { series: 'perdure_backup_condition{namespace="n",schedule="db",condition="Succeeding"}', values: "1 1 0 1x4" }
+      - { series: 'perdure_backup_condition{namespace="n",schedule="db",condition="Verified"}', values: "1x2 0 1x3" }
+      - { series: 'perdure_backup_condition{namespace="n",schedule="db",condition="RtoMet"}', values: "1x3 0 1x2" }
+      - { series: 'perdure_backup_runs_total{namespace="n",schedule="db",task="backup"}', values: "1x5 stale _x20 1" }
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: BackupLate
+        exp_alerts:
+          - exp_labels: { severity: critical, namespace: n, schedule: db, condition: Current }
+            exp_annotations:
+              summary: "BackupSchedule n/db: Current is false"
+              description: kubectl -n n describe backupschedule db
+      - { eval_time: 5m, alertname: BackupLate, exp_alerts: [] }
+      - eval_time: 2m
+        alertname: BackupFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: n, schedule: db, condition: Succeeding }
+            exp_annotations:
+              summary: "BackupSchedule n/db: Succeeding is false"
+              description: kubectl -n n describe backupschedule db
+      - { eval_time: 5m, alertname: BackupFailing, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: BackupUnverified
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: n, schedule: db, condition: Verified }
+            exp_annotations:
+              summary: "BackupSchedule n/db: Verified is false"
+              description: kubectl -n n describe backupschedule db
+      - { eval_time: 5m, alertname: BackupUnverified, exp_alerts: [] }
+      - eval_time: 4m
+        alertname: RestoreTooSlow
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: n, schedule: db, condition: RtoMet }
+            exp_annotations:
+              summary: "BackupSchedule n/db: RtoMet is false"
+              description: kubectl -n n describe backupschedule db
+      - { eval_time: 5m, alertname: RestoreTooSlow, exp_alerts: [] }
+      - eval_time: 25m
+        alertname: BackupScheduleNotReported
+        exp_alerts:
+          - exp_labels: { severity: warning, namespace: n, schedule: db }
+            exp_annotations: { summary: No operator reports on BackupSchedule n/db }
+      - { eval_time: 27m, alertname: BackupScheduleNotReported, exp_alerts: [] }

@@ -53,3 +53,35 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.namespace }}/{{ $labels.pod }} is {{ $value }} behind its leader"
+
+      - alert: BackupLate
+        expr: perdure_backup_condition{condition="Current"} == 0
+        labels: { severity: critical }
+        annotations: &backup
+          summary: "BackupSchedule {{ $labels.namespace }}/{{ $labels.schedule }}: {{ $labels.condition }} is false"
+          description: "kubectl -n {{ $labels.namespace }} describe backupschedule {{ $labels.schedule }}"
+
+      - alert: BackupFailing
+        expr: perdure_backup_condition{condition="Succeeding"} == 0
+        labels: { severity: warning }
+        annotations: *backup
+
+      - alert: BackupUnverified
+        expr: perdure_backup_condition{condition="Verified"} == 0
+        labels: { severity: warning }
+        annotations: *backup
+
+      - alert: RestoreTooSlow
+        expr: perdure_backup_condition{condition="RtoMet"} == 0
+        labels: { severity: warning }
+        annotations: *backup
+
+      # Without an operator nothing runs, and no condition says so. This also fires for a day after a schedule is deleted.
+      - alert: BackupScheduleNotReported
+        expr: >-
+          group by (namespace, schedule) (last_over_time(perdure_backup_runs_total[1d]))
+          unless group by (namespace, schedule) (perdure_backup_runs_total)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "No operator reports on BackupSchedule {{ $labels.namespace }}/{{ $labels.schedule }}"

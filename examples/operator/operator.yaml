@@ -19,8 +19,14 @@ rules:
     resources: [datapolicies/status]
     verbs: [update]
   - apiGroups: [perdure.dev]
-    resources: [dataprofiles]
+    resources: [dataprofiles, backups]
     verbs: [list]
+  - apiGroups: [perdure.dev]
+    resources: [backupschedules]
+    verbs: [get, list, watch]
+  - apiGroups: [perdure.dev]
+    resources: [backupschedules/status]
+    verbs: [update]
   # Only the partition and its annotation are written.
   - apiGroups: [apps]
     resources: [statefulsets]
@@ -47,7 +53,7 @@ metadata: { name: perdure-operator }
 subjects: [{ kind: ServiceAccount, name: perdure-operator, namespace: perdure }]
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: perdure-operator }
 ---
-# To query members. To limit access, bind it with RoleBindings in the namespaces of your databases instead.
+# To query members and run backups. To limit access, bind it with RoleBindings in the namespaces of your databases instead.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: { name: perdure-ask-members }
@@ -55,6 +61,10 @@ rules:
   - apiGroups: [""]
     resources: [pods/proxy, pods/exec]
     verbs: [get, create]
+  # The Jobs of BackupSchedules.
+  - apiGroups: [batch]
+    resources: [jobs]
+    verbs: [get, list, create, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -73,7 +83,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [perdure.dev]
-    resources: [datapolicies]
+    resources: [datapolicies, backupschedules]
     verbs: [get, list, watch]
 ---
 # Not aggregated: a user who can write a DataPolicy can override its gates. Bind it per namespace to the teams that need it.
@@ -82,7 +92,7 @@ kind: ClusterRole
 metadata: { name: perdure-edit-policies }
 rules:
   - apiGroups: [perdure.dev]
-    resources: [datapolicies]
+    resources: [datapolicies, backupschedules]
     verbs: [get, list, watch, create, update, patch, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -130,7 +140,7 @@ spec:
       containers:
         - name: operator
           image: example/perdure:0.2.0
-          command: [perdure, operator, --webhook, "9443"]
+          command: [perdure, operator, --webhook, "9443", --job-image, "example/perdure:0.2.0"]
           ports: [{ name: webhook, containerPort: 9443 }]
           readinessProbe: { httpGet: { scheme: HTTPS, port: webhook, path: /readyz }, periodSeconds: 5, timeoutSeconds: 5 }
           # Keeps serving until the pod is removed from the Service.

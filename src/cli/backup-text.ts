@@ -1,4 +1,4 @@
-import { scopeOf } from '../operations/backup/format.ts';
+import { type Consistency, scopeOf, storedBytes } from '../operations/backup/format.ts';
 import { counted, shellQuote } from '../operations/base/text.ts';
 import type { BackupResult, Check, ListedBackup, Omission, RestorePlan, RestoreResult } from '../operations/index.ts';
 import { humanBytes } from './progress-display.ts';
@@ -25,15 +25,28 @@ function omissionLines(heading: string, omissions: readonly Omission[]): readonl
   ];
 }
 
+const CONSISTENCY: Readonly<Record<Consistency, string>> = {
+  'application-consistent': "application-consistent: by the database's own backup, or by hooks",
+  'crash-consistent': 'crash-consistent: each claim is as after a power failure, or as its last pod left it',
+  live: 'a live copy: files were read while they could change. Hooks or a VolumeSnapshotClass make it consistent',
+};
+
+function sourceOf({ spec, status: { volumes = [], parts } }: BackupResult): string {
+  if (parts !== undefined) return counted(parts.length, 'workload');
+  return [spec.member, volumes.length > 0 && counted(volumes.length, 'claim')].filter(Boolean).join(' and ');
+}
+
 export function backupLines(result: BackupResult): readonly string[] {
-  const { path, spec, status, deleted = [], left = [], deletedLogPieces = 0 } = result;
-  const { bytes, holdsUntil, inventory, contents } = status;
+  const { path, status, existed, deleted = [], left = [], deletedLogPieces = 0 } = result;
+  const { holdsUntil, inventory, contents, consistency } = status;
   const what = inventory === undefined ? 'the log' : scopeOf(result);
-  const summary = `${path}: ${bytes} bytes from ${spec.member}, ${what} until ${holdsUntil}`;
+  const summary = `${path}: ${storedBytes(result)} bytes from ${sourceOf(result)}, ${what} until ${holdsUntil}`;
   if (inventory === undefined) return [summary];
   const { objectCount, total } = contents ?? {};
   return [
     summary,
+    ...(existed ? ['It was in the store already, so no other was taken.'] : []),
+    ...(consistency === undefined ? [] : [`It is ${CONSISTENCY[consistency]}.`]),
     ...(objectCount === undefined
       ? []
       : [`Counted for the restore check: ${counted(objectCount, 'object')} with ${total} rows or keys.`]),
@@ -50,11 +63,14 @@ export function backupLines(result: BackupResult): readonly string[] {
 export function listLines(store: string, backups: readonly ListedBackup[]): readonly string[] {
   if (backups.length === 0) return [`No backups in ${store}.`];
   return table([
-    ['NAME', 'NAMESPACE', 'PROFILE', 'SIZE', 'STATE', 'NOT SAVED', 'LOG UNTIL'],
-    ...backups.map(({ metadata, spec, status, state, logUntil = '' }) => [
-      ...[metadata.name, metadata.namespace, spec.profile, humanBytes(status.bytes), state],
-      ...[String(status.inventory?.notSaved.length ?? 'unknown'), logUntil],
-    ]),
+    ['NAME', 'NAMESPACE', 'PROFILE', 'SIZE', 'STATE', 'NOT SAVED', 'LOG UNTIL', 'CONSISTENCY'],
+    ...backups.map((backup) => {
+      const { metadata, spec, status, state, logUntil = '' } = backup;
+      return [
+        ...[metadata.name, metadata.namespace, spec.method ?? spec.profile, humanBytes(storedBytes(backup)), state],
+        ...[String(status.inventory?.notSaved.length ?? 'unknown'), logUntil, status.consistency ?? ''],
+      ];
+    }),
   ]);
 }
 
@@ -63,8 +79,11 @@ export const checkLines = (checks: readonly Check[]): readonly string[] => [
   ...table(checks.map(({ result, name, detail }) => [`  ${result}`, name, detail.split('\n')[0] ?? ''])),
 ];
 
-export const restoreLines = ({ text, checks, notRestored }: RestoreResult): readonly string[] => [
+export const restoreLines = ({ text, checks, notRestored, safetyCopy }: RestoreResult): readonly string[] => [
   text,
+  ...(safetyCopy === undefined
+    ? []
+    : [`The data that it replaced is in ${safetyCopy}. Retention does not delete that copy.`]),
   ...checkLines(checks),
   ...omissionLines('Not in the backup:', notRestored),
 ];

@@ -1,71 +1,138 @@
-import type { Command } from 'commander';
+import { type Command, Option } from 'commander';
+import { parsedObject } from '../base/json.ts';
+import { durationMs, type RunReport } from '../operations/base/backup-schedule.ts';
+import type { BackupOptions, BackupResult, OperationContext } from '../operations/index.ts';
+import { reporting, type SharedOptions, withSharedOptions } from './backup-options.ts';
 import { withCommon } from './common.ts';
 import { UserError } from './output.ts';
 import type { ReachOptions } from './reach.ts';
 
-interface Options extends ReachOptions {
+interface Options
+  extends ReachOptions,
+    SharedOptions,
+    Omit<BackupOptions, 'name' | 'namespace' | 'store' | 'moverImage'> {
   readonly namespace?: string;
-  readonly withSecrets?: boolean;
-  readonly keyFile?: string;
+  readonly selector?: string;
   readonly log?: boolean;
-  readonly keep?: number;
-  readonly counts: boolean;
+  readonly keepFor?: number;
 }
 
+const SUBJECT = /^(?:(sts|statefulsets?)|(deploy|deployments?)|(release|app))\/([a-z0-9.-]+)$/;
+const choice = (flags: string, description: string, choices: readonly string[]): Option =>
+  new Option(flags, description).choices(choices);
+
 export function registerBackup(program: Command): void {
-  withCommon(
+  const command = withCommon(
     program
       .command('backup')
       .description(
-        'back up the data and manifests of a StatefulSet or single-replica Deployment, or list the backups in a store',
+        'back up the data and manifests of a StatefulSet, Deployment or application, or list the backups in a store',
       )
-      .argument('<sts/name>', 'sts/NAME or deploy/NAME; or "list"')
-      .argument('<store>', 'a directory, or s3://BUCKET/PREFIX'),
+      .argument('<sts/name>', 'sts/NAME, deploy/NAME, release/NAME for a Helm release, or app/NAME; or "list"')
+      .argument('<store>', 'a directory, s3://BUCKET/PREFIX or restic:REPOSITORY'),
   )
     .option('-n, --namespace <namespace>', "the workload's namespace; default: that of the context")
+    .option('-l, --selector <selector>', 'the labels of app/NAME; default: app.kubernetes.io/instance=NAME')
     .option('--log', 'copy only the log (WAL) written since the last run, for point-in-time recovery')
     .option('--with-secrets', 'also save the Secrets that its pods use; anyone who can read the backup can read them')
     .option('--key-file <file>', 'encrypt for the age keys in this file (see age-keygen)')
+    .addOption(
+      choice('--compress <method>', 'default: zstd where Node.js can write it, else gzip', ['zstd', 'gzip', 'none']),
+    )
     .option(
       '--keep <count>',
       'then delete older backups, except this many good ones and the last verified one',
       countOf,
     )
+    .option(
+      '--keep-for <duration>',
+      'the same, except those needed to restore to any time in this period, such as 30d',
+      periodOf,
+    )
+    .option('--unless-since <time>', 'take no backup if the store has a good one from this time or later')
     .option('--no-counts', 'do not count rows or keys; a restore then has nothing to compare with')
-    .option('--context <context>', 'the kubeconfig context to use')
-    .option('--kubeconfig <file>', 'the kubeconfig to use; default: $KUBECONFIG, then the local cluster')
-    .action(run);
+    .addOption(
+      choice('--volumes <which>', "the claims to copy; auto: those that the database's own backup does not cover", [
+        'auto',
+        'none',
+        'only',
+      ]),
+    )
+    .addOption(
+      choice('--snapshots <when>', 'copy claims from CSI snapshots; auto: where their class has them', [
+        'auto',
+        'require',
+        'never',
+      ]),
+    )
+    .option(
+      '--pre-hook <command>',
+      'run in each member before its claims are copied: a shell command, or a JSON array',
+      hookOf,
+    )
+    .option('--post-hook <command>', 'the same afterwards, also after a failure', hookOf);
+  withSharedOptions(command).action(run);
 }
 
 async function run(subject: string, store: string, options: Options, command: Command): Promise<void> {
-  const [{ backup, backupLog, listBackups }, { operate, printResult }, { backupLines, listLines }] = await Promise.all([
+  const [operations, { operate, printResult }, { backupLines, listLines }] = await Promise.all([
     import('../operations/index.ts'),
     import('./operation.ts'),
     import('./backup-text.ts'),
   ]);
   if (subject === 'list') {
     const { namespace } = options;
-    const backups = (await listBackups(store)).filter(
+    const backups = (await operations.listBackups(store)).filter(
       ({ metadata }) => metadata.namespace === (namespace ?? metadata.namespace),
     );
     return printResult(options, { backups }, listLines(store, backups));
   }
-  const [, deployment, name] = /^(?:sts|statefulsets?|(deploy|deployments?))\/([a-z0-9.-]+)$/.exec(subject) ?? [];
-  const kind = deployment === undefined ? 'StatefulSet' : 'Deployment';
+  const [, , deployment, application, name] = SUBJECT.exec(subject) ?? [];
   if (name === undefined)
-    throw new UserError(`${subject} is not a StatefulSet or Deployment. Use sts/NAME, deploy/NAME or "list".`);
-  if (options.log && (options.keep !== undefined || options.withSecrets))
+    throw new UserError(
+      `${subject} is not a StatefulSet or Deployment. Use sts/NAME, deploy/NAME, release/NAME, app/NAME or "list".`,
+    );
+  checkCombination(options, application);
+  const save = (context: OperationContext, defaultNamespace: string): Promise<BackupResult> => {
+    const { namespace = defaultNamespace, keepFor: keepForMs, pendingTimeout: pendingTimeoutMs } = options;
+    const request = { ...options, namespace, name, store, keepForMs, pendingTimeoutMs };
+    if (application === undefined)
+      return operations[options.log ? 'backupLog' : 'backup'](
+        { ...request, kind: deployment ? 'Deployment' : 'StatefulSet' },
+        context,
+      );
+    const selector = application === 'app' ? (options.selector ?? `app.kubernetes.io/instance=${name}`) : undefined;
+    return operations.backupApplication({ ...request, selector }, context);
+  };
+  await reporting(options, async (): Promise<RunReport> => {
+    const result = await operate(options, command, save);
+    const { holdsUntil, consistency } = result.status;
+    printResult(options, result, backupLines(result));
+    return { path: result.path, holdsUntil, ...(consistency && { consistency }) };
+  });
+}
+
+function checkCombination(options: Options, application: string | undefined): void {
+  const { log, keep, keepFor, withSecrets, selector, preHook, postHook } = options;
+  if (log && ((keep ?? keepFor) !== undefined || withSecrets))
     throw new UserError('--keep and --with-secrets apply only to full backups and cannot be combined with --log.');
-  const result = await operate(options, command, (context, namespace) =>
-    (options.log ? backupLog : backup)(
-      { ...options, namespace: options.namespace ?? namespace, kind, name, store },
-      context,
-    ),
-  );
-  printResult(options, result, backupLines(result));
+  if (selector !== undefined && application !== 'app') throw new UserError('--selector applies only to app/NAME.');
+  if (application !== undefined && log) throw new UserError('--log applies to one database. Name it as sts/NAME.');
+  if (application !== undefined && (preHook ?? postHook) !== undefined)
+    throw new UserError("The workloads of an application need different hooks. Put them in their pods' annotations.");
 }
 
 function countOf(text: string): number {
   if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);
   throw new UserError(`--keep must be a positive integer, not "${text}".`);
+}
+
+function periodOf(text: string): number {
+  if (durationMs(text) > 0) return durationMs(text);
+  throw new UserError(`--keep-for must be a duration such as 36h or 30d, not "${text}".`);
+}
+
+function hookOf(text: string): readonly string[] {
+  const { words } = parsedObject<{ words: unknown }>(`{"words": ${text}}`) ?? {};
+  return Array.isArray(words) && words.length > 0 ? words.map(String) : ['sh', '-c', text];
 }

@@ -1,6 +1,6 @@
 import { Argument, type Command, Option } from 'commander';
 
-const PLURALS = ['datapolicies', 'dataprofiles', 'backups', 'restores'];
+const PLURALS = ['datapolicies', 'dataprofiles', 'backups', 'restores', 'backupschedules'];
 
 export function registerCrds(program: Command): void {
   program

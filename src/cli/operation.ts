@@ -8,16 +8,18 @@ import { type ReachOptions, reach } from './reach.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/**
- * Runs an operation on the cluster that the options name, with its progress on stderr. The first signal cancels it, which lets it
- * clean up; a second one ends the process.
- */
+/** Runs an operation on the cluster that the options name. */
 export async function operate<T>(
   options: ReachOptions,
   command: Command,
   run: (context: OperationContext, defaultNamespace: string) => Promise<T>,
 ): Promise<T> {
   const { client, connection } = await reach({ ...options, dataDirNamed: isDataDirNamed(command) });
+  return withProgress((context) => run({ ...context, client }, connection.namespace)).finally(() => client.close());
+}
+
+/** Shows an operation's progress on stderr. The first signal cancels it, which lets it clean up; a second one ends the process. */
+export async function withProgress<T>(run: (context: Omit<OperationContext, 'client'>) => Promise<T>): Promise<T> {
   const { stderr } = process;
   stderr.on('error', () => {});
   const columns = stderr.isTTY && process.env.TERM !== 'dumb' ? stderr.columns || 80 : null;
@@ -32,11 +34,10 @@ export async function operate<T>(
   };
   for (const signal of SIGNALS) process.on(signal, cancel);
   try {
-    return await run({ client, signal: cancelled.signal, onProgress: display.show }, connection.namespace);
+    return await run({ signal: cancelled.signal, onProgress: display.show });
   } finally {
     stopListening();
     display.end();
-    client.close();
   }
 }
 

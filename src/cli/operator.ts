@@ -8,12 +8,15 @@ export function registerOperator(program: Command): void {
   withCommon(
     program
       .command('operator')
-      .description('run the DataPolicy controller on any Kubernetes cluster (built into perdure up)'),
+      .description(
+        'run the DataPolicy and BackupSchedule controllers on any Kubernetes cluster (built into perdure up)',
+      ),
   )
     .option('--context <context>', 'the kubeconfig context to use')
     .option('--kubeconfig <file>', 'the kubeconfig to use; default: the in-cluster configuration, then $KUBECONFIG')
     .option('--webhook <port>', 'serve the admission webhooks that block unsafe evictions, deletes and updates', portOf)
     .option('--metrics <port>', 'serve Prometheus metrics over HTTP at /metrics', portOf)
+    .option('--job-image <image>', "the image of the Jobs that BackupSchedules run: usually the operator's own")
     .addOption(
       new Option(
         '--release',
@@ -33,6 +36,7 @@ interface OperatorOptions {
   /** The webhook's port, if it is served. */
   readonly webhook?: number;
   readonly metrics?: number;
+  readonly jobImage?: string;
   readonly release?: boolean;
 }
 
@@ -55,6 +59,7 @@ async function operate(options: ReachOptions & OperatorOptions, command: Command
       clusterName: connection.server,
       webhookPort: options.webhook,
       metricsPort: options.metrics,
+      jobImage: options.jobImage,
       renewsCredentials: connection.currentToken !== undefined,
     });
   } finally {

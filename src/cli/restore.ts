@@ -1,31 +1,41 @@
 import type { Command } from 'commander';
-import { parseGoDuration } from '../base/time.ts';
 import type { RestoreOptions } from '../operations/index.ts';
+import { reporting, type SharedOptions, withSharedOptions } from './backup-options.ts';
 import { withCommon } from './common.ts';
 import { UserError } from './output.ts';
 import type { ReachOptions } from './reach.ts';
 
-interface Options extends ReachOptions, Omit<RestoreOptions, 'backup'> {
+interface Options extends ReachOptions, SharedOptions, Omit<RestoreOptions, 'backup' | 'moverImage'> {
   readonly dryRun?: boolean;
   readonly query?: readonly string[];
   readonly database?: string;
-  readonly pendingTimeout?: number;
+  readonly size?: Readonly<Record<string, string>>;
+  readonly path?: string;
+  readonly to?: string;
 }
 
 export function registerRestore(program: Command): void {
-  withCommon(
+  const command = withCommon(
     program
       .command('restore')
-      .description('restore a StatefulSet from a backup and check its data (never overwrites)')
+      .description(
+        'restore a workload or application from a backup and check its data (overwrites only with --in-place)',
+      )
       .argument('<backup>', 'STORE/NAME-TIME; or STORE/NAME for the newest backup and the log after it'),
   )
     .option('-n, --namespace <namespace>', 'the target namespace; default: the source namespace')
+    .option('--name <name>', 'restore under another name; its Services, claims and labels change with it')
+    .option('--member <pod>', 'restore only this member, such as db-1')
+    .option('--path <path>', 'restore only this file or directory of a saved claim, into --to; needs no cluster')
+    .option('--to <directory>', 'the empty local directory for --path')
+    .option('--in-place', 'stop the existing workload, save a safety copy of its claims, and replace their content')
     .option(
       '--at <time>',
       'recover to this point in time, such as 2026-01-15T12:30:00Z; without a log, to the last backup before it',
     )
-    .option('--test', 'restore one member into a temporary namespace, check it, and delete it')
+    .option('--test', 'restore into a temporary namespace, check it, and delete it')
     .option('--test-in <namespace>', 'like --test, in an existing namespace reserved for tests')
+    .option('--no-start', 'in a test of volumes, compare the files and start nothing')
     .option('--dry-run', 'print the steps, and change nothing')
     .option(
       '--query <query>',
@@ -35,12 +45,16 @@ export function registerRestore(program: Command): void {
     .option('--database <name>', 'the database for --query; default: postgres, or 0 for Redis')
     .option('--no-verify', "skip the comparison with the source and the database's verifiers")
     .option('--storage-class <name>', 'the StorageClass of its volumes; default: the original class')
-    .option('--pending-timeout <duration>', 'how long a pod may lack a node, volume or image; default: 40s', durationOf)
+    .option(
+      '--size <size>',
+      'the size of its claims, such as 20Gi, or data=20Gi for one volume; may be repeated',
+      withSize,
+    )
     .option('--source-is-gone', 'restore although the copy shares something with its source, such as a lock in etcd')
-    .option('--key-file <file>', 'the secret age key of an encrypted backup')
-    .option('--context <context>', 'the kubeconfig context to use')
-    .option('--kubeconfig <file>', 'the kubeconfig to use; default: $KUBECONFIG, then the local cluster')
-    .action(run);
+    .option('--key-file <file>', 'the secret age key of an encrypted backup');
+  withSharedOptions(command).action((backup: string, options: Options) =>
+    (options.path ?? options.to) === undefined ? run(backup, options, command) : extractPath(backup, options),
+  );
 }
 
 async function run(backup: string, options: Options, command: Command): Promise<void> {
@@ -50,20 +64,39 @@ async function run(backup: string, options: Options, command: Command): Promise<
     import('./backup-text.ts'),
   ]);
   const queries = options.query?.map((query) => ({ query, database: options.database }));
-  const request = { ...options, backup, queries, pendingTimeoutMs: options.pendingTimeout };
+  const request = { ...options, backup, queries, sizes: options.size, pendingTimeoutMs: options.pendingTimeout };
   if (options.dryRun) {
     const plan = await operate(options, command, (context) => planRestore(request, context));
     return printResult(options, plan, text.planLines(plan));
   }
-  const result = await operate(options, command, (context) => restore(request, context)).catch((error: unknown) => {
-    if (error instanceof CheckFailed)
-      printResult(options, { verified: false, checks: error.checks }, text.checkLines(error.checks));
-    throw error;
+  await reporting(options, async () => {
+    const result = await operate(options, command, (context) => restore(request, context)).catch((error: unknown) => {
+      if (error instanceof CheckFailed)
+        printResult(options, { verified: false, checks: error.checks }, text.checkLines(error.checks));
+      throw error;
+    });
+    printResult(options, result, text.restoreLines(result));
+    const { path, holdsUntil, verified, rtoSeconds } = result;
+    return { path, holdsUntil, verified, rtoSeconds };
   });
-  printResult(options, result, text.restoreLines(result));
 }
 
-function durationOf(text: string): number {
-  if (/^(\d+(\.\d+)?[hms])+$/.test(text)) return parseGoDuration(text);
-  throw new UserError(`--pending-timeout must be a duration such as 90s or 5m, not "${text}".`);
+async function extractPath(backup: string, options: Options): Promise<void> {
+  const { path, to, test, testIn, inPlace, dryRun } = options;
+  if (path === undefined || to === undefined) throw new UserError('--path and --to need each other.');
+  if (test || testIn !== undefined || inPlace || dryRun)
+    throw new UserError(
+      '--path restores to a local directory, and cannot be combined with a test, --in-place or --dry-run.',
+    );
+  const [{ extract }, { printResult, withProgress }] = await Promise.all([
+    import('../operations/index.ts'),
+    import('./operation.ts'),
+  ]);
+  const result = await withProgress((context) => extract({ ...options, backup, path, to }, context));
+  printResult(options, result, [`${result.restored}: restored from claim ${result.claim} of ${result.path}`]);
+}
+
+function withSize(text: string, before: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
+  const [, volume = '*', size = ''] = /^(?:([^=]+)=)?(.*)$/s.exec(text) ?? [];
+  return { ...before, [volume]: size };
 }

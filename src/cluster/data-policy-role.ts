@@ -10,7 +10,9 @@ export async function ensurePolicyViewRole(client: Client): Promise<void> {
     apiVersion: `${GROUP}/v1`,
     kind: 'ClusterRole',
     metadata: { name: 'system:perdure:view-datapolicies', labels },
-    rules: [{ apiGroups: ['perdure.dev'], resources: ['datapolicies'], verbs: ['get', 'list', 'watch'] }],
+    rules: [
+      { apiGroups: ['perdure.dev'], resources: ['datapolicies', 'backupschedules'], verbs: ['get', 'list', 'watch'] },
+    ],
   };
   await client.create({ group: GROUP, version: 'v1', resource: 'clusterroles' }, role).catch((error: unknown) => {
     if (!isStatus(error, 'AlreadyExists')) throw error;

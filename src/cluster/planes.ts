@@ -7,6 +7,7 @@ import type { Dns } from '../dns/dns.ts';
 import type { AgentManager } from '../node/agent-manager.ts';
 import { createScheduler } from '../scheduler/scheduler.ts';
 import { MASTERS, type Parts } from './api-server.ts';
+import { followBackupSchedules } from './backup-schedules.ts';
 import { serverCatalog } from './catalog.ts';
 import { type ControllersOptions, makeControllers } from './controllers.ts';
 import { followDataPolicies } from './data-policies.ts';
@@ -86,6 +87,13 @@ export async function startPlanes(
     },
     onError: parts.onError,
   });
+  const endSchedules = followBackupSchedules(
+    {
+      ...{ client: as('system:perdure-backup-schedule', 'perdure'), informers, clock, events },
+      onError: (key, error) => parts.onError?.('backup-schedule', key, error),
+    },
+    server,
+  );
   await nodes.follow();
   await Promise.all([...controllers.map((controller) => controller.start()), scheduler.start()]);
   const stopNodes = await nodes.run(port);
@@ -96,6 +104,7 @@ export async function startPlanes(
       scheduler.stop();
       for (const controller of controllers) controller.stop();
       endDataPolicies();
+      endSchedules();
       await stopNodes(longestGraceMs);
       events.stop();
       informers.stop();

@@ -1,10 +1,12 @@
 // `perdure/operations`. See docs/library.md.
 export { type Manifest, readObjects as readManifests } from '../client/manifests/index.ts';
+export { type ApplicationOptions, backupApplication } from './backup/application/backup.ts';
 export { type BackupOptions, type BackupResult, backup } from './backup/backup.ts';
 export { backupLog } from './backup/backup-log.ts';
-export type { Backup, Contents, Inventory, Omission } from './backup/format.ts';
+export type { Backup, Consistency, Contents, Inventory, Omission, SavedVolume } from './backup/format.ts';
 export { type BackupState, type ListedBackup, listBackups } from './backup/list.ts';
 export { type Check, CheckFailed } from './backup/restore/checks.ts';
+export { type ExtractOptions, type ExtractResult, extract } from './backup/restore/extract.ts';
 export type { RestoreOptions } from './backup/restore/plan.ts';
 export { planRestore, type RestorePlan, restore } from './backup/restore/restore.ts';
 export type { RestoreResult } from './backup/restore/result.ts';

@@ -48,9 +48,9 @@ describeTrial({
     await t.scale(2);
     await t.settled();
     hostId = await idOf(t, LAST);
-    await t.sh(LAST, 'nodetool setstreamthroughput 1 && nodetool setstreamthroughput -e 1');
+    await t.sh(LAST, 'nodetool setstreamthroughput 8 && nodetool setstreamthroughput -e 1');
   },
-  halfway: async (t) => /Sending/.test(await t.sh(LAST, 'nodetool netstats')),
+  halfway: async (t) => (await t.db.status()).action?.progress?.params.unsent > 0,
   async afterTakeBack(t) {
     expect(await states(t)).toEqual(['UN', 'UN', 'UN', 'UN']);
     expect(await idOf(t, LAST)).toBe(hostId);

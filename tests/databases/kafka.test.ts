@@ -92,7 +92,7 @@ describeTrial({
     async 'holds the scale-down of a voter of a static quorum'(t) {
       await t.scale(2, 'kafka');
       await soon(async () => JSON.stringify(await t.db.status())).toContain('KafkaStaticVoter');
-      expect((await t.db.status()).phase).toBe('Held');
+      await soon(async () => (await t.db.status()).phase).toBe('Held');
       expect(await t.db.pods()).toHaveLength(4);
       await t.scale(3, 'kafka');
       await t.settled();

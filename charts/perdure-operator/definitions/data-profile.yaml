@@ -682,6 +682,22 @@ spec:
                   x-kubernetes-validations:
                     - rule: "!has(self.log) || has(self.recover)"
                       message: log requires recover
+                hooks:
+                  description: Commands that run in the database container around the copy of a member's claims.
+                  type: object
+                  properties:
+                    pre:
+                      description: Makes the files consistent.
+                      type: array
+                      items:
+                        type: string
+                      minItems: 1
+                    post:
+                      description: Undoes pre. It also runs after a failure.
+                      type: array
+                      items:
+                        type: string
+                      minItems: 1
               required:
                 - observe
           required:

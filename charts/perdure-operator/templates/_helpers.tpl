@@ -7,9 +7,13 @@ securityContext: {{ toJson .Values.podSecurityContext }}
 {{- end }}
 {{- end }}
 
-{{- define "perdure.container" -}}
+{{- define "perdure.image" -}}
 {{- $repository := required "set image.repository to where you pushed the image (docs/operator.md)" .Values.image.repository -}}
-image: {{ printf "%s:%s" $repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+{{ printf "%s:%s" $repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+{{- end }}
+
+{{- define "perdure.container" -}}
+image: {{ include "perdure.image" . }}
 resources: {{ toJson .Values.resources }}
 securityContext:
   allowPrivilegeEscalation: false

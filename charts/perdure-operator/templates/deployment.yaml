@@ -20,7 +20,7 @@ spec:
           labelSelector: { matchLabels: { app.kubernetes.io/name: perdure-operator } }
       containers:
         - name: operator
-          command: [perdure, operator, --webhook, "9443"{{ if .Values.metrics }}, --metrics, "8080"{{ end }}]
+          command: [perdure, operator, --webhook, "9443", --job-image, {{ include "perdure.image" . }}{{ if .Values.metrics }}, --metrics, "8080"{{ end }}]
           ports:
             - { name: webhook, containerPort: 9443 }
             {{- if .Values.metrics }}

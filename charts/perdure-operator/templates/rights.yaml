@@ -13,8 +13,14 @@ rules:
     resources: [datapolicies/status]
     verbs: [update]
   - apiGroups: [perdure.dev]
-    resources: [dataprofiles]
+    resources: [dataprofiles, backups]
     verbs: [list]
+  - apiGroups: [perdure.dev]
+    resources: [backupschedules]
+    verbs: [get, list, watch]
+  - apiGroups: [perdure.dev]
+    resources: [backupschedules/status]
+    verbs: [update]
   # Only the partition and its annotation are written.
   - apiGroups: [apps]
     resources: [statefulsets]
@@ -48,6 +54,10 @@ rules:
   - apiGroups: [""]
     resources: [pods/proxy, pods/exec]
     verbs: [get, create]
+  # The Jobs of BackupSchedules.
+  - apiGroups: [batch]
+    resources: [jobs]
+    verbs: [get, list, create, delete]
 {{- range .Values.namespaces }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -75,7 +85,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
   - apiGroups: [perdure.dev]
-    resources: [datapolicies]
+    resources: [datapolicies, backupschedules]
     verbs: [get, list, watch]
 ---
 # Not aggregated: a user who can write a DataPolicy can override its gates. Bind it in the namespaces where a team should.
@@ -84,7 +94,7 @@ kind: ClusterRole
 metadata: { name: perdure-edit-policies }
 rules:
   - apiGroups: [perdure.dev]
-    resources: [datapolicies]
+    resources: [datapolicies, backupschedules]
     verbs: [get, list, watch, create, update, patch, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -67,6 +67,12 @@ export function builtInImages(machine: Machine): ImageEntry[] {
       workingDir: '/data',
       standIn: { name: 'Redis', version: ['redis-server', '--version'] },
     });
+  if (found('restic'))
+    entries.push({
+      match: 'restic/restic',
+      command: ['restic'],
+      standIn: { name: 'restic', version: ['restic', 'version'] },
+    });
   if (found('nginx'))
     entries.push({
       match: 'library/nginx',

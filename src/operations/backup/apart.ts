@@ -8,8 +8,10 @@ interface Move {
   /** Namespaces. */
   readonly from: string;
   readonly to: string;
-  readonly profile: DataProfile;
+  readonly profile: DataProfile | undefined;
   readonly test: boolean;
+  /** Other objects that move with these. */
+  readonly peers?: readonly KubeObject[];
 }
 
 interface Apart {
@@ -21,9 +23,9 @@ interface Apart {
 }
 
 /** Rewrites a backup's objects so that the copy neither joins nor disturbs its source. */
-export function setApart(saved: readonly KubeObject[], { from, to, profile, test }: Move): Apart {
-  const { rewrite = [], shares: signs = [], namespaceVariable } = profile.backup ?? {};
-  const rules = [...rewrite, ...addressRules(saved, from, to)];
+export function setApart(saved: readonly KubeObject[], { from, to, profile, test, peers = [] }: Move): Apart {
+  const { rewrite = [], shares: signs = [], namespaceVariable } = profile?.backup ?? {};
+  const rules = [...rewrite, ...addressRules([...saved, ...peers], from, to)];
   const [changed, shares] = [new Set<string>(), new Set<string>()];
   const edit: Edit = (text, key, where) => {
     for (const { match, says } of signs)
@@ -62,7 +64,7 @@ function addressRules(
 type Edit = (text: string, key: string, where: string) => string;
 
 /** Edits every string that configures a member. */
-function withTexts(object: KubeObject, edit: Edit): KubeObject {
+export function withTexts(object: KubeObject, edit: Edit): KubeObject {
   const { kind, metadata } = object;
   if (isWorkload(object))
     return withContainers(object, (container) => {
@@ -79,7 +81,8 @@ function withTexts(object: KubeObject, edit: Edit): KubeObject {
         ...(variables && { env: variables }),
       };
     });
-  if ((kind !== 'ConfigMap' && kind !== 'Secret') || object.data === undefined) return object;
+  if ((kind !== 'ConfigMap' && kind !== 'Secret') || object.type === 'helm.sh/release.v1' || object.data === undefined)
+    return object;
   const entries = Object.entries(object.data as Record<string, string>).map(([key, value]) => {
     const where = `${key} of ${kind} ${metadata.name}`;
     if (kind === 'ConfigMap') return [key, edit(value, key, where)];
@@ -100,7 +103,7 @@ function withContainers(set: KubeObject, change: (container: Container) => Conta
   return { ...set, spec: { ...set.spec, template: { ...template, spec } } };
 }
 
-function withNamespaceIn(name: string, set: KubeObject, profile: DataProfile): KubeObject {
+function withNamespaceIn(name: string, set: KubeObject, profile: DataProfile | undefined): KubeObject {
   const database = containerFor(set as unknown as StatefulSet, profile);
   const own = { name, valueFrom: { fieldRef: { apiVersion: 'v1', fieldPath: 'metadata.namespace' } } };
   return withContainers(set, (container) => {

@@ -4,7 +4,7 @@ import { backupsOfSet } from './catalog.ts';
 import { nextPiece, spanUntil } from './log.ts';
 import { pieceName, piecesOfLog } from './log-pieces.ts';
 import { Records } from './records.ts';
-import { describe, markLog, openSource, type SourceOptions } from './source.ts';
+import { describe, markLog, openDestination, openSource, readWorkload, type SourceOptions } from './source.ts';
 import { writeBackup } from './write.ts';
 
 /**
@@ -17,9 +17,16 @@ export function backupLog(options: SourceOptions, given: OperationContext): Prom
   return saveLog(context, options).catch(failed);
 }
 
+/** The log cannot be continued until there is a new backup. */
+class NeedsBackup extends OperationError {
+  readonly needsBackup = true;
+}
+
 async function saveLog(context: Context, options: SourceOptions): Promise<BackupResult> {
-  const source = await openSource(context, options);
-  const { profile, commands, member, store, recipients } = source;
+  const destination = await openDestination(options);
+  const source = await openSource(context, await readWorkload(context, options));
+  const { store, recipients } = destination;
+  const { profile, commands, member } = source;
   const { log } = commands;
   if (log === undefined) throw new OperationError(`profile ${profile.name} cannot archive the log. Omit --log.`);
   const set = { statefulSet: options.name, uid: source.set.metadata.uid };
@@ -27,7 +34,7 @@ async function saveLog(context: Context, options: SourceOptions): Promise<Backup
   const span = backup?.status.log;
   const restart = 'Take a backup without --log';
   if (backup === undefined || span === undefined)
-    throw new OperationError(`${store.address('')} has no base backup of this set. ${restart} first.`);
+    throw new NeedsBackup(`${store.address('')} has no base backup of this set. ${restart} first.`);
   const { name: base } = backup.metadata;
   if ((backup.spec.encryption === undefined) !== (recipients === null))
     throw new OperationError(
@@ -36,12 +43,11 @@ async function saveLog(context: Context, options: SourceOptions): Promise<Backup
   // Before the mark: a piece that another run saves meanwhile would seem to be ahead of the database.
   const last = (await piecesOfLog(store, backup)).at(-1);
   const mark = await markLog(member, log.mark);
-  if (mark.database !== span.database)
-    throw new OperationError(`the database was recreated since ${base}. ${restart}.`);
+  if (mark.database !== span.database) throw new NeedsBackup(`the database was recreated since ${base}. ${restart}.`);
   const next = nextPiece(span, last, mark);
   const more = `raise ${log.keptBy ?? 'how much log the members keep'} or save it more often`;
   if ('broken' in next)
-    throw new OperationError(
+    throw new (next.broken === 'rewound' ? OperationError : NeedsBackup)(
       {
         dropped: `there is a gap: ${member.name} has removed log that is not in the store. ${restart}, and ${more}.`,
         diverged: `${member.name} is missing changes that are in ${base}, as after a failover. ${restart}.`,
@@ -55,11 +61,11 @@ async function saveLog(context: Context, options: SourceOptions): Promise<Backup
     context.warn(`${to - from} ${profile.unit} of log were waiting, and members keep only ${mark.keeps}: ${more}`);
   const name = pieceName(set, piece, context.random);
   context.report({ kind: 'step', step: 'copy', description: `copy the log from ${member.name}` });
-  const saved = await writeBackup(context, store, {
-    ...{ name, manifests: [], recipients, compress: true },
-    save: (output) => member.run(log.save, { fromTerm: next.after.term, from, term, to }, { output }),
-    describe: async (written) =>
-      describe(name, source, { holdsUntil: mark.time, position: to, log: piece, ...written }),
+  const saved = await writeBackup(context, destination, name, async (write) => {
+    const range = { fromTerm: next.after.term, from, term, to };
+    const { file: _, ...written } = await write('data', (output) => member.run(log.save, range, { output }));
+    const status = { holdsUntil: mark.time, position: to, log: piece, ...written };
+    return { backup: describe(name, source, status), manifests: [] };
   });
   await new Records(context).update(backup, { logUntil: mark.time });
   return { path: store.address(name), ...saved, warnings: context.warnings };

@@ -1,14 +1,15 @@
+import { parseTime } from '../../base/time.ts';
 import { OperationError } from '../base/context.ts';
-import { dataFileOf, describedIn, isReadable } from './description.ts';
+import { dataFilesOf, describedIn, isReadable, NAME, snapshotsOf, storedName } from './description.ts';
 import type { Backup } from './format.ts';
 import { pruneLog, type SetOfLog } from './log-pieces.ts';
 import { byAge, hasPassed, newestBefore, retentionOf } from './retention.ts';
 import { type BackupStore, DESCRIPTION, isOwnFile } from './stores/store.ts';
 
-/** Each of these, as it is or encrypted. */
-const CONTENT = ['data', 'manifests.yaml'];
-/** The name of the set, and the time. */
-const NAME = /^(.+)-\d{8}t\d{6}z$/;
+/** A backup or a part of one: its subject, date, and what follows the time. */
+const ENTRY = /^(.+)-(\d{4})(\d\d)(\d\d)t\d{6}z(\.(?:sts|deploy)\..+)?$/;
+/** Files without a description that are this much older than a complete backup belong to none that is still running. */
+const ABANDONED_MS = 7 * 24 * 3_600_000;
 
 export interface Listed {
   readonly backup: Backup;
@@ -21,11 +22,12 @@ export async function backupsIn(store: BackupStore, set?: string): Promise<reado
   for (const [name, files] of await store.list(set ?? '')) {
     const named = NAME.exec(name)?.[1];
     const has = (file: string): boolean => files.includes(file) || files.includes(`${file}.age`);
-    if (named === undefined || named !== (set ?? named) || !files.includes(DESCRIPTION) || !CONTENT.every(has))
+    if (named === undefined || named !== (set ?? named) || !files.includes(DESCRIPTION) || !has('manifests.yaml'))
       continue;
     const backup = await describedIn(store, name).catch(() => null);
     // A copy under another name belongs to the user.
-    if (backup?.metadata.name === name) found.push({ backup, files });
+    if (backup?.metadata.name === name && (backup.spec.method !== undefined || has('data')))
+      found.push({ backup, files });
   }
   return found;
 }
@@ -48,6 +50,10 @@ export async function nameOf(store: BackupStore, given: string, moment?: string)
     throw new OperationError(
       `${store.address('')} has backups of ${namespaces.map((namespace) => `${namespace}/${given}`).join(' and ')}: name one, such as ${store.address(backups[0]!.metadata.name)}`,
     );
+  if (new Set(backups.map(({ spec }) => spec.method === 'application')).size > 1)
+    throw new OperationError(
+      `${store.address('')} has backups of both an application and a workload named ${given}: name one, such as ${store.address(backups[0]!.metadata.name)}`,
+    );
   const [newest] = backups;
   if (moment === undefined || newest === undefined) return newest?.metadata.name ?? given;
   const found = newestBefore(backups, moment);
@@ -64,9 +70,37 @@ export async function backupsOfSet(store: BackupStore, { statefulSet, uid }: Set
   return byAge(all.filter(({ spec }) => spec.uid === uid));
 }
 
-/** Whether the data file still has the size that was written. Only a test reads all of it again. */
+/** Whether all its files still exist with the size that was written. Only a test reads them again. */
 export async function hasItsSize(store: BackupStore, backup: Backup): Promise<boolean> {
-  return (await store.sizeOf(backup.metadata.name, dataFileOf(backup)).catch(() => null)) === backup.status.bytes;
+  for (const { file, bytes } of dataFilesOf(backup))
+    if ((await store.sizeOf(backup.metadata.name, storedName(backup, file)).catch(() => null)) !== bytes) return false;
+  for (const snapshot of snapshotsOf(backup)) if (!(await store.repository?.has(snapshot))) return false;
+  for (const { name } of backup.status.parts ?? []) {
+    const part = await describedIn(store, name).catch(() => null);
+    if (part === null || !(await hasItsSize(store, part))) return false;
+  }
+  return true;
+}
+
+/** Deletes the parts of an application's backup. */
+export async function removeParts(store: BackupStore, name: string): Promise<void> {
+  for (const [part, files] of await store.list(`${name}.`))
+    if (ENTRY.test(part) && files.every(isOwnFile)) await store.remove(part, files);
+}
+
+/** Deletes what killed backups have left. Returns whether there was any. */
+async function removeAbandoned(store: BackupStore, { spec, status }: Backup): Promise<boolean> {
+  const entries = await store.list(spec.statefulSet);
+  const abandoned = [...entries].filter(([name, files]) => {
+    const [, subject, year, month, day, part = ''] = ENTRY.exec(name) ?? [];
+    const isOld = parseTime(`${year}-${month}-${day}T23:59:59Z`) < parseTime(status.holdsUntil) - ABANDONED_MS;
+    const isComplete = entries.get(name.slice(0, name.length - part.length))?.includes(DESCRIPTION);
+    // Other stores clean up by themselves, and their unfinished backups may be a user's.
+    const isOurs = part !== '' || store.repository !== undefined;
+    return subject === spec.statefulSet && isOld && !isComplete && isOurs && files.every(isOwnFile);
+  });
+  for (const [name, files] of abandoned) await store.remove(name, files);
+  return abandoned.length > 0;
 }
 
 export interface Pruned {
@@ -76,25 +110,33 @@ export interface Pruned {
   readonly deletedLogPieces: number;
 }
 
-/** Deletes the outdated backups of the StatefulSet that this backup is of. */
-export async function prune(store: BackupStore, { metadata, spec }: Backup, keep: number): Promise<Pruned> {
+/** Deletes the outdated backups of the workload that this backup is of. `keepForMs` is counted back from this backup. */
+export async function prune(store: BackupStore, newest: Backup, keep: number, keepForMs?: number): Promise<Pruned> {
+  const { metadata, spec, status } = newest;
+  const since = keepForMs === undefined ? Number.POSITIVE_INFINITY : parseTime(status.holdsUntil) - keepForMs;
   const same = (await backupsIn(store, spec.statefulSet)).filter(
     ({ backup }) =>
       backup.spec.uid === spec.uid && backup.metadata.namespace === metadata.namespace && isReadable(backup),
   );
   const backups = same.map(({ backup }) => backup);
   const good = new Set<Backup>();
-  for (const backup of byAge(backups))
-    if (good.size < keep && hasPassed(backup) && (await hasItsSize(store, backup))) good.add(backup);
-  const { recent, outdated } = retentionOf(backups, keep, (backup) => good.has(backup));
+  for (const backup of byAge(backups)) {
+    if (!hasPassed(backup) || !(await hasItsSize(store, backup))) continue;
+    good.add(backup);
+    if (good.size >= keep && parseTime(backup.status.holdsUntil) <= since) break;
+  }
+  const { recent, outdated } = retentionOf(backups, keep, (backup) => good.has(backup), since);
   const [deleted, left]: [string[], string[]] = [[], []];
   for (const { backup, files } of same) {
     if (!outdated.includes(backup)) continue;
     const { name } = backup.metadata;
     const isOwn = files.every(isOwnFile);
     if (isOwn) await store.remove(name, files);
+    if (isOwn && backup.status.parts !== undefined) await removeParts(store, name);
     (isOwn ? deleted : left).push(store.address(name));
   }
   // A backup that stays only because it was verified holds back no log: that would grow for as long as tests fail.
-  return { deleted, left, deletedLogPieces: await pruneLog(store, spec, recent) };
+  const deletedLogPieces = await pruneLog(store, spec, recent);
+  if ((await removeAbandoned(store, newest)) || deleted.length + deletedLogPieces > 0) await store.repository?.prune();
+  return { deleted, left, deletedLogPieces };
 }

@@ -3,7 +3,7 @@ import type { MemberFacts } from '../members/index.ts';
 type Choice =
   | { readonly leader: MemberFacts; readonly warning?: string }
   /** `mayPass`: a member did not answer, so another attempt may succeed. */
-  | { readonly refusal: string; readonly mayPass: boolean };
+  | { readonly refusal: string; readonly mayPass: boolean; readonly areFollowers?: boolean };
 
 const firstLine = (text: string): string => text.trim().split('\n')[0] ?? '';
 const stateOf = ({ name, role, silent }: MemberFacts): string =>
@@ -18,7 +18,11 @@ export function chooseSource(members: readonly MemberFacts[]): Choice {
   if (members.length === 0) return { refusal: 'no member is running', mayPass };
   if (leader === undefined) {
     const hint = mayPass ? '' : '; if they replicate from another StatefulSet, back up that one';
-    return { refusal: `no leader was found (${members.map(stateOf).join('; ')})${hint}`, mayPass };
+    return {
+      refusal: `no leader was found (${members.map(stateOf).join('; ')})${hint}`,
+      mayPass,
+      ...(!mayPass && { areFollowers: true }),
+    };
   }
   if (leaders.length > 1)
     return { refusal: `${leaders.map(({ name }) => name).join(' and ')} each report being the leader`, mayPass };

@@ -1,7 +1,13 @@
 import type { KubeObject } from '../../schema/object.ts';
 import { readDocuments } from './documents.ts';
-import { type Backup, FORMAT_VERSION } from './format.ts';
+import { type Backup, type Compression, FORMAT_VERSION, type StoredFile } from './format.ts';
 import { type BackupStore, DESCRIPTION } from './stores/store.ts';
+
+/** The name of a workload or application, and the time. */
+export const NAME = /^(.+)-\d{8}t\d{6}z$/;
+
+export const nameAt = (subject: string, time: string): string =>
+  `${subject}-${time.replace(/[-:]/g, '').toLowerCase()}`;
 
 export function asBackup(object: KubeObject | undefined): Backup {
   if (object?.kind !== 'Backup' || typeof object.status?.holdsUntil !== 'string' || object.spec === undefined)
@@ -11,7 +17,27 @@ export function asBackup(object: KubeObject | undefined): Backup {
 
 export const formatVersionOf = ({ spec }: Backup): number => spec.formatVersion ?? 1;
 export const isReadable = (backup: Backup): boolean => formatVersionOf(backup) <= FORMAT_VERSION;
-export const dataFileOf = ({ spec }: Backup): string => (spec.encryption === undefined ? 'data' : 'data.age');
+export const storedName = ({ spec }: Backup, file: string): string => (spec.encryption ? `${file}.age` : file);
+
+/** Before format 3, the pieces of a log had gzip without saying so. */
+export const compressionOf = (backup: Backup): Compression | undefined =>
+  formatVersionOf(backup) < 3 && backup.metadata.name.startsWith('log.') && !NAME.test(backup.metadata.name)
+    ? 'gzip'
+    : backup.spec.compression;
+
+type DataFile = Omit<StoredFile, 'source'>;
+
+export const dataOf = ({ status: { bytes, sha256 } }: Backup): DataFile => ({ file: 'data', bytes, sha256 });
+
+/** The files with data that Perdure wrote itself. */
+export const dataFilesOf = (backup: Backup): readonly DataFile[] => [
+  ...(backup.spec.method === undefined ? [dataOf(backup)] : []),
+  ...(backup.status.volumes ?? []).flatMap(({ archive }) => archive ?? []),
+];
+
+/** The snapshots that restic took in a mover pod. */
+export const snapshotsOf = ({ status }: Backup): readonly string[] =>
+  [status.databaseFiles, ...(status.volumes ?? []).map(({ restic }) => restic)].flatMap((each) => each?.snapshot ?? []);
 
 /** @throws Error if it is not a complete backup */
 export async function describedIn(store: BackupStore, name: string): Promise<Backup> {

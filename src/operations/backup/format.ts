@@ -1,8 +1,10 @@
 import type { LogSpan } from './log.ts';
 import type { Measured } from './transfer/receipt.ts';
 
-/** Format 1 has no `formatVersion`, and none of the three proofs. */
-export const FORMAT_VERSION = 2;
+/** Format 1 has no `formatVersion`, and none of the three proofs. Format 2 has no compression, volumes or applications. */
+export const FORMAT_VERSION = 3;
+
+export type Compression = 'gzip' | 'zstd';
 
 /** The content of `backup.yaml`. A piece of the log is described in the same way. */
 export interface Backup {
@@ -11,17 +13,25 @@ export interface Backup {
   readonly metadata: { readonly name: string; readonly namespace: string };
   readonly spec: {
     readonly formatVersion?: number;
+    /** The name of the StatefulSet, Deployment or application. */
     readonly statefulSet: string;
     /** Of the StatefulSet: another one with the same name has separate backups. */
     readonly uid?: string | undefined;
+    /** Without it, the file `data` has the database's own backup. With it there is no such file. */
+    readonly method?: 'volumes' | 'application';
+    /** Empty if there is none. */
     readonly profile: string;
+    /** The source of `data`, or empty. */
     readonly member: string;
+    /** Of `data` and of the volumes' archives. */
+    readonly compression?: Compression;
     /** How the other files are encrypted. They include a copy of this description. */
     readonly encryption?: 'age';
   };
   readonly status: BackupStatus & TestStatus;
 }
 
+/** Without a file `data`, the lengths are sums, and the checksums cover those of its volumes or parts. */
 export interface BackupStatus extends Measured {
   /** The backup holds every write that the leader had acknowledged by then. */
   readonly holdsUntil: string;
@@ -42,6 +52,54 @@ export interface BackupStatus extends Measured {
   readonly manifestsSha256?: string;
   readonly inventory?: Inventory;
   readonly contents?: Contents;
+  /** The weakest of all that it holds. Absent before format 3. */
+  readonly consistency?: Consistency;
+  readonly volumes?: readonly SavedVolume[];
+  /** The database's files, where restic copied them from its volumes. `data` then has only what makes them consistent. */
+  readonly databaseFiles?: ResticSnapshot & { readonly volumes: readonly string[] };
+  /** Of an application: a backup of each workload, in the order in which they are restored. */
+  readonly parts?: readonly Part[];
+}
+
+export const CONSISTENCIES = ['live', 'crash-consistent', 'application-consistent'] as const;
+export type Consistency = (typeof CONSISTENCIES)[number];
+
+export interface StoredFile extends Measured {
+  /** Without `.age`. */
+  readonly file: string;
+  /** Measured in the pod, before compression and encryption. */
+  readonly source: Measured;
+}
+
+export interface ResticSnapshot {
+  readonly snapshot: string;
+  /** By how much the repository grew. */
+  readonly addedBytes: number;
+  readonly fileBytes: number;
+}
+
+/** One claim. It has either `archive` or `restic`. */
+export interface SavedVolume {
+  readonly claim: string;
+  /** Its name in the pod. */
+  readonly volume: string;
+  /** Absent for a claim that the pod template names. */
+  readonly ordinal?: number;
+  readonly mounts: readonly { readonly path: string; readonly subPath?: string }[];
+  readonly copiedFrom: 'snapshot' | 'unused-volume' | 'live-volume';
+  readonly consistency: Consistency;
+  /** Files, directories and links. */
+  readonly entries: number;
+  readonly archive?: StoredFile;
+  readonly restic?: ResticSnapshot;
+}
+
+export interface Part {
+  /** Its name in the store. */
+  readonly name: string;
+  /** As kubectl abbreviates it: `sts/db`. */
+  readonly workload: string;
+  readonly sha256: string;
 }
 
 /** What `restore --test` adds later. */
@@ -118,4 +176,21 @@ export function withoutObjects(backup: Backup): Backup {
 }
 
 /** "all data" only if the inventory proves it. */
-export const scopeOf = ({ status }: Backup): string => (status.inventory?.complete ? 'all data' : 'database contents');
+export function scopeOf({ spec, status }: Backup): string {
+  if (status.inventory?.complete) return 'all data';
+  if (spec.method !== undefined) return spec.method === 'volumes' ? 'volume contents' : "the workloads' data";
+  return status.volumes?.length ? 'database and volume contents' : 'database contents';
+}
+
+export const weakest = (all: readonly (Consistency | undefined)[]): Consistency =>
+  CONSISTENCIES.find((each) => all.includes(each)) ?? 'application-consistent';
+
+/** What a volume adds to the store. */
+export const bytesOf = ({ archive, restic }: SavedVolume): number => archive?.bytes ?? restic?.addedBytes ?? 0;
+
+/** What the whole backup adds to the store. */
+export function storedBytes({ spec, status }: Backup): number {
+  const { bytes, volumes = [], databaseFiles } = status;
+  if (spec.method !== undefined) return bytes;
+  return volumes.reduce((sum, each) => sum + bytesOf(each), bytes + (databaseFiles?.addedBytes ?? 0));
+}

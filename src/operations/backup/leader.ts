@@ -14,6 +14,9 @@ export interface Leader {
   readonly warning?: string | undefined;
 }
 
+/** Every member replicates from somewhere else. */
+export class OnlyFollowers extends OperationError {}
+
 /** A backup can wait longer for a busy member than a rollout gate does. */
 const ANSWER_MS = 20_000;
 const RETRY_MS = 1000;
@@ -39,7 +42,9 @@ export async function findLeader(
       return { facts: choice.leader, pod, pods, warning: choice.warning };
     }
     if (!choice.mayPass || attempt >= attempts)
-      throw new OperationError(`${choice.refusal}. See: perdure why ${referenceTo(set)} -n ${namespace}`);
+      throw new (choice.areFollowers ? OnlyFollowers : OperationError)(
+        `${choice.refusal}. See: perdure why ${referenceTo(set)} -n ${namespace}`,
+      );
     await pause(context, RETRY_MS);
   }
 }

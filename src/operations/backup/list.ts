@@ -7,7 +7,7 @@ import { type BackupStore, openStore } from './stores/index.ts';
 
 /**
  * `Verified`: a restore test proved its contents. `Stored`: its bytes were proved, its contents not yet. `Unproven`: neither, as in
- * format 1. `TestFailed`: its latest test failed. `Damaged`: its data file no longer has the size that was written.
+ * format 1. `TestFailed`: its latest test failed. `Damaged`: a file is missing, or no longer has the size that was written.
  */
 export type BackupState = 'Verified' | 'Stored' | 'Unproven' | 'TestFailed' | 'Damaged';
 

@@ -159,9 +159,10 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
     withoutPolicyPartition(set, policies.length > 0),
     ...policies,
   ];
-  const manifests = objects.map((object) => withManagersOf(object, portable(asWritten(object))));
-  return { manifests, unread, claimSizes: claimSizesOf(typed, claims) };
+  return { manifests: objects.map(manifestOf), unread, claimSizes: claimSizesOf(typed, claims) };
 }
+
+export const manifestOf = (object: KubeObject): KubeObject => withManagersOf(object, portable(asWritten(object)));
 
 /** Also true if the whole kind is missing, which is a 404 without a reason. */
 export const isMissing = (error: unknown): boolean => error instanceof StatusError && error.code === 404;

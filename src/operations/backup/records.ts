@@ -38,8 +38,15 @@ export class Records {
   }
 
   saved(backup: Backup, path: string): Promise<void> {
-    const object = { ...withoutObjects(backup), spec: { ...backup.spec, path } };
-    return this.#try(() => this.#client.create(targetIn(backup.metadata.namespace, 'backups'), object));
+    const { apiVersion, kind, metadata, spec, status } = withoutObjects(backup);
+    // The list of volumes can be larger than an object may be.
+    const { volumes: _, ...rest } = status;
+    const object = { apiVersion, kind, metadata, spec: { ...spec, path }, status: rest };
+    return this.#try(() =>
+      this.#client.create(targetIn(metadata.namespace, 'backups'), object).catch((error: unknown) => {
+        if (!isStatus(error, 'AlreadyExists')) throw error;
+      }),
+    );
   }
 
   update({ metadata }: Backup, status: object): Promise<void> {

@@ -19,10 +19,17 @@ interface Retention {
   readonly outdated: readonly Backup[];
 }
 
-/** Keeps all backups until `keep` good ones are newer, and always the last verified one. */
-export function retentionOf(backups: readonly Backup[], keep: number, isGood = hasPassed): Retention {
+/** Keeps all backups until `keep` good ones are newer, those from `since` on, and always the last verified one. */
+export function retentionOf(
+  backups: readonly Backup[],
+  keep: number,
+  isGood = hasPassed,
+  since = Number.POSITIVE_INFINITY,
+): Retention {
   const sorted = byAge(backups);
-  const last = sorted.filter(isGood)[keep - 1];
+  const good = sorted.filter(isGood);
+  // A restore to the start of that period needs the last backup before it.
+  const last = good.slice(keep - 1).find(({ status }) => parseTime(status.holdsUntil) <= since);
   const end = last === undefined ? sorted.length : sorted.indexOf(last) + 1;
   const verified = sorted.filter(({ status }) => status.verifiedAt !== undefined);
   // A test can fail for a reason that is not the backup's, so the newest stays either way.

@@ -6,38 +6,47 @@ import { type Context, OperationError } from '../base/context.ts';
 import { policySpec } from '../base/data-policy.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { BackupProfile } from '../databases/backup-profile.ts';
+import { PROFILE_ANNOTATION } from '../databases/profile.ts';
 import { type DataProfile, profileFor, profilesIn } from '../members/index.ts';
 import { readPolicyOf } from '../policy/reader.ts';
 import { readKeys } from './age/keys.ts';
-import { type Backup, type BackupStatus, FORMAT_VERSION } from './format.ts';
+import { chooseCompression } from './compression.ts';
+import { type Backup, type BackupStatus, type Compression, FORMAT_VERSION } from './format.ts';
 import { findLeader, type Leader } from './leader.ts';
 import type { Mark } from './log.ts';
 import { type BackupStore, openStore } from './stores/index.ts';
 import { type Member, memberOf } from './transfer/member.ts';
 import { isDeployment, resourceOf, type WorkloadKind } from './workload.ts';
+import type { Destination } from './write.ts';
 
-export interface SourceOptions {
+export interface DestinationOptions {
+  /** A directory, `s3://BUCKET/PREFIX`, `restic:REPOSITORY`, or a store of your own. */
+  readonly store: string | BackupStore;
+  /** Encrypts for the age keys in this file. */
+  readonly keyFile?: string | undefined;
+  /** Default: zstd where Node.js can write it, else gzip. */
+  readonly compress?: Compression | 'none' | undefined;
+}
+
+export interface SourceOptions extends DestinationOptions {
   readonly namespace: string;
   /** Of the StatefulSet or Deployment. */
   readonly name: string;
   /** Default: StatefulSet. A Deployment must have one replica. */
   readonly kind?: WorkloadKind | undefined;
-  /** A directory, `s3://BUCKET/PREFIX`, or a store of your own. */
-  readonly store: string | BackupStore;
-  /** Encrypts for the age keys in this file. */
-  readonly keyFile?: string | undefined;
 }
 
-/** The member that a backup is taken from, and where it goes. */
-export interface Source {
+export interface Workload {
   readonly set: StatefulSet;
+  readonly profile: DataProfile | undefined;
+}
+
+/** The member that a database's own backup is taken from. */
+export interface Source extends Workload {
   readonly profile: DataProfile;
   readonly commands: BackupProfile;
   readonly leader: Leader;
   readonly member: Member;
-  readonly store: BackupStore;
-  /** Null: not encrypted. */
-  readonly recipients: readonly Buffer[] | null;
 }
 
 const LEADER_ATTEMPTS = 3;
@@ -48,43 +57,61 @@ function unlessForbidden(error: unknown): null {
   throw error;
 }
 
-export async function openSource(context: Context, options: SourceOptions): Promise<Source> {
-  const { client } = context;
-  const { namespace, name, kind, keyFile } = options;
+export async function openDestination({ store: given, keyFile, compress }: DestinationOptions): Promise<Destination> {
   const recipients = keyFile === undefined ? null : readKeys(keyFile).recipients;
-  const store = typeof options.store === 'string' ? await openStore(options.store) : options.store;
-  context.report({ kind: 'step', step: 'find-leader', description: `find the leader of ${namespace}/${name}` });
-  const set = (await client.get<KubeObject>({ ...resourceOf({ kind }), namespace }, name)) as unknown as StatefulSet;
+  const store = typeof given === 'string' ? await openStore(given) : given;
+  if (recipients !== null && store.repository !== undefined)
+    throw new OperationError('restic encrypts by itself, and cannot deduplicate encrypted data. Omit --key-file');
+  return { store, recipients, compression: chooseCompression(store, compress) };
+}
+
+export async function workloadOf({ client }: Context, set: StatefulSet): Promise<Workload> {
+  const { namespace = '', name = '' } = set.metadata;
+  const policy = isDeployment(set) ? null : await readPolicyOf(client, namespace, name).catch(unlessForbidden);
+  const { connection } = policySpec(policy ?? undefined);
+  const profile = profileFor(set, await profilesIn(client), connection.container);
+  const named = set.metadata.annotations?.[PROFILE_ANNOTATION];
+  if (named !== undefined && profile === undefined)
+    throw new OperationError(
+      `its annotation ${PROFILE_ANNOTATION} names the profile ${named}, which does not exist or may not be read`,
+    );
+  return { set, profile: profile && { ...profile, connection } };
+}
+
+export async function readWorkload(context: Context, { namespace, name, kind }: SourceOptions): Promise<Workload> {
+  const set = await context.client.get<KubeObject>({ ...resourceOf({ kind }), namespace }, name);
+  return workloadOf(context, set as unknown as StatefulSet);
+}
+
+export async function openSource(context: Context, { set, profile }: Workload): Promise<Source> {
+  const { namespace, name } = set.metadata;
   if (isDeployment(set) && set.spec.replicas !== 1)
     throw new OperationError(
       `the Deployment has ${set.spec.replicas} replicas. Only one with exactly 1 can be backed up, because its pods do not replicate each other`,
     );
-  const policy = isDeployment(set) ? null : await readPolicyOf(client, namespace, name).catch(unlessForbidden);
-  const { connection } = policySpec(policy ?? undefined);
-  const matching = profileFor(set, await profilesIn(client), connection.container);
-  const profile = matching && { ...matching, connection };
   if (profile?.backup === undefined)
     throw new OperationError(
       `${profile === undefined ? 'no profile matches its images' : `profile ${profile.name} has no backup commands`}. See docs/backup-profiles.md`,
     );
+  context.report({ kind: 'step', step: 'find-leader', description: `find the leader of ${namespace}/${name}` });
   const leader = await findLeader(context, set, profile, LEADER_ATTEMPTS);
   if (leader.warning !== undefined) context.warn(leader.warning);
-  const member = memberOf(context, set, profile, leader.facts.name);
-  return { set, profile, commands: profile.backup, leader, member, store, recipients };
+  return { set, profile, commands: profile.backup, leader, member: memberOf(context, set, profile, leader.facts.name) };
 }
 
 export function describe(
   name: string,
-  { set, profile, leader }: Source,
+  from: Workload | Source,
   status: Omit<BackupStatus, 'version' | 'format'>,
 ): Backup {
-  const { name: statefulSet = '', namespace = '', uid } = set.metadata;
-  const { name: member, version, format } = leader.facts;
+  const { name: statefulSet = '', namespace = '', uid } = from.set.metadata;
+  const { name: member = '', version = null, format = null } = 'leader' in from ? from.leader.facts : {};
+  const method = !('leader' in from) && { method: 'volumes' as const };
   return {
     apiVersion: 'perdure.dev/v1alpha1',
     kind: 'Backup',
     metadata: { name, namespace },
-    spec: { formatVersion: FORMAT_VERSION, statefulSet, uid, profile: profile.name, member },
+    spec: { formatVersion: FORMAT_VERSION, statefulSet, uid, ...method, profile: from.profile?.name ?? '', member },
     status: { ...status, version, format },
   };
 }

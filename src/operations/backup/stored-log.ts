@@ -1,5 +1,3 @@
-import { pipeline, Readable } from 'node:stream';
-import { createGunzip } from 'node:zlib';
 import { parseTime } from '../../base/time.ts';
 import { OperationError } from '../base/context.ts';
 import { shellQuote } from '../base/text.ts';
@@ -47,6 +45,5 @@ export async function logAfter(
 
 /** What the database printed for each of them, one after the other. */
 export async function* contentOf(pieces: readonly StoredBackup[]): AsyncGenerator<Buffer> {
-  // An error ends the last stream, and is thrown here.
-  for (const piece of pieces) yield* pipeline(Readable.from(piece.data()), createGunzip(), () => {});
+  for (const piece of pieces) yield* piece.data();
 }

@@ -29,23 +29,18 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true }));
 
-async function backup(keyFile?: string): Promise<string> {
+async function backup(keyFile?: string, compression?: 'gzip'): Promise<string> {
   const store = await openStore(join(folder, 'store'));
-  await writeBackup(context, store, {
-    name: 'db-1',
-    manifests: [set],
-    recipients: keyFile === undefined ? null : readKeys(keyFile).recipients,
-    async save(output) {
+  const recipients = keyFile === undefined ? null : readKeys(keyFile).recipients;
+  await writeBackup(context, { store, recipients, compression }, 'db-1', async (write) => {
+    const { file: _, ...written } = await write('data', async (output) => {
       output.write(data);
       return measured;
-    },
-    describe: async (written) => ({
-      apiVersion: 'perdure.dev/v1alpha1',
-      kind: 'Backup',
-      metadata: { name: 'db-1', namespace: 'shop' },
-      spec: { statefulSet: 'db', profile: 'redis', member: 'db-0' },
-      status: { holdsUntil: '2026-01-15T12:00:00Z', position: 7, version: null, format: null, contents, ...written },
-    }),
+    });
+    const status = { holdsUntil: '2026-01-15T12:00:00Z', position: 7, version: null, format: null, contents, ...written };
+    const spec = { formatVersion: 3, statefulSet: 'db', profile: 'redis', member: 'db-0' };
+    const metadata = { name: 'db-1', namespace: 'shop' };
+    return { backup: { apiVersion: 'perdure.dev/v1alpha1', kind: 'Backup', metadata, spec, status }, manifests: [set] };
   });
   return store.address('db-1');
 }

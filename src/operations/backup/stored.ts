@@ -3,9 +3,18 @@ import type { KubeObject } from '../../schema/object.ts';
 import { OperationError } from '../base/context.ts';
 import { decrypt } from './age/decrypt.ts';
 import { type Identity, readKeys } from './age/keys.ts';
-import { asBackup, dataFileOf, describedIn, formatVersionOf, isReadable } from './description.ts';
+import { decompressed } from './compression.ts';
+import {
+  asBackup,
+  compressionOf,
+  dataOf,
+  describedIn,
+  formatVersionOf,
+  isReadable,
+  storedName,
+} from './description.ts';
 import { formatDocuments, readDocuments } from './documents.ts';
-import { type Backup, type TestStatus, withoutObjects } from './format.ts';
+import { type Backup, type StoredFile, type TestStatus, withoutObjects } from './format.ts';
 import { Digest } from './stores/digest.ts';
 import { type BackupStore, DESCRIPTION } from './stores/store.ts';
 
@@ -34,10 +43,10 @@ export interface StoredBackup {
   readonly manifests: readonly KubeObject[];
   /** `manifests.yaml` is no longer as it was written. */
   readonly isEdited: boolean;
-  /** The data file as it is stored. Fails at the end if its checksum is wrong. */
-  stored(): AsyncIterable<Buffer>;
-  /** The same, decrypted. */
-  data(): AsyncIterable<Buffer>;
+  /** A file as it is stored, by default `data`. Fails at the end if its checksum is wrong. */
+  stored(file?: Omit<StoredFile, 'source'>): AsyncIterable<Buffer>;
+  /** The same, decrypted and decompressed. */
+  data(file?: Omit<StoredFile, 'source'>): AsyncIterable<Buffer>;
   /** Changes these fields of `backup.yaml`; undefined removes one. */
   recordTest(status: { readonly [Field in keyof TestStatus]: TestStatus[Field] | undefined }): Promise<void>;
 }
@@ -64,19 +73,24 @@ export async function openBackup(store: BackupStore, name: string, keyFile: stri
   try {
     if (!isReadable(readable)) throw new Error(`it has format ${formatVersionOf(readable)}: upgrade Perdure`);
     const identities = identitiesFor(readable, keyFile);
-    async function* stored(): AsyncGenerator<Buffer> {
+    async function* stored(wanted = dataOf(readable)): AsyncGenerator<Buffer> {
       const digest = new Digest();
-      yield* digest.through(store.read(name, dataFileOf(readable)));
+      const file = storedName(readable, wanted.file);
+      try {
+        yield* digest.through(store.read(name, file));
+      } catch (error) {
+        throw new OperationError(`${address}: ${file} cannot be read: ${(error as Error).message}`, { cause: error });
+      }
       const { bytes, sha256 } = digest.result();
-      const { status } = readable;
-      if (sha256 === status.sha256) return;
-      const what = bytes === status.bytes ? 'SHA-256 mismatch' : `${bytes} bytes instead of ${status.bytes}`;
-      throw new OperationError(`${address} is corrupt: ${what} in ${dataFileOf(readable)}`);
+      if (sha256 === wanted.sha256) return;
+      const what = bytes === wanted.bytes ? 'SHA-256 mismatch' : `${bytes} bytes instead of ${wanted.bytes}`;
+      throw new OperationError(`${address} is corrupt: ${what} in ${file}`);
     }
     return {
       ...{ store, address, stored },
       ...(await manifestsOf(store, name, readable, identities)),
-      data: () => (identities === null ? stored() : decrypt(stored(), identities)),
+      data: (file) =>
+        decompressed(identities === null ? stored(file) : decrypt(stored(file), identities), compressionOf(readable)),
       async recordTest(status) {
         // A backup that was deleted meanwhile must not look like one again.
         if (!(await store.list(name)).has(name)) throw new OperationError(`${address} was deleted during its test`);

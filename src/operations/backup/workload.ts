@@ -3,6 +3,7 @@ import { controllerOf } from '../../client/meta.ts';
 import { DEPLOYMENTS, STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
+import { isOwnedBy } from '../base/facts/owner.ts';
 import type { Pod, StatefulSet } from '../base/observed.ts';
 import { runningOf } from '../members/index.ts';
 
@@ -33,6 +34,10 @@ export function podsOfDeployment(workload: StatefulSet, pods: readonly Pod[]): r
     return isOwned && selector.matches(labels);
   });
 }
+
+/** Its pods in any phase. */
+export const podsOf = (workload: StatefulSet, pods: readonly Pod[]): readonly Pod[] =>
+  isDeployment(workload) ? podsOfDeployment(workload, pods) : pods.filter((pod) => isOwnedBy(pod, workload));
 
 export const runningPods = (workload: StatefulSet, pods: readonly Pod[]): readonly Pod[] =>
   isDeployment(workload)

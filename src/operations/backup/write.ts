@@ -1,29 +1,33 @@
 import { PassThrough, Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { createGzip } from 'node:zlib';
 import type { KubeObject } from '../../schema/object.ts';
 import type { Context } from '../base/context.ts';
 import { encrypt } from './age/encrypt.ts';
+import { compressed } from './compression.ts';
 import { formatDocuments } from './documents.ts';
-import { type Backup, withoutObjects } from './format.ts';
+import { type Backup, type Compression, type StoredFile, withoutObjects } from './format.ts';
 import { Digest } from './stores/digest.ts';
 import { AccessDenied, type BackupStore, type Draft } from './stores/store.ts';
 import { withProgress } from './transfer/progress.ts';
 import { type Measured, mismatch } from './transfer/receipt.ts';
 
-interface Content {
-  readonly name: string;
-  readonly manifests: readonly KubeObject[];
+/** Where a backup goes, and in which form. */
+export interface Destination {
+  readonly store: BackupStore;
   /** Null: not encrypted. */
   readonly recipients: readonly Buffer[] | null;
-  /** With gzip. */
-  readonly compress?: boolean;
-  readonly expectedBytes?: number | undefined;
-  /** Writes all data and leaves the stream open. Returns what the source measured. */
-  save(output: Writable): Promise<Measured>;
-  /** Called as soon as the data is stored. */
-  describe(written: Measured & { readonly source: Measured }): Promise<Backup>;
+  readonly compression?: Compression | undefined;
 }
+
+/** Stores one file of a backup. `save` writes all data, leaves the stream open, and returns what the source measured. */
+export type WriteFile = (
+  file: string,
+  save: (output: Writable) => Promise<Measured>,
+  expectedBytes?: number,
+) => Promise<StoredFile>;
+
+/** Writes the data of a backup, and describes it. */
+type Fill = (write: WriteFile) => Promise<{ readonly backup: Backup; readonly manifests: readonly KubeObject[] }>;
 
 type Writer = Pick<Context, 'signal' | 'report' | 'warn'>;
 
@@ -45,20 +49,28 @@ async function readBack(context: Writer, draft: Draft, file: string, written: Me
 }
 
 /** Stores a backup and reads it back. A failure leaves nothing that looks like a backup. */
-export async function writeBackup(context: Writer, store: BackupStore, content: Content): Promise<Backup> {
-  const { name, manifests, recipients, compress = false } = content;
+export async function writeBackup(
+  context: Writer,
+  destination: Destination,
+  name: string,
+  fill: Fill,
+): Promise<Backup> {
+  const { store, recipients, compression } = destination;
   const fileOf = (file: string): string => (recipients === null ? file : `${file}.age`);
   const draft = await store.begin(name);
-  const write = async (file: string, plain: AsyncIterable<Buffer>, expectedBytes?: number): Promise<Measured> => {
+  const put = async (file: string, plain: AsyncIterable<Buffer>, expectedBytes?: number): Promise<Measured> => {
     const digest = new Digest();
     const stored = recipients === null ? plain : encrypt(plain, recipients);
     await draft.write(fileOf(file), digest.through(stored), expectedBytes);
     return digest.result();
   };
-  try {
-    const output = compress ? createGzip({ level: 1 }) : new PassThrough();
-    const writing = pipeline(output, (data) => write('data', withProgress(context, data), content.expectedBytes));
-    const saving = content.save(output).then(
+  const files: StoredFile[] = [];
+  const write: WriteFile = async (file, save, expectedBytes) => {
+    const output = new PassThrough();
+    const writing = pipeline(output, (data) =>
+      put(file, compressed(withProgress(context, data), compression), expectedBytes),
+    );
+    const saving = save(output).then(
       ({ bytes, sha256 }) => {
         output.end();
         return { bytes, sha256 };
@@ -71,17 +83,24 @@ export async function writeBackup(context: Writer, store: BackupStore, content: 
     // Both have to end before the draft is discarded. Whichever fails first makes the other fail with the same error.
     await Promise.allSettled([writing, saving]);
     const [written, source] = await Promise.all([writing, saving]);
-    const changed = compress || recipients !== null ? null : mismatch(source, written);
+    const changed = compression !== undefined || recipients !== null ? null : mismatch(source, written);
     if (changed !== null) throw new Error(`the transfer was damaged: ${changed}`);
-    const described = await content.describe({ ...written, source });
+    files.push({ file, ...written, source });
+    return files.at(-1)!;
+  };
+  try {
+    const { backup: described, manifests } = await fill(write);
 
     context.report({ kind: 'step', step: 'read-back', description: 'read it back from the store' });
-    const isRead = await readBack(context, draft, fileOf('data'), written);
-    const spec = { ...described.spec, ...(recipients !== null && { encryption: 'age' as const }) };
+    let isRead = described.status.readBack ?? true;
+    for (const each of files) isRead &&= await readBack(context, draft, fileOf(each.file), each);
+    const form = { ...(compression && { compression }), ...(recipients !== null && { encryption: 'age' as const }) };
+    const spec = { ...described.spec, ...form };
     const backup: Backup = { ...described, spec, status: { ...described.status, readBack: isRead } };
     // The encrypted copy of the description stops anyone without the key from passing off other data under it.
     const text = formatDocuments(recipients === null ? manifests : [backup, ...manifests]);
-    const stored = await write('manifests.yaml', Readable.from([Buffer.from(text)]));
+    // restic stores no empty file.
+    const stored = await put('manifests.yaml', Readable.from([Buffer.from(text || '\n')]));
     if (isRead) await readBack({ ...context, report: () => {} }, draft, fileOf('manifests.yaml'), stored);
     const readable: Backup =
       recipients === null

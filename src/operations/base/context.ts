@@ -58,6 +58,9 @@ export function contextOf({ client, clock, random, signal, onProgress }: Operati
   };
 }
 
+/** For work that has to run to its end, such as cleaning up. */
+export const uncancellable = (context: Context): Context => ({ ...context, signal: new AbortController().signal });
+
 /** Waits, and rejects as soon as the operation is cancelled. */
 export function pause({ clock, signal }: Pick<Context, 'clock' | 'signal'>, delayMs: number): Promise<void> {
   return new Promise((resolve, reject) => {

@@ -63,6 +63,8 @@ export interface PolicySpec {
   /** How far a member may be behind the leader, in the profile's unit. */
   readonly maxLag: number;
   readonly soakMs: number;
+  /** How old the newest verified backup may be when a rollout starts. */
+  readonly requireBackupMs?: number;
   readonly pauseBeforeLeader: boolean;
   readonly allowDowntime: boolean;
   /** Restart a leader that would come back without its data, as suits a cache. */
@@ -241,6 +243,7 @@ export function policySpec(policy: KubeObject | undefined): PolicySpec {
     observeMs: Math.max(1, numberOr(given.observeSeconds, 5)) * 1000,
     maxLag: numberOr(rollout.maxLag, 0),
     soakMs: numberOr(rollout.soakSeconds, 10) * 1000,
+    ...(typeof rollout.requireBackupSeconds === 'number' && { requireBackupMs: rollout.requireBackupSeconds * 1000 }),
     pauseBeforeLeader: rollout.pauseBeforeLeader === true,
     allowDowntime: rollout.allowDowntime === true,
     allowDataLoss: rollout.allowDataLoss === true,

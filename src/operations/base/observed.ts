@@ -140,7 +140,7 @@ export interface Observed extends Objects {
   readonly policies?: readonly KubeObject[];
   /** The Leases of `perdure operator` in all namespaces, if the StatefulSet has a policy and the user may list them. */
   readonly operatorLeases?: readonly Lease[];
-  /** CronJobs, ConfigMaps, NetworkPolicies and DataProfiles, listed only for `check`. */
+  /** CronJobs, BackupSchedules, ConfigMaps, NetworkPolicies and DataProfiles, listed only for `check`. */
   readonly beside?: readonly KubeObject[];
   /** The logs of the containers that are in trouble, if they were requested. */
   readonly logs?: readonly ContainerLog[];

@@ -88,7 +88,7 @@ export function observedInManifests(manifests: readonly Manifest[], namespace: s
     ...(lists.beside ?? []),
     ...undecoded(/^v1$/, 'Secret').map(withoutValues),
     ...undecoded(/^(autoscaling|keda\.sh)\b/, ...HORIZONTAL, ...VERTICAL),
-    ...undecoded(/^perdure\.dev\//, 'DataProfile'),
+    ...undecoded(/^perdure\.dev\//, 'DataProfile', 'BackupSchedule'),
   ];
   const objects = { ...NOTHING_OBSERVED, ...(lists as unknown as Partial<Observed>) };
   const statefulSets = objects.statefulSets.map((set) => autoscaled(set, beside));

@@ -64,6 +64,10 @@ const spec = object('How the StatefulSet is rolled out, drained and scaled down.
     soakSeconds: integer('How long a member must stay healthy before the next one is disrupted. Default 10.', {
       minimum: 0,
     }),
+    requireBackupSeconds: integer(
+      'Start a rollout only if a backup of at most this age has passed a restore test. A BackupSchedule for the StatefulSet then takes and tests one.',
+      { minimum: 1 },
+    ),
     pauseBeforeLeader: flag('Hold the rollout before the leader is switched over or updated.'),
     allowDowntime: flag(
       'Continue even if writes must stop for a while, because the quorum is lost or no switchover is possible.',

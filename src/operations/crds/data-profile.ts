@@ -176,6 +176,10 @@ const spec = object(
     ),
     actions,
     backup,
+    hooks: object("Commands that run in the database container around the copy of a member's claims.", {
+      pre: strings('Makes the files consistent.', { minItems: 1 }),
+      post: strings('Undoes pre. It also runs after a failure.', { minItems: 1 }),
+    }),
   },
   { required: ['observe'] },
 );

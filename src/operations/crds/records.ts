@@ -24,7 +24,9 @@ export const BACKUP_CRD = crd({
     {
       path: text('The location to pass to perdure restore.'),
       formatVersion: integer('The format of the files in the store.'),
-      statefulSet: text('The name of the StatefulSet.'),
+      statefulSet: text('The name of the StatefulSet, Deployment or application.'),
+      method: text("volumes or application. Absent for a database's own backup."),
+      compression: text('gzip or zstd, if the data is compressed.'),
       uid: text('The UID of the StatefulSet.'),
       profile: text('The name of the DataProfile.'),
       member: text('The pod that was copied.'),
@@ -35,6 +37,7 @@ export const BACKUP_CRD = crd({
       logUntil: text('How far the log was archived while this was the newest backup.'),
       verifiedAt: text('When a restore test last verified its contents.'),
       testFailedAt: text('Set if its latest restore test failed.'),
+      consistency: text('application-consistent, crash-consistent or live.'),
       bytes: integer('The size of the data.'),
     },
   ),

@@ -1,12 +1,28 @@
 /** Runs in the database's container. An argument that is a name in braces is replaced by its value, which may be empty. */
 type Command = readonly string[];
 
+/** A backup whose files restic copies straight from the volumes. */
+export interface FileBackup {
+  /** Enters backup mode and prints `started`. After a line on stdin, leaves it and prints `stopped STATE`. Ends with its stdin. */
+  readonly hold: Command;
+  /** Prints what `load` needs besides the files, given that `{state}`. */
+  readonly rest: Command;
+  /** The survey's locations that `rest` covers. */
+  readonly exceptRoles: readonly string[];
+  /** By role: what is not copied from the top of that location. */
+  readonly exclude: Readonly<Record<string, readonly string[]>>;
+  /** Patterns for names at any depth. */
+  readonly excludeNames: readonly string[];
+}
+
 /** How a database is backed up, restored, verified, and isolated from its source. See docs/backup-profiles.md. */
 export interface BackupProfile {
   /** Prints where the running database keeps its data, and what `save` leaves out. */
   readonly survey?: Command;
   /** Prints the data. */
   readonly save: Command;
+  /** Built-in profiles only: replaces `save` where a mover reaches the store. */
+  readonly files?: FileBackup;
   /** Prints how much the database holds: after `save` with the survey's `{state}`, after a restore without it. */
   readonly count?: Command;
   /** Puts what `save` printed on new volumes, at the survey's `{locations}`. */

@@ -104,6 +104,8 @@ export interface DataProfile {
   readonly forget?: Request;
   readonly actions?: Readonly<Partial<Record<ActionName, DeclaredAction>>>;
   readonly backup?: BackupProfile;
+  /** Run in the database's container before and after a member's claims are copied. */
+  readonly hooks?: { readonly pre?: readonly string[]; readonly post?: readonly string[] };
   /** Not part of a DataProfile: the overrides of the DataPolicy for which the profile was chosen. */
   readonly connection?: Connection | undefined;
 }

@@ -30,6 +30,8 @@ export interface OperatorOptions {
   readonly webhookPort?: number | undefined;
   /** Serves Prometheus metrics over HTTP on this port; 0 picks a free one. Default: none. */
   readonly metricsPort?: number | undefined;
+  /** The image of the Jobs of BackupSchedules that name none: usually the operator's own. */
+  readonly jobImage?: string | undefined;
   /** The holder identity in the Lease, unique among the replicas. Default: the host name and a UUID. */
   readonly identity?: string;
   /** How messages name the cluster. */
@@ -72,7 +74,13 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
     ...{ client, clock, namespace, name: LEASE, identity },
     onStarted() {
       log(`managing the DataPolicies of ${clusterName}`);
-      term = startTerm({ ...common, events, servesWebhook: webhookPort !== undefined, onStale });
+      term = startTerm({
+        ...common,
+        events,
+        servesWebhook: webhookPort !== undefined,
+        jobImage: options.jobImage,
+        onStale,
+      });
     },
     onStopped() {
       log('lost the Lease');

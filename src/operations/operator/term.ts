@@ -9,12 +9,14 @@ import { checkCaches } from './cache-check.ts';
 import { ONLY_OURS, readValidating, VALIDATING, webhooksOf, writeWebhooks } from './configuration.ts';
 import { withFailClosed } from './fail-closed.ts';
 import { resync } from './resync.ts';
+import { startSchedules } from './schedules.ts';
 
 const RESYNC_MS = 60_000;
 
 interface TermOptions extends Omit<DataPoliciesOptions, 'informers'> {
   readonly onError: (key: string, error: unknown) => void;
   readonly servesWebhook: boolean;
+  readonly jobImage?: string | undefined;
   /** The watches no longer deliver. */
   readonly onStale: (reason: string) => void;
 }
@@ -25,14 +27,19 @@ export function startTerm(options: TermOptions): Pick<DataPolicies, 'stop' | 'wr
   const informers = new InformerFactory(client, clock);
   const policies = new DataPolicies({ ...options, informers });
   policies.start().catch((error: unknown) => onError('controller', error));
+  const schedules = startSchedules({ ...options, informers });
   const stopChecks = checkCaches({ client, clock, informers, onStale });
   const stopFailClosed = servesWebhook ? keepFailClosed(client, clock, informers, onError) : undefined;
   return {
-    writeMetrics: (text) => policies.writeMetrics(text),
+    writeMetrics(text) {
+      policies.writeMetrics(text);
+      schedules.writeMetrics(text);
+    },
     stop() {
       stopChecks();
       stopFailClosed?.();
       policies.stop();
+      schedules.stop();
       informers.stop();
     },
   };

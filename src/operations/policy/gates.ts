@@ -4,6 +4,7 @@ import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { lagsOf, neededMembers, withoutQuorum } from '../members/may-stop.ts';
+import { backupGate } from './backup-gate.ts';
 import type { GateResult, Switchover } from './decision.ts';
 import { outdatedOf } from './fence.ts';
 import { formatBarrier } from './format-barrier.ts';
@@ -27,7 +28,7 @@ export const canSwitchOver = (leader: string, snapshot: PolicySnapshot): boolean
 export function updateGate(next: Member, snapshot: PolicySnapshot): GateResult {
   const leaving = snapshot.facts.condemned[0]?.metadata.name;
   if (leaving !== undefined) return progress.RemovingMember({ member: leaving });
-  const closed = othersGate(next, snapshot) ?? formatBarrier([next.name], snapshot);
+  const closed = othersGate(next, snapshot) ?? formatBarrier([next.name], snapshot) ?? backupGate(snapshot);
   if (closed !== null) return closed;
   const objection = next.pod === null ? null : stopGate(next.pod, snapshot, 'Update');
   if (objection !== null) return objection;

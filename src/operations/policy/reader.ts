@@ -20,6 +20,7 @@ import { NOTHING_OBSERVED, type Pod, type StatefulSet } from '../base/observed.t
 import { World } from '../base/world.ts';
 import { type DataProfile, discoverPartners, profileFor, profilesIn } from '../members/index.ts';
 import { installationLabels } from '../members/partners.ts';
+import { readVerifiedUntil } from './backup-gate.ts';
 import { activeSet, governedSets } from './sets.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 
@@ -104,6 +105,7 @@ export class PolicyReader {
       ...{ policy: policy.metadata.name ?? '', spec, status, facts, partners, profiles, now },
       profile: profile && { ...profile, connection: spec.connection },
       override: policy.metadata.annotations?.[OVERRIDE_ANNOTATION],
+      ...(spec.requireBackupMs !== undefined && { verifiedUntil: await readVerifiedUntil(client, sets) }),
     };
     return { policy, set: objectOf(facts), pods, snapshot };
   }

@@ -65,6 +65,8 @@ export const gate = reasons({
   NoProfile: (_: None) => 'no DataProfile matches the StatefulSet. Name one in its annotation perdure.dev/data-profile',
   NoLeader: (_: None) => 'there is no leader. If it runs in another StatefulSet, list both in spec.sets',
   MultipleLeaders: (p: { leaders: readonly string[] }) => `${listed(p.leaders)} each report being the leader`,
+  BackupRequired: (p: { seconds: number }) =>
+    `rollout.requireBackupSeconds is set, and no backup from the last ${p.seconds} s has passed a restore test`,
   PausedBeforeLeader: (_: None) => 'it is the leader, and rollout.pauseBeforeLeader is set',
   PausedBeforePossibleLeader: (_: None) =>
     'it does not report its state and may be the leader, and rollout.pauseBeforeLeader is set',

@@ -24,6 +24,8 @@ export interface ObjectSnapshot {
   readonly profiles?: readonly DataProfile[];
   /** The pod or StatefulSet for which the user has overridden the gates once. */
   readonly override: string | undefined;
+  /** The time of the newest verified backup. Read only if the policy requires one. */
+  readonly verifiedUntil?: number | undefined;
   /** Milliseconds since the epoch. */
   readonly now: number;
 }

@@ -23,6 +23,7 @@ import {
 } from '../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import { StatusError } from '../../schema/status.ts';
+import { BACKUP_SCHEDULES } from '../base/backup-schedule.ts';
 import { DATA_POLICIES, setsOf } from '../base/data-policy.ts';
 import { OPERATOR_LEASE } from '../base/facts/operator.ts';
 import { type Lease, NOTHING_OBSERVED, type ObjectList, type Objects, type Observed } from '../base/observed.ts';
@@ -120,7 +121,7 @@ async function getNamespace(client: Client, name: string): Promise<Listing> {
 const inNamespace = (client: Client, namespace: string): Promise<Listing>[] =>
   NAMESPACED.map(([list, resource]) => tryList(client, list, { ...resource, namespace }));
 
-const FOR_CHECKS: readonly ResourceId[] = [CRON_JOBS, CONFIG_MAPS, NETWORK_POLICIES];
+const FOR_CHECKS: readonly ResourceId[] = [CRON_JOBS, BACKUP_SCHEDULES, CONFIG_MAPS, NETWORK_POLICIES];
 
 /** Few clusters have the CRD, so its absence is not reported. */
 const policiesOf = async (client: Client, target: Target): Promise<readonly KubeObject[]> =>

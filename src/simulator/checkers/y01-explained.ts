@@ -18,10 +18,14 @@ function differences(context: CheckerContext, set: KubeObject): readonly string[
   const { namespace = '', name = '' } = set.metadata;
   const policy = policyFor(namespace, name, [...context.history.all('perdure.dev/datapolicies').values()]);
   const found = shortcomings(context, set);
-  if (policy === undefined || policy.spec?.paused === true) return found;
+  if (policy === undefined) return found;
+  // A step that is running when the policy is paused ends first.
+  const { phase = 'Settled' } = policy.status ?? {};
+  if (policy.spec?.paused === true)
+    return phase === 'Paused' || phase === 'Settled' ? found : [...found, `its DataPolicy is still ${phase}`];
   const isOutdated = membersOf(context, set).some((pod) => revisionOf(pod) !== set.status?.updateRevision);
   if (isOutdated && set.spec.updateStrategy?.type !== 'OnDelete') found.push('its DataPolicy has pods to update');
-  if ((policy.status?.phase ?? 'Settled') !== 'Settled') found.push(`its DataPolicy is ${policy.status.phase}`);
+  if (phase !== 'Settled') found.push(`its DataPolicy is ${phase}`);
   return found;
 }
 

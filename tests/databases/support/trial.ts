@@ -138,12 +138,17 @@ const operations = (trial: Trial): Record<string, [title: string, run: Hook]> =>
       const replicas = await t.replicas();
       const [member, pods] = [`${t.set}-${replicas - 1}`, (await t.db.pods()).length];
       await t.scale(replicas - 1);
+      let isTooLate = false;
       const isHalfway = async () => {
         if (!t.hasPolicy || !profileOf(trial).driver?.actions?.drain) return (await t.db.pods()).length < pods;
         const { action, message } = await t.db.status();
-        return (action?.name === 'drain' && ((await trial.halfway?.(t)) ?? true)) || `${member}: ${message}`;
+        isTooLate = (await t.db.pods()).length < pods;
+        return (
+          isTooLate || (action?.name === 'drain' && ((await trial.halfway?.(t)) ?? true)) || `${member}: ${message}`
+        );
       };
-      await expect.poll(isHalfway, { timeout: PATIENCE_MS / 2, interval: 100 }).toBe(true);
+      await expect.poll(isHalfway, { timeout: PATIENCE_MS / 2, interval: 250 }).toBe(true);
+      expect(isTooLate, `${member} was removed before its drain was seen halfway`).toBe(false);
       await t.scale(replicas);
     },
   ],

@@ -16,6 +16,15 @@ conda_layer() { # PACKAGE FILE
   rm -rf "$tree"
 }
 
+restic_layer() { # FILE
+  local tree=$STATE/layer
+  mkdir -p "$tree/opt"
+  conda_environment /opt/conda restic=0.18.1 "$tree/opt/conda"
+  install -D "$tree/opt/conda/bin/restic" "$tree/usr/bin/restic"
+  tar -C "$tree" -cf "$1" usr/bin/restic
+  rm -rf "$tree"
+}
+
 pause_layer() { # FILE
   gcc -static -Os -o "$STATE/pause" "$TOOLS/images/pause.c"
   tar -C "$STATE" -cf "$1" pause
@@ -39,6 +48,9 @@ push_images() {
   cached "$LAYERS/pause.tar" pause_layer
   push_image bed/pause:1 '{"Entrypoint":["/pause"],"User":"65535"}' "$LAYERS/pause.tar"
   push_image library/debian:12 '{"Env":["'$IMAGE_PATH'"]}' "$base"
+  push_image library/debian:12-slim '{"Env":["'$IMAGE_PATH'"]}' "$base"
+  cached "$LAYERS/restic.tar" restic_layer
+  push_image restic/restic:0.18.1 '{"Env":["'$IMAGE_PATH'"],"Entrypoint":["restic"]}' "$base" "$LAYERS/restic.tar"
   push_image library/busybox:latest '{"Env":["'$IMAGE_PATH'"]}' "$base"
 
   cached "$LAYERS/node-22.tar" conda_layer nodejs=22

@@ -24,7 +24,7 @@ write_npm_config() {
 
 # The tag is a hash of the package and the Dockerfile, so an unchanged checkout is not built twice.
 push_operator_image() {
-  local context=$STATE/build/context tag
+  local context=$STATE/build/context tag image
   rm -rf "$STATE/build"
   mkdir -p "$context"
   cp "$CHECKOUT/examples/operator/Dockerfile" "$context/"
@@ -33,8 +33,10 @@ push_operator_image() {
   if ! has_image "perdure:$tag"; then
     say "building $OPERATOR_REPOSITORY:$tag"
     write_npm_config
-    buildah_in_hub pull --quiet --tls-verify=false "$REGISTRY/library/node:22-slim" >/dev/null
-    buildah_on_host tag "$REGISTRY/library/node:22-slim" docker.io/library/node:22-slim
+    for image in library/node:22-slim restic/restic:0.18.1; do
+      buildah_in_hub pull --quiet --tls-verify=false "$REGISTRY/$image" >/dev/null
+      buildah_on_host tag "$REGISTRY/$image" "docker.io/$image"
+    done
     # By default buildah raises these limits, which takes CAP_SYS_RESOURCE.
     buildah_on_host bud --quiet --pull-never --isolation chroot --tag "perdure:$tag" \
       --ulimit "nofile=$(ulimit -Hn):$(ulimit -Hn)" --ulimit nproc=4096:4096 \

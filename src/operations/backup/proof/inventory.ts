@@ -8,11 +8,13 @@ import { kindOf, sourceOf, type Volume, volumesOf } from './volumes.ts';
 
 interface Source {
   readonly set: StatefulSet;
-  /** The member that is copied, and its database's container. */
-  readonly pod: Pod;
-  readonly container: Container;
+  /** The member that the database's own backup is from, and its container. Absent if only claims are copied. */
+  readonly pod?: Pod;
+  readonly container?: Container;
   /** Null if the profile has none. */
   readonly survey: Survey | null;
+  /** By the name of a volume whose claims were to be copied: why some were not, or null. */
+  readonly copied?: ReadonlyMap<string, string | null>;
   readonly withSecrets: boolean;
   readonly manifests: readonly KubeObject[];
   /** Resources that the user may not read. */
@@ -41,7 +43,9 @@ function describe(set: StatefulSet, volume: Volume): string {
 }
 
 /** What is missing of one volume; null if nothing is. */
-function missingOf({ pod, container, survey }: Source, { name }: Volume): string | null {
+function missingOf({ pod, container, survey, copied }: Source, { name }: Volume): string | null {
+  if (copied?.has(name)) return copied.get(name) ?? null;
+  if (pod === undefined || container === undefined) return 'only PersistentVolumeClaims are copied';
   const mountsIn = (each: Container) => (each.volumeMounts ?? []).filter((mount) => mount.name === name);
   const mounts = mountsIn(container);
   if (mounts.length === 0) {
@@ -60,6 +64,12 @@ function missingOf({ pod, container, survey }: Source, { name }: Volume): string
   return isPartial ? "only the database's files are saved, nothing outside its subPath" : null;
 }
 
+/** Whether the database's own backup has, or may have, data of this volume. */
+export const holdsDatabase = (container: Container, survey: Survey | null, { name }: Volume): boolean =>
+  survey === null
+    ? (container.volumeMounts ?? []).some((mount) => mount.name === name)
+    : survey.data.some(({ volume }) => volume === name);
+
 /** Accounts for every volume of every container, every ConfigMap and Secret, and what the database keeps outside its backup. */
 export function inventoryOf(source: Source): Inventory {
   const { set, pod, survey, manifests, unread } = source;
@@ -68,7 +78,7 @@ export function inventoryOf(source: Source): Inventory {
   const account = (name: string, reason: string | null): unknown =>
     reason === null ? saved.push(name) : notSaved.push({ name, reason });
 
-  const volumes = pod.spec.volumes ?? [];
+  const volumes = pod === undefined ? volumesOf(set, '') : (pod.spec.volumes ?? []);
   for (const volume of volumes)
     if (kindOf(set, volume) !== 'api') account(describe(set, volume), missingOf(source, volume));
   const { configMaps, secrets } = namesNeeded(set);
@@ -80,7 +90,7 @@ export function inventoryOf(source: Source): Inventory {
     else if (has('Secret', name)) account(`Secret ${name}`, null);
   for (const resource of unread) account(resource, 'no permission to read them');
 
-  if (survey === null) account('data outside the volumes', 'unknown: the profile has no survey');
+  if (survey === null && pod !== undefined) account('data outside the volumes', 'unknown: the profile has no survey');
   for (const { name, path, volume } of survey?.uses ?? []) {
     // A file on a volume is accounted for with that volume.
     if (volume === undefined && !survey?.data.some((each) => isWithin(path, each.path)))

@@ -20,6 +20,8 @@ export interface Survey {
   /** Other files on the volumes that hold its data. */
   readonly others: readonly Placed[];
   readonly missing: readonly Omission[];
+  /** The container's mounts without symbolic links, the innermost first. */
+  readonly mounts: readonly { readonly name: string; readonly path: string; readonly subPath?: string | undefined }[];
   readonly identity: string | undefined;
   /** For the profile's `count`. */
   readonly state: string;
@@ -47,7 +49,7 @@ export async function surveyOf(member: Member, command: readonly string[], conta
   const resolved = new Map((await lines('resolve', ...given)).map((path, index) => [given[index]!, path]));
   const real = (path: string): string => resolved.get(path) ?? path;
   const innermostFirst = mounts
-    .map(({ name, mountPath }) => ({ name, path: real(mountPath) }))
+    .map(({ name, mountPath, subPath }) => ({ name, path: real(mountPath), subPath }))
     .sort((a, b) => b.path.length - a.path.length);
   const place = (name: string, path: string): Placed => ({
     name,
@@ -70,6 +72,7 @@ export async function surveyOf(member: Member, command: readonly string[], conta
     data,
     uses: placed('uses'),
     others,
+    mounts: innermostFirst,
     missing: all('missing').map(([, name = '', reason = '']) => ({ name, reason })),
     identity: all('identity')[0]?.[1],
     state: all('state')[0]?.[1] ?? '',

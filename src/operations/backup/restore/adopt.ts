@@ -2,16 +2,17 @@
 import { controllerOf } from '../../../client/meta.ts';
 import { PODS, REPLICA_SETS, STATEFUL_SETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import { create } from '../created.ts';
 import { nullIfMissing } from '../manifests.ts';
+import { until } from '../pods/wait.ts';
 import { TEMPLATE_HASH } from '../workload.ts';
 import { loaderOf } from './load.ts';
 import { LOADED_FILE, LOADER, memberLabels, RESTORED_HASH } from './loader.ts';
-import { create, type Run } from './run.ts';
+import type { DatabaseRun } from './run.ts';
 import { firstMember } from './storage.ts';
-import { until } from './wait.ts';
 
 /** After the StatefulSet is created: it adopts the pod once that has its labels and revision. */
-export async function joinStatefulSet({ context, target }: Run): Promise<void> {
+export async function joinStatefulSet({ context, target }: DatabaseRun): Promise<void> {
   const { client } = context;
   const { namespace, set } = target;
   let revision: string | undefined;
@@ -28,7 +29,7 @@ export async function joinStatefulSet({ context, target }: Run): Promise<void> {
  * Before the Deployment is created: a ReplicaSet with its template adopts the pod, and the Deployment then adopts that ReplicaSet.
  * A ReplicaSet of the Deployment's own making would start a second, empty pod.
  */
-export async function joinReplicaSet(run: Run): Promise<void> {
+export async function joinReplicaSet(run: DatabaseRun): Promise<void> {
   const { context, target } = run;
   const { client } = context;
   const { namespace, set } = target;
@@ -55,7 +56,7 @@ export async function joinReplicaSet(run: Run): Promise<void> {
 }
 
 /** Ends the init container that holds the pod, unless an earlier run did. */
-export async function releaseLoader(run: Run): Promise<void> {
+export async function releaseLoader(run: DatabaseRun): Promise<void> {
   const { context, target } = run;
   await until(context, 'the loader has ended', async () => {
     const pod = await context.client

@@ -7,7 +7,7 @@ import { surveyOf } from '../proof/survey.ts';
 import { type Member, rowsOf } from '../transfer/member.ts';
 import { CommandFailed } from '../transfer/transfer.ts';
 import { loaderOf, locationsOf } from './load.ts';
-import type { Query, Run } from './run.ts';
+import type { DatabaseRun, Query } from './run.ts';
 import { restoredMember } from './start.ts';
 
 export interface Check extends Outcome {
@@ -32,7 +32,12 @@ const failed = (detail: string): Outcome => ({ result: 'failed', detail });
 const skipped = (detail: string): Outcome => ({ result: 'skipped', detail });
 
 /** A command that fails is a failed check. A broken connection is not: it says nothing about the data. */
-async function check({ context, found }: Run, name: string, proves: Check['proves'], work: () => Promise<Outcome>) {
+async function check(
+  { context, found }: DatabaseRun,
+  name: string,
+  proves: Check['proves'],
+  work: () => Promise<Outcome>,
+) {
   context.report({ kind: 'waiting', reason: `running check ${name}` });
   const outcome = await work().catch((error: unknown) => {
     if (error instanceof CommandFailed) return failed(error.message);
@@ -41,12 +46,16 @@ async function check({ context, found }: Run, name: string, proves: Check['prove
   found.checks.push({ name, proves, ...outcome });
 }
 
-function throwIfFailed({ found }: Run): void {
+function throwIfFailed({ found }: DatabaseRun): void {
   if (found.checks.some(({ result }) => result === 'failed')) throw new CheckFailed(found.checks);
 }
 
 /** Runs the profile's verifiers, and returns the counts that they promise. */
-async function runVerifiers(run: Run, stage: 'files' | 'server', member: Member): Promise<Record<string, number>> {
+async function runVerifiers(
+  run: DatabaseRun,
+  stage: 'files' | 'server',
+  member: Member,
+): Promise<Record<string, number>> {
   const expected: Record<string, number> = {};
   for (const { name, command } of (run.target.commands.checks ?? []).filter((each) => each.stage === stage))
     await check(run, name, stage === 'files' ? 'bytes' : 'contents', async () => {
@@ -59,14 +68,14 @@ async function runVerifiers(run: Run, stage: 'files' | 'server', member: Member)
   return expected;
 }
 
-export async function checkFiles(run: Run): Promise<void> {
+export async function checkFiles(run: DatabaseRun): Promise<void> {
   const expected = await runVerifiers(run, 'files', loaderOf(run));
   throwIfFailed(run);
   await run.journal.save({ expected, checks: run.found.checks });
 }
 
 /** The server must run on the volumes that were loaded, and not on others or on a new, empty database. */
-async function placement({ target, stored }: Run, member: Member): Promise<Outcome> {
+async function placement({ target, stored }: DatabaseRun, member: Member): Promise<Outcome> {
   const { set, profile, commands, storage } = target;
   if (commands.survey === undefined) return skipped('the profile has no survey');
   const { data, identity } = await surveyOf(member, commands.survey, containerFor(set, profile)!);
@@ -80,7 +89,7 @@ async function placement({ target, stored }: Run, member: Member): Promise<Outco
   return passed("the database runs on the restored volumes, and has the source's ID");
 }
 
-function position({ target, stored, journal, found }: Run): Outcome {
+function position({ target, stored, journal, found }: DatabaseRun): Outcome {
   const least = Math.max(stored.backup.status.position ?? 0, journal.state.recovered?.position ?? 0);
   if (target.commands.keepsPosition === false || least === 0)
     return skipped('the database keeps no position across a restore');
@@ -91,7 +100,7 @@ function position({ target, stored, journal, found }: Run): Outcome {
     : passed(`its log reaches the backup's ${least} ${unit}`);
 }
 
-async function contents(run: Run, member: Member): Promise<Outcome> {
+async function contents(run: DatabaseRun, member: Member): Promise<Outcome> {
   const { stored, target, journal } = run;
   const { count, read } = target.commands;
   const recorded = stored.backup.status.contents;
@@ -114,13 +123,13 @@ async function contents(run: Run, member: Member): Promise<Outcome> {
   return compareReadings(recorded.read, reading);
 }
 
-async function answer({ target }: Run, member: Member, { query, database = '' }: Query): Promise<Outcome> {
+async function answer({ target }: DatabaseRun, member: Member, { query, database = '' }: Query): Promise<Outcome> {
   const result = (await member.text(target.commands.query!, { query, database })).trim();
   const text = `${shortened(query, 100)} returned ${result === '' ? 'nothing' : shortened(result, 100)}`;
   return /^(|f|false|0)$/.test(result) ? failed(text) : passed(text);
 }
 
-export async function checkServer(run: Run): Promise<void> {
+export async function checkServer(run: DatabaseRun): Promise<void> {
   const { target, found, verify, queries } = run;
   const member = restoredMember(run);
   await check(run, 'placement', 'placement', () => placement(run, member));

@@ -1,25 +1,29 @@
-import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
+import { PODS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
+import { create, isMarked } from '../created.ts';
 import { nullIfMissing } from '../manifests.ts';
+import { claimIn } from '../pods/claims.ts';
+import { untilGone, untilPod } from '../pods/wait.ts';
 import { contentOf } from '../stored-log.ts';
 import { type Member, memberOf } from '../transfer/member.ts';
 import { withProgress } from '../transfer/progress.ts';
 import { mismatch } from '../transfer/receipt.ts';
-import type { Recovered } from './journal.ts';
+import { provideClaim } from './load-volumes.ts';
 import { LOADER, loaderPod, loaderPodName } from './loader.ts';
-import { create, type Run } from './run.ts';
+import type { DatabaseRun, Run } from './run.ts';
+import type { Recovered } from './state.ts';
 import { firstMember, loadedMembers, startingAt } from './storage.ts';
-import { claimIn, type Target } from './target.ts';
-import { untilGone, untilPod } from './wait.ts';
+import type { Target } from './target.ts';
 
 /** Enough for an image pull and the init containers. */
 const LOADER_MS = 15 * 60_000;
 
-export const loaderOf = ({ context, target }: Run): Member =>
+export const loaderOf = ({ context, target }: DatabaseRun): Member =>
   memberOf(context, target.set, target.profile, loaderPodName(target), LOADER);
 
 /** The argument `{locations}` of a profile's commands. */
-export const locationsOf = ({ stored }: Run): { readonly locations: string } => ({
+export const locationsOf = ({ stored }: DatabaseRun): { readonly locations: string } => ({
   locations: (stored.backup.status.inventory?.locations ?? []).map(({ role, path }) => `${role}\t${path}`).join('\n'),
 });
 
@@ -27,23 +31,35 @@ export const locationsOf = ({ stored }: Run): { readonly locations: string } => 
 const hostOf = ({ set, namespace }: Target): string =>
   set.spec.serviceName ? `${firstMember(set)}.${set.spec.serviceName}.${namespace}.svc` : '';
 
-export const membersOf = ({ target }: Pick<Run, 'target'>): readonly string[] =>
+export const membersOf = ({ target }: Pick<DatabaseRun, 'target'>): readonly string[] =>
   loadedMembers(target.set, target.profile, target.test);
 
-export async function startLoader(run: Run): Promise<void> {
+async function provideNamed(run: Run, claim: KubeObject): Promise<void> {
+  const { name = '' } = claim.metadata;
+  await provideClaim(run, claim);
+  if (run.target.storage.guessed.includes(name))
+    run.context.warn(
+      `the backup does not describe claim ${name}: created with ${claim.spec.resources.requests.storage}`,
+    );
+}
+
+/** The claims that the pod template names besides those of the data. */
+export async function provideOtherClaims(run: Run): Promise<void> {
+  const { context, target, journal } = run;
+  for (const claim of target.storage.otherClaims) {
+    const { name } = claim.metadata;
+    const found = await claimIn(context, target.namespace, name);
+    if (found === null) await provideNamed(run, claim);
+    else if (!target.inPlace && target.peers.length === 0 && !isMarked(found, journal.state.token))
+      context.warn(`claim ${name} exists and is used as it is: it is not restored`);
+  }
+}
+
+export async function startLoader(run: DatabaseRun): Promise<void> {
   const { context, target, patienceMs } = run;
   const { namespace, storage } = target;
-  const claims = { ...PERSISTENT_VOLUME_CLAIMS, namespace };
-  for (const claim of [...storage.newClaims, ...storage.otherClaims]) {
-    const { name = '' } = claim.metadata;
-    if (storage.otherClaims.includes(claim) && (await claimIn(context, namespace, name)) !== null) {
-      context.warn(`claim ${name} exists and is used as it is: it is not restored`);
-      continue;
-    }
-    await create(run, claims, claim);
-    if (storage.guessed.includes(name))
-      context.warn(`the backup does not describe claim ${name}: created with ${claim.spec.resources.requests.storage}`);
-  }
+  for (const claim of storage.newClaims) await provideNamed(run, claim);
+  await provideOtherClaims(run);
   await create(run, { ...PODS, namespace }, loaderPod(target));
   await untilPod(context, {
     ...{ namespace, name: loaderPodName(target), withinMs: LOADER_MS, patienceMs },
@@ -54,7 +70,7 @@ export async function startLoader(run: Run): Promise<void> {
   });
 }
 
-export async function loadData(run: Run, members = membersOf(run)): Promise<void> {
+export async function loadData(run: DatabaseRun, members = membersOf(run)): Promise<void> {
   const { context, stored, target } = run;
   const { source, bytes } = stored.backup.status;
   const input = withProgress(context, stored.data(), source?.bytes ?? bytes);
@@ -71,25 +87,25 @@ export async function loadData(run: Run, members = membersOf(run)): Promise<void
 }
 
 /** Loads the members after the first, one at a time, since their loaders have one name. */
-export async function loadOthers(run: Run): Promise<void> {
-  const { target, stored } = run;
+export async function loadOthers(run: DatabaseRun): Promise<void> {
+  const { target } = run;
   const members = membersOf(run);
   for (let index = 1; index < members.length; index++) {
     await stopLoader(run);
-    const other = { ...run, target: { ...target, ...startingAt(index, target.set, target.storage, stored.backup) } };
+    const other = { ...run, target: { ...target, ...startingAt(index, target.set, target.storage) } };
     await startLoader(other);
     await loadData(other, members);
   }
 }
 
-export async function loadLog(run: Run): Promise<void> {
+export async function loadLog(run: DatabaseRun): Promise<void> {
   const { context, target, pieces } = run;
   await loaderOf(run)
     .run(target.commands.log!.load, locationsOf(run), { input: withProgress(context, contentOf(pieces)) })
     .catch(failedTo(context, 'the log could not be loaded'));
 }
 
-export async function recover(run: Run): Promise<void> {
+export async function recover(run: DatabaseRun): Promise<void> {
   const { context, target, pieces, at, journal } = run;
   const end = pieces.at(-1)?.backup.status.log;
   const values = { ...locationsOf(run), term: end?.term ?? '', at: end === undefined ? '' : (at ?? '') };
@@ -105,7 +121,7 @@ export async function recover(run: Run): Promise<void> {
 }
 
 /** A member's own pod stays until the StatefulSet has adopted it. */
-export async function stopLoader({ context, target }: Run): Promise<void> {
+export async function stopLoader({ context, target }: DatabaseRun): Promise<void> {
   if (target.storage.loadsInMember) return;
   const pods = { ...PODS, namespace: target.namespace };
   await context.client.delete(pods, loaderPodName(target)).catch(nullIfMissing);

@@ -5,7 +5,7 @@ import { isWithin } from '../proof/survey.ts';
 import { volumesOf } from '../proof/volumes.ts';
 import { isDeployment, TEMPLATE_HASH } from '../workload.ts';
 import { firstMember } from './storage.ts';
-import type { Target } from './target.ts';
+import type { DatabaseTarget, Target } from './target.ts';
 
 /** The container that the profile's `load` runs in, and a volume of its own. */
 export const LOADER = 'perdure-restore';
@@ -13,7 +13,7 @@ export const LOADER = 'perdure-restore';
 export const LOADED_FILE = `/${LOADER}/loaded`;
 const WAIT = `trap "exit 1" TERM; until [ -e ${LOADED_FILE} ]; do sleep 1; done`;
 
-type Loading = Pick<Target, 'set' | 'profile' | 'storage'>;
+type Loading = Pick<DatabaseTarget, 'set' | 'profile' | 'storage'>;
 
 export const loaderPodName = ({ set, storage }: Pick<Target, 'set' | 'storage'>): string =>
   storage.loadsInMember ? firstMember(set) : `${set.metadata.name}-restore`;

@@ -17,14 +17,15 @@ import { DATA_POLICIES } from '../../base/data-policy.ts';
 import { DATA_PROFILES } from '../../databases/profile.ts';
 import { isStateOf } from '../apart.ts';
 import { isClaimOf } from '../claims.ts';
+import { announce, marked } from '../created.ts';
 import { isMissing, namesNeeded, nullIfMissing } from '../manifests.ts';
+import { until } from '../pods/wait.ts';
 import { kindOf, sourceOf, templateNames, volumesOf } from '../proof/volumes.ts';
 import { resourceOf } from '../workload.ts';
 import { loaderPodName } from './loader.ts';
-import { announce, marked, type Run } from './run.ts';
+import type { Run } from './run.ts';
 import { firstMember } from './storage.ts';
 import { type Target, TEST_LABEL } from './target.ts';
-import { until } from './wait.ts';
 
 /** On the namespace that a test creates: the name of its StatefulSet. */
 export const TEST_OF_LABEL = 'perdure.dev/restore-test-of';
@@ -49,7 +50,7 @@ export async function leaderRecords(
   { client }: Context,
   { namespace, set, profile }: Target,
 ): Promise<readonly Placed[]> {
-  if (profile.backup?.stateAnnotations === undefined) return [];
+  if (profile?.backup?.stateAnnotations === undefined) return [];
   const found: Placed[] = [];
   for (const target of [CONFIG_MAPS, ENDPOINTS].map((resource): ApiTarget => ({ ...resource, namespace })))
     for (const object of (await client.list<KubeObject>(target)).items)
@@ -67,7 +68,7 @@ export async function checkPlace(
   isLeftOver: (object: KubeObject) => boolean = () => false,
 ): Promise<void> {
   const { client } = context;
-  const { namespace, set, objects, storage } = target;
+  const { namespace, set, storage } = target;
   const all = async (resource: ResourceId): Promise<readonly KubeObject[]> =>
     (await client.list<KubeObject>({ ...resource, namespace })).items.filter((each) => !isLeftOver(each));
   const find = (resource: ResourceId, name: string): Promise<KubeObject | null> =>
@@ -91,11 +92,17 @@ export async function checkPlace(
       taken.push(`pod ${metadata.name}`);
   if (taken.length > 0)
     throw new OperationError(
-      `${namespace} already has ${taken.join(', ')}, and a restore never overwrites. Nothing was changed. Choose another namespace with -n.`,
+      `${namespace} already has ${taken.join(', ')}, and a restore never overwrites. Nothing was changed. Choose another namespace with -n, another name with --name, or --in-place.`,
     );
-  const saved = new Set(objects.filter(({ kind }) => kind === 'Secret').map(({ metadata }) => metadata.name));
+}
+
+export async function checkSecrets({ client }: Context, { namespace, set, objects, peers }: Target): Promise<void> {
+  const find = (name: string): Promise<unknown> => client.get({ ...SECRETS, namespace }, name).catch(nullIfMissing);
+  const saved = new Set(
+    [...objects, ...peers].filter(({ kind }) => kind === 'Secret').map(({ metadata }) => metadata.name),
+  );
   for (const secret of namesNeeded(set, { optional: false }).secrets)
-    if (!saved.has(secret) && (await find(SECRETS, secret)) === null)
+    if (!saved.has(secret) && (await find(secret)) === null)
       throw new OperationError(
         `it needs Secret ${secret}, which is not in the backup. Nothing was changed. Back up with --with-secrets, or create it in the target namespace (for a test, that of --test-in).`,
       );

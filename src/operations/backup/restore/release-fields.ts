@@ -5,10 +5,10 @@ import { isStatus } from '../../../schema/status.ts';
 import type { Context } from '../../base/context.ts';
 import { DATA_POLICIES } from '../../base/data-policy.ts';
 import { DATA_PROFILES } from '../../databases/profile.ts';
+import { isMarked } from '../created.ts';
 import { managersOf } from '../field-managers.ts';
 import { isMissing } from '../manifests.ts';
 import { FIELD_MANAGER } from './place.ts';
-import { isMarked } from './run.ts';
 import type { Target } from './target.ts';
 
 /**

@@ -1,13 +1,15 @@
 import { humanDuration, parseTime } from '../../../base/time.ts';
-import { type Backup, type Omission, scopeOf } from '../format.ts';
+import { type Backup, type Consistency, type Omission, scopeOf } from '../format.ts';
+import { referenceTo } from '../workload.ts';
 import type { Check } from './checks.ts';
+import type { Request } from './plan.ts';
 import type { Run } from './run.ts';
 
 export interface RestoreResult {
   readonly path: string;
   readonly namespace: string;
   readonly startedAt: string;
-  /** From `startedAt` to the first answer. */
+  /** From `startedAt` to the database's first answer, or until all pods are Ready. */
   readonly rtoSeconds: number;
   /** `rtoSeconds`, rounded. */
   readonly seconds: number;
@@ -25,6 +27,8 @@ export interface RestoreResult {
   readonly checks: readonly Check[];
   /** What the backup did not hold. */
   readonly notRestored: readonly Omission[];
+  /** Of a restore in place: the backup of what it replaced. */
+  readonly safetyCopy?: string;
   /** One line for people. */
   readonly text: string;
   readonly warnings: readonly string[];
@@ -44,25 +48,68 @@ function heldBy({ stored, journal, at, found }: Run): Pick<RestoreResult, 'holds
   return { holdsUntil: stored.backup.status.holdsUntil, rpoFrom: hasPosition ? 'position' : 'description' };
 }
 
-export function resultOf(run: Run): RestoreResult {
-  const { context, stored, target, journal, at, found } = run;
-  const { namespace, set, test } = target;
-  const { startedAt, logPieces, rtoSeconds = 0 } = journal.state;
-  const { holdsUntil, rpoFrom } = heldBy(run);
+const CONSISTENCY: Readonly<Record<Consistency, string>> = {
+  'application-consistent': '',
+  'crash-consistent': ' (crash-consistent)',
+  live: ' (a live copy)',
+};
+
+interface Outcome extends Pick<RestoreResult, 'startedAt' | 'rtoSeconds' | 'holdsUntil' | 'rpoFrom' | 'verified'> {
+  readonly backup: Backup;
+  readonly at: string | undefined;
+  readonly test: boolean;
+  readonly subject: string;
+  /** What it did at the end of the RTO, or why it did not start. */
+  readonly did: string | { readonly stopped: string };
+}
+
+function summaryOf({ backup, at, test, subject, did, ...figures }: Outcome) {
+  const { startedAt, rtoSeconds, holdsUntil, verified } = figures;
   const secondsTo = (time: string): number => Math.max(0, parseTime(time) - parseTime(holdsUntil)) / 1000;
   const rpoSeconds = secondsTo(at ?? startedAt);
-  const verified = found.checks.some(({ proves, result }) => proves === 'contents' && result === 'passed');
   const seconds = Math.round(rtoSeconds);
-
   const before = at === undefined || at === holdsUntil ? '' : `${humanDuration(rpoSeconds * 1000)} before ${at} and `;
   const age = `${before}${humanDuration(secondsTo(startedAt) * 1000)} before the restore began${at === undefined ? ' (RPO)' : ''}`;
-  const holds = `${verified ? scopeOf(stored.backup) : 'unchecked contents'} until ${holdsUntil}, ${age}`;
-  const subject = !test ? `${namespace}/${set.metadata.name}` : verified ? 'verified: it' : 'contents unknown: it';
+  const consistency = CONSISTENCY[backup.status.consistency ?? 'application-consistent'];
+  const holds = `${verified ? scopeOf(backup) : 'unchecked contents'}${consistency} until ${holdsUntil}, ${age}`;
+  const who = !test ? subject : verified ? 'verified: it' : 'contents unknown: it';
+  const what =
+    typeof did === 'string' ? `${did} after ${seconds} s (RTO)` : `was restored but not started (${did.stopped})`;
+  return { ...figures, seconds, rpoSeconds, notRestored: omissionsOf(backup), text: `${who} ${what}, with ${holds}` };
+}
+
+export function resultOf(run: Run): RestoreResult {
+  const { context, stored, target, journal, at, found } = run;
+  const { namespace, set, test, commands, staysStopped } = target;
+  const { startedAt, logPieces, rtoSeconds = 0, safetyCopy } = journal.state;
+  const verified = found.checks.some(({ proves, result }) => proves === 'contents' && result === 'passed');
+  const stopped =
+    staysStopped ?? (commands === undefined && set.spec.replicas === 0 ? 'it is scaled to zero' : undefined);
+  const did = stopped === undefined ? (commands === undefined ? 'became Ready' : 'answered') : { stopped };
+  const subject = `${namespace}/${set.metadata.name}`;
   return {
-    ...{ path: stored.address, namespace, startedAt, rtoSeconds, seconds, rpoSeconds, holdsUntil, rpoFrom, logPieces },
+    ...{ path: stored.address, namespace, logPieces, checks: found.checks, ...(safetyCopy && { safetyCopy }) },
+    ...summaryOf({ backup: stored.backup, at, test, subject, did, startedAt, rtoSeconds, verified, ...heldBy(run) }),
     ...(test && found.bytesRead !== undefined && { bytesRead: found.bytesRead }),
-    ...{ verified, checks: found.checks, notRestored: omissionsOf(stored.backup) },
-    text: `${subject} answered after ${seconds} s (RTO), with ${holds}`,
     warnings: context.warnings,
   };
+}
+
+/** An application is verified if each workload that has data is. */
+export function applicationResult(
+  { stored: { backup, address }, namespace, test, at, startedAt }: Request,
+  parts: readonly { readonly run: Pick<Run, 'target'>; readonly result: RestoreResult }[],
+): RestoreResult {
+  const withData = parts.filter(({ run: { target } }) => target.commands !== undefined || target.volumes.length > 0);
+  const stopped = parts.map(({ run }) => run.target.staysStopped).find((reason) => reason !== undefined);
+  const summary = summaryOf({
+    ...{ backup, at, test, startedAt, subject: `${namespace}/${backup.spec.statefulSet}` },
+    ...{ holdsUntil: backup.status.holdsUntil, rpoFrom: 'description', did: stopped ? { stopped } : 'became Ready' },
+    rtoSeconds: Math.max(...parts.map(({ result }) => result.rtoSeconds)),
+    verified: withData.length > 0 && withData.every(({ result }) => result.verified),
+  });
+  const checks = parts.flatMap(({ run, result }) =>
+    result.checks.map((check) => ({ ...check, detail: `${referenceTo(run.target.set)}: ${check.detail}` })),
+  );
+  return { path: address, namespace, logPieces: 0, checks, ...summary, warnings: parts[0]!.result.warnings };
 }

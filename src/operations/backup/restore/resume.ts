@@ -1,4 +1,4 @@
-import type { RestoreState } from './journal.ts';
+import type { RestoreState } from './state.ts';
 
 /** What an abandoned restore has left in the namespace. */
 export interface Leftovers {

@@ -5,18 +5,19 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { labelSelectorMatcher } from '../../../schema/selectors.ts';
 import { failedTo } from '../../base/context.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { create } from '../created.ts';
 import { findLeader } from '../leader.ts';
 import { nullIfMissing } from '../manifests.ts';
+import { claimIn } from '../pods/claims.ts';
+import { until, untilPod } from '../pods/wait.ts';
 import { type Member, memberOf } from '../transfer/member.ts';
 import { isDeployment, podsOfDeployment, resourceOf } from '../workload.ts';
 import { joinReplicaSet, joinStatefulSet, releaseLoader } from './adopt.ts';
 import { locationsOf, membersOf, stopLoader } from './load.ts';
 import { applyPolicy } from './place.ts';
 import { releaseFields } from './release-fields.ts';
-import { create, type Run } from './run.ts';
+import type { DatabaseRun, Run } from './run.ts';
 import { firstMember } from './storage.ts';
-import { claimIn } from './target.ts';
-import { until, untilPod } from './wait.ts';
 
 /** The recovery of a large database takes its time. */
 const READY_MS = 60 * 60_000;
@@ -25,11 +26,11 @@ const ANSWER_MS = 45_000;
 /** What a member without a readiness probe answers while it is still starting. */
 const STARTING = /starting up|not yet accepting|LOADING|recovery/;
 
-export const restoredMember = ({ context, target, found }: Run): Member =>
+export const restoredMember = ({ context, target, found }: DatabaseRun): Member =>
   memberOf(context, target.set, target.profile, found.member ?? firstMember(target.set));
 
 /** The restored pod. If a Deployment's was replaced since an earlier run of this restore, the new one has a generated name. */
-async function currentMember({ context, target }: Run): Promise<string> {
+async function currentMember({ context, target }: DatabaseRun): Promise<string> {
   const { namespace, set } = target;
   if (!isDeployment(set)) return firstMember(set);
   const labelSelector = labelSelectorMatcher(set.spec.selector).toString();
@@ -40,7 +41,7 @@ async function currentMember({ context, target }: Run): Promise<string> {
   return pod?.metadata.name ?? firstMember(set);
 }
 
-async function untilAnswer({ context, target, stored, found }: Run): Promise<void> {
+async function untilAnswer({ context, target, stored, found }: DatabaseRun): Promise<void> {
   const { namespace, profile } = target;
   // Its pods are found by its UID.
   const live = await context.client.get({ ...resourceOf(target.set), namespace }, target.set.metadata.name ?? '');
@@ -63,7 +64,7 @@ async function untilAnswer({ context, target, stored, found }: Run): Promise<voi
   }
 }
 
-export async function startMember(run: Run): Promise<void> {
+export async function startMember(run: DatabaseRun): Promise<void> {
   const { context, target, journal, patienceMs } = run;
   const { namespace, set, storage, commands } = target;
   const sets = { ...resourceOf(set), namespace };

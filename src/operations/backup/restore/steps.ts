@@ -1,11 +1,18 @@
-import { counted, listed } from '../../base/text.ts';
+import { failedTo, OperationError } from '../../base/context.ts';
+import { counted, listed, plural } from '../../base/text.ts';
+import { dataOf, snapshotsOf } from '../description.ts';
 import { withProgress } from '../transfer/progress.ts';
+import { referenceTo } from '../workload.ts';
 import { checkFiles, checkServer } from './checks.ts';
+import { clearPlace, stopAndCopy } from './in-place.ts';
 import { loadData, loadLog, loadOthers, membersOf, recover, startLoader } from './load.ts';
+import { loadDatabaseFiles, loadVolumes } from './load-volumes.ts';
 import { loaderPodName } from './loader.ts';
 import { prepare } from './place.ts';
-import type { Run } from './run.ts';
+import type { DatabaseRun, Run } from './run.ts';
 import { startMember, startOthers } from './start.ts';
+import { checkWorkload, createWorkload } from './start-workload.ts';
+import type { DatabaseTarget, Target } from './target.ts';
 
 export interface PlannedStep {
   /** Stable, for programs. */
@@ -20,76 +27,147 @@ export interface Step extends PlannedStep {
 }
 
 /** Before anything is created: a damaged copy must not become a database. */
-async function checkChecksums({ context, stored, pieces, found }: Run): Promise<void> {
-  const all = [stored, ...pieces];
+async function checkChecksums({ context, stored, pieces, target, found }: Run): Promise<void> {
+  const { backup, store, address } = stored;
+  const files = [
+    ...(backup.spec.method === undefined ? [stored, ...pieces] : []).map((each) => ({
+      of: each,
+      file: dataOf(each.backup),
+    })),
+    ...target.volumes.flatMap(({ saved: { archive } }) => (archive ? { of: stored, file: archive } : [])),
+  ];
   async function* everything(): AsyncGenerator<Buffer> {
-    for (const each of all) yield* each.stored();
+    for (const { of, file } of files) yield* of.stored(file);
   }
-  const total = all.reduce((sum, { backup }) => sum + backup.status.bytes, 0);
+  const total = files.reduce((sum, { file }) => sum + file.bytes, 0);
   for await (const _ of withProgress(context, everything(), total));
-  const unproven = all.some(({ backup }) => backup.status.source === undefined);
+  const snapshots = snapshotsOf(backup);
+  for (const snapshot of snapshots) {
+    if (!(await store.repository?.has(snapshot)))
+      throw new OperationError(`${address} is incomplete: snapshot ${snapshot} is missing`);
+    // restic checks all that it restores, but in place the old data would be gone by then.
+    if (target.inPlace) await store.repository?.verify(snapshot).catch(failedTo(context, `${address} is corrupt`));
+  }
+  if (files.length + snapshots.length === 0) return;
+  const unproven = [stored, ...pieces].some((each) => each.backup.status.source === undefined);
+  const details = [
+    ...(files.length > 0 ? [`${total} bytes match the SHA-256 that was recorded`] : []),
+    ...(snapshots.length > 0
+      ? [`restic checks the data of ${counted(snapshots.length, 'snapshot')} as it restores it`]
+      : []),
+  ];
   found.checks.push({
     ...{ name: 'checksum', proves: 'bytes', result: unproven ? 'unknown' : 'passed' },
     detail: unproven
       ? 'unchanged since it was stored, but format 1 has no checksum from the source'
-      : `${total} bytes match the SHA-256 that was recorded`,
+      : details.join('; '),
   });
 }
 
+type Planned = Omit<Run, 'journal'>;
+
 const when = (condition: unknown, step: Step): readonly Step[] => (condition ? [step] : []);
 
-/** Up to a recovered first volume. An interrupted restore repeats all of these. */
-export function loadingSteps({ target, pieces, at, verify }: Omit<Run, 'journal'>): readonly Step[] {
-  const { namespace, objects, storage, commands } = target;
-  const names = (kinds: typeof objects) =>
-    listed(
-      kinds.map(({ kind, metadata }) => `${kind} ${metadata.name}`),
-      8,
-    );
+const isDatabase = (target: Target): target is DatabaseTarget => target.commands !== undefined;
+
+const on =
+  (target: DatabaseTarget, work: (run: DatabaseRun) => Promise<void>) =>
+  (run: Run): Promise<void> =>
+    work({ ...run, target });
+
+function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: Planned): readonly Step[] {
+  const { storage, commands } = target;
   const claims = [...storage.newClaims, ...storage.otherClaims].map(
     ({ metadata, spec }) => `claim ${metadata.name} (${spec.resources?.requests?.storage})`,
   );
   const verifiers = (commands.checks ?? []).filter(({ stage }) => stage === 'files').map(({ name }) => name);
   const others = membersOf({ target }).slice(1);
-  const log = counted(pieces.length, 'log piece');
+  const judging = (name: string, description: string, work: (run: DatabaseRun) => Promise<void>): Step => ({
+    ...{ name, description, judgesBackup: true, run: on(target, work) },
+  });
   return [
     {
-      ...{ name: 'checksum', judgesBackup: true, run: checkChecksums },
-      description: `verify the checksum of the backup${pieces.length > 0 ? ` and of ${log}` : ''}`,
+      ...{ name: 'start-loader', run: on(target, startLoader) },
+      description: `create ${listed([...(target.inPlace ? [] : claims), `pod ${loaderPodName(target)}`], 8)}`,
     },
-    {
-      ...{ name: 'prepare', run: prepare },
-      description: `prepare namespace ${namespace}${objects.length > 0 ? `: ${names(objects)}` : ''}`,
-    },
-    {
-      ...{ name: 'start-loader', run: startLoader },
-      description: `create ${listed([...claims, `pod ${loaderPodName(target)}`], 8)}`,
-    },
-    { name: 'load', description: 'load the data', judgesBackup: true, run: loadData },
-    ...when(verify && verifiers.length > 0, {
-      ...{ name: 'check-files', judgesBackup: true, run: checkFiles },
-      description: `check the files with ${listed(verifiers)}`,
+    judging('load', 'load the data', loadData),
+    ...when(
+      stored.backup.status.databaseFiles,
+      judging('load-files', "load the database's files with restic", loadDatabaseFiles),
+    ),
+    ...when(
+      verify && verifiers.length > 0,
+      judging('check-files', `check the files with ${listed(verifiers)}`, checkFiles),
+    ),
+    ...when(pieces.length > 0, judging('load-log', `load ${counted(pieces.length, 'log piece')}`, loadLog)),
+    ...when(
+      commands.recover,
+      judging('recover', `recover the database${at !== undefined && pieces.length > 0 ? ` to ${at}` : ''}`, recover),
+    ),
+    ...when(others.length > 0, {
+      name: 'load-others',
+      description: `load ${listed(others)}`,
+      run: on(target, loadOthers),
     }),
-    ...when(pieces.length > 0, { name: 'load-log', description: `load ${log}`, judgesBackup: true, run: loadLog }),
-    ...when(commands.recover, {
-      ...{ name: 'recover', judgesBackup: true, run: recover },
-      description: `recover the database${at !== undefined && pieces.length > 0 ? ` to ${at}` : ''}`,
-    }),
-    ...when(others.length > 0, { name: 'load-others', description: `load ${listed(others)}`, run: loadOthers }),
   ];
 }
 
-/** From the recovered volume on. Each can be repeated. */
-export function startingSteps({ target }: Omit<Run, 'journal'>): readonly Step[] {
-  const { set, test } = target;
+/** Up to volumes that hold the data. An interrupted restore repeats all of these. */
+export function loadingSteps(planned: Planned): readonly Step[] {
+  const { target, pieces } = planned;
+  const { namespace, set, objects, volumes, inPlace } = target;
+  const names = listed(
+    objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`),
+    8,
+  );
+  return [
+    {
+      ...{ name: 'checksum', judgesBackup: true, run: checkChecksums },
+      description: `verify the checksum of the backup${pieces.length > 0 ? ` and of ${counted(pieces.length, 'log piece')}` : ''}`,
+    },
+    ...when(inPlace, {
+      name: 'safety-copy',
+      description: `stop ${referenceTo(set)}, and save its claims as they are`,
+      run: stopAndCopy,
+    }),
+    ...when(inPlace, {
+      name: 'clear',
+      description: `delete ${referenceTo(set)}, and empty the claims that are restored`,
+      run: clearPlace,
+    }),
+    {
+      name: 'prepare',
+      description: `prepare namespace ${namespace}${objects.length > 0 ? `: ${names}` : ''}`,
+      run: prepare,
+    },
+    ...when(volumes.length > 0, {
+      ...{ name: 'load-volumes', judgesBackup: true, run: loadVolumes },
+      description: `restore ${plural(volumes, 'claim')} ${listed(
+        volumes.map(({ claim }) => claim),
+        8,
+      )}`,
+    }),
+    ...(isDatabase(target) ? databaseSteps(target, planned) : []),
+  ];
+}
+
+/** From the loaded volumes on. Each can be repeated. */
+export function startingSteps({ target }: Planned): readonly Step[] {
+  const { set, test, staysStopped } = target;
+  const finish = (description: string): readonly Step[] =>
+    when(!test, { name: 'finish', description, run: startOthers });
+  if (staysStopped !== undefined) return [];
+  if (!isDatabase(target))
+    return [
+      { name: 'start', description: `start ${referenceTo(set)}`, run: createWorkload },
+      { name: 'check', description: `wait until ${referenceTo(set)} is Ready`, judgesBackup: true, run: checkWorkload },
+      ...finish('finish'),
+    ];
   const members = membersOf({ target });
   const others = (set.spec.replicas ?? 1) - members.length;
   return [
-    { name: 'start', description: `start ${listed(members)}`, judgesBackup: true, run: startMember },
-    { name: 'check', description: 'check the restored database', judgesBackup: true, run: checkServer },
-    ...when(!test, {
-      ...{ name: 'finish', run: startOthers },
-      description: others > 0 ? `start ${counted(others, 'more member')}` : 'finish',
-    }),
+    { name: 'start', description: `start ${listed(members)}`, judgesBackup: true, run: on(target, startMember) },
+    { name: 'check', description: 'check the restored database', judgesBackup: true, run: on(target, checkServer) },
+    ...finish(others > 0 ? `start ${counted(others, 'more member')}` : 'finish'),
   ];
 }

@@ -5,10 +5,11 @@ import { largest } from '../claims.ts';
 import type { Backup } from '../format.ts';
 import { kindOf, volumesOf } from '../proof/volumes.ts';
 import { isDeployment } from '../workload.ts';
+import type { PlacedVolume } from './choose-volumes.ts';
 
 /** The volumes of a restore. */
 export interface Storage {
-  /** Claims that must be new: the first member's, and those that the pod template names for the data. */
+  /** Claims that must be new: the first member's, and those that the pod template names for the data that it needs. */
   readonly newClaims: readonly KubeObject[];
   /** Other claims that the pod template names. They are created empty unless they exist. */
   readonly otherClaims: readonly KubeObject[];
@@ -22,6 +23,8 @@ export interface Storage {
   readonly loadsInMember: boolean;
   /** Claims that the backup does not describe. */
   readonly guessed: readonly string[];
+  /** By volumeClaimTemplate: the least size of its claims. */
+  readonly claimSizes: Readonly<Record<string, string>>;
 }
 
 const GIB = 2 ** 30;
@@ -48,6 +51,9 @@ function claimsOf(set: StatefulSet, ordinal: number, sizes: Readonly<Record<stri
   });
 }
 
+export const memberClaims = (set: StatefulSet, ordinal: number, sizes: Storage['claimSizes']): readonly KubeObject[] =>
+  claimsOf(set, ordinal, sizes).map(({ claim }) => claim);
+
 /** The pods that a restore loads: the first member, or all of them if they cannot copy it and this is not a test. */
 export function loadedMembers(set: StatefulSet, profile: DataProfile, test: boolean): readonly string[] {
   const length = profile.backup?.loadsEveryMember && !test ? Math.max(1, set.spec.replicas ?? 1) : 1;
@@ -55,17 +61,29 @@ export function loadedMembers(set: StatefulSet, profile: DataProfile, test: bool
 }
 
 /** The StatefulSet and its storage as if the member at this index were the first. */
-export function startingAt(index: number, set: StatefulSet, storage: Storage, backup: Backup) {
+export function startingAt(index: number, set: StatefulSet, storage: Storage) {
   const start = startOf(set) + index;
-  const newClaims = claimsOf(set, start, backup.status.inventory?.claimSizes ?? {}).map(({ claim }) => claim);
+  const newClaims = memberClaims(set, start, storage.claimSizes);
   return {
     set: { ...set, spec: { ...set.spec, ordinals: { start } } },
     storage: { ...storage, newClaims, otherClaims: [] },
   };
 }
 
+interface Described {
+  readonly set: StatefulSet;
+  readonly profile: DataProfile | undefined;
+  readonly backup: Backup;
+  readonly volumes: readonly PlacedVolume[];
+  readonly claimSizes: Storage['claimSizes'];
+  /** The claims among the backup's manifests. */
+  readonly saved: readonly KubeObject[];
+  readonly storageClass: string | undefined;
+}
+
 /** Where the backup does not say, the data is taken to be on the first kind of volume that the database can write to. */
-function dataVolumes(set: StatefulSet, profile: DataProfile, { status }: Backup): readonly string[] {
+function dataVolumes({ set, profile, backup: { spec, status }, volumes }: Described): readonly string[] {
+  if (spec.method !== undefined) return volumes.map(({ saved }) => saved.volume);
   const located = status.inventory?.locations?.map(({ volume }) => volume);
   if (located !== undefined) return located;
   const mounts = (containerFor(set, profile)?.volumeMounts ?? []).filter(({ readOnly }) => !readOnly);
@@ -74,16 +92,9 @@ function dataVolumes(set: StatefulSet, profile: DataProfile, { status }: Backup)
   return (byKind.find((volumes) => volumes.length > 0) ?? []).map(({ name }) => name);
 }
 
-/** `saved`: the claims among the backup's manifests. */
-export function storageOf(
-  set: StatefulSet,
-  profile: DataProfile,
-  backup: Backup,
-  saved: readonly KubeObject[],
-  storageClassName: string | undefined,
-): Storage {
-  const sizes = backup.status.inventory?.claimSizes ?? {};
-  const data = dataVolumes(set, profile, backup);
+export function storageOf(described: Described): Storage {
+  const { set, backup, saved, claimSizes: sizes, storageClass: storageClassName } = described;
+  const data = dataVolumes(described);
   const volumes = volumesOf(set, firstMember(set));
   const named = (holdsData: boolean): readonly string[] =>
     volumes
@@ -92,7 +103,7 @@ export function storageOf(
   const dataClaims = [...new Set(named(true))];
   const otherClaims = [...new Set(named(false))].filter((name) => !dataClaims.includes(name));
   const find = (name: string): KubeObject | undefined => saved.find(({ metadata }) => metadata.name === name);
-  const storage = `${Math.ceil((3 * backup.status.bytes + 1) / GIB)}Gi`;
+  const storage = `${Math.ceil((3 * (backup.status.source ?? backup.status).bytes + 1) / GIB)}Gi`;
   const manifestOf = (name: string): KubeObject =>
     find(name) ??
     claimOf({ name }, { accessModes: ['ReadWriteOnce'], storageClassName, resources: { requests: { storage } } });
@@ -103,7 +114,7 @@ export function storageOf(
   const isScratch = (name: string): boolean =>
     volumes.some((each) => each.name === name && kindOf(set, each) === 'scratch');
   return {
-    newClaims: [...claimsOf(set, startOf(set), sizes).map(({ claim }) => claim), ...dataClaims.map(manifestOf)],
+    newClaims: [...memberClaims(set, startOf(set), sizes), ...dataClaims.map(manifestOf)],
     otherClaims: otherClaims.map(manifestOf),
     laterClaims: laterOrdinals
       .flatMap((ordinal) => claimsOf(set, ordinal, sizes))
@@ -116,6 +127,7 @@ export function storageOf(
       .map(({ name }) => name),
     dataPaths: backup.status.inventory?.locations?.map(({ path }) => path) ?? [],
     loadsInMember: data.some(isScratch) || isDeployment(set),
+    claimSizes: sizes,
     guessed: [...dataClaims, ...otherClaims].filter((name) => find(name) === undefined),
   };
 }

@@ -1,102 +1,197 @@
-import { NAMESPACES, PERSISTENT_VOLUME_CLAIMS, STORAGE_CLASSES } from '../../../client/resources.ts';
+import { dns1123Label } from '../../../base/names.ts';
+import { NAMESPACES, STORAGE_CLASSES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { policySpec } from '../../base/data-policy.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { listed } from '../../base/text.ts';
 import type { BackupProfile } from '../../databases/backup-profile.ts';
+import { storesPeers } from '../../databases/file-copies.ts';
 import { profileOf } from '../../databases/profile.ts';
 import { type DataProfile, PROFILES, profilesIn } from '../../members/index.ts';
 import { setApart } from '../apart.ts';
 import { type FieldManagers, recordedManagers, withoutManagers } from '../field-managers.ts';
-import { nullIfMissing } from '../manifests.ts';
+import type { Backup } from '../format.ts';
 import type { StoredBackup } from '../stored.ts';
 import { isWorkload } from '../workload.ts';
+import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
+import { renamed } from './rename.ts';
+import { ISOLATION, inClass, resized, type Sizes, sizeFor } from './reshape.ts';
 import { loadedMembers, type Storage, storageOf } from './storage.ts';
 
 /** Marks a namespace in which a test may overwrite and delete. */
 export const TEST_LABEL = 'perdure.dev/restore-test';
 
-export interface Choices {
-  readonly namespace: string;
-  readonly test: boolean;
-  readonly withLog?: boolean;
+export interface TargetOptions {
   readonly sourceIsGone?: boolean | undefined;
   readonly storageClass?: string | undefined;
+  /** Another name for the workload. Its Services, ConfigMaps, Secrets, claims and labels change with it. */
+  readonly name?: string | undefined;
+  /** Restores only this member, by its name at the source. */
+  readonly member?: string | undefined;
+  /** Other sizes for its claims, by the name of their volume, or `*` for all. */
+  readonly sizes?: Sizes | undefined;
+  /** Replaces the workload and the content of its claims, after a safety copy of both. */
+  readonly inPlace?: boolean | undefined;
+  /** False: in a test of volumes, starts no member. */
+  readonly start?: boolean | undefined;
+}
+
+interface Choices extends TargetOptions {
+  readonly namespace: string;
+  readonly test: boolean;
+  /** The namespace is created for this test. */
+  readonly isTemporary?: boolean;
+  readonly withLog?: boolean;
+  /** Of a part of an application: the objects of all parts. */
+  readonly peers?: readonly KubeObject[] | undefined;
 }
 
 /** What a restore creates, and where. */
-export interface Target {
+export interface Target extends ChosenVolumes {
   readonly namespace: string;
   readonly test: boolean;
-  readonly profile: DataProfile;
-  readonly commands: BackupProfile;
-  readonly set: StatefulSet;
+  readonly inPlace: boolean;
+  readonly profile: DataProfile | undefined;
+  /** Undefined if the backup has only volumes. */
+  readonly commands: BackupProfile | undefined;
   /** All but the StatefulSet and the claims, without a namespace. */
   readonly objects: readonly KubeObject[];
+  readonly peers: readonly KubeObject[];
   /** Where they differ from the backup. */
   readonly changed: readonly string[];
   readonly storage: Storage;
   readonly fieldManagers: FieldManagers;
+  /** Why a test starts no member. */
+  readonly staysStopped: string | undefined;
 }
 
-/** With all claims in this class, and without the classes that they had. */
-function inClass(storageClassName: string, objects: readonly KubeObject[]): readonly KubeObject[] {
-  const moved = (claim: KubeObject): KubeObject => ({ ...claim, spec: { ...claim.spec, storageClassName } });
-  return objects.flatMap((object) => {
-    if (object.kind === 'PersistentVolumeClaim') return moved(object);
-    if (object.kind !== 'StatefulSet') return object.kind === 'StorageClass' ? [] : object;
-    return { ...object, spec: { ...object.spec, volumeClaimTemplates: object.spec.volumeClaimTemplates?.map(moved) } };
-  });
+export interface DatabaseTarget extends Target {
+  readonly profile: DataProfile;
+  readonly commands: BackupProfile;
+}
+
+async function profileIn(
+  { client }: Context,
+  saved: readonly KubeObject[],
+  name: string,
+): Promise<DataProfile | undefined> {
+  // The cluster's profile comes first, because the user can fix that one.
+  const named = [
+    ...(await profilesIn(client)).filter((each) => !PROFILES.includes(each)),
+    ...saved.flatMap((object) => (object.kind === 'DataProfile' ? (profileOf(object) ?? []) : [])),
+    ...PROFILES,
+  ].find((each) => each.name === name);
+  return named && { ...named, connection: policySpec(saved.find(({ kind }) => kind === 'DataPolicy')).connection };
+}
+
+/** @throws OperationError */
+function underName(
+  context: Context,
+  saved: readonly KubeObject[],
+  { metadata, spec }: Backup,
+  profile: DataProfile | undefined,
+  choices: Choices,
+) {
+  const { name = spec.statefulSet, namespace, inPlace } = choices;
+  if (name === spec.statefulSet) return { objects: saved, names: new Map<string, string>() };
+  const [invalid] = dns1123Label(name);
+  if (invalid !== undefined) throw new OperationError(`--name: ${invalid}`);
+  if (inPlace) throw new OperationError('--name and --in-place cannot be combined');
+  if (profile?.backup?.stateAnnotations !== undefined)
+    throw new OperationError(
+      `members of profile ${profile.name} find each other by a name in their configuration, so a renamed copy could join its source. Restore it into another namespace`,
+    );
+  const { mentions, ...result } = renamed(saved, name, metadata.namespace);
+  if (mentions.length > 0 && namespace === metadata.namespace)
+    context.warn(
+      `a name of the source's Services remains in ${listed(mentions, 8)}. If that is an address, the copy connects to its source`,
+    );
+  return result;
 }
 
 /** @throws OperationError if no profile can restore the backup, or the copy could interfere with its source */
 export async function targetOf(
   context: Context,
   stored: Pick<StoredBackup, 'address' | 'backup' | 'manifests'>,
-  { namespace, test, withLog, sourceIsGone, storageClass }: Choices,
+  choices: Choices,
 ): Promise<Target> {
-  const { client } = context;
-  const { metadata, spec } = stored.backup;
-  const fieldManagers = recordedManagers(stored.manifests);
-  let saved: readonly KubeObject[] = stored.manifests.map(withoutManagers);
+  const { namespace, test, withLog, sourceIsGone, storageClass, sizes = {}, inPlace = false, peers = [] } = choices;
+  const { backup, manifests, address } = stored;
+  const { metadata, spec, status } = backup;
+  if (!manifests.some(isWorkload))
+    throw new OperationError(`${address}: its manifests contain no StatefulSet or Deployment`);
+  let saved = resized(manifests.map(withoutManagers), sizes);
   if (storageClass !== undefined) {
-    const found = await client
-      .get<KubeObject>(STORAGE_CLASSES, storageClass)
-      .catch(failedTo(context, '--storage-class'));
-    saved = [found, ...inClass(storageClass, saved)];
+    const found = context.client.get<KubeObject>(STORAGE_CLASSES, storageClass);
+    saved = inClass(saved, await found.catch(failedTo(context, '--storage-class')));
   }
-  // The cluster's profile comes first, because the user can fix that one.
-  const named = [
-    ...(await profilesIn(client)).filter((each) => !PROFILES.includes(each)),
-    ...saved.flatMap((object) => (object.kind === 'DataProfile' ? (profileOf(object) ?? []) : [])),
-    ...PROFILES,
-  ].find(({ name }) => name === spec.profile);
-  const { connection } = policySpec(saved.find(({ kind }) => kind === 'DataPolicy'));
-  const profile = named && { ...named, connection };
-  const commands = profile?.backup;
-  if (profile === undefined || commands === undefined || (withLog && !(commands.log && commands.recover)))
+  const profile = await profileIn(context, saved, spec.profile);
+  const commands = spec.method === undefined ? profile?.backup : undefined;
+  const canRestore = commands !== undefined && (!withLog || (commands.log && commands.recover));
+  if (spec.method === undefined && !canRestore)
     throw new OperationError(
       `profile ${spec.profile} is missing or cannot restore it${withLog ? ' with its log' : ''}`,
     );
-  const { objects, changed, shares } = setApart(saved, { from: metadata.namespace, to: namespace, profile, test });
+
+  const named = underName(context, saved, backup, profile, choices);
+  const move = { from: metadata.namespace, to: namespace, profile, test, peers };
+  const {
+    objects,
+    changed,
+    shares: signs,
+  } = inPlace ? { objects: saved, changed: [], shares: [] } : setApart(named.objects, move);
+  const found = objects.find(isWorkload)!;
+  const whole = { ...found, metadata: { ...found.metadata, namespace } } as unknown as StatefulSet;
+  const isMoved = namespace !== metadata.namespace || found.metadata.name !== spec.statefulSet;
+  const hasPeers =
+    commands === undefined && isMoved && (status.volumes?.length ?? 0) > 0 && storesPeers(whole, profile);
+  const peerAddresses = "its files have the addresses of the source's members";
+  const staysStopped = !test
+    ? undefined
+    : choices.start === false
+      ? '--no-start'
+      : hasPeers
+        ? peerAddresses
+        : undefined;
+  if (choices.start === false && (!test || commands !== undefined))
+    throw new OperationError('--no-start applies only to a test of a backup of volumes');
+  const shares = staysStopped === undefined ? [...signs, ...(hasPeers ? [peerAddresses] : [])] : [];
   if (shares.length > 0 && !sourceIsGone)
     throw new OperationError(
       `a copy of ${metadata.namespace}/${spec.statefulSet} could join or disturb it: ${shares.join('; ')}. Nothing was changed. If the source and its state are gone or unreachable, pass --source-is-gone`,
     );
-  const found = objects.find(isWorkload);
-  if (found === undefined)
-    throw new OperationError(`${stored.address}: its manifests contain no StatefulSet or Deployment`);
-  const set = { ...found, metadata: { ...found.metadata, namespace } } as unknown as StatefulSet;
+
   const isClaim = ({ kind }: KubeObject): boolean => kind === 'PersistentVolumeClaim';
-  const storage = storageOf(set, profile, stored.backup, objects.filter(isClaim), storageClass);
+  const chosen = chooseVolumes(whole, backup, named.names, { ...choices, inPlace, sizes });
+  const { set } = chosen;
+  const claimSizes = Object.fromEntries(
+    Object.entries(status.inventory?.claimSizes ?? {}).filter(([volume]) => sizeFor(sizes, volume) === undefined),
+  );
+  const storage = storageOf({ ...chosen, profile, backup, claimSizes, saved: objects.filter(isClaim), storageClass });
   const templates = (set.spec.volumeClaimTemplates ?? []).map((each) => each.metadata?.name);
-  const shared = stored.backup.status.inventory?.locations?.find(({ volume }) => !templates.includes(volume));
-  if (shared !== undefined && loadedMembers(set, profile, test).length > 1)
+  const shared = status.inventory?.locations?.find(({ volume }) => !templates.includes(volume));
+  if (shared !== undefined && profile !== undefined && loadedMembers(set, profile, test).length > 1)
     throw new OperationError(
       `every member must be loaded before it starts, and ${shared.path} is not on a volumeClaimTemplate. Add one named ${shared.volume} to manifests.yaml, or set replicas to 1 there`,
     );
-  const rest = objects.filter((object) => object !== found && !isClaim(object));
-  return { namespace, test, profile, commands, set, changed, storage, fieldManagers, objects: rest };
+  const isolation = choices.isTemporary && commands === undefined ? [ISOLATION] : [];
+  const rest = [...isolation, ...objects.filter((object) => object !== found && !isClaim(object))];
+  const fieldManagers = recordedManagers(manifests);
+  return {
+    ...chosen,
+    namespace,
+    test,
+    inPlace,
+    profile,
+    commands,
+    changed,
+    storage,
+    fieldManagers,
+    peers,
+    staysStopped,
+    objects: rest,
+  };
 }
 
 export async function checkSetAside(context: Context, namespace: string): Promise<void> {
@@ -106,6 +201,3 @@ export async function checkSetAside(context: Context, namespace: string): Promis
       `${namespace} is not reserved for restore tests, which overwrite and delete objects. To reserve it: kubectl label namespace ${namespace} ${TEST_LABEL}=true`,
     );
 }
-
-export const claimIn = ({ client }: Context, namespace: string, name = ''): Promise<KubeObject | null> =>
-  client.get<KubeObject>({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name).catch(nullIfMissing);

@@ -7,6 +7,7 @@ import { claimDraft, DRAFT_SUFFIX, releaseDraft, removeAbandonedDrafts } from '.
 import { type BackupStore, DESCRIPTION, type Draft, descriptionFirst } from './store.ts';
 
 const PRIVATE = { mode: 0o600, flush: true };
+const LARGE_READS = { highWaterMark: 512 * 1024 };
 
 async function entriesOf(path: string): Promise<readonly Dirent[]> {
   return readdir(path, { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
@@ -50,7 +51,7 @@ export class DirectoryStore implements BackupStore {
   }
 
   read(name: string, file: string): AsyncIterable<Buffer> {
-    return createReadStream(join(this.address(name), file));
+    return createReadStream(join(this.address(name), file), LARGE_READS);
   }
 
   async sizeOf(name: string, file: string): Promise<number> {
@@ -66,8 +67,16 @@ export class DirectoryStore implements BackupStore {
     await mkdir(part, { mode: 0o700 });
     await claimDraft(part);
     return {
-      write: (file, content) => pipeline(Readable.from(content), createWriteStream(join(part, file), PRIVATE)),
-      read: (file) => createReadStream(join(part, file)),
+      write: (file, content) =>
+        pipeline(Readable.from(content), createWriteStream(join(part, file), PRIVATE)).catch(
+          (error: NodeJS.ErrnoException) => {
+            // The error of a write does not name its file.
+            throw /^f?(write|sync)/.test(error.syscall ?? '')
+              ? new Error(`cannot write ${join(path, file)}: ${error.message}`)
+              : error;
+          },
+        ),
+      read: (file) => createReadStream(join(part, file), LARGE_READS),
       finish: async (description) => {
         await writeFile(join(part, DESCRIPTION), description, PRIVATE);
         await syncDirectory(part);

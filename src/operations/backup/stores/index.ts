@@ -12,7 +12,9 @@ const isAddress = (text: string): boolean => /^(\w+:\/\/|s3:)/.test(text);
 function partsOfAddress(address: string): readonly string[] {
   const [bucket = '', ...prefix] = address.slice('s3://'.length).replace(/\/+$/, '').split('/');
   if (!/^s3:\/\/[a-z0-9]/.test(address) || prefix.some((part) => ['', '.', '..'].includes(part)))
-    throw new OperationError(`${address}: a store must be a directory, s3://BUCKET or s3://BUCKET/PREFIX`);
+    throw new OperationError(
+      `${address}: a store must be a directory, s3://BUCKET, s3://BUCKET/PREFIX or restic:REPOSITORY`,
+    );
   return [bucket, ...prefix];
 }
 
@@ -25,13 +27,27 @@ async function s3Store([bucket = '', ...prefix]: readonly string[]): Promise<Bac
   );
 }
 
-/** A directory, or `s3://bucket/prefix`. */
+const RESTIC = 'restic:';
+
+async function resticStore(repository: string): Promise<BackupStore> {
+  const { ResticStore } = await import('./restic-store.ts');
+  return new ResticStore(repository.replace(/(?<=.)\/+$/, ''), process.env);
+}
+
+/** A directory, `s3://BUCKET/PREFIX` or `restic:REPOSITORY`. */
 export async function openStore(address: string): Promise<BackupStore> {
+  if (address.startsWith(RESTIC)) return resticStore(address.slice(RESTIC.length));
   return isAddress(address) ? s3Store(partsOfAddress(address)) : new DirectoryStore(address);
 }
 
 /** The store that a backup is in, and the name of the backup. */
 export async function storeOf(address: string): Promise<{ readonly store: BackupStore; readonly name: string }> {
+  if (address.startsWith(RESTIC)) {
+    const [, repository, name] = /^restic:(.+)\/([^/]+)\/*$/.exec(address) ?? [];
+    if (repository === undefined || name === undefined)
+      throw new OperationError(`${address} names no backup. Use restic:REPOSITORY/NAME`);
+    return { store: await resticStore(repository), name };
+  }
   if (!isAddress(address)) {
     const path = resolve(address);
     return { store: new DirectoryStore(dirname(path)), name: basename(path) };

@@ -3,7 +3,9 @@ export const DESCRIPTION = 'backup.yaml';
 
 /** Whether Perdure wrote this file of a backup. The last two are left behind by a process that was killed. */
 export const isOwnFile = (file: string): boolean =>
-  /^((data|manifests\.yaml)(\.age)?|backup\.yaml|backup\.yaml\.tmp|writer\.json)$/.test(file);
+  /^((data|manifests\.yaml|volume\.[a-z0-9.-]+\.tar)(\.age)?|snapshot\.[a-z0-9.-]+|backup\.yaml|backup\.yaml\.tmp|writer\.json)$/.test(
+    file,
+  );
 
 /** The store refused access: the credentials lack a permission. */
 export class AccessDenied extends Error {}
@@ -22,6 +24,29 @@ export interface BackupStore {
   replace(name: string, file: string, text: string): Promise<void>;
   /** Deletes these files, the description first, so that a failure leaves nothing that looks like a backup. */
   remove(name: string, files: readonly string[]): Promise<void>;
+  /** Set if the store is a restic repository, which compresses and encrypts by itself. */
+  readonly repository?: Repository;
+}
+
+/** What a restic repository offers beyond a store. */
+export interface Repository {
+  /** The variables and files with which restic reaches it from a pod. Null if it cannot, so that data must pass through this process. */
+  moverAccess(): Promise<MoverAccess | null>;
+  /** The tags that make a snapshot a file of a backup. */
+  tagsOf(name: string, file: string): readonly string[];
+  has(snapshot: string): Promise<boolean>;
+  /** Reads and checks all data of a snapshot. */
+  verify(snapshot: string): Promise<void>;
+  /** Restores one path of a snapshot below a local directory. */
+  extract(snapshot: string, path: string, directory: string): Promise<void>;
+  /** Frees the space of what was removed. */
+  prune(): Promise<void>;
+}
+
+export interface MoverAccess {
+  readonly variables: Readonly<Record<string, string>>;
+  /** By the variable that has to name the file: its content. */
+  readonly files: Readonly<Record<string, string>>;
 }
 
 /** A backup that is being written. It does not count until `finish`. */

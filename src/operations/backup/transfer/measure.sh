@@ -4,8 +4,9 @@
 perdure_tag=$1 perdure_direction=$2
 shift 2
 report() { printf '\n%s %s\n' "$perdure_tag" "$*" >&2; }
-if command -v sha256sum >/dev/null; then checksum() { sha256sum; }
-elif command -v openssl >/dev/null; then checksum() { openssl dgst -sha256 -r; }
+# OpenSSL uses the CPU's SHA instructions, and most builds of sha256sum do not.
+if openssl dgst -sha256 </dev/null >/dev/null 2>&1; then checksum() { openssl dgst -sha256 -r; }
+elif command -v sha256sum >/dev/null; then checksum() { sha256sum; }
 else report lacks sha256sum; exit 0; fi
 for perdure_program in cat tee wc; do command -v $perdure_program >/dev/null || { report lacks $perdure_program; exit 0; }; done
 

@@ -1,13 +1,15 @@
 import { Writable } from 'node:stream';
+import type { ExecRequest } from '../../../client/exec.ts';
 import type { Context } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { commandIn, containerFor, credentialsIn, type DataProfile } from '../../members/index.ts';
-import { type Streams, type Transferred, transfer } from './transfer.ts';
+import { Dialog } from './dialog.ts';
+import { type Secrets, type Streams, type Transferred, transfer } from './transfer.ts';
 
 /** For arguments such as `{from}`. */
 type Values = Readonly<Record<string, string | number>>;
 
-/** Runs the commands of a profile in one container. */
+/** Runs commands in one container. */
 export interface Member {
   readonly name: string;
   run(command: readonly string[], values?: Values, streams?: Streams): Promise<Transferred>;
@@ -15,6 +17,8 @@ export interface Member {
   text(command: readonly string[], values?: Values): Promise<string>;
   /** The JSON object that a command prints. */
   json(command: readonly string[], values?: Values): Promise<Record<string, unknown>>;
+  /** Starts a command that stays until its dialog is closed. */
+  open(command: readonly string[]): Promise<Dialog>;
 }
 
 const MAX_TEXT_BYTES = 64 * 1024 * 1024;
@@ -29,14 +33,30 @@ export function memberOf(
 ): Member {
   const database = containerFor(set, profile);
   const place = { namespace: set.metadata.namespace ?? '', pod, container: other ?? database?.name ?? '' };
-  const run: Member['run'] = async (words, values = {}, streams = {}) => {
-    const filled = words.map((word) => word.replace(/^\{(\w+)\}$/, (whole, name) => String(values[name] ?? whole)));
+  return containerAt(context, place, async (words) => {
     const { username, password } = await credentialsIn(context.client, place.namespace, profile.connection ?? {});
     const secrets = {
       ...(username && { PERDURE_USERNAME: username }),
       ...(password && { PERDURE_PASSWORD: password }),
     };
-    return transfer(context, { ...place, command: commandIn(database, profile, filled) }, streams, secrets);
+    return { command: commandIn(database, profile, words), secrets };
+  });
+}
+
+/** `prepare` completes each command, and gives it its secret variables. */
+export function containerAt(
+  context: Context,
+  place: Omit<ExecRequest, 'command'>,
+  prepare: (words: readonly string[]) => Promise<{ readonly command: readonly string[]; readonly secrets: Secrets }>,
+): Member {
+  const run: Member['run'] = async (words, values = {}, streams = {}) => {
+    const filled = words.map((word) => word.replace(/^\{(\w+)\}$/, (whole, name) => String(values[name] ?? whole)));
+    const { command, secrets } = await prepare(filled);
+    return transfer(context, { ...place, command }, streams, secrets);
+  };
+  const open: Member['open'] = async (words) => {
+    const { command, secrets } = await prepare(words);
+    return new Dialog(context, { ...place, command }, secrets);
   };
   const text: Member['text'] = async (command, values) => {
     const chunks: Buffer[] = [];
@@ -56,7 +76,7 @@ export function memberOf(
     if (!printed.startsWith('{')) throw new Error(`expected a JSON object, but got "${printed.slice(0, 200)}"`);
     return JSON.parse(printed);
   };
-  return { name: pod, run, text, json };
+  return { name: place.pod, run, text, json, open };
 }
 
 /** The tab-separated lines that `survey`, `count` and checks print. */

@@ -55,6 +55,16 @@ class Stderr extends Writable {
   }
 }
 
+export type Secrets = Readonly<Record<string, string>>;
+
+/** The command that reads a `requestFor` from its stdin, and runs it. */
+export const BOOTSTRAP: readonly string[] = ['sh', '-c', compact(bootstrap), 'perdure'];
+
+export function requestFor(script: string, args: readonly string[], secrets: Secrets): Buffer {
+  const exports = Object.entries(secrets).map(([name, value]) => `export ${assign(name, value)}\n`);
+  return Buffer.from(encodeWords([exports.join('') + script, ...args]));
+}
+
 const withoutShell = (message: string): Error | undefined =>
   NO_SHELL.test(message)
     ? new Error(
@@ -72,13 +82,12 @@ export async function transfer(
   { client, clock, random, signal }: Context,
   request: ExecRequest,
   { input, output }: Streams,
-  secrets: Readonly<Record<string, string>> = {},
+  secrets: Secrets = {},
 ): Promise<Transferred> {
   signal.throwIfAborted();
   const tag = `perdure-${nameSuffix(random, 12)}`;
   const direction = input !== undefined ? 'in' : output !== undefined ? 'out' : 'none';
-  const exports = Object.entries(secrets).map(([name, value]) => `export ${assign(name, value)}\n`);
-  const words = Buffer.from(encodeWords([exports.join('') + compact(measure), tag, direction, ...request.command]));
+  const words = requestFor(compact(measure), [tag, direction, ...request.command], secrets);
   const digest = new Digest();
   const connection = new AbortController();
   const cancel = (): void => connection.abort(signal.reason);
@@ -126,9 +135,8 @@ export async function transfer(
   signal.addEventListener('abort', cancel);
   output?.on('error', fail);
   try {
-    const command = ['sh', '-c', compact(bootstrap), 'perdure'];
     const streams = { input: stdin, output: stdout, errors: stderr, signal: connection.signal };
-    await client.exec({ ...request, command }, streams).catch((error: unknown) => {
+    await client.exec({ ...request, command: BOOTSTRAP }, streams).catch((error: unknown) => {
       // Once everything has arrived, it does not matter how the connection ends.
       if (!isAcknowledged) throw withoutShell((error as Error).message) ?? error;
     });

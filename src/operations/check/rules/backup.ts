@@ -1,5 +1,6 @@
 import { parseTime } from '../../../base/time.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import { type BackupSchedule, covers } from '../../base/backup-schedule.ts';
 import type { Caveat } from '../../base/caveat.ts';
 import { kubectl } from '../../base/commands.ts';
 import { commandLine } from '../../base/facts/settings.ts';
@@ -30,6 +31,11 @@ function cronJobsOf({ world, set }: Pick<Target, 'world' | 'set'>, pattern: RegE
     return pattern.test(text) && names.some((each) => each.test(text));
   });
 }
+
+const schedulesOf = ({ world, set }: Pick<Target, 'world' | 'set'>): readonly BackupSchedule[] =>
+  (neighbors({ world, namespace: set.metadata.namespace ?? '' }, 'BackupSchedule') as readonly BackupSchedule[]).filter(
+    (schedule) => schedule.spec !== undefined && covers(schedule, set),
+  );
 
 const podSpecOf = (job: KubeObject): Partial<Target['spec']> => job.spec.jobTemplate?.spec?.template?.spec ?? {};
 const containersOf = (job: KubeObject): readonly Container[] => podSpecOf(job).containers ?? [];
@@ -70,6 +76,7 @@ export const noBackup = check({
   find({ database, set, world }) {
     if (!database?.storesData || world.observed.beside === undefined) return null;
     const sets = [set, ...partnersOf(set, world)];
+    if (sets.some((each) => schedulesOf({ set: each, world }).length > 0)) return null;
     if (sets.some((each) => showsBackup(each) || cronJobsOf({ set: each, world }, BACKS_UP).some(isFullBackup)))
       return null;
     return {
@@ -190,7 +197,15 @@ export const restoreUntested = check({
   },
   find(target) {
     const [job] = cronJobsOf(target, BACKS_UP);
-    if (job === undefined || cronJobsOf(target, RESTORES).length > 0) return null;
+    const schedules = schedulesOf(target);
+    if (cronJobsOf(target, RESTORES).length > 0 || schedules.some(({ spec }) => spec.test !== undefined)) return null;
+    if (schedules.length > 0) {
+      const schedule = schedules[0]!.metadata.name;
+      return {
+        says: reason('ScheduleWithoutTest', { schedule }, (p) => `BackupSchedule ${p.schedule} has no spec.test`),
+      };
+    }
+    if (job === undefined) return null;
     return {
       says: reason(
         'RestoreNeverTested',
@@ -217,13 +232,23 @@ function overdueAfterMs(schedule = ''): number {
 export const backupLate = check({
   id: 'backup-late',
   severity: 'warning',
-  summary: 'A backup CronJob is suspended or has not succeeded recently',
+  summary: 'A backup CronJob or BackupSchedule is suspended or has not succeeded recently',
   rule: {
     text: 'A backup job that has stopped succeeding often goes unnoticed until a restore is needed.',
     source: 'CronJob status.lastSuccessfulTime, spec.suspend',
   },
   find(target) {
     const { world, namespace } = target;
+    for (const { metadata, spec, status } of schedulesOf(target)) {
+      const schedule = metadata.name ?? '';
+      const late = status?.conditions?.find((each) => each.type === 'Current' && each.status === 'False');
+      const cause = spec.suspend ? 'it is suspended' : late?.message;
+      if (cause === undefined) continue;
+      return {
+        says: reason('ScheduleLate', { schedule, cause }, (p) => `BackupSchedule ${p.schedule}: ${p.cause}`),
+        ways: [fix('inspect it', kubectl(namespace, 'describe', 'backupschedule', schedule))],
+      };
+    }
     for (const { metadata, spec, status } of cronJobsOf(target, BACKS_UP)) {
       const cronJob = metadata.name ?? '';
       if (spec.suspend === true)

@@ -5,6 +5,8 @@ import amcheckSql from './amcheck.sql?raw' with { type: 'text' };
 import copy from './copy.sh?raw' with { type: 'text' };
 import count from './count.sh?raw' with { type: 'text' };
 import countSql from './count.sql?raw' with { type: 'text' };
+import holdSql from './hold.sql?raw' with { type: 'text' };
+import keepWalSql from './keep-wal.sql?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
 import loadWal from './load-wal.sh?raw' with { type: 'text' };
 import { LOGIN } from './login.ts';
@@ -16,6 +18,8 @@ import save from './save.sh?raw' with { type: 'text' };
 import saveSql from './save.sql?raw' with { type: 'text' };
 import saveWal from './save-wal.sh?raw' with { type: 'text' };
 import source from './source.sh?raw' with { type: 'text' };
+import startSql from './start-backup.sql?raw' with { type: 'text' };
+import stopSql from './stop-backup.sql?raw' with { type: 'text' };
 import survey from './survey.sh?raw' with { type: 'text' };
 import surveyDatabaseSql from './survey-database.sql?raw' with { type: 'text' };
 import surveyServerSql from './survey-server.sql?raw' with { type: 'text' };
@@ -33,10 +37,30 @@ const onFiles = (scripts: readonly string[], ...args: readonly string[]): readon
 const QUERY = `PGOPTIONS="$PGOPTIONS -c default_transaction_read_only=on -c search_path=\\"\\$user\\",public"
 printf '%s\\n' "$1" | sql -d "\${2:-postgres}"`;
 
+/** The server recreates the contents of these directories. */
+const EMPTY = 'pg_dynshmem pg_notify pg_replslot pg_serial pg_snapshots pg_stat_tmp pg_subtrans pg_tblspc pg_wal';
+const SKIPPED = 'postmaster.pid postmaster.opts backup_label backup_manifest tablespace_map';
+const COPY = assign('PERDURE_COPY', [assign('EMPTY', EMPTY), assign('SKIPPED', SKIPPED), copy].join('\n'));
+
+const inBackupMode = (script: string): string =>
+  assign('SAVE_SQL', keepWalSql + script.replace('@start@', () => startSql).replace('@stop@', () => stopSql));
+
 /** Physical backups of PostgreSQL, with or without Patroni. */
 export const postgresqlBackup: BackupProfile = {
   survey: inServer([assign('SERVER_SQL', surveyServerSql), assign('DATABASE_SQL', surveyDatabaseSql), survey]),
-  save: inServer([assign('SAVE_SQL', saveSql), assign('PERDURE_COPY', copy), save]),
+  save: inServer([inBackupMode(saveSql), COPY, save]),
+  files: {
+    hold: shell([
+      // Logging in must not consume what the client sends.
+      'exec 3<&0 </dev/null; set -e',
+      ...[ROWS, ...LOGIN, source, inBackupMode(holdSql)],
+      `printf '%s\\n' "$SAVE_SQL" | sql -d postgres`,
+    ]),
+    rest: inServer([COPY, 'sh -c "$PERDURE_COPY" sh rest "$1"'], '{state}'),
+    exceptRoles: ['wal', 'marker'],
+    exclude: { data: `${EMPTY} ${SKIPPED}`.split(' ') },
+    excludeNames: ['pgsql_tmp*', 'pg_internal.init*'],
+  },
   count: inServer(['STATE=$1', assign('COUNT_SQL', countSql), count], '{state}'),
   load: onFiles([load]),
   recover: onFiles([programs, assign('RECOVER_SQL', recoverSql), recover], '{term}', '{at}'),

@@ -1,8 +1,6 @@
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2154
 # The parts of the archive, called by save.sql in the data directory. Nothing is written to a disk.
 set -e
-# The server recreates the contents of these directories.
-EMPTY='pg_dynshmem pg_notify pg_replslot pg_serial pg_snapshots pg_stat_tmp pg_subtrans pg_tblspc pg_wal'
 
 zeros() { printf "%$1s" '' | tr ' ' '\000'; }
 # header NAME TYPE MODE SIZE CHECKSUM: a ustar header, as POSIX defines it for pax.
@@ -34,7 +32,7 @@ archive() {
 files() {
   set --
   for name in * .[!.]* pg_tblspc/*/PG_*; do
-    case " $EMPTY postmaster.pid postmaster.opts backup_label backup_manifest tablespace_map lost+found " in *" $name "*) continue ;; esac
+    case " $EMPTY $SKIPPED lost+found " in *" $name "*) continue ;; esac
     if [ -e "$name" ] || [ -L "$name" ]; then set -- "$@" "./$name"; fi
   done
   # The server deletes these when it starts. Some builds of BusyBox cannot leave them out.
@@ -46,13 +44,13 @@ files() {
   [ -z "$failed" ]
 }
 
-# wal TIMELINE SEGMENT-SIZE FIRST LAST
+# wal TIMELINE SEGMENT-SIZE FIRST LAST [OTHER-FILE]
 wal() {
   timeline=$1 per=$((4294967296 / $2)) segment=$3 last=$4
   size=$(printf %s "$PERDURE_LABEL" | wc -c)
   entry backup_label 0 600 "$size"
   printf %s "$PERDURE_LABEL"; zeros $(((512 - size % 512) % 512))
-  set --
+  shift 4
   for name in pg_wal/*.history; do [ ! -e "$name" ] || set -- "$@" "$name"; done
   while [ "$segment" -le "$last" ]; do
     set -- "$@" "$(printf pg_wal/%s%08X%08X "$timeline" $((segment / per)) $((segment % per)))"
@@ -69,4 +67,11 @@ case $1 in
   wal)
     # shellcheck disable=SC2086
     wal $PERDURE_SEGMENTS ;;
+  rest)
+    # All but the files that restic has copied. $2 is what hold.sql printed. load.sh takes the owner from PG_VERSION.
+    PERDURE_LABEL=$(printf '%s.' "${2#*|}" | tr '|' '\n')
+    PERDURE_LABEL=${PERDURE_LABEL%.}
+    for name in $EMPTY; do entry "$name/" 5 700 0; done
+    # shellcheck disable=SC2086
+    wal ${2%%|*} PG_VERSION ;;
 esac

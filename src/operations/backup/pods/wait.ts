@@ -6,8 +6,8 @@ import { type Context, OperationError, pause } from '../../base/context.ts';
 import type { Pod } from '../../base/observed.ts';
 import { explain, observe, type Subject, summary } from '../../why/index.ts';
 import { nullIfMissing } from '../manifests.ts';
+import { claimIn } from './claims.ts';
 import { type PodState, stateOf } from './stuck.ts';
-import { claimIn } from './target.ts';
 
 const POLL_MS = 500;
 /** For what the control plane does by itself. */

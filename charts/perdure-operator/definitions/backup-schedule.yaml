@@ -1,0 +1,346 @@
+# The output of "perdure crds backupschedules". Do not edit.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: backupschedules.perdure.dev
+spec:
+  group: perdure.dev
+  scope: Namespaced
+  names:
+    kind: BackupSchedule
+    listKind: BackupScheduleList
+    plural: backupschedules
+    singular: backupschedule
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Schedule
+          type: string
+          jsonPath: .spec.backup.schedule
+        - name: Current
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Current")].status
+        - name: Succeeding
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Succeeding")].status
+        - name: Verified
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Verified")].status
+        - name: Data age
+          type: date
+          jsonPath: .status.holdsUntil
+        - name: Store
+          type: string
+          jsonPath: .spec.store
+          priority: 1
+      schema:
+        openAPIV3Schema:
+          description: Runs backups, WAL shipping and restore tests as Jobs. A user who can write one can run a Job as any ServiceAccount of its namespace.
+          type: object
+          properties:
+            spec:
+              description: What is backed up, where to, and when.
+              type: object
+              properties:
+                target:
+                  description: "Set one field. Default: the StatefulSet with the name of the schedule."
+                  type: object
+                  properties:
+                    statefulSet:
+                      description: The name of a StatefulSet.
+                      type: string
+                    deployment:
+                      description: The name of a Deployment.
+                      type: string
+                    helmRelease:
+                      description: The name of a Helm release, which is saved as one backup.
+                      type: string
+                    selector:
+                      description: A label selector for an application. Its backups have the name of the schedule.
+                      type: string
+                  maxProperties: 1
+                store:
+                  description: s3://BUCKET/PREFIX, restic:REPOSITORY, or a directory under /backups with storeClaim.
+                  type: string
+                  minLength: 1
+                storeClaim:
+                  description: A PersistentVolumeClaim to mount at /backups.
+                  type: string
+                credentialsSecret:
+                  description: A Secret whose keys become environment variables, such as AWS_ACCESS_KEY_ID or RESTIC_PASSWORD.
+                  type: string
+                encryptionKey:
+                  description: The age key that encrypts the backups. Restore tests need the secret key.
+                  type: object
+                  properties:
+                    secret:
+                      description: The name of a Secret.
+                      type: string
+                    key:
+                      description: "Its key. Default: key."
+                      type: string
+                  required:
+                    - secret
+                serviceAccountName:
+                  description: The ServiceAccount of the Jobs. It needs the permissions of perdure backup and restore.
+                  type: string
+                image:
+                  description: "The image of the Jobs. Default: the operator's."
+                  type: string
+                moverImage:
+                  description: "The image of the mover pods. Default: that of the Jobs."
+                  type: string
+                imagePullSecrets:
+                  description: The names of Secrets for pulling the image of the Jobs.
+                  type: array
+                  items:
+                    type: string
+                resources:
+                  description: The resource requests and limits of the Jobs.
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                timeZone:
+                  description: "The time zone of the schedules. Default: UTC."
+                  type: string
+                timeout:
+                  description: "A run fails after this long. Default: 24h. A duration such as 90m or 30d."
+                  type: string
+                  pattern: ^([0-9]{1,6}[smhdw])+$
+                suspend:
+                  description: Start no run.
+                  type: boolean
+                backup:
+                  description: Full backups. The first one starts at once.
+                  type: object
+                  properties:
+                    schedule:
+                      description: When it runs, in the cron syntax of a CronJob.
+                      type: string
+                      minLength: 1
+                    withSecrets:
+                      description: Also save the Secrets that the pods use.
+                      type: boolean
+                    snapshots:
+                      description: "Whether claims are copied from CSI snapshots. Default: auto."
+                      type: string
+                      enum:
+                        - auto
+                        - require
+                        - never
+                  required:
+                    - schedule
+                log:
+                  description: WAL shipping, for point-in-time recovery.
+                  type: object
+                  properties:
+                    schedule:
+                      description: When it runs, in the cron syntax of a CronJob.
+                      type: string
+                      minLength: 1
+                  required:
+                    - schedule
+                test:
+                  description: Restore tests of the newest backup.
+                  type: object
+                  properties:
+                    schedule:
+                      description: When it runs, in the cron syntax of a CronJob.
+                      type: string
+                      minLength: 1
+                    namespace:
+                      description: "A namespace with the label perdure.dev/restore-test=true. Default: a temporary one."
+                      type: string
+                    storageClass:
+                      description: The StorageClass of the restored claims.
+                      type: string
+                  required:
+                    - schedule
+                retention:
+                  description: "Which backups stay. The last verified one always does. Default: all."
+                  type: object
+                  properties:
+                    count:
+                      description: How many good backups stay.
+                      type: integer
+                      minimum: 1
+                    age:
+                      description: The backups that a restore to any time in this period needs stay too. A duration such as 90m or 30d.
+                      type: string
+                      pattern: ^([0-9]{1,6}[smhdw])+$
+                objectives:
+                  description: The limits that the conditions report on.
+                  type: object
+                  properties:
+                    rpo:
+                      description: How old the newest data in the store may be. A duration such as 90m or 30d.
+                      type: string
+                      pattern: ^([0-9]{1,6}[smhdw])+$
+                    rto:
+                      description: How long a restore test may take. A duration such as 90m or 30d.
+                      type: string
+                      pattern: ^([0-9]{1,6}[smhdw])+$
+              required:
+                - store
+                - serviceAccountName
+                - backup
+              x-kubernetes-validations:
+                - rule: "has(self.storeClaim) ? self.store.matches('^(restic:)?/backups(/|$)') : self.store.matches('^(s3://|restic:[a-z0-9]+:)') && !self.store.startsWith('restic:local:')"
+                  message: store must be s3://BUCKET, a remote restic repository, or a directory under /backups with storeClaim
+            status:
+              description: What has run, and whether the objectives are met.
+              type: object
+              properties:
+                observedGeneration:
+                  description: The generation of the spec that this describes.
+                  type: integer
+                tasks:
+                  description: The runs of each task.
+                  type: object
+                  properties:
+                    backup:
+                      description: Full backups.
+                      type: object
+                      properties:
+                        lastScheduleTime:
+                          description: The last time of its schedule that was run or skipped.
+                          type: string
+                          format: date-time
+                        lastSuccessTime:
+                          description: When a run last succeeded.
+                          type: string
+                          format: date-time
+                        error:
+                          description: Why its latest run failed.
+                          type: string
+                        succeeded:
+                          description: How many runs succeeded.
+                          type: integer
+                        failed:
+                          description: How many runs failed.
+                          type: integer
+                        skipped:
+                          description: How many times passed while the operator was down or an earlier run was still going.
+                          type: integer
+                      x-kubernetes-preserve-unknown-fields: true
+                    log:
+                      description: WAL shipping.
+                      type: object
+                      properties:
+                        lastScheduleTime:
+                          description: The last time of its schedule that was run or skipped.
+                          type: string
+                          format: date-time
+                        lastSuccessTime:
+                          description: When a run last succeeded.
+                          type: string
+                          format: date-time
+                        error:
+                          description: Why its latest run failed.
+                          type: string
+                        succeeded:
+                          description: How many runs succeeded.
+                          type: integer
+                        failed:
+                          description: How many runs failed.
+                          type: integer
+                        skipped:
+                          description: How many times passed while the operator was down or an earlier run was still going.
+                          type: integer
+                      x-kubernetes-preserve-unknown-fields: true
+                    test:
+                      description: Restore tests.
+                      type: object
+                      properties:
+                        lastScheduleTime:
+                          description: The last time of its schedule that was run or skipped.
+                          type: string
+                          format: date-time
+                        lastSuccessTime:
+                          description: When a run last succeeded.
+                          type: string
+                          format: date-time
+                        error:
+                          description: Why its latest run failed.
+                          type: string
+                        succeeded:
+                          description: How many runs succeeded.
+                          type: integer
+                        failed:
+                          description: How many runs failed.
+                          type: integer
+                        skipped:
+                          description: How many times passed while the operator was down or an earlier run was still going.
+                          type: integer
+                      x-kubernetes-preserve-unknown-fields: true
+                lastBackup:
+                  description: The newest backup.
+                  type: object
+                  properties:
+                    path:
+                      description: The location to pass to perdure restore.
+                      type: string
+                    holdsUntil:
+                      description: When it started.
+                      type: string
+                    consistency:
+                      description: application-consistent, crash-consistent or live.
+                      type: string
+                holdsUntil:
+                  description: The time of the newest data in the store, in a backup or in the log.
+                  type: string
+                lastTest:
+                  description: The latest restore test that did not fail.
+                  type: object
+                  properties:
+                    time:
+                      description: When it ended.
+                      type: string
+                      format: date-time
+                    path:
+                      description: The backup that it restored.
+                      type: string
+                    verified:
+                      description: Whether it proved the contents.
+                      type: boolean
+                    rtoSeconds:
+                      description: How long the restore took.
+                      type: number
+                verifiedAt:
+                  description: When a restore test last proved the contents of a backup.
+                  type: string
+                  format: date-time
+                handled:
+                  description: The requests for a run that were acted on.
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
+                conditions:
+                  description: Current, Succeeding, Verified and, with objectives.rto, RtoMet.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      type:
+                        description: The name of the condition.
+                        type: string
+                      status:
+                        description: True, False or Unknown.
+                        type: string
+                      reason:
+                        description: A stable CamelCase code.
+                        type: string
+                      message:
+                        description: The same for people.
+                        type: string
+                      lastTransitionTime:
+                        description: When the status last changed.
+                        type: string
+                        format: date-time
+                    required:
+                      - type
+                      - status
+          required:
+            - spec

@@ -1,0 +1,47 @@
+// What `backup` and `restore` share.
+import { writeFileSync } from 'node:fs';
+import type { Command } from 'commander';
+import { parseGoDuration } from '../base/time.ts';
+import type { RunReport } from '../operations/base/backup-schedule.ts';
+import { UserError } from './output.ts';
+
+/** A termination message has 4,096 bytes. */
+const MAX_ERROR_LENGTH = 1000;
+
+export interface SharedOptions {
+  readonly moverImage?: string;
+  readonly pendingTimeout?: number;
+  readonly reportFile?: string;
+}
+
+function durationOf(text: string): number {
+  if (/^(\d+(\.\d+)?[hms])+$/.test(text)) return parseGoDuration(text);
+  throw new UserError(`--pending-timeout must be a duration such as 90s or 5m, not "${text}".`);
+}
+
+export const withSharedOptions = (command: Command): Command =>
+  command
+    .option(
+      '--mover-image <image>',
+      'the image of the pods that copy claims; default: debian:12-slim, or restic/restic',
+    )
+    .option('--pending-timeout <duration>', 'how long a pod may lack a node, volume or image; default: 40s', durationOf)
+    .option(
+      '--report-file <file>',
+      'also write a short result or the error to this file as JSON, such as /dev/termination-log',
+    )
+    .option('--context <context>', 'the kubeconfig context to use')
+    .option('--kubeconfig <file>', 'the kubeconfig to use; default: $KUBECONFIG, then the local cluster');
+
+export async function reporting({ reportFile }: SharedOptions, work: () => Promise<RunReport>): Promise<void> {
+  const write = (report: RunReport): void => {
+    if (reportFile !== undefined) writeFileSync(reportFile, JSON.stringify(report));
+  };
+  write(
+    await work().catch((error: Error) => {
+      const { needsBackup } = (error.cause ?? {}) as RunReport;
+      write({ error: error.message.slice(0, MAX_ERROR_LENGTH), ...(needsBackup && { needsBackup }) });
+      throw error;
+    }),
+  );
+}

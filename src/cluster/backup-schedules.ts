@@ -1,0 +1,34 @@
+import type { ApiServer } from '../apiserver/server.ts';
+import { BACKUP_SCHEDULES } from '../operations/base/backup-schedule.ts';
+import type { BackupSchedules, BackupSchedulesOptions } from '../operations/schedules/controller.ts';
+
+/** The built-in image that runs this Perdure. */
+const JOB_IMAGE = 'example/perdure';
+
+/** Runs the BackupSchedule controller, which is loaded with the first schedule. Returns the function that stops it. */
+export function followBackupSchedules(
+  options: BackupSchedulesOptions,
+  server: Pick<ApiServer, 'alsoExpose'>,
+): () => void {
+  let schedules: BackupSchedules | undefined;
+  let loading: Promise<void> | undefined;
+  let stopped = false;
+  const load = async (): Promise<void> => {
+    const { BackupSchedules: Loaded } = await import('../operations/schedules/controller.ts');
+    if (stopped) return;
+    schedules = new Loaded({ ...options, jobImage: JOB_IMAGE });
+    server.alsoExpose((text) => schedules?.writeMetrics(text));
+    await schedules.start();
+  };
+  const informer = options.informers.informer(BACKUP_SCHEDULES);
+  informer.on({
+    add() {
+      loading ??= load().catch((error: unknown) => options.onError?.('', error));
+    },
+  });
+  void informer.start();
+  return () => {
+    stopped = true;
+    schedules?.stop();
+  };
+}

@@ -1,0 +1,155 @@
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, contextOf, failedTo, type OperationContext, OperationError } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { type BackupOptions, type BackupResult, saveWorkload, takeBackup } from '../backup.ts';
+import { removeParts } from '../catalog.ts';
+import { type Backup, FORMAT_VERSION, type Inventory, type Omission, storedBytes, weakest } from '../format.ts';
+import { OnlyFollowers } from '../leader.ts';
+import { manifestOf } from '../manifests.ts';
+import { volumesOf } from '../proof/volumes.ts';
+import { endOf, type SaveOrder, totalsOf } from '../save.ts';
+import { saveClaims } from '../save-claims.ts';
+import { type Workload, workloadOf } from '../source.ts';
+import { claimsFor } from '../volumes/select.ts';
+import { isWorkload, referenceTo } from '../workload.ts';
+import { writeBackup } from '../write.ts';
+import { type Membership, objectsOf } from './objects.ts';
+
+export interface ApplicationOptions extends Omit<BackupOptions, 'kind' | 'preHook' | 'postHook'>, Membership {}
+
+interface Application {
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
+  readonly objects: readonly KubeObject[];
+  readonly unread: readonly string[];
+}
+
+interface SavedPart {
+  readonly workload: Workload;
+  readonly backup: Backup;
+}
+
+/**
+ * Backs up the StatefulSets, Deployments and manifests of a Helm release or a label selector, as one backup.
+ * @example await backupApplication({ namespace: 'shop', name: 'shop', store: '/backups' }, { client });
+ * @throws OperationError
+ */
+export function backupApplication(options: ApplicationOptions, given: OperationContext): Promise<BackupResult> {
+  const context = contextOf(given);
+  const { namespace, name, selector, withSecrets = false } = options;
+  const uid = selector === undefined ? `release ${name}` : `selector ${selector}`;
+  return takeBackup(context, options, async () => {
+    if (options.volumes === 'none') throw new OperationError('an application cannot be saved without its volumes');
+    const found = await objectsOf(context, namespace, options, withSecrets);
+    if (!found.objects.some(isWorkload)) throw new OperationError(`${uid} has no StatefulSet or Deployment`);
+    return { uid, save: (order) => saveApplication(context, { namespace, name, uid, ...found }, order) };
+  });
+}
+
+/** Databases come first, so that the files that their rows refer to are in the backup, and they run first after a restore. */
+async function saveParts(
+  context: Context,
+  sets: readonly KubeObject[],
+  order: SaveOrder,
+): Promise<readonly SavedPart[]> {
+  const workloads = await Promise.all(sets.map((set) => workloadOf(context, set as unknown as StatefulSet)));
+  const isDatabase = ({ profile }: Workload): boolean => profile?.backup !== undefined;
+  const savedClaims = new Set<string>();
+  const parts: SavedPart[] = [];
+  const save = async (workload: Workload, purpose: 'part' | 'replica'): Promise<void> => {
+    const reference = referenceTo(workload.set);
+    context.report({ kind: 'step', step: 'part', description: `back up ${reference}` });
+    const own = { ...order, name: `${order.name}.${reference.replace('/', '.')}`, savedClaims };
+    const saving =
+      purpose === 'part' ? saveWorkload(context, workload, own, purpose) : saveClaims(context, workload, own, purpose);
+    const backup = await saving.catch(failedTo(context, reference));
+    const { volumes = [], inventory } = backup.status;
+    for (const { claim } of volumes) savedClaims.add(claim);
+    for (const { name, persistentVolumeClaim: claim } of volumesOf(workload.set, ''))
+      if (claim && inventory?.locations?.some(({ volume }) => volume === name)) savedClaims.add(claim.claimName);
+    parts.push({ workload, backup });
+  };
+  const replicas = new Map<Workload, Error>();
+  for (const workload of workloads.filter(isDatabase))
+    await save(workload, 'part').catch((error: Error) => {
+      if (!(error.cause instanceof OnlyFollowers)) throw error;
+      replicas.set(workload, error);
+    });
+  for (const [workload, error] of replicas) {
+    if (!parts.some(({ backup: { spec } }) => spec.method === undefined && spec.profile === workload.profile?.name))
+      throw error;
+    await save(workload, 'replica');
+  }
+  for (const workload of workloads.filter((each) => !isDatabase(each))) await save(workload, 'part');
+  return parts;
+}
+
+function inventoryOf({ objects, unread }: Application, parts: readonly SavedPart[], withSecrets: boolean): Inventory {
+  const claims = objects.filter(({ kind }) => kind === 'PersistentVolumeClaim');
+  const mounted = parts.flatMap(({ workload: { set } }) =>
+    volumesOf(set, '').flatMap((volume) => claimsFor(set, volume, claims)),
+  );
+  const of = <T>(pick: (inventory: Inventory, reference: string) => readonly T[]): T[] =>
+    parts.flatMap(({ workload, backup }) => pick(backup.status.inventory!, referenceTo(workload.set)));
+  const notSaved: Omission[] = [
+    ...of(({ notSaved: all }, reference) => all.map(({ name, reason }) => ({ name: `${reference}: ${name}`, reason }))),
+    ...claims
+      .filter((claim) => !mounted.includes(claim))
+      .map(({ metadata }) => ({
+        name: `claim ${metadata.name}`,
+        reason: 'none of its StatefulSets or Deployments mounts it',
+      })),
+    ...unread.map((name) => ({ name, reason: 'no permission to list them' })),
+    ...(withSecrets ? [] : [{ name: 'other Secrets', reason: 'Secrets are saved only with --with-secrets' }]),
+    { name: 'custom resources and cluster-scoped objects', reason: 'unknown: they are not searched for' },
+  ];
+  return {
+    complete: false,
+    saved: of(({ saved }, reference) => saved.map((name) => `${reference}: ${name}`)),
+    notSaved,
+  };
+}
+
+async function saveApplication(context: Context, application: Application, order: SaveOrder): Promise<Backup> {
+  const { namespace, name: statefulSet, uid, objects } = application;
+  const { destination, name, holdsUntil, options } = order;
+  try {
+    const parts = await saveParts(context, objects.filter(isWorkload), order);
+    const all = parts.map(({ backup }) => backup);
+    const components = all.map((each) => ({
+      bytes: storedBytes(each),
+      sourceBytes: each.status.source?.bytes ?? 0,
+      checksum: each.status.sha256,
+    }));
+    const backup: Backup = {
+      ...{ apiVersion: 'perdure.dev/v1alpha1', kind: 'Backup', metadata: { name, namespace } },
+      spec: { formatVersion: FORMAT_VERSION, statefulSet, uid, method: 'application', profile: '', member: '' },
+      status: {
+        ...{
+          holdsUntil,
+          endedAt: endOf(context),
+          position: null,
+          version: null,
+          format: null,
+          ...totalsOf(components),
+        },
+        readBack: all.every(({ status }) => status.readBack),
+        inventory: inventoryOf(application, parts, options.withSecrets ?? false),
+        consistency: weakest(all.map(({ status }) => status.consistency)),
+        parts: parts.map(({ workload, backup: { metadata, status } }) => ({
+          name: metadata.name,
+          workload: referenceTo(workload.set),
+          sha256: status.sha256,
+        })),
+      },
+    };
+    const manifests = objects
+      .filter((each) => !isWorkload(each) && each.kind !== 'PersistentVolumeClaim')
+      .map(manifestOf);
+    return await writeBackup(context, destination, name, async () => ({ backup, manifests }));
+  } catch (error) {
+    await removeParts(destination.store, name).catch(() => {});
+    throw error;
+  }
+}

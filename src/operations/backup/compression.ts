@@ -1,0 +1,61 @@
+import { promisify } from 'node:util';
+import * as zlib from 'node:zlib';
+import { through, unzstd } from '../../base/zlib-streams.ts';
+import { OperationError } from '../base/context.ts';
+import type { Compression } from './format.ts';
+import { piecesOf } from './stores/pieces.ts';
+import type { BackupStore } from './stores/store.ts';
+
+const BLOCK_BYTES = 1024 * 1024;
+/** One less than the threads of Node.js's pool, so that the store can write meanwhile. */
+const BLOCKS_AT_ONCE = 3;
+const SAMPLE_BYTES = 4096;
+const OUTPUT = { chunkSize: 256 * 1024 };
+
+const gzip = promisify(zlib.gzip);
+/** From Node.js 22.15 on. */
+const { createZstdCompress } = zlib as { createZstdCompress?: (options: object) => NodeJS.ReadWriteStream };
+
+/** @throws OperationError if the wanted one is not available */
+export function chooseCompression(store: BackupStore, wanted?: Compression | 'none'): Compression | undefined {
+  if (store.repository !== undefined && wanted !== undefined && wanted !== 'none')
+    throw new OperationError('restic compresses by itself, and cannot deduplicate compressed data. Omit --compress');
+  if (wanted === 'none' || store.repository !== undefined) return undefined;
+  if (wanted === 'zstd' && createZstdCompress === undefined)
+    throw new OperationError('writing zstd needs Node.js 22.15 or later. Use --compress gzip');
+  return wanted ?? (createZstdCompress === undefined ? 'gzip' : 'zstd');
+}
+
+/** gzip is slowest on data that it cannot shrink, so a block is only stored if none of four samples shrinks. */
+function levelFor(block: Buffer): number {
+  const shrinks = (quarter: number): boolean => {
+    const sample = block.subarray(Math.floor((block.length * quarter) / 4)).subarray(0, SAMPLE_BYTES);
+    return zlib.deflateRawSync(sample, { level: 1 }).length < sample.length * 0.97;
+  };
+  return [0, 1, 2, 3].some(shrinks) ? 1 : 0;
+}
+
+/** Each block is a gzip member, so several cores can work, and any gunzip reads the result. */
+async function* gzipBlocks(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const running: Promise<Buffer>[] = [];
+  for await (const { bytes } of piecesOf(content, () => BLOCK_BYTES)) {
+    running.push(gzip(bytes, { ...OUTPUT, level: levelFor(bytes) }));
+    if (running.length === BLOCKS_AT_ONCE) yield await running.shift()!;
+  }
+  for (const block of running) yield await block;
+}
+
+async function* inBlocks(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  for await (const { bytes } of piecesOf(content, () => BLOCK_BYTES)) yield bytes;
+}
+
+export function compressed(content: AsyncIterable<Buffer>, method: Compression | undefined): AsyncIterable<Buffer> {
+  if (method === undefined) return content;
+  // One frame: Node.js stops reading zstd at the end of the first.
+  return method === 'gzip' ? gzipBlocks(content) : through(inBlocks(content), createZstdCompress!(OUTPUT));
+}
+
+export function decompressed(content: AsyncIterable<Buffer>, method: Compression | undefined): AsyncIterable<Buffer> {
+  if (method === undefined) return content;
+  return method === 'gzip' ? through(content, zlib.createGunzip(OUTPUT)) : unzstd(content);
+}

@@ -1,0 +1,58 @@
+// The objects that a backup or restore creates, and has to find again after a crash.
+import type { Target } from '../../client/client.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { isStatus } from '../../schema/status.ts';
+import type { Context } from '../base/context.ts';
+import { RESTORE_ANNOTATION } from './claims.ts';
+import type { Created, JournalState } from './journal.ts';
+import { nullIfMissing } from './manifests.ts';
+import { deleteVolumeWith } from './pods/claims.ts';
+
+/** An operation that keeps a journal. */
+export interface Recorded {
+  readonly context: Context;
+  readonly journal: { readonly state: JournalState; save(change: Pick<JournalState, 'created'>): Promise<void> };
+}
+
+type Named = Pick<KubeObject, 'metadata'>;
+
+export const isMarked = (object: Named | null, token: string): boolean =>
+  object?.metadata.annotations?.[RESTORE_ANNOTATION] === token;
+
+export function marked<T extends Named>({ journal }: Recorded, object: T): T {
+  const annotations = { ...object.metadata.annotations, [RESTORE_ANNOTATION]: journal.state.token };
+  return { ...object, metadata: { ...object.metadata, annotations } };
+}
+
+/** Records objects before they are created, so that a rollback finds them whenever this process is killed. */
+export function announce({ journal }: Recorded, objects: readonly { target: Target; object: Named }[]): Promise<void> {
+  const more = objects.map(({ target, object }) => ({ target, name: object.metadata.name ?? '' }));
+  return journal.save({ created: [...journal.state.created, ...more] });
+}
+
+export async function create(run: Recorded, target: Target, object: Named): Promise<void> {
+  await announce(run, [{ target, object }]);
+  await run.context.client.create(target, marked(run, object));
+}
+
+/**
+ * Deletes an object if it has this token, and returns whether it had. A claim takes its volume with it; `onRetained` is called if
+ * that could not be ensured.
+ */
+export async function deleteIfMarked(
+  context: Context,
+  { target, name }: Created,
+  token: string,
+  onRetained?: (claim: KubeObject) => void,
+): Promise<boolean> {
+  const { client } = context;
+  const object = await client.get<KubeObject>(target, name).catch((error: unknown) =>
+    // What may not be read was not created either.
+    isStatus(error, 'Forbidden') ? null : nullIfMissing(error),
+  );
+  if (object === null || !isMarked(object, token)) return false;
+  if (target.resource === 'persistentvolumeclaims' && !(await deleteVolumeWith(context, object))) onRetained?.(object);
+  const preconditions = { uid: object.metadata.uid ?? '' };
+  await client.delete(target, name, { propagationPolicy: 'Background', preconditions }).catch(nullIfMissing);
+  return true;
+}

@@ -1,0 +1,170 @@
+import type { Timer } from '../../base/clock.ts';
+import { nameSuffix } from '../../base/random.ts';
+import type { Target } from '../../client/client.ts';
+import { CONFIG_MAPS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { isStatus, StatusError } from '../../schema/status.ts';
+import { type Context, OperationError, pause } from '../base/context.ts';
+import { nullIfMissing } from './manifests.ts';
+
+export interface Created {
+  readonly target: Target;
+  readonly name: string;
+}
+
+/** What another process needs to finish or undo an operation. */
+export interface JournalState {
+  /** The value of the annotation on all that the operation created. */
+  readonly token: string;
+  readonly startedAt: string;
+  /** Recorded before each object is created. */
+  readonly created: readonly Created[];
+}
+
+/** Which journal: there is one for each operation and workload. */
+export interface JournalKey {
+  readonly operation: 'restore' | 'backup';
+  readonly namespace: string;
+  readonly workload: string;
+}
+
+const HEARTBEAT_MS = 3000;
+/** An operation that has not written its journal for this long, by the observer's clock, has ended. */
+export const SILENCE_MS = 12_000;
+
+export const journalName = ({ operation, workload }: JournalKey): string => `perdure-${operation}-${workload}`;
+
+export interface FoundJournal<State> {
+  readonly object: KubeObject;
+  readonly state: State;
+  readonly updatedAt: number;
+  /** Empty after an operation that ended in an orderly way. */
+  readonly holder: string;
+}
+
+export async function findJournal<State>({ client }: Context, key: JournalKey): Promise<FoundJournal<State> | null> {
+  const { operation, namespace } = key;
+  const object = await client
+    .get<KubeObject>({ ...CONFIG_MAPS, namespace }, journalName(key))
+    .catch((error: unknown) => (isStatus(error, 'Forbidden') ? null : nullIfMissing(error)));
+  if (object === null) return null;
+  const { state, holder = '', updatedAt } = (object.data ?? {}) as Record<string, string | undefined>;
+  if (state === undefined)
+    throw new OperationError(
+      `ConfigMap ${namespace}/${journalName(key)} already exists and is not a ${operation} journal. Rename it`,
+    );
+  return { object, state: JSON.parse(state), holder, updatedAt: Number(updatedAt) };
+}
+
+/** Waits until the journal of an earlier run has fallen silent. @throws OperationError if that run is still running */
+export async function abandonedJournal<State extends JournalState>(
+  context: Context,
+  key: JournalKey,
+): Promise<FoundJournal<State> | null> {
+  const { operation, namespace, workload } = key;
+  const first = await findJournal<State>(context, key);
+  if (first === null || first.holder === '') return first;
+  context.report({ kind: 'waiting', reason: `checking that an earlier ${operation} has ended` });
+  for (let waited = 0; waited < SILENCE_MS; waited += HEARTBEAT_MS) {
+    await pause(context, HEARTBEAT_MS);
+    const now = await findJournal<State>(context, key);
+    if (now === null || now.holder === '') return now;
+    if (now.object.metadata.resourceVersion !== first.object.metadata.resourceVersion)
+      throw new OperationError(
+        `another ${operation} of ${namespace}/${workload} is running, since ${now.state.startedAt}`,
+      );
+  }
+  return first;
+}
+
+/** The state of an operation, kept in a ConfigMap beside the workload. It is also the lock that keeps two runs apart. */
+export class Journal<State extends JournalState> {
+  state: State;
+  /** Aborted when another run has taken over; this one must then leave everything alone. */
+  readonly lost = new AbortController();
+  readonly #context: Context;
+  readonly #target: Target;
+  readonly #name: string;
+  readonly #operation: string;
+  readonly #holder: string;
+  #isHeld = false;
+  #heartbeat: Timer | undefined;
+
+  constructor(context: Context, key: JournalKey, state: State) {
+    this.state = state;
+    this.#context = context;
+    this.#target = { ...CONFIG_MAPS, namespace: key.namespace };
+    this.#operation = key.operation;
+    this.#name = journalName(key);
+    this.#holder = nameSuffix(context.random, 12);
+  }
+
+  #data(holder: string): Record<string, string> {
+    return { holder, updatedAt: String(this.#context.clock.now()), state: JSON.stringify(this.state) };
+  }
+
+  /** Creates the ConfigMap, or takes over that of an abandoned run. Does nothing if it is held already. */
+  async acquire(abandoned?: FoundJournal<State>): Promise<void> {
+    if (this.#isHeld) return;
+    const { client, warn } = this.#context;
+    const data = this.#data(this.#holder);
+    try {
+      if (abandoned !== undefined) await client.update(this.#target, { ...abandoned.object, data });
+      else
+        await client.create(this.#target, {
+          apiVersion: 'v1',
+          kind: 'ConfigMap',
+          metadata: { name: this.#name },
+          data,
+        });
+    } catch (error) {
+      if (isStatus(error, 'Forbidden'))
+        return warn(
+          `if this ${this.#operation} is killed, the next one cannot resume it or clean up: ${(error as Error).message}`,
+        );
+      if (!isStatus(error, 'AlreadyExists') && !isStatus(error, 'Conflict')) throw error;
+      throw new OperationError(`another ${this.#operation} is running in ${this.#target.namespace}`);
+    }
+    this.#isHeld = true;
+    this.#beat();
+  }
+
+  #beat(): void {
+    this.#heartbeat = this.#context.clock.setTimer(HEARTBEAT_MS, () => {
+      const data = [{ op: 'replace', path: '/data/updatedAt', value: String(this.#context.clock.now()) }];
+      this.#patch(data).catch(() => {});
+      if (this.#isHeld) this.#beat();
+    });
+  }
+
+  async #patch(operations: readonly object[]): Promise<void> {
+    if (!this.#isHeld) return;
+    const patch = [{ op: 'test', path: '/data/holder', value: this.#holder }, ...operations];
+    await this.#context.client.patch(this.#target, this.#name, 'json', patch).catch((error: unknown) => {
+      if (this.#isHeld && error instanceof StatusError && [404, 422].includes(error.code)) {
+        this.#isHeld = false;
+        this.lost.abort(
+          new OperationError(`ConfigMap ${this.#name} was deleted, or another ${this.#operation} has taken over`),
+        );
+        throw this.lost.signal.reason;
+      }
+      throw error;
+    });
+  }
+
+  save(change: Partial<State>): Promise<void> {
+    this.state = { ...this.state, ...change };
+    return this.#patch([{ op: 'replace', path: '/data', value: this.#data(this.#holder) }]);
+  }
+
+  /** `keep`: leaves it for a later run to resume from, without a wait. */
+  async release(keep: boolean): Promise<void> {
+    this.#heartbeat?.cancel();
+    if (!this.#isHeld) return;
+    const ending = keep
+      ? this.#patch([{ op: 'replace', path: '/data', value: this.#data('') }])
+      : this.#context.client.delete(this.#target, this.#name);
+    this.#isHeld = false;
+    await ending.catch(() => {});
+  }
+}

@@ -1,0 +1,35 @@
+import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import type { Context } from '../../base/context.ts';
+import type { Pod } from '../../base/observed.ts';
+import { nullIfMissing } from '../manifests.ts';
+
+/** On a mover pod: the token of its operation. */
+export const MOVER_LABEL = 'perdure.dev/mover';
+
+export const claimIn = ({ client }: Context, namespace: string, name = ''): Promise<KubeObject | null> =>
+  client.get<KubeObject>({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name).catch(nullIfMissing);
+
+export const podsIn = async ({ client }: Context, namespace: string): Promise<readonly Pod[]> =>
+  (await client.list<KubeObject>({ ...PODS, namespace })).items as unknown as readonly Pod[];
+
+/** The pods that may write to a claim, now or as soon as they start. */
+export const usersOf = (claim: string, pods: readonly Pod[]): readonly Pod[] =>
+  pods.filter(
+    ({ metadata, spec, status }) =>
+      metadata.labels?.[MOVER_LABEL] === undefined &&
+      status.phase !== 'Succeeded' &&
+      status.phase !== 'Failed' &&
+      spec.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === claim),
+  );
+
+/** Makes a temporary claim take its volume with it, even if its class retains volumes. False if that is not permitted. */
+export async function deleteVolumeWith({ client }: Context, { metadata, spec }: KubeObject): Promise<boolean> {
+  // Only a volume that was provisioned for this very claim.
+  if (spec.volumeName !== `pvc-${metadata.uid}`) return true;
+  const patch = { spec: { persistentVolumeReclaimPolicy: 'Delete' } };
+  return client.patch(PERSISTENT_VOLUMES, spec.volumeName, 'merge', patch).then(
+    () => true,
+    () => false,
+  );
+}

@@ -1,0 +1,37 @@
+import type { Context } from '../../base/context.ts';
+import type { Contents, Reading } from '../format.ts';
+import type { Source } from '../source.ts';
+import { rowsOf } from '../transfer/member.ts';
+import { CommandFailed } from '../transfer/transfer.ts';
+import { contentsOf, countedIn } from './contents.ts';
+import type { Survey } from './survey.ts';
+
+/** Starts recording what the source holds; the function that it returns finishes after the copy. */
+export async function recordContents(
+  context: Context,
+  { commands, member }: Source,
+  survey: Survey | null,
+  isWanted: boolean,
+): Promise<() => Promise<Contents>> {
+  const identity = survey?.identity === undefined ? {} : { identity: survey.identity };
+  if (!isWanted) return async () => ({ ...identity, unknown: 'the backup was taken with --no-counts' });
+  const unknown = (error: unknown): Contents => {
+    if (!(error instanceof CommandFailed)) throw error;
+    context.warn(`a restore will have nothing to compare with, because the source could not be read: ${error.message}`);
+    return { ...identity, unknown: 'the source could not be read' };
+  };
+  const announce = (): void =>
+    context.report({ kind: 'step', step: 'count', description: 'record what the source holds' });
+  const { count, read } = commands;
+  if (count !== undefined)
+    return () => {
+      announce();
+      return member
+        .text(count, { state: survey?.state ?? '' })
+        .then((text) => ({ ...identity, ...contentsOf(countedIn(rowsOf(text))) }), unknown);
+    };
+  announce();
+  const before: Reading | Contents = await member.run(read).catch(unknown);
+  if (!('sha256' in before)) return async () => before;
+  return () => member.run(read).then((after) => ({ ...identity, read: [before, after] }), unknown);
+}

@@ -1,0 +1,156 @@
+import { rfc3339 } from '../../../base/time.ts';
+import { NAMESPACES } from '../../../client/resources.ts';
+import { type Context, uncancellable } from '../../base/context.ts';
+import { shellQuote } from '../../base/text.ts';
+import { Journal } from '../journal.ts';
+import { nullIfMissing } from '../manifests.ts';
+import { Records } from '../records.ts';
+import type { StoredBackup } from '../stored.ts';
+import { MoverUnavailable } from '../volumes/mover.ts';
+import { resourceOf } from '../workload.ts';
+import { journalKey, type Plan } from './plan.ts';
+import { type RestoreResult, resultOf } from './result.ts';
+import { rollBack, watchAbandonedTests } from './roll-back.ts';
+import type { Run } from './run.ts';
+import type { PlannedStep, Step } from './steps.ts';
+
+export const UNDO: PlannedStep = { name: 'roll-back', description: 'delete what an interrupted restore left behind' };
+export const CLEAN_UP: PlannedStep = { name: 'clean-up', description: 'delete what the restore created' };
+
+/** Notes the result of a test in the store, where retention finds it, and in the cluster. */
+export async function recordTest(
+  context: Context,
+  stored: StoredBackup,
+  status: Parameters<StoredBackup['recordTest']>[0],
+) {
+  await stored.recordTest(status);
+  const patch = Object.fromEntries(Object.entries(status).map(([field, value]) => [field, value ?? null]));
+  await new Records(context).update(stored.backup, patch);
+}
+
+/** The restore of one workload, from its plan to its result. */
+export class Execution {
+  readonly #plan: Plan;
+  readonly #run: Run;
+  readonly #steps: Step[];
+  #hasBegun = false;
+  #sweep: (() => Promise<void>) | undefined;
+  /** A step has failed that the backup may be to blame for. */
+  hasJudged = false;
+
+  constructor(plan: Plan) {
+    const { run, state, abandoned, loading, starting } = plan;
+    const journal = new Journal(run.context, journalKey(run.target), abandoned?.journal.state ?? state);
+    const signal = AbortSignal.any([run.context.signal, journal.lost.signal]);
+    this.#plan = plan;
+    this.#run = { ...run, context: { ...run.context, signal }, journal };
+    this.#steps = [...loading, ...starting];
+  }
+
+  #announce({ name, description }: PlannedStep): void {
+    this.#run.context.report({ kind: 'step', step: name, description });
+  }
+
+  async #begin(): Promise<void> {
+    const { state, abandoned } = this.#plan;
+    const { context, target, journal, ownsNamespace } = this.#run;
+    if (abandoned !== undefined) await journal.acquire(abandoned.journal);
+    this.#hasBegun = true;
+    this.#sweep = ownsNamespace ? await watchAbandonedTests(context, target) : undefined;
+    if (abandoned?.decision === 'roll-back') {
+      this.#announce(UNDO);
+      await rollBack(context, target, journal.state);
+    }
+    journal.state = state;
+    await journal.save({});
+  }
+
+  /** Runs the remaining steps, or those before the one with this name. After an error, call `abort`. */
+  async advance(before?: string): Promise<void> {
+    const { context, journal, found } = this.#run;
+    if (!this.#hasBegun) await this.#begin();
+    while (this.#steps.length > 0 && this.#steps[0]!.name !== before) {
+      const step = this.#steps.shift()!;
+      context.signal.throwIfAborted();
+      this.#announce(step);
+      await step.run(this.#run).catch((error: unknown) => {
+        this.hasJudged = step.judgesBackup === true && !context.signal.aborted && !(error instanceof MoverUnavailable);
+        throw context.signal.aborted ? context.signal.reason : error;
+      });
+      if (step === this.#plan.loading.at(-1)) await journal.save({ reached: 'loaded', checks: found.checks });
+    }
+  }
+
+  /** Once a real restore has created its workload, clients may write to it, so it is never deleted. */
+  async #mayHaveClients(): Promise<boolean> {
+    const { context, target, journal } = this.#run;
+    if (target.test) return false;
+    if (journal.state.reached !== 'loaded') return journal.state.reached === 'started';
+    const sets = { ...resourceOf(target.set), namespace: target.namespace };
+    const found = context.client.get(sets, target.set.metadata.name ?? '').catch(nullIfMissing);
+    return found.then(
+      (set) => set !== null,
+      () => true,
+    );
+  }
+
+  async #cleanUp(): Promise<void> {
+    const { target, journal, ownsNamespace } = this.#run;
+    const context = uncancellable(this.#run.context);
+    if (journal.state.created.length > 0) this.#announce(CLEAN_UP);
+    // In place, the Services and configuration are needed by whatever is restored next.
+    const created = journal.state.created.filter(({ target: where }) => !target.inPlace || where.resource === 'pods');
+    await rollBack(context, target, { ...journal.state, created });
+    await journal.release(false);
+    if (ownsNamespace)
+      await context.client
+        .delete(NAMESPACES, target.namespace)
+        .catch(nullIfMissing)
+        .catch((error: Error) => context.warn(`namespace ${target.namespace} is left behind: ${error.message}`));
+  }
+
+  /** Deletes what was created, unless clients may have written to it. */
+  async abort(): Promise<void> {
+    const { context, target, journal } = this.#run;
+    const { namespace, set, commands } = target;
+    const { safetyCopy } = journal.state;
+    if (!this.#hasBegun) return;
+    if (journal.lost.signal.aborted) await journal.release(true);
+    else if (!(await this.#mayHaveClients())) await this.#cleanUp();
+    else {
+      await journal.release(true);
+      context.warn(
+        `${namespace}/${set.metadata.name} is left ${commands === undefined ? 'as it is' : 'with one member'}, since clients may have written to it. The same command resumes the restore; --no-verify skips the checks of its contents.`,
+      );
+    }
+    if (safetyCopy !== undefined)
+      context.warn(
+        `to return to the data from before this restore: perdure restore ${shellQuote(safetyCopy)} --in-place`,
+      );
+  }
+
+  /** After the last step. A test is cleaned up. */
+  async finish(): Promise<RestoreResult> {
+    const { context, target, journal } = this.#run;
+    const result = resultOf(this.#run);
+    if (target.test) await this.#cleanUp();
+    else {
+      await journal.release(false);
+      for (const note of journal.state.recovered?.notes ?? []) context.warn(note);
+    }
+    return result;
+  }
+
+  /** Deletes the namespaces of earlier tests that were killed. */
+  async sweep(): Promise<void> {
+    await this.#sweep?.().catch((error: Error) =>
+      this.#run.context.warn(`earlier tests may have left namespaces behind: ${error.message}`),
+    );
+  }
+}
+
+export function testPassed({ clock }: Context, { verified, checks, seconds }: RestoreResult) {
+  const verifiedBy = [...new Set(checks.filter(({ result }) => result === 'passed').map(({ name }) => name))];
+  const proof = verified && { verifiedAt: rfc3339(clock.now()), verifiedBy };
+  return { ...proof, restoreSeconds: seconds, testFailedAt: undefined };
+}

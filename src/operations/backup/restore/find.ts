@@ -1,0 +1,26 @@
+import { nameOf } from '../catalog.ts';
+import { openBackup, type StoredBackup } from '../stored.ts';
+import { type BackupStore, storeOf } from '../stores/index.ts';
+import { momentOf } from './moment.ts';
+
+export interface BackupChoice {
+  /** A backup's path, or that without the time for the newest one and the log after it; or the same in a store of your own. */
+  readonly backup: string | { readonly store: BackupStore; readonly name: string };
+  /** A time with its zone: restores no later write. */
+  readonly at?: string | undefined;
+  readonly keyFile?: string | undefined;
+}
+
+export interface FoundBackup {
+  readonly stored: StoredBackup;
+  /** It was named with its time. */
+  readonly isNamed: boolean;
+  readonly at: string | undefined;
+}
+
+export async function findBackup({ backup, at: time, keyFile }: BackupChoice): Promise<FoundBackup> {
+  const at = time === undefined ? undefined : momentOf(time);
+  const { store, name: given } = typeof backup === 'string' ? await storeOf(backup) : backup;
+  const name = await nameOf(store, given, at);
+  return { stored: await openBackup(store, name, keyFile), isNamed: name === given, at };
+}

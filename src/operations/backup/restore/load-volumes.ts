@@ -1,0 +1,142 @@
+import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { failedTo, OperationError } from '../../base/context.ts';
+import { counted } from '../../base/text.ts';
+import { create, isMarked } from '../created.ts';
+import { snapshotsOf } from '../description.ts';
+import { claimIn } from '../pods/claims.ts';
+import { volumesOf } from '../proof/volumes.ts';
+import { withProgress } from '../transfer/progress.ts';
+import { CommandFailed } from '../transfer/transfer.ts';
+import { isEmpty, loadSnapshot, sendArchive } from '../volumes/commands.ts';
+import { type Mover, Movers } from '../volumes/mover.ts';
+import { CheckFailed } from './checks.ts';
+import type { PlacedVolume } from './choose-volumes.ts';
+import { loaderPodName } from './loader.ts';
+import type { DatabaseRun, Run } from './run.ts';
+import { firstMember, memberClaims } from './storage.ts';
+
+/** Creates a claim, unless this restore has, or reuses it in place. */
+export async function provideClaim(run: Run, claim: KubeObject): Promise<void> {
+  const { context, target, journal } = run;
+  const { namespace, inPlace } = target;
+  const found = await claimIn(context, namespace, claim.metadata.name);
+  if (found !== null && (inPlace || isMarked(found, journal.state.token))) return;
+  await create(run, { ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim);
+}
+
+/** The access that movers need for this backup. @throws OperationError if they cannot have it */
+export async function accessFor({ stored }: Pick<Run, 'stored'>) {
+  if (snapshotsOf(stored.backup).length === 0) return null;
+  const access = await stored.store.repository?.moverAccess();
+  if (access) return access;
+  throw new OperationError(
+    `a mover pod has to read ${stored.address}, and cannot reach that address. Set PERDURE_MOVER_REPOSITORY to the repository's address in the cluster`,
+  );
+}
+
+export async function withMovers(run: Run, work: (movers: Movers) => Promise<void>): Promise<void> {
+  const { target, moverImage, patienceMs: pendingTimeoutMs } = run;
+  const movers = new Movers(run, target.set, { moverImage, pendingTimeoutMs }, await accessFor(run));
+  try {
+    await work(movers);
+    await movers.stopAll(true);
+  } finally {
+    await movers.stopAll().catch(() => {});
+  }
+}
+
+async function load(
+  { context, stored, verify, found }: Run,
+  mover: Mover,
+  { saved, claim }: PlacedVolume,
+): Promise<void> {
+  const { volume, archive, restic } = saved;
+  context.report({ kind: 'step', step: 'load-volume', description: `load claim ${claim}` });
+  if (!(await isEmpty(mover, volume))) throw new Error('its volume is not empty, and a restore never overwrites');
+  if (archive === undefined) return void (await loadSnapshot(mover, restic!.snapshot, [volume], verify));
+  const send = (action: 'load' | 'compare'): Promise<void> =>
+    sendArchive(mover, action, volume, archive, withProgress(context, stored.data(archive), archive.source.bytes));
+  await send('load');
+  if (!verify) return;
+  context.report({ kind: 'step', step: 'compare-volume', description: `compare claim ${claim} with the backup` });
+  await send('compare').catch((error: unknown) => {
+    if (!(error instanceof CommandFailed)) throw error;
+    found.checks.push({ name: 'files', proves: 'bytes', result: 'failed', detail: `claim ${claim}: ${error.message}` });
+    throw new CheckFailed(found.checks);
+  });
+}
+
+/** The volumes to load, without claims beside a database that exist and stay as they are. */
+async function volumesToLoad({ context, target }: Run): Promise<readonly PlacedVolume[]> {
+  const { namespace, volumes, storage, inPlace } = target;
+  const isKept = async ({ claim }: PlacedVolume): Promise<boolean> =>
+    !inPlace &&
+    storage.otherClaims.some(({ metadata }) => metadata.name === claim) &&
+    (await claimIn(context, namespace, claim)) !== null;
+  const kept = await Promise.all(volumes.map(isKept));
+  return volumes.filter((_, index) => !kept[index]);
+}
+
+/** Creates the claims that were saved, and fills them. All movers run together, so that the scheduler spreads them like members. */
+export async function loadVolumes(run: Run): Promise<void> {
+  const { context, target, verify, found } = run;
+  const { set, storage } = target;
+  const volumes = await volumesToLoad(run);
+  if (volumes.length === 0) return;
+  const ordinals = [...new Set(volumes.flatMap(({ saved }) => saved.ordinal ?? []))];
+  const named = volumes.filter(({ saved }) => saved.ordinal === undefined);
+  const namedClaims = [...storage.newClaims, ...storage.otherClaims].filter(({ metadata }) =>
+    named.some(({ claim }) => claim === metadata.name),
+  );
+  const [start, replicas] = [set.spec.ordinals?.start ?? 0, set.spec.replicas ?? 1];
+  await withMovers(run, async (movers) => {
+    if (!(await movers.admit()))
+      context.warn('the namespace admits no pod as root, so all restored files belong to the user of the workload');
+    for (const [index, ordinal] of (ordinals.length > 0 ? ordinals : [start]).entries()) {
+      // A member's claims are mounted together, even those that stay empty, so that all end up in one zone.
+      const claims = memberClaims(set, ordinal, storage.claimSizes).filter(({ spec }) => spec.volumeMode !== 'Block');
+      const shared = index === 0 ? namedClaims : [];
+      for (const claim of [...claims, ...shared]) await provideClaim(run, claim);
+      const mounts = volumesOf(set, `${set.metadata.name}-${ordinal}`).flatMap(
+        ({ name: volume, persistentVolumeClaim }) => {
+          const claim = persistentVolumeClaim?.claimName ?? '';
+          return [...claims, ...shared].some(({ metadata }) => metadata.name === claim) ? { volume, claim } : [];
+        },
+      );
+      // The volume of a member that was scaled away may have no node to itself.
+      const placesMember = replicas === 0 || (ordinal >= start && ordinal < start + replicas);
+      const mover = await movers.start({ mounts, readOnly: false, placesMember: placesMember && !target.inPlace });
+      for (const each of volumes.filter(({ claim }) => mounts.some((mount) => mount.claim === claim)))
+        await load(run, mover, each).catch((error: unknown) =>
+          error instanceof CheckFailed
+            ? Promise.reject(error)
+            : failedTo(context, `claim ${each.claim} could not be loaded`)(error),
+        );
+    }
+  });
+  const entries = volumes.reduce((sum, { saved }) => sum + saved.entries, 0);
+  const detail = `${counted(entries, 'file')} and directories on ${counted(volumes.length, 'claim')} match the backup`;
+  found.checks.push({
+    name: 'files',
+    proves: 'bytes',
+    ...(verify ? { result: 'passed', detail } : { result: 'skipped', detail: '--no-verify' }),
+  });
+}
+
+/** Adds the files that restic copied to those that the loader has unpacked. */
+export async function loadDatabaseFiles(run: DatabaseRun): Promise<void> {
+  const { context, target, stored, verify } = run;
+  const { namespace, set } = target;
+  const { snapshot, volumes } = stored.backup.status.databaseFiles!;
+  const loader = await context.client.get<KubeObject>({ ...PODS, namespace }, loaderPodName(target));
+  const mounts = volumesOf(set, firstMember(set))
+    .filter(({ name }) => volumes.includes(name))
+    .map(({ name: volume, persistentVolumeClaim }) => ({ volume, claim: persistentVolumeClaim?.claimName ?? '' }));
+  await withMovers(run, async (movers) => {
+    const mover = await movers.start({ mounts, readOnly: false, node: loader.spec.nodeName });
+    await loadSnapshot(mover, snapshot, volumes, verify && target.test).catch(
+      failedTo(context, "the database's files could not be loaded"),
+    );
+  });
+}

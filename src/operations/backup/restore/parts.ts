@@ -1,0 +1,64 @@
+// Splits the restore of an application into one for each workload.
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, OperationError } from '../../base/context.ts';
+import { listed } from '../../base/text.ts';
+import { isReleaseRecord } from '../application/objects.ts';
+import { openBackup, type StoredBackup } from '../stored.ts';
+import type { Request } from './plan.ts';
+
+const keyOf = ({ kind, metadata }: KubeObject): string => `${kind}/${metadata.name}`;
+
+/** In a copy, these would take the source's traffic, repeat its jobs, or describe its release. */
+const belongsToSource = (object: KubeObject): boolean =>
+  ['Ingress', 'CronJob', 'DaemonSet', 'HorizontalPodAutoscaler'].includes(object.kind ?? '') || isReleaseRecord(object);
+
+/** Each object goes to the first part that has it. Those that no part has go to the first. */
+export function distribute(parts: readonly (readonly KubeObject[])[], others: readonly KubeObject[]): KubeObject[][] {
+  const seen = new Set<string>();
+  const isNew = (object: KubeObject): boolean => !seen.has(keyOf(object)) && seen.add(keyOf(object)) !== null;
+  // These describe a part's own storage or commands, and are never overwritten.
+  const isForEach = ({ kind = '' }: KubeObject): boolean =>
+    ['DataProfile', 'StorageClass', 'PersistentVolumeClaim'].includes(kind);
+  const own = parts.map((objects) => objects.filter((object) => isNew(object) || isForEach(object)));
+  // They are created first, because any workload may need them to start.
+  own[0]!.push(...others.filter(isNew));
+  return own;
+}
+
+/** One request for a workload, and one for each workload of an application. @throws OperationError */
+export async function partsOf(context: Context, request: Request): Promise<readonly Request[]> {
+  const { stored, options, namespace, test } = request;
+  const { metadata, status } = stored.backup;
+  if (status.parts === undefined) return [request];
+  const { name, member, sizes, queries = [], inPlace } = options;
+  if ((name ?? member ?? sizes) !== undefined || queries.length > 0 || inPlace)
+    throw new OperationError(
+      `--name, --member, --size, --query and --in-place apply to one workload. Name a part of the application, such as ${stored.store.address(status.parts[0]!.name)}`,
+    );
+  if (stored.isEdited && test)
+    throw new OperationError(`${stored.address}/manifests.yaml was edited or damaged after the backup`);
+  const parts: StoredBackup[] = [];
+  for (const { name: part, sha256 } of status.parts) {
+    parts.push(await openBackup(stored.store, part, options.keyFile));
+    if (parts.at(-1)!.backup.status.sha256 !== sha256)
+      throw new OperationError(`${parts.at(-1)!.address} is not the part that was saved`);
+  }
+  const isCopy = test || (namespace !== metadata.namespace && !options.sourceIsGone);
+  const left = stored.manifests.filter((object) =>
+    isCopy ? belongsToSource(object) : isReleaseRecord(object) && namespace !== metadata.namespace,
+  );
+  if (left.length > 0 && !test)
+    context.warn(`not restored, because they belong to the source: ${listed(left.map(keyOf), 8)}`);
+  const manifests = distribute(
+    parts.map((part) => part.manifests),
+    stored.manifests.filter((object) => !left.includes(object)),
+  );
+  return parts.map((part, index) => ({
+    ...request,
+    stored: { ...part, manifests: manifests[index]! },
+    options: part.backup.spec.method === undefined ? { ...options, start: undefined } : options,
+    isNamed: true,
+    at: undefined,
+    part: { peers: manifests.flat(), isFirst: index === 0 },
+  }));
+}

@@ -1,0 +1,128 @@
+import { isRecord } from '../../../base/json.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { withTexts } from '../apart.ts';
+import { isWorkload } from '../workload.ts';
+
+/** The others are shared with the source, or cluster-scoped. */
+const RENAMED =
+  /^(StatefulSet|Deployment|Service|ConfigMap|Secret|PersistentVolumeClaim|PodDisruptionBudget|NetworkPolicy|DataPolicy)$/;
+/** The fields of a pod template or DataPolicy that refer to another object: its kind, and the field that has its name. */
+const REFERENCES: Readonly<Record<string, readonly [string, string]>> = {
+  configMap: ['ConfigMap', 'name'],
+  configMapRef: ['ConfigMap', 'name'],
+  configMapKeyRef: ['ConfigMap', 'name'],
+  secretRef: ['Secret', 'name'],
+  secretKeyRef: ['Secret', 'name'],
+  imagePullSecrets: ['Secret', 'name'],
+  persistentVolumeClaim: ['PersistentVolumeClaim', 'claimName'],
+};
+const HOST_VARIABLE = /host|service|svc|addr|server|endpoint|domain|peer|seed|statefulset|(^|_)sts(_|$)/i;
+const BEFORE_HOST = String.raw`(?://|@|-h |host(?:name)?[=: ] ?|replicaof |slaveof |[)}]\.|\$\w+\.)`;
+
+export interface Renamed {
+  readonly objects: readonly KubeObject[];
+  /** By `KIND/NAME`. */
+  readonly names: ReadonlyMap<string, string>;
+  /** Where a name of the source remains that may or may not be an address. */
+  readonly mentions: readonly string[];
+}
+
+const escaped = (name: string): string => name.replaceAll('.', '\\.');
+
+/** Rewrites the names of members and Services where they can only be addresses. */
+function addressEditor(services: ReadonlyMap<string, string>, from: string, to: string, namespace: string) {
+  const member = new RegExp(String.raw`(?<![\w.-])${escaped(from)}-(?=\d+(?![\w-])|[$%{])`, 'g');
+  const afterMember = String.raw`(?<![\w.-])${escaped(to)}-(?:\d+|\$\w+|%\w)\.`;
+  const rules = [...services].map(([name, other]) => ({
+    name,
+    other,
+    host: new RegExp(
+      String.raw`(?<=${BEFORE_HOST}|${afterMember})${name}(?![\w-])|(?<![\w./-])${name}(?=:\d{2,5}(?![\w.])|\.(?:${namespace}(?![\w-])|[$%{]))`,
+      'gi',
+    ),
+    word: new RegExp(String.raw`(?<![\w./-])${name}(?![\w/-])`),
+  }));
+  const mentions = new Set<string>();
+  const edit = (text: string, key: string, where: string): string => {
+    const whole = services.get(text) ?? (text === from ? to : undefined);
+    if (whole !== undefined && HOST_VARIABLE.test(key)) return whole;
+    const edited = rules.reduce((all, { host, other }) => all.replace(host, other), text.replace(member, `${to}-`));
+    if (rules.some(({ word }) => word.test(edited))) mentions.add(where);
+    return edited;
+  };
+  return { edit, mentions };
+}
+
+/** The labels by which anything selects the workload's pods. With other values, neither copy nor source selects the other's. */
+function selectingLabels(objects: readonly KubeObject[], workload: KubeObject): readonly (readonly [string, string])[] {
+  const keys = objects.flatMap(({ kind, spec }) => {
+    if (kind === 'Service') return Object.keys(spec.selector ?? {});
+    const { matchLabels = {}, matchExpressions = [] } = spec?.selector ?? spec?.podSelector ?? {};
+    return [...Object.keys(matchLabels), ...(matchExpressions as { key: string }[]).map(({ key }) => key)];
+  });
+  return Object.entries<string>(workload.spec.template.metadata?.labels ?? {}).filter(([key]) => keys.includes(key));
+}
+
+/** The objects of a backup under another name, so that the copy can run beside its source. */
+export function renamed(objects: readonly KubeObject[], to: string, namespace: string): Renamed {
+  const workload = objects.find(isWorkload)!;
+  const from = workload.metadata.name ?? '';
+  const inName = new RegExp(`(?<![a-z0-9])${escaped(from)}(?![a-z0-9])`);
+  const other = (name: string): string => (inName.test(name) ? name.replace(inName, to) : `${to}-${name}`);
+  const roleServices = objects.flatMap(({ kind, spec }) =>
+    kind === 'DataPolicy' ? Object.values<string>(spec?.services ?? {}) : [],
+  );
+  const keys = [
+    ...objects
+      .filter(({ kind = '' }) => RENAMED.test(kind))
+      .map(({ kind, metadata }) => [kind, metadata.name ?? ''] as const),
+    ...[...roleServices, workload.spec.serviceName || []].flat().map((name: string) => ['Service', name] as const),
+  ];
+  const names = new Map(keys.map(([kind, name]) => [`${kind}/${name}`, other(name)]));
+  const nameOf = (kind: string | undefined, name: unknown): unknown => names.get(`${kind}/${name}`) ?? name;
+  const labels = new Map(
+    selectingLabels(objects, workload).map(([key, value]) => [
+      `${key}=${value}`,
+      other(value).slice(0, 63).replace(/\W+$/, ''),
+    ]),
+  );
+  const labelOf = (key: string, value: unknown): unknown =>
+    key === 'statefulset.kubernetes.io/pod-name' ? other(String(value)) : (labels.get(`${key}=${value}`) ?? value);
+
+  const rewrite = (value: unknown, field: string): unknown => {
+    if (Array.isArray(value)) return value.map((each) => rewrite(each, field));
+    if (!isRecord(value)) return field === 'serviceName' ? nameOf('Service', value) : value;
+    const mapped = (map: (key: string, each: unknown) => unknown) =>
+      Object.fromEntries(Object.entries(value).map(([key, each]) => [key, map(key, each)]));
+    if (field === 'matchExpressions' && Array.isArray(value.values))
+      return { ...value, values: value.values.map((each) => labelOf(String(value.key), each)) };
+    if (field === 'services') return mapped((_, each) => nameOf('Service', each));
+    if (field === 'annotations')
+      return Object.fromEntries(Object.entries(value).filter(([key]) => !key.startsWith('meta.helm.sh/')));
+    const [kind, nameField] =
+      field === 'secret' ? ['Secret', 'secretName' in value ? 'secretName' : 'name'] : (REFERENCES[field] ?? []);
+    const hasLabels = ['labels', 'matchLabels', 'selector'].includes(field);
+    return mapped((key, each) => {
+      if (key === nameField) return nameOf(kind, each);
+      return hasLabels && typeof each === 'string' ? labelOf(key, each) : rewrite(each, key);
+    });
+  };
+
+  const services = new Map(keys.filter(([kind]) => kind === 'Service').map(([, name]) => [name, other(name)]));
+  const { edit, mentions } = addressEditor(services, from, to, namespace);
+  const copies = objects.map((object): KubeObject => {
+    if (!RENAMED.test(object.kind ?? '')) return object;
+    const { metadata, spec, ...rest } = withTexts(object, edit);
+    const name = nameOf(object.kind, metadata.name);
+    // A policy for several sets governs the copy alone, and a node port can be taken only once.
+    const { sets: _, healthCheckNodePort: __, ports, ...own } = spec ?? {};
+    const free = ports && { ports: (ports as object[]).map((port) => ({ ...port, nodePort: undefined })) };
+    const named = object.kind === 'DataPolicy' ? to : name;
+    return {
+      ...rest,
+      metadata: { ...(rewrite(metadata, '') as object), name: named },
+      ...(spec && { spec: rewrite({ ...own, ...free }, '') }),
+    } as KubeObject;
+  });
+  return { objects: copies, names, mentions: [...mentions] };
+}

@@ -1,0 +1,73 @@
+// Changes to a backup's manifests that the user asks for.
+import { parseQuantity } from '../../../base/quantity.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { OperationError } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { listed } from '../../base/text.ts';
+import { MOVER_LABEL } from '../pods/claims.ts';
+import { volumesOf } from '../proof/volumes.ts';
+import { isWorkload } from '../workload.ts';
+
+/** Changes each claim and claim template. `volume` is its name in the pods. */
+function withClaims(objects: readonly KubeObject[], change: (claim: KubeObject, volume: string) => KubeObject) {
+  const volumes = volumesOf(objects.find(isWorkload) as unknown as StatefulSet, '');
+  return objects.map((object) => {
+    const { kind, metadata, spec } = object;
+    if (kind === 'PersistentVolumeClaim')
+      return change(
+        object,
+        volumes.find((each) => each.persistentVolumeClaim?.claimName === metadata.name)?.name ?? '',
+      );
+    if (kind !== 'StatefulSet') return object;
+    const volumeClaimTemplates = spec.volumeClaimTemplates?.map((each: KubeObject) =>
+      change(each, each.metadata.name ?? ''),
+    );
+    return { ...object, spec: { ...spec, volumeClaimTemplates } };
+  });
+}
+
+/** With all claims in this class, and without the classes that they had. */
+export const inClass = (objects: readonly KubeObject[], storageClass: KubeObject): readonly KubeObject[] => [
+  storageClass,
+  ...withClaims(
+    objects.filter(({ kind }) => kind !== 'StorageClass'),
+    (claim) => ({ ...claim, spec: { ...claim.spec, storageClassName: storageClass.metadata.name } }),
+  ),
+];
+
+/** By the name of a volume; `*` is for all others. */
+export type Sizes = Readonly<Record<string, string>>;
+
+export const sizeFor = (sizes: Sizes, volume: string): string | undefined => sizes[volume] ?? sizes['*'];
+
+export function resized(objects: readonly KubeObject[], sizes: Sizes): readonly KubeObject[] {
+  const known = ['*'];
+  const result = withClaims(objects, (claim, volume) => {
+    known.push(volume);
+    const storage = sizeFor(sizes, volume);
+    const resources = { requests: { storage } };
+    return storage === undefined ? claim : { ...claim, spec: { ...claim.spec, resources } };
+  });
+  for (const [volume, size] of Object.entries(sizes)) {
+    if (!known.includes(volume))
+      throw new OperationError(`--size: there is no claim ${volume}. The backup has ${listed(known.slice(1), 10)}`);
+    try {
+      parseQuantity(size);
+    } catch {
+      throw new OperationError(`--size must be a quantity such as 20Gi, not "${size}"`);
+    }
+  }
+  return result;
+}
+
+/** In a test, keeps an unknown application from reaching anything outside its namespace but DNS. */
+export const ISOLATION: KubeObject = {
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: { name: 'perdure-restore-test' },
+  spec: {
+    podSelector: { matchExpressions: [{ key: MOVER_LABEL, operator: 'DoesNotExist' }] },
+    policyTypes: ['Egress'],
+    egress: [{ to: [{ podSelector: {} }] }, { ports: ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 })) }],
+  },
+};

@@ -1,0 +1,28 @@
+import type { JournalState } from '../journal.ts';
+import type { Check } from './checks.ts';
+
+/** What the database found in the data when it had recovered; nothing if its profile cannot say. */
+export interface Recovered {
+  /** Of the newest commit or checkpoint. */
+  readonly time?: string;
+  readonly position?: number;
+  readonly notes?: readonly string[];
+}
+
+/** What another process needs to finish or undo a restore. */
+export interface RestoreState extends JournalState {
+  /** Which data it restores. */
+  readonly id: string;
+  readonly path: string;
+  readonly test: boolean;
+  readonly logPieces: number;
+  /** `loaded`: the volumes hold the recovered data. `started`: the StatefulSet exists, so clients may have written. */
+  readonly reached?: 'loaded' | 'started';
+  readonly recovered?: Recovered;
+  /** Of the files, and the counts that they promise. */
+  readonly checks?: readonly Check[];
+  readonly expected?: Readonly<Record<string, number>>;
+  readonly rtoSeconds?: number;
+  /** Of a restore in place: the backup of what it replaced. */
+  readonly safetyCopy?: string;
+}

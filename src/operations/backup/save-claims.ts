@@ -1,0 +1,73 @@
+import { type Context, OperationError } from '../base/context.ts';
+import { type Backup, bytesOf, weakest } from './format.ts';
+import { podsIn } from './pods/claims.ts';
+import { inventoryOf } from './proof/inventory.ts';
+import { type Volume, volumesOf } from './proof/volumes.ts';
+import { copiedVolumes, endOf, readManifests, type SaveOrder, totalsOf } from './save.ts';
+import { describe, type Workload } from './source.ts';
+import { planVolumes } from './volumes/plan.ts';
+import { saveVolumes } from './volumes/save.ts';
+import { inSession } from './volumes/session.ts';
+import { runningPods } from './workload.ts';
+import { writeBackup } from './write.ts';
+
+/**
+ * `backup`: it must have a claim. `part`: of an application, where it may have none. `replica`: only its manifests are saved, because
+ * it copies its data from another part. `safety-copy`: preserves files that a restore replaces, whatever their database.
+ */
+type Purpose = 'backup' | 'part' | 'replica' | 'safety-copy';
+
+/** Backs up a workload by copying its claims. */
+export async function saveClaims(
+  context: Context,
+  workload: Workload,
+  order: SaveOrder,
+  purpose: Purpose,
+): Promise<Backup> {
+  const { set, profile } = workload;
+  const { destination, name, holdsUntil, options, savedClaims } = order;
+  const { store } = destination;
+  const isCovered = ({ persistentVolumeClaim: claim }: Volume): boolean =>
+    claim !== undefined && (purpose === 'replica' || savedClaims?.has(claim.claimName) === true);
+  const plan = await planVolumes(context, {
+    set,
+    profile,
+    options,
+    isCovered,
+    isDatabaseBackup: purpose !== 'safety-copy',
+  });
+  if (purpose === 'backup' && plan.groups.length === 0)
+    throw new OperationError(
+      `it has no data that can be saved: ${plan.omitted[0]?.reason ?? 'it has no PersistentVolumeClaim'}, and ${profile?.backup === undefined ? 'no profile with backup commands matches its images' : 'no member is running'}`,
+    );
+  const pods = runningPods(set, await podsIn(context, set.metadata.namespace ?? ''));
+  const { manifests, claimSizes, ...read } = await readManifests(context, workload, pods, order);
+  return writeBackup(context, destination, name, async (write) => {
+    const volumes =
+      plan.groups.length === 0
+        ? []
+        : await inSession(context, set, store, options, (session) =>
+            saveVolumes(session, plan, { store, name, write }),
+          );
+    const covered = volumesOf(set, '').filter(isCovered);
+    const reason = 'its members are only replicas, so they are restored empty and have to replicate again';
+    const copied =
+      purpose === 'replica'
+        ? copiedVolumes(
+            [],
+            covered.map((each) => ({ name: each.name, reason })),
+          )
+        : copiedVolumes([...volumes, ...covered.map((each) => ({ volume: each.name }))], plan.omitted);
+    const inventory = { ...inventoryOf({ set, survey: null, copied, manifests, ...read }), claimSizes };
+    const totals = totalsOf(
+      volumes.map((each) => ({
+        bytes: bytesOf(each),
+        sourceBytes: each.archive?.source.bytes ?? each.restic?.fileBytes ?? 0,
+        checksum: each.archive?.sha256 ?? each.restic?.snapshot ?? '',
+      })),
+    );
+    const consistency = weakest(volumes.map((each) => each.consistency));
+    const status = { holdsUntil, endedAt: endOf(context), position: null, ...totals, inventory, consistency, volumes };
+    return { backup: describe(name, workload, status), manifests };
+  });
+}

@@ -1,0 +1,125 @@
+import { PERSISTENT_VOLUME_CLAIMS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { type Context, OperationError } from '../base/context.ts';
+import type { Container } from '../base/observed.ts';
+import { containerFor } from '../members/index.ts';
+import { type Backup, type BackupStatus, type StoredFile, weakest } from './format.ts';
+import { type Mark, spanUntil } from './log.ts';
+import { holdsDatabase, inventoryOf, unrestorable } from './proof/inventory.ts';
+import { recordContents } from './proof/record-contents.ts';
+import { type Survey, surveyOf } from './proof/survey.ts';
+import { type Volume, volumesOf } from './proof/volumes.ts';
+import { copiedVolumes, endOf, readManifests, type SaveOrder } from './save.ts';
+import { describe, markLog, type Source } from './source.ts';
+import { layoutOf, saveDatabaseFiles } from './volumes/database-files.ts';
+import { MoverUnavailable } from './volumes/mover.ts';
+import { planVolumes } from './volumes/plan.ts';
+import { type Into, saveVolumes } from './volumes/save.ts';
+import { inSession } from './volumes/session.ts';
+import { writeBackup } from './write.ts';
+
+interface Surveyed extends Source {
+  readonly container: Container;
+  readonly survey: Survey | null;
+}
+
+async function surveySource(context: Context, source: Source): Promise<Surveyed> {
+  const { set, profile, commands, leader, member } = source;
+  const container = containerFor(set, profile, leader.pod.spec.containers)!;
+  const image = containerFor(set, profile)?.image;
+  if (!container.image?.endsWith(image ?? ''))
+    context.warn(`${member.name} runs ${container.image}, but a restore will start ${image} from the pod template`);
+  const survey = commands.survey === undefined ? null : await surveyOf(member, commands.survey, container);
+  const refusal = survey && unrestorable(set, survey);
+  if (refusal) throw new OperationError(refusal);
+  return { ...source, container, survey };
+}
+
+type Copied = { readonly data: StoredFile } & Pick<BackupStatus, 'databaseFiles'>;
+
+/** With restic, straight from the volumes where that is possible. Otherwise as a stream through this process. */
+async function copyDatabase(context: Context, source: Surveyed, { options }: SaveOrder, into: Into): Promise<Copied> {
+  const { set, commands, leader, member, container, survey } = source;
+  const { files } = commands;
+  if (files !== undefined && survey !== null && (await into.store.repository?.moverAccess())) {
+    const claims = { ...PERSISTENT_VOLUME_CLAIMS, namespace: set.metadata.namespace ?? '' };
+    const layout = layoutOf(
+      files,
+      survey,
+      leader.pod,
+      container,
+      (await context.client.list<KubeObject>(claims)).items,
+    );
+    if (layout !== null)
+      return inSession(context, set, into.store, options, (session) =>
+        saveDatabaseFiles(session, { files, layout, pod: leader.pod, member }, into),
+      );
+    context.warn("a mover cannot mount all of the database's files, so they pass through the API server");
+  }
+  context.report({ kind: 'step', step: 'copy', description: `copy the data from ${member.name}` });
+  return { data: await into.write('data', (output) => member.run(commands.save, {}, { output }), survey?.bytes) };
+}
+
+/** The claims that the database's own backup does not cover. Where no mover can run, the database is still saved. */
+async function copyOtherClaims(context: Context, source: Surveyed, { options, savedClaims }: SaveOrder, into: Into) {
+  const { set, profile, container, survey } = source;
+  if (options.volumes === 'none') return { volumes: [], copied: new Map<string, null>() };
+  const isElsewhere = ({ persistentVolumeClaim: claim }: Volume): boolean =>
+    savedClaims?.has(claim?.claimName ?? '') === true;
+  const isCovered = (volume: Volume): boolean => holdsDatabase(container, survey, volume) || isElsewhere(volume);
+  const elsewhere = volumesOf(set, '').flatMap((volume) => (isElsewhere(volume) ? { volume: volume.name } : []));
+  const plan = await planVolumes(context, { set, profile, options, isCovered, isDatabaseBackup: false });
+  try {
+    const volumes =
+      plan.groups.length === 0
+        ? []
+        : await inSession(context, set, into.store, options, (session) => saveVolumes(session, plan, into));
+    return { volumes, copied: copiedVolumes([...volumes, ...elsewhere], plan.omitted) };
+  } catch (error) {
+    if (!(error instanceof MoverUnavailable)) throw error;
+    context.warn(`only the database is saved, not its other claims: ${error.message}`);
+    const unsaved = new Set(plan.groups.flatMap(({ volumes }) => volumes.map(({ volume }) => volume)));
+    const omitted = [...unsaved].map((name) => ({ name, reason: 'no mover pod could be started to copy it' }));
+    return { volumes: [], copied: copiedVolumes(elsewhere, [...plan.omitted, ...omitted]) };
+  }
+}
+
+/** Takes a database's own backup from its leader. */
+export async function saveDatabase(context: Context, given: Source, order: SaveOrder): Promise<Backup> {
+  const { destination, name, holdsUntil, options } = order;
+  const { set, commands, leader, member } = given;
+  const { log } = commands;
+  const mark = async (): Promise<Mark | undefined> =>
+    log &&
+    markLog(member, log.mark).catch((error: Error) => {
+      context.signal.throwIfAborted();
+      return void context.warn(`point-in-time recovery cannot start from this backup: ${error.message}`);
+    });
+  // The marks are transactions. They stay outside the survey and the count, so that an idle database is seen to be idle.
+  const before = await mark();
+  const { manifests, claimSizes, ...read } = await readManifests(context, given, leader.pods, order);
+  const source = await surveySource(context, given);
+  const { container, survey } = source;
+  const finishContents = await recordContents(context, source, survey, options.counts ?? true);
+  return writeBackup(context, destination, name, async (write) => {
+    const into = { store: destination.store, name, write };
+    const { data, ...files } = await copyDatabase(context, source, order, into);
+    const copiedAt = endOf(context);
+    const contents = await finishContents();
+    const after = before && (await mark());
+    // After the database, so that the files that its rows refer to are in the backup.
+    const { volumes, copied } = await copyOtherClaims(context, source, order, into);
+    const { file: _, ...written } = data;
+    const status = {
+      ...{ holdsUntil, endedAt: volumes.length > 0 ? endOf(context) : copiedAt, position: leader.facts.received },
+      ...(before && after?.term === before.term && { log: spanUntil(before.position, after) }),
+      ...{ ...written, ...files, contents, ...(volumes.length > 0 && { volumes }) },
+      inventory: {
+        ...inventoryOf({ set, pod: leader.pod, container, survey, copied, manifests, ...read }),
+        claimSizes,
+      },
+      consistency: weakest(volumes.map(({ consistency }) => consistency)),
+    };
+    return { backup: describe(name, source, status), manifests };
+  });
+}

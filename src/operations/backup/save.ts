@@ -1,0 +1,75 @@
+// What both kinds of backup of a workload share.
+import { sha256Hex } from '../../base/hash.ts';
+import { rfc3339 } from '../../base/time.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import type { Context } from '../base/context.ts';
+import type { Pod } from '../base/observed.ts';
+import { listed } from '../base/text.ts';
+import type { BackupStatus, Omission, SavedVolume } from './format.ts';
+import { manifestsFor } from './manifests.ts';
+import type { Workload } from './source.ts';
+import type { VolumeOptions } from './volumes/plan.ts';
+import type { Destination } from './write.ts';
+
+export interface SaveOptions extends VolumeOptions {
+  /** Also saves the Secrets that the pods use. */
+  readonly withSecrets?: boolean | undefined;
+  /** False: does not count rows or keys, so a restore has nothing to compare with. */
+  readonly counts?: boolean | undefined;
+  /**
+   * `auto`, the default: copies the claims that the database's own backup does not cover. `none`: copies no claim. `only`: copies all
+   * claims instead of taking the database's own backup.
+   */
+  readonly volumes?: 'auto' | 'none' | 'only' | undefined;
+}
+
+/** One backup that is about to be written. */
+export interface SaveOrder {
+  readonly destination: Destination;
+  readonly name: string;
+  readonly holdsUntil: string;
+  readonly options: SaveOptions;
+  /** Claims that another part of the same backup has. */
+  readonly savedClaims?: ReadonlySet<string>;
+}
+
+/** Rounded up: the backup holds no later write. */
+export const endOf = ({ clock }: Context): string => rfc3339(clock.now() + 999);
+
+export async function readManifests(
+  context: Context,
+  { set, profile }: Workload,
+  pods: readonly Pod[],
+  order: SaveOrder,
+) {
+  context.report({ kind: 'step', step: 'inventory', description: 'list volumes and manifests' });
+  const { withSecrets = false } = order.options;
+  const wanted = { set: set as unknown as KubeObject, pods, profile: profile?.name ?? '', withSecrets };
+  const found = await manifestsFor(context.client, wanted);
+  if (found.unread.length > 0)
+    context.warn(`no permission to read ${found.unread.join(', ')}, so the backup does not include them`);
+  return { ...found, withSecrets };
+}
+
+/** For the inventory, by the name of a volume: why some of its claims are missing, or null. */
+export function copiedVolumes(saved: readonly Pick<SavedVolume, 'volume'>[], omitted: readonly Omission[]) {
+  const reasons = (volume: string): string[] =>
+    omitted.filter(({ name }) => name === volume).map(({ reason }) => reason);
+  return new Map<string, string | null>([
+    ...saved.map(({ volume }) => [volume, null] as const),
+    ...omitted.map(({ name }) => [name, listed(reasons(name))] as const),
+  ]);
+}
+
+interface Component {
+  readonly bytes: number;
+  readonly sourceBytes: number;
+  readonly checksum: string;
+}
+
+/** The lengths and checksums of a backup that has no file `data`. */
+export function totalsOf(components: readonly Component[]): Pick<BackupStatus, 'bytes' | 'sha256' | 'source'> {
+  const sum = (field: 'bytes' | 'sourceBytes'): number => components.reduce((all, each) => all + each[field], 0);
+  const sha256 = sha256Hex(components.map(({ checksum }) => checksum).join('\n'));
+  return { bytes: sum('bytes'), sha256, source: { bytes: sum('sourceBytes'), sha256 } };
+}

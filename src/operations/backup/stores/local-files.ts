@@ -1,0 +1,46 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { lstat, mkdir, readdir, realpath, rename, rm } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+
+/** Unpacks one path of an archive with this host's `tar`. */
+export async function untar(archive: AsyncIterable<Buffer>, path: string, directory: string): Promise<void> {
+  const members = path === '.' ? [] : [`./${path}`];
+  const child = spawn('tar', ['-xf', '-', '--numeric-owner', '-C', directory, ...members], {
+    stdio: ['pipe', 'ignore', 'pipe'],
+  });
+  await once(child, 'spawn');
+  const sending = pipeline(Readable.from(archive), child.stdin).catch((error: NodeJS.ErrnoException) => error);
+  const [errors, [status], failure] = await Promise.all([text(child.stderr), once(child, 'close'), sending]);
+  // tar stops reading at the end of the archive, before its padding.
+  if (failure && failure.code !== 'EPIPE' && failure.code !== 'ERR_STREAM_PREMATURE_CLOSE') throw failure;
+  if (status !== 0) throw new Error(errors.trim().split('\n').slice(0, 5).join('\n'));
+}
+
+/** `unpack` fills a temporary directory, and returns a path in it. That is moved to `name` in `to`, and returned. */
+export async function extractInto(
+  to: string,
+  name: string,
+  unpack: (directory: string) => Promise<string>,
+): Promise<string> {
+  if (existsSync(to) && (await readdir(to)).length > 0)
+    throw new Error(`${to} is not empty, and a restore never overwrites`);
+  const temporary = resolve(to, '.perdure-extract');
+  const root = join(temporary, 'root');
+  await mkdir(root, { recursive: true });
+  try {
+    const found = join(root, await unpack(root));
+    const parent = await realpath(dirname(found)).catch(() => '');
+    // A link in the backup must not lead to a file of this host.
+    const isInside = `${parent}/`.startsWith(`${await realpath(temporary)}/`);
+    if (!isInside || (await lstat(found).catch(() => null)) === null) throw new Error('the backup has no such path');
+    await rename(found, join(to, name));
+    return join(to, name);
+  } finally {
+    await rm(temporary, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,100 @@
+import { execFile } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { promisify } from 'node:util';
+import type { Environment } from '../../../client/http-proxy-url.ts';
+import { OperationError } from '../../base/context.ts';
+import type { MoverAccess } from './store.ts';
+
+type Variables = Readonly<Record<string, string>>;
+
+/** The variables of each kind of repository that a pod can reach, as restic's manual lists them. */
+const BACKENDS: Readonly<Record<string, RegExp>> = {
+  s3: /^AWS_(DEFAULT_REGION|ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN)$|^RESTIC_AWS_/,
+  rest: /^RESTIC_REST_/,
+  azure: /^AZURE_(ACCOUNT_|ENDPOINT_|CLIENT_ID|CLIENT_SECRET|TENANT_ID)/,
+  gs: /^GOOGLE_(PROJECT_ID|ACCESS_TOKEN)$/,
+  b2: /^B2_/,
+  swift: /^(OS|ST)_/,
+};
+const GENERAL = /^RESTIC_(COMPRESSION|PACK_SIZE|KEY_HINT|READ_CONCURRENCY)$/;
+const FILES = ['RESTIC_CACERT', 'RESTIC_TLS_CLIENT_CERT', 'GOOGLE_APPLICATION_CREDENTIALS'];
+/** Without one of these, the backend's SDK asks the cloud's metadata service. */
+const EXPLICIT_CREDENTIALS: Readonly<Record<string, readonly string[]>> = {
+  gs: ['GOOGLE_APPLICATION_CREDENTIALS', 'GOOGLE_ACCESS_TOKEN'],
+  azure: ['AZURE_ACCOUNT_KEY', 'AZURE_ACCOUNT_SAS', 'AZURE_CLIENT_SECRET'],
+};
+const INSTANCE_CREDENTIALS = 'PERDURE_INSTANCE_CREDENTIALS';
+const LOOPBACK = /^\w+:(https?:\/\/)?(localhost|127\.[\d.]+|\[::1\])([:/]|$)/;
+
+const backendOf = (repository: string): string => /^(\w+):/.exec(repository)?.[1] ?? 'local';
+
+/** @throws OperationError if restic would prompt, contact a metadata service unasked, or have a password in its address */
+export function checkSettings(repository: string, env: Environment): void {
+  if (/^\w+:\w+:\/\/[^/@]*:[^/@]*@/.test(repository))
+    throw new OperationError(
+      'the address of the repository contains a password, and is recorded with each backup. Use RESTIC_REST_USERNAME and RESTIC_REST_PASSWORD',
+    );
+  if (!env.RESTIC_PASSWORD && !env.RESTIC_PASSWORD_FILE && !env.RESTIC_PASSWORD_COMMAND)
+    throw new OperationError(
+      'a restic repository needs a password. Set RESTIC_PASSWORD, RESTIC_PASSWORD_FILE or RESTIC_PASSWORD_COMMAND',
+    );
+  const names = EXPLICIT_CREDENTIALS[backendOf(repository)];
+  if (names !== undefined && !names.some((name) => env[name]) && env[INSTANCE_CREDENTIALS] !== 'true')
+    throw new OperationError(
+      `${repository} needs credentials. Set ${names.join(' or ')}; or ${INSTANCE_CREDENTIALS}=true to let restic use the cloud's metadata service`,
+    );
+}
+
+/** For S3, the keys that Perdure's own S3 store would use: restic's search ends at the EC2 metadata service. */
+export async function credentialsFor(repository: string, env: Environment): Promise<Variables> {
+  if (backendOf(repository) !== 's3') return {};
+  const [{ awsCredentials }, { awsSettings }] = await Promise.all([
+    import('./aws-credentials.ts'),
+    import('./aws-settings.ts'),
+  ]);
+  const settings = awsSettings(env, homedir(), (path) => (existsSync(path) ? readFileSync(path, 'utf8') : null));
+  const provider = await awsCredentials(settings, { region: settings.region });
+  const keys = await Promise.resolve(typeof provider === 'function' ? provider() : provider).catch((error: Error) => {
+    throw new OperationError(`${repository} needs S3 credentials: ${error.message}`);
+  });
+  return {
+    AWS_ACCESS_KEY_ID: keys.accessKeyId,
+    AWS_SECRET_ACCESS_KEY: keys.secretAccessKey,
+    ...(keys.sessionToken && { AWS_SESSION_TOKEN: keys.sessionToken }),
+    ...(env.AWS_REGION && { AWS_DEFAULT_REGION: env.AWS_REGION }),
+  };
+}
+
+/** In restic's own order of precedence. */
+async function passwordIn(env: Environment): Promise<string> {
+  const { RESTIC_PASSWORD_COMMAND: command, RESTIC_PASSWORD_FILE: file } = env;
+  if (command) return (await promisify(execFile)('sh', ['-c', command], { env })).stdout.trim();
+  if (!file) return env.RESTIC_PASSWORD ?? '';
+  const bytes = readFileSync(file);
+  const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)] ?? 'utf-8';
+  return new TextDecoder(encoding).decode(bytes).trim();
+}
+
+/** Null for a repository that only this host reaches: a directory, loopback, SFTP or rclone. */
+export async function moverAccessTo(repository: string, env: Environment): Promise<MoverAccess | null> {
+  const address = env.PERDURE_MOVER_REPOSITORY || repository;
+  const backend = backendOf(address);
+  const own = BACKENDS[backend];
+  if (own === undefined || LOOPBACK.test(address)) return null;
+  checkSettings(address, env);
+  const given = Object.entries({ ...env, ...(await credentialsFor(address, env)) }).filter(
+    (entry): entry is [string, string] => Boolean(entry[1]) && /^\w+$/.test(entry[0]),
+  );
+  const isFile = (name: string): boolean => FILES.includes(name) && (backend === 'gs' || name.startsWith('RESTIC_'));
+  return {
+    variables: {
+      ...Object.fromEntries(given.filter(([name]) => own.test(name) || GENERAL.test(name))),
+      RESTIC_REPOSITORY: address,
+      RESTIC_PASSWORD: await passwordIn(env),
+    },
+    files: Object.fromEntries(
+      given.filter(([name]) => isFile(name)).map(([name, path]) => [name, readFileSync(path, 'utf8')]),
+    ),
+  };
+}

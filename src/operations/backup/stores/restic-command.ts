@@ -1,0 +1,70 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { text } from 'node:stream/consumers';
+import type { Environment } from '../../../client/http-proxy-url.ts';
+import { OperationError } from '../../base/context.ts';
+import { credentialsFor } from './restic-access.ts';
+import { resticErrors } from './restic-output.ts';
+
+/** restic exited with an error. */
+export class ResticFailed extends Error {
+  readonly status: number | null;
+
+  constructor(status: number | null, stderr: string) {
+    super(`restic: ${resticErrors(stderr) || `it exited with status ${status}`}`);
+    this.status = status;
+  }
+
+  /** Before 0.17, restic has no exit status for this or for a lock. */
+  get isMissing(): boolean {
+    return this.status === 10 || /unable to open config file.*(no such file|not exist)/s.test(this.message);
+  }
+
+  get isLocked(): boolean {
+    return this.status === 11 || /repository is already locked/.test(this.message);
+  }
+}
+
+/**
+ * Runs restic, and yields its output. If `input` fails, restic is stopped before it sees the end, so that it saves no snapshot.
+ * @throws ResticFailed, or the error of `input`
+ */
+export async function* restic(
+  repository: string,
+  env: Environment,
+  args: readonly string[],
+  input?: AsyncIterable<Buffer>,
+): AsyncGenerator<Buffer> {
+  const { RESTIC_REPOSITORY_FILE: _, ...inherited } = env;
+  const child = spawn('restic', args, {
+    env: { ...inherited, ...(await credentialsFor(repository, env)), RESTIC_REPOSITORY: repository },
+  });
+  await once(child, 'spawn').catch((error: Error) => {
+    throw new OperationError(`restic cannot be started (${error.message}). Install restic 0.14 or later on the PATH`);
+  });
+  const closed = once(child, 'close');
+  const stderr = text(child.stderr);
+  // A restic that has exited reports why through its status.
+  child.stdin.on('error', () => {});
+  const feed = async (): Promise<void> => {
+    for await (const chunk of input ?? []) {
+      const failed = await new Promise((resolve) => child.stdin.write(chunk, resolve));
+      if (failed) return;
+    }
+    child.stdin.end();
+  };
+  let inputError: unknown;
+  const feeding = feed().catch((error: unknown) => {
+    inputError = error;
+    child.kill('SIGKILL');
+  });
+  try {
+    yield* child.stdout;
+    const [status] = await closed;
+    await feeding;
+    if (inputError !== undefined) throw inputError;
+    if (status !== 0) throw new ResticFailed(status, await stderr);
+  } finally {
+    child.kill('SIGINT');
+  }
+}

@@ -1,0 +1,16 @@
+import { parsedObject } from '../../../base/json.ts';
+
+const STDERR_LINES = 8;
+
+/** The last distinct lines of restic's stderr, of which some are JSON. */
+export function resticErrors(stderr: string): string {
+  const lines = stderr.split('\n').flatMap((line) => {
+    const { message, error, item } =
+      parsedObject<{ message: string; error: { message?: string }; item: string }>(line) ?? {};
+    return (message ?? (error ? `${item}: ${error.message ?? 'error'}` : line)).trim() || [];
+  });
+  return [...new Set(lines)].slice(-STDERR_LINES).join('\n');
+}
+
+/** The pattern that matches only this path. */
+export const resticPattern = (path: string): string => path.replace(/[\\*?[]/g, '\\$&');

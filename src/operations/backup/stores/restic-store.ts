@@ -1,0 +1,212 @@
+import { Readable } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Environment } from '../../../client/http-proxy-url.ts';
+import { NAME } from '../description.ts';
+import { checkSettings, moverAccessTo } from './restic-access.ts';
+import { ResticFailed, restic } from './restic-command.ts';
+import { resticPattern } from './restic-output.ts';
+import { type BackupStore, DESCRIPTION, type Draft, type MoverAccess, type Repository } from './store.ts';
+
+const TAG = 'perdure';
+/** Each run of restic derives its key for half a second, so a listing is reused for this long. */
+const FRESH_MS = 5000;
+const LOCK_WAIT_MS = 10 * 60_000;
+const LOCK_RETRY_MS = 5000;
+
+/** A snapshot that is one file of a backup. */
+interface Entry {
+  readonly id: string;
+  readonly name: string;
+  readonly file: string;
+  /** A description is replaced by a later revision, which needs neither a clock nor permission to delete. */
+  readonly revision: number;
+  readonly bytes: number | undefined;
+}
+
+interface Listed {
+  readonly id: string;
+  readonly tags?: readonly string[];
+  readonly summary?: { readonly total_bytes_processed?: number };
+}
+
+function entryOf({ id, tags = [], summary }: Listed): Entry {
+  const value = (key: string): string => tags.find((tag) => tag.startsWith(`${key}=`))?.slice(key.length + 1) ?? '';
+  const [name, file, revision] = [value('backup'), value('file'), Number(value('revision'))];
+  return { id, name, file, revision, bytes: summary?.total_bytes_processed };
+}
+
+/** Keeps each file of a backup as a snapshot with the tags `perdure`, `backup=NAME` and `file=FILE`. */
+export class ResticStore implements BackupStore, Repository {
+  readonly repository: Repository = this;
+  readonly #address: string;
+  readonly #env: Environment;
+  readonly #descriptions = new Map<string, Buffer>();
+  #entries: readonly Entry[] = [];
+  #listedAt = Number.NEGATIVE_INFINITY;
+  #exists = false;
+
+  constructor(address: string, env: Environment) {
+    checkSettings(address, env);
+    this.#address = address;
+    this.#env = env;
+  }
+
+  #stream(args: readonly string[], input?: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+    return restic(this.#address, this.#env, args, input);
+  }
+
+  /** Waits while another process holds a conflicting lock. `unlock` removes only locks whose process is gone. */
+  async #whenUnlocked<T>(work: () => Promise<T>, mayRetry = (): boolean => true): Promise<T> {
+    for (let waited = 0; ; waited += LOCK_RETRY_MS) {
+      try {
+        return await work();
+      } catch (error) {
+        if (!(error instanceof ResticFailed && error.isLocked) || waited >= LOCK_WAIT_MS || !mayRetry()) throw error;
+      }
+      if (waited > 0) await sleep(LOCK_RETRY_MS);
+      await text(this.#stream(['unlock']));
+    }
+  }
+
+  #run(...args: readonly string[]): Promise<string> {
+    return this.#whenUnlocked(() => text(this.#stream(args)));
+  }
+
+  async #load(maxAgeMs = FRESH_MS): Promise<readonly Entry[]> {
+    if (Date.now() - this.#listedAt < maxAgeMs) return this.#entries;
+    const listed = await this.#run('snapshots', '--json', '--no-lock', '--tag', TAG).catch((error: unknown) => {
+      if (error instanceof ResticFailed && error.isMissing) return null;
+      throw error;
+    });
+    this.#exists = listed !== null;
+    this.#entries = ((JSON.parse(listed ?? 'null') ?? []) as Listed[]).map(entryOf);
+    this.#listedAt = Date.now();
+    return this.#entries;
+  }
+
+  async #find(name: string, file: string): Promise<Entry> {
+    const newest = (entries: readonly Entry[]): Entry | undefined =>
+      entries.filter((each) => each.name === name && each.file === file).sort((a, b) => b.revision - a.revision)[0];
+    const found = newest(this.#entries) ?? newest(await this.#load(0));
+    if (found === undefined) throw new Error(`the repository has no snapshot of ${name}/${file}`);
+    return found;
+  }
+
+  async #write(name: string, file: string, content: AsyncIterable<Buffer>, revision = 0): Promise<void> {
+    const tags = [...this.tagsOf(name, file), ...(revision > 0 ? [`revision=${revision}`] : [])];
+    const args = ['backup', '--json', '--quiet', '--stdin', '--stdin-filename', file, '--tag', tags.join()];
+    const source = content[Symbol.asyncIterator]();
+    // restic takes its lock before it reads, so until then it has been sent no more than a pipe holds.
+    const sent: Buffer[] = [];
+    let bytes = 0;
+    const canRepeat = (): boolean => bytes <= 16 * 1024 * 1024;
+    async function* input(): AsyncGenerator<Buffer> {
+      yield* [...sent];
+      for (let next = await source.next(); !next.done; next = await source.next()) {
+        bytes += next.value.length;
+        if (canRepeat()) sent.push(next.value);
+        else sent.length = 0;
+        yield next.value;
+      }
+    }
+    const host = NAME.exec(name)?.[1] ?? TAG;
+    const printed = await this.#whenUnlocked(() => text(this.#stream([...args, '--host', host], input())), canRepeat)
+      .catch((error: Error) => {
+        throw error instanceof ResticFailed
+          ? new Error(`cannot write ${this.address(name)}/${file}: ${error.message}`)
+          : error;
+      })
+      .finally(() => source.return?.());
+    const { snapshot_id: id } = JSON.parse(printed.trim().split('\n').at(-1)!);
+    this.#entries = [...this.#entries, { id, name, file, revision, bytes }];
+  }
+
+  async #forget(entries: readonly Entry[]): Promise<void> {
+    if (entries.length > 0) await this.#run('forget', ...entries.map(({ id }) => id));
+    this.#entries = this.#entries.filter(({ id }) => !entries.some((each) => each.id === id));
+  }
+
+  address(name: string): string {
+    return `restic:${this.#address}${name === '' ? '' : `/${name}`}`;
+  }
+
+  async list(prefix: string): Promise<ReadonlyMap<string, readonly string[]>> {
+    const files = new Map<string, string[]>();
+    for (const { name, file } of await this.#load())
+      if (name.startsWith(prefix)) files.set(name, [...new Set([...(files.get(name) ?? []), file])]);
+    return files;
+  }
+
+  async *read(name: string, file: string): AsyncGenerator<Buffer> {
+    const { id } = await this.#find(name, file);
+    const dump = (): AsyncIterable<Buffer> => this.#stream(['dump', '--no-lock', id, `/${file}`]);
+    if (file !== DESCRIPTION) return yield* dump();
+    if (!this.#descriptions.has(id)) this.#descriptions.set(id, Buffer.from(await text(dump())));
+    yield this.#descriptions.get(id)!;
+  }
+
+  async sizeOf(name: string, file: string): Promise<number> {
+    const { id, bytes } = await this.#find(name, file);
+    return bytes ?? JSON.parse(await this.#run('stats', '--json', '--no-lock', id)).total_size;
+  }
+
+  async begin(name: string): Promise<Draft> {
+    if (!this.#exists) await this.#load();
+    if (!this.#exists) await this.#run('init');
+    this.#exists = true;
+    return {
+      write: (file, content) => this.#write(name, file, content),
+      read: (file) => this.read(name, file),
+      finish: (description) => this.#write(name, DESCRIPTION, Readable.from([Buffer.from(description)])),
+      discard: async () => this.#forget((await this.#load(0)).filter((each) => each.name === name)),
+    };
+  }
+
+  async replace(name: string, file: string, content: string): Promise<void> {
+    const { revision } = await this.#find(name, file);
+    await this.#write(name, file, Readable.from([Buffer.from(content)]), revision + 1);
+  }
+
+  async remove(name: string, files: readonly string[]): Promise<void> {
+    const own = (await this.#load()).filter((each) => each.name === name && files.includes(each.file));
+    await this.#forget(own.filter(({ file }) => file === DESCRIPTION));
+    await this.#forget(own.filter(({ file }) => file !== DESCRIPTION));
+  }
+
+  moverAccess(): Promise<MoverAccess | null> {
+    // A mover adds snapshots.
+    this.#listedAt = Number.NEGATIVE_INFINITY;
+    return moverAccessTo(this.#address, this.#env);
+  }
+
+  tagsOf(name: string, file: string): readonly string[] {
+    return [TAG, `backup=${name}`, `file=${file}`];
+  }
+
+  async has(snapshot: string): Promise<boolean> {
+    const isIt = ({ id }: Entry): boolean => id.startsWith(snapshot);
+    return this.#entries.some(isIt) || (await this.#load(0)).some(isIt);
+  }
+
+  async verify(snapshot: string): Promise<void> {
+    for await (const _ of this.#stream(['dump', '--no-lock', snapshot, '/']));
+  }
+
+  async extract(snapshot: string, path: string, directory: string): Promise<void> {
+    await this.#run(
+      'restore',
+      snapshot,
+      '--no-lock',
+      '--verify',
+      '--include',
+      resticPattern(path),
+      '--target',
+      directory,
+    );
+  }
+
+  async prune(): Promise<void> {
+    await this.#run('prune');
+  }
+}

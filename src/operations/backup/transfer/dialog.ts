@@ -1,0 +1,51 @@
+import { createInterface } from 'node:readline';
+import { PassThrough } from 'node:stream';
+import type { ExecRequest } from '../../../client/exec.ts';
+import type { Context } from '../../base/context.ts';
+import { BOOTSTRAP, requestFor, type Secrets } from './transfer.ts';
+
+const STDERR_TAIL = 2000;
+
+/** A command in a container that prints a line at each stage, and waits for a line before it goes on. */
+export class Dialog {
+  readonly #input = new PassThrough();
+  readonly #lines: AsyncIterator<string>;
+  readonly #connection = new AbortController();
+  readonly #signal: AbortSignal;
+  #errors = '';
+
+  constructor({ client, signal }: Context, request: ExecRequest, secrets: Secrets) {
+    const [output, errors] = [new PassThrough(), new PassThrough({ encoding: 'utf8' })];
+    const note = (text: string): void => {
+      this.#errors = (this.#errors + text).slice(-STDERR_TAIL);
+    };
+    errors.on('data', note);
+    this.#signal = signal;
+    this.#lines = createInterface({ input: output })[Symbol.asyncIterator]();
+    this.#input.write(requestFor('"$@"', request.command, secrets));
+    const streams = { input: this.#input, output, errors, signal: AbortSignal.any([signal, this.#connection.signal]) };
+    void client
+      .exec({ ...request, command: BOOTSTRAP }, streams)
+      .catch((error: Error) => note(error.message))
+      .finally(() => output.end());
+  }
+
+  /** The rest of the next line that starts with this word. @throws Error if the command ends first */
+  async expect(word: string): Promise<string> {
+    for (;;) {
+      const { done, value } = await this.#lines.next();
+      this.#signal.throwIfAborted();
+      if (done) throw new Error(this.#errors.trim() || `the command ended before it printed "${word}"`);
+      if (`${value} `.startsWith(`${word} `)) return value.slice(word.length + 1);
+    }
+  }
+
+  proceed(): void {
+    this.#input.write('\n');
+  }
+
+  /** The command sees the end of its input. */
+  close(): void {
+    this.#connection.abort();
+  }
+}

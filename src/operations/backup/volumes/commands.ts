@@ -1,0 +1,99 @@
+// What a mover does with one volume.
+import type { Writable } from 'node:stream';
+import { parsedObject } from '../../../base/json.ts';
+import { compact } from '../../databases/shell/script.ts';
+import type { ResticSnapshot, StoredFile } from '../format.ts';
+import { resticErrors, resticPattern } from '../stores/restic-output.ts';
+import { mismatch } from '../transfer/receipt.ts';
+import { CommandFailed } from '../transfer/transfer.ts';
+import type { WriteFile } from '../write.ts';
+import type { Mover } from './mover.ts';
+import { VOLUMES } from './mover-pod.ts';
+import resticScript from './restic.sh?raw' with { type: 'text' };
+import tarScript from './tar.sh?raw' with { type: 'text' };
+
+const script = (text: string, ...args: readonly string[]): readonly string[] => [
+  'sh',
+  '-c',
+  compact(text),
+  'sh',
+  ...args,
+];
+
+const restic = (mover: Mover, ...args: readonly string[]): Promise<string> =>
+  mover.text(script(resticScript, ...args)).catch((error: unknown) => {
+    throw error instanceof CommandFailed ? new CommandFailed(`restic: ${resticErrors(error.message)}`) : error;
+  });
+
+/** `hasChanged`: tar saw a file change while it read the volume. */
+export async function saveArchive(
+  mover: Mover,
+  volume: string,
+  claim: string,
+  write: WriteFile,
+  expectedBytes: number,
+) {
+  const save = (output: Writable) => mover.run(script(tarScript, 'save', volume), {}, { output });
+  const archive = await write(`volume.${claim}.tar`, save, expectedBytes);
+  const [entries = 0, status] = (await mover.text(script(tarScript, 'saved', volume))).trim().split(/\s+/).map(Number);
+  return { archive, entries, hasChanged: status !== 0 };
+}
+
+/** `compare` fails with a CommandFailed if a file differs in content, type, mode, owner, time or link. */
+export async function sendArchive(
+  mover: Mover,
+  action: 'load' | 'compare',
+  volume: string,
+  { source }: StoredFile,
+  input: AsyncIterable<Buffer>,
+): Promise<void> {
+  const wrong = mismatch(source, await mover.run(script(tarScript, action, volume), {}, { input }));
+  if (wrong !== null) throw new Error(`it is not what the source sent: ${wrong}`);
+}
+
+/** Shows that the mover reaches the repository, and notes what that holds. */
+export const beginSnapshots = (mover: Mover): Promise<unknown> => restic(mover, 'begin');
+
+/** Reads all data that was added since `beginSnapshots`. */
+export const readSnapshotsBack = (mover: Mover): Promise<unknown> => restic(mover, 'read-back');
+
+interface SnapshotOrder {
+  /** restic skips the files that have not changed since the last snapshot with this host and these paths. */
+  readonly host: string;
+  readonly tags: readonly string[];
+  /** Each starts with the name of a volume. */
+  readonly paths: readonly string[];
+  readonly excludedPaths: readonly string[];
+  /** Patterns for a name at any depth. */
+  readonly excludedNames?: readonly string[];
+}
+
+export async function saveSnapshot(mover: Mover, order: SnapshotOrder): Promise<ResticSnapshot & { entries: number }> {
+  const { host, tags, paths, excludedPaths, excludedNames = [] } = order;
+  const patterns = [...excludedPaths.map((path) => resticPattern(`${VOLUMES}/${path}`)), ...excludedNames];
+  const excludes = patterns.flatMap((pattern) => ['--exclude', pattern]);
+  const printed = await restic(mover, 'save', '--host', host, '--tag', tags.join(), ...excludes, '--', ...paths);
+  const summary = parsedObject<Record<string, number>>(printed.trim().split('\n').at(-1) ?? '') ?? {};
+  const snapshot = String(summary.snapshot_id);
+  if (!/^[0-9a-f]{8,64}$/.test(snapshot)) throw new Error('restic reported no snapshot');
+  const count = (kind: string): number =>
+    ['new', 'changed', 'unmodified'].reduce((sum, state) => sum + (summary[`${kind}_${state}`] ?? 0), 0);
+  return {
+    snapshot,
+    addedBytes: summary.data_added_packed ?? summary.data_added ?? 0,
+    fileBytes: summary.total_bytes_processed ?? 0,
+    entries: count('files') + count('dirs'),
+  };
+}
+
+/** With `verify`, restic reads the restored files again, and compares them with the snapshot. */
+export const loadSnapshot = (mover: Mover, snapshot: string, volumes: readonly string[], verify: boolean) =>
+  restic(mover, 'load', snapshot, verify ? '--verify' : '', ...volumes);
+
+const BELOW_ROOT = 'cd "$1" && find . -mindepth 1 -maxdepth 1 ! -name lost+found';
+
+export const isEmpty = async (mover: Mover, volume: string): Promise<boolean> =>
+  (await mover.text(script(`${BELOW_ROOT} -print -quit`, `${VOLUMES}/${volume}`))) === '';
+
+export const wipe = (mover: Mover, volume: string): Promise<unknown> =>
+  mover.run(script(`${BELOW_ROOT} -exec rm -rf {} +`, `${VOLUMES}/${volume}`));

@@ -1,0 +1,77 @@
+import { parseGoDuration } from '../../../base/time.ts';
+import { type Context, OperationError } from '../../base/context.ts';
+import type { Pod } from '../../base/observed.ts';
+
+export interface Hook {
+  readonly container: string;
+  readonly command: readonly string[];
+  readonly timeoutMs: number;
+  /** Its failure only costs the backup its consistency. */
+  readonly isOptional: boolean;
+}
+
+type Stage = 'pre' | 'post';
+export type Hooks = { readonly [S in Stage]?: Hook | undefined };
+type HookCommands = { readonly [S in Stage]?: readonly string[] | undefined };
+
+/** Velero's default. */
+const ANNOTATION_TIMEOUT = '30s';
+const DEFAULT_TIMEOUT_MS = 10 * 60_000;
+const DOMAINS = ['perdure.dev', 'velero.io'];
+
+/** A JSON array, or one word. */
+function commandOf(text: string, where: string): readonly string[] {
+  if (!text.trimStart().startsWith('[')) return [text];
+  try {
+    const words: unknown[] = JSON.parse(text);
+    if (words.length > 0 && words.every((word) => typeof word === 'string')) return words;
+  } catch {}
+  throw new OperationError(`${where} must be a JSON array of strings, such as ["sh", "-c", "sync"]`);
+}
+
+function timeoutOf(text: string, where: string): number {
+  if (/^(\d+(\.\d+)?(h|ms|m|s))+$/.test(text) && parseGoDuration(text) > 0) return parseGoDuration(text);
+  throw new OperationError(`${where} must be a duration such as 90s or 5m, not "${text}"`);
+}
+
+/** The hook in annotations such as `pre.hook.backup.velero.io/command`. */
+export function annotatedHook({ metadata, spec }: Pod, prefix: string): Hook | undefined {
+  const value = (key: string): string | undefined => metadata.annotations?.[`${prefix}/${key}`];
+  const where = (key: string): string => `the annotation ${prefix}/${key} of pod ${metadata.name}`;
+  const command = value('command');
+  if (!command) return undefined;
+  return {
+    container: value('container') ?? spec.containers[0]!.name,
+    command: commandOf(command, where('command')),
+    timeoutMs: timeoutOf(value('timeout') ?? ANNOTATION_TIMEOUT, where('timeout')),
+    isOptional: value('on-error') === 'Continue',
+  };
+}
+
+/** Both hooks come from the first source that has either: the caller, Perdure's annotations, Velero's, the profile. */
+export function hooksFor(pod: Pod, container: string, given: HookCommands, ofProfile: HookCommands = {}): Hooks {
+  const from = (commands: HookCommands) => (stage: Stage) => {
+    const command = commands[stage];
+    return command && { container, command, timeoutMs: DEFAULT_TIMEOUT_MS, isOptional: false };
+  };
+  const annotated = DOMAINS.map((domain) => (stage: Stage) => annotatedHook(pod, `${stage}.hook.backup.${domain}`));
+  for (const find of [from(given), ...annotated, from(ofProfile)]) {
+    const hooks = { pre: find('pre'), post: find('post') };
+    if (hooks.pre ?? hooks.post) return hooks;
+  }
+  return {};
+}
+
+/** @throws Error with the end of its stderr */
+export async function runHook(
+  { client, clock, signal }: Pick<Context, 'client' | 'clock' | 'signal'>,
+  namespace: string,
+  pod: string,
+  { container, command, timeoutMs }: Hook,
+): Promise<void> {
+  const late = new AbortController();
+  const timer = clock.setTimer(timeoutMs, () => late.abort(new Error(`it did not end within ${timeoutMs / 1000} s`)));
+  await client
+    .exec({ namespace, pod, container, command }, { signal: AbortSignal.any([signal, late.signal]) })
+    .finally(() => timer.cancel());
+}

@@ -1,0 +1,41 @@
+# shellcheck shell=sh
+# Runs in a mover pod, with the repository and its credentials in variables. The first argument says what to do.
+set -e
+command -v restic >/dev/null || { echo "the mover's image has no restic" >&2; exit 1; }
+for name in $PERDURE_FILES; do
+  (umask 077; printenv "PERDURE_FILE_$name" >"/credentials/$name")
+  export "$name=/credentials/$name"
+done
+export LC_ALL=C RESTIC_CACHE_DIR=/mover/cache TMPDIR=/mover RESTIC_PACK_SIZE="${RESTIC_PACK_SIZE:-64}"
+supports() { restic help "$1" | grep -q -e "$2"; }
+packs() { restic list packs --no-lock >/mover/listed; sort /mover/listed; }
+cd /volumes
+action=$1
+shift
+
+case $action in
+  begin) packs >/mover/packs ;;
+  save)
+    ! supports backup --retry-lock || set -- --retry-lock 30m "$@"
+    restic backup --json --quiet "$@" ;;
+  read-back)
+    # A pack is named after its SHA-256.
+    packs >/mover/packs-now
+    comm -13 /mover/packs /mover/packs-now >/mover/packs-new
+    while read -r pack; do
+      found=$(restic cat pack "$pack" --no-lock </dev/null | sha256sum)
+      [ "${found%% *}" = "$pack" ] || { echo "the repository does not hold pack $pack as it was written" >&2; exit 1; }
+    done </mover/packs-new ;;
+  load)
+    snapshot=$1 options=$2
+    shift 2
+    ! supports restore --sparse || options="$options --sparse"
+    # shellcheck disable=SC2086
+    if [ "$(id -u)" = 0 ]; then
+      restic restore "$snapshot" --no-lock --quiet $options --target /volumes
+    else
+      # Only root can set the mode of the mount point.
+      for volume; do restic restore "$snapshot:/$volume" --no-lock --quiet $options --target "/volumes/$volume"; done
+    fi
+    for volume; do sync -f "$volume"; done ;;
+esac

@@ -1,0 +1,128 @@
+import { quantityValue } from '../../../base/quantity.ts';
+import { nameSuffix } from '../../../base/random.ts';
+import { failedTo } from '../../base/context.ts';
+import type { Pod } from '../../base/observed.ts';
+import { listed } from '../../base/text.ts';
+import type { SavedVolume } from '../format.ts';
+import { podsIn, usersOf } from '../pods/claims.ts';
+import type { BackupStore } from '../stores/store.ts';
+import type { WriteFile } from '../write.ts';
+import { beginSnapshots, readSnapshotsBack, saveArchive, saveSnapshot } from './commands.ts';
+import { consistencyOf, methodFor } from './method.ts';
+import type { Mover } from './mover.ts';
+import { type Claim, inspect, type VolumePlan } from './plan.ts';
+import type { Group } from './select.ts';
+import { betweenHooks, type Session } from './session.ts';
+import { claimFromSnapshot, cutSnapshot } from './snapshots.ts';
+
+/** Where the copies go. */
+export interface Into {
+  readonly store: BackupStore;
+  readonly name: string;
+  readonly write: WriteFile;
+}
+
+type Copy = Pick<SavedVolume, 'entries' | 'archive' | 'restic'>;
+
+async function copy({ context, movers }: Session, into: Into, mover: Mover, claim: Claim): Promise<Copy> {
+  const { name, volume } = claim;
+  const { metadata, status } = claim.claim;
+  context.report({ kind: 'step', step: 'copy-volume', description: `copy claim ${name}` });
+  if (movers.access !== null) {
+    const tags = into.store.repository!.tagsOf(into.name, `snapshot.${name}`);
+    const order = {
+      host: `${metadata.namespace}.${name}`,
+      tags,
+      paths: [volume],
+      excludedPaths: [`${volume}/lost+found`],
+    };
+    const { entries, ...restic } = await saveSnapshot(mover, order);
+    return { entries, restic };
+  }
+  const capacity = quantityValue(status?.capacity?.storage ?? '0');
+  const { hasChanged, ...copied } = await saveArchive(mover, volume, name, into.write, capacity);
+  if (hasChanged && methodFor(claim) !== 'live-volume') throw new Error('its files changed, although no pod uses it');
+  return copied;
+}
+
+const restartsOf = ({ metadata, status }: Pod): string =>
+  `${metadata.uid} ${(status.containerStatuses ?? []).map(({ restartCount }) => restartCount)}`;
+
+/** Hooks and the absence of pods speak for a copy only if the pods stayed as they were. */
+function checkUndisturbed(pods: readonly Pod[], claims: readonly Claim[], hooked: Pod | undefined): void {
+  const started = claims.find((each) => each.users.length === 0 && usersOf(each.name, pods).length > 0);
+  if (started !== undefined) throw new Error(`a pod started to use claim ${started.name} during its copy. Try again`);
+  if (hooked !== undefined && !pods.some((pod) => restartsOf(pod) === restartsOf(hooked)))
+    throw new Error(`${hooked.metadata.name} restarted between its hooks. Try again`);
+}
+
+async function saveGroup(
+  session: Session,
+  plan: VolumePlan,
+  group: Group,
+  into: Into,
+): Promise<readonly SavedVolume[]> {
+  const { context, movers } = session;
+  const { namespace = '' } = plan.set.metadata;
+  const { claims, pod, hooks } = inspect(plan, group, await podsIn(context, namespace));
+  const clones = new Map<Claim, string>();
+  for (const claim of claims)
+    if (methodFor(claim) === 'snapshot') clones.set(claim, `${claim.name}-${nameSuffix(context.random, 5)}-backup`);
+  const start = async (own: readonly Claim[], node?: string): Promise<Mover> => {
+    const description = `start a mover for ${listed(own.map(({ name }) => name))}`;
+    context.report({ kind: 'step', step: 'start-mover', description });
+    const mounts = own.map((claim) => ({ volume: claim.volume, claim: clones.get(claim) ?? claim.name }));
+    const mover = await movers.start({ mounts, node, readOnly: true });
+    if (movers.access !== null) await beginSnapshots(mover);
+    return mover;
+  };
+  const copies = new Map<Claim, Copy>();
+  const copyAll = async (mover: Mover, own: readonly Claim[]): Promise<void> => {
+    for (const claim of own)
+      copies.set(claim, await copy(session, into, mover, claim).catch(failedTo(context, `claim ${claim.name}`)));
+  };
+
+  const direct = claims.filter((claim) => !clones.has(claim));
+  const node = direct.flatMap(({ users }) => users).find(({ spec }) => spec.nodeName)?.spec.nodeName;
+  // Before the hooks, so that the application is not frozen while an image is pulled.
+  let first = direct.length === 0 ? undefined : await start(direct, node);
+  const { name = '', uid = '' } = pod?.metadata ?? {};
+  const isQuiesced = await betweenHooks(session, { namespace, name, uid }, hooks, async () => {
+    for (const [claim, clone] of clones) {
+      context.report({ kind: 'step', step: 'snapshot', description: `take a snapshot of claim ${claim.name}` });
+      await cutSnapshot(session, claim.claim, claim.snapshotClass!, clone);
+    }
+    if (first !== undefined) await copyAll(first, direct);
+    checkUndisturbed(await podsIn(context, namespace), claims, hooks.pre && pod);
+  });
+  if (clones.size > 0) {
+    for (const [{ claim }, clone] of clones) await claimFromSnapshot(session, claim, clone);
+    const mover = await start([...clones.keys()]);
+    await copyAll(mover, [...clones.keys()]);
+    first ??= mover;
+  }
+  if (movers.access !== null) {
+    context.report({ kind: 'step', step: 'read-back', description: 'read the new data back from the repository' });
+    await readSnapshotsBack(first!);
+  }
+  await session.cleanUp();
+  return claims.map((claim) => {
+    const { volume, ordinal, mounts } = claim;
+    const how = { copiedFrom: methodFor(claim), consistency: consistencyOf(claim, isQuiesced ? name : undefined) };
+    return {
+      claim: claim.name,
+      volume,
+      ...(ordinal !== undefined && { ordinal }),
+      mounts,
+      ...how,
+      ...copies.get(claim)!,
+    };
+  });
+}
+
+/** Copies one member after the other. */
+export async function saveVolumes(session: Session, plan: VolumePlan, into: Into): Promise<readonly SavedVolume[]> {
+  const saved: SavedVolume[] = [];
+  for (const group of plan.groups) saved.push(...(await saveGroup(session, plan, group, into)));
+  return saved;
+}

@@ -1,0 +1,93 @@
+import type { KubeObject } from '../../../schema/object.ts';
+import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { isClaimOf } from '../claims.ts';
+import type { Omission, SavedVolume } from '../format.ts';
+import { usersOf } from '../pods/claims.ts';
+import { kindOf, type Volume, volumesOf } from '../proof/volumes.ts';
+
+/** Velero's annotation on a pod: the names of volumes that are not backed up. */
+const EXCLUDES = 'backup.velero.io/backup-volumes-excludes';
+
+export interface Selected extends Pick<SavedVolume, 'volume' | 'ordinal' | 'mounts'> {
+  readonly claim: KubeObject;
+}
+
+/** Claims that are copied together, between the hooks of one pod. */
+export interface Group {
+  /** The member, or the workload for claims that no member is using. */
+  readonly name: string;
+  readonly volumes: readonly Selected[];
+}
+
+interface Selection {
+  readonly groups: readonly Group[];
+  /** `name` is that of the volume. */
+  readonly omitted: readonly Omission[];
+}
+
+interface Found {
+  readonly set: StatefulSet;
+  readonly claims: readonly KubeObject[];
+  readonly pods: readonly Pod[];
+  /** Whether something else saves this volume. */
+  isCovered(volume: Volume): boolean;
+}
+
+function mountsOf({ spec }: StatefulSet, volume: string): SavedVolume['mounts'] {
+  const { containers, initContainers = [] } = spec.template.spec;
+  const mounts = [...containers, ...initContainers].flatMap(({ volumeMounts = [] }) => volumeMounts);
+  const found = mounts
+    .filter(({ name, subPathExpr }) => name === volume && !subPathExpr)
+    .map(({ mountPath, subPath }) => ({ path: mountPath, ...(subPath && { subPath }) }));
+  return [...new Map(found.map((each) => [each.path, each])).values()];
+}
+
+export const ordinalOf = ({ metadata }: KubeObject): number => Number(/\d+$/.exec(metadata.name ?? '')?.[0]);
+
+function whyNotCopied({ metadata, spec, status }: KubeObject): string | null {
+  if (spec.volumeMode === 'Block') return `claim ${metadata.name} is a raw block volume`;
+  if (metadata.deletionTimestamp !== undefined) return `claim ${metadata.name} is being deleted`;
+  return status?.phase === 'Bound' ? null : `claim ${metadata.name} is not bound to a volume`;
+}
+
+/** The claims of one volume of a workload's pods. */
+export const claimsFor = (set: StatefulSet, volume: Volume, claims: readonly KubeObject[]): readonly KubeObject[] =>
+  claims.filter(({ metadata: { name = '' } }) =>
+    kindOf(set, volume) === 'template'
+      ? isClaimOf(set, volume.name, name)
+      : name === volume.persistentVolumeClaim?.claimName,
+  );
+
+/** Every claim of every member, also of those that were scaled away, and the claims that the pod template names. */
+export function selectClaims({ set, claims, pods, isCovered }: Found): Selection {
+  const excluded = (set.spec.template.metadata?.annotations?.[EXCLUDES] ?? '').split(',').map((name) => name.trim());
+  const omitted: Omission[] = [];
+  const selected = new Map<string | undefined, Selected>();
+  for (const volume of volumesOf(set, '')) {
+    const { name } = volume;
+    if (volume.persistentVolumeClaim === undefined || isCovered(volume)) continue;
+    if (excluded.includes(name)) {
+      omitted.push({ name, reason: `it is listed in ${EXCLUDES}` });
+      continue;
+    }
+    const own = claimsFor(set, volume, claims);
+    if (own.length === 0) omitted.push({ name, reason: 'it has no claim' });
+    for (const claim of own) {
+      const reason = whyNotCopied(claim);
+      const ordinal = kindOf(set, volume) === 'template' && { ordinal: ordinalOf(claim) };
+      if (reason !== null) omitted.push({ name, reason });
+      else if (!selected.has(claim.metadata.name))
+        selected.set(claim.metadata.name, { claim, volume: name, mounts: mountsOf(set, name), ...ordinal });
+    }
+  }
+  const { name: workload = '' } = set.metadata;
+  const rank = ({ ordinal = Number.MAX_SAFE_INTEGER }: Selected): number => ordinal;
+  const groups = new Map<string, Selected[]>();
+  for (const each of [...selected.values()].sort((a, b) => rank(a) - rank(b))) {
+    const users = usersOf(each.claim.metadata.name ?? '', pods).map(({ metadata }) => metadata.name ?? '');
+    const name =
+      each.ordinal === undefined ? (users.find((user) => groups.has(user)) ?? workload) : `${workload}-${each.ordinal}`;
+    groups.set(name, [...(groups.get(name) ?? []), each]);
+  }
+  return { groups: [...groups].map(([name, volumes]) => ({ name, volumes })), omitted };
+}

@@ -1,0 +1,115 @@
+import { nameSuffix } from '../../../base/random.ts';
+import { rfc3339 } from '../../../base/time.ts';
+import { PODS } from '../../../client/resources.ts';
+import { type Context, uncancellable } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { deleteIfMarked, type Recorded } from '../created.ts';
+import { abandonedJournal, Journal, type JournalState } from '../journal.ts';
+import { nullIfMissing } from '../manifests.ts';
+import type { BackupStore } from '../stores/store.ts';
+import { type Hook, type Hooks, runHook } from './hooks.ts';
+import { type MoverOptions, Movers } from './mover.ts';
+
+interface SessionState extends JournalState {
+  /** Recorded before the pre hook runs, so that an application does not stay frozen if this process is killed. */
+  readonly postHook?: { readonly pod: string; readonly uid: string; readonly hook: Hook } | undefined;
+}
+
+/** The pods, snapshots and hooks of one backup. A workload has one at a time. */
+export interface Session extends Recorded {
+  readonly journal: Journal<SessionState>;
+  readonly movers: Movers;
+  /** Deletes the temporary objects that exist now. */
+  cleanUp(): Promise<void>;
+}
+
+async function deleteCreated(context: Context, { created, token }: JournalState): Promise<void> {
+  for (const each of created.toReversed())
+    await deleteIfMarked(context, each, token).catch((error: Error) =>
+      context.warn(`${each.target.resource}/${each.name} may be left behind: ${error.message}`),
+    );
+}
+
+async function finishAbandoned(context: Context, namespace: string, state: SessionState): Promise<void> {
+  await deleteCreated(context, state);
+  if (state.postHook === undefined) return;
+  const { pod, uid, hook } = state.postHook;
+  const found = await context.client.get({ ...PODS, namespace }, pod).catch(nullIfMissing);
+  if (found?.metadata.uid !== uid) return;
+  const outcome = await runHook(context, namespace, pod, hook).then(
+    () => 'it was run now',
+    (error: Error) => `it failed now: ${error.message}`,
+  );
+  context.warn(`the backup of ${state.startedAt} ended before the post hook of ${pod} had succeeded; ${outcome}`);
+}
+
+/** Runs `work` under the workload's lock, and removes what it created, however it ends. @throws MoverUnavailable */
+export async function inSession<T>(
+  given: Context,
+  set: StatefulSet,
+  store: BackupStore,
+  options: MoverOptions,
+  work: (session: Session) => Promise<T>,
+): Promise<T> {
+  const { namespace = '', name: workload = '' } = set.metadata;
+  const key = { operation: 'backup', namespace, workload } as const;
+  const state = { token: nameSuffix(given.random, 12), startedAt: rfc3339(given.clock.now()), created: [] };
+  const journal = new Journal<SessionState>(given, key, state);
+  const context = { ...given, signal: AbortSignal.any([given.signal, journal.lost.signal]) };
+  const movers = new Movers({ context, journal }, set, options, (await store.repository?.moverAccess()) ?? null);
+  const cleanUp = async (): Promise<void> => {
+    await movers.stopAll().catch(() => {});
+    await deleteCreated(uncancellable(context), journal.state);
+    await journal.save({ created: [] }).catch(() => {});
+  };
+  await movers.admit();
+  const abandoned = await abandonedJournal<SessionState>(context, key);
+  journal.state = abandoned?.state ?? state;
+  await journal.acquire(abandoned ?? undefined);
+  try {
+    if (abandoned !== null) await finishAbandoned(context, namespace, abandoned.state);
+    await journal.save({ ...state, postHook: undefined });
+    return await work({ context, journal, movers, cleanUp });
+  } finally {
+    await cleanUp();
+    await journal.release(journal.state.postHook !== undefined);
+  }
+}
+
+/** Runs `work` between a pod's hooks, and returns whether they have quiesced it. The post hook runs whatever happens. */
+export async function betweenHooks(
+  { context, journal }: Session,
+  pod: { readonly namespace: string; readonly name: string; readonly uid: string },
+  { pre, post }: Hooks,
+  work: () => Promise<void>,
+): Promise<boolean> {
+  const run = async (stage: string, hook: Hook, within: Context): Promise<boolean> => {
+    context.report({ kind: 'step', step: `${stage}-hook`, description: `run the ${stage} hook of ${pod.name}` });
+    try {
+      await runHook(within, pod.namespace, pod.name, hook);
+      return true;
+    } catch (error) {
+      within.signal.throwIfAborted();
+      const message = `the ${stage} hook of ${pod.name} failed: ${(error as Error).message}`;
+      if (!hook.isOptional) throw new Error(message);
+      context.warn(message);
+      return false;
+    }
+  };
+  const runPost = async (): Promise<boolean> => {
+    if (post === undefined) return true;
+    const succeeded = await run('post', post, uncancellable(context));
+    await journal.save({ postHook: undefined });
+    return succeeded;
+  };
+  if (post !== undefined) await journal.save({ postHook: { pod: pod.name, uid: pod.uid, hook: post } });
+  let isQuiesced: boolean;
+  try {
+    isQuiesced = pre !== undefined && (await run('pre', pre, context));
+    await work();
+  } catch (error) {
+    await runPost().catch(({ message }: Error) => context.warn(message));
+    throw error;
+  }
+  return (await runPost()) && isQuiesced;
+}

@@ -1,0 +1,73 @@
+import { PERSISTENT_VOLUME_CLAIMS, STORAGE_CLASSES } from '../../../client/resources.ts';
+import type { KubeObject, ResourceId } from '../../../schema/object.ts';
+import { isStatus } from '../../../schema/status.ts';
+import type { Context } from '../../base/context.ts';
+import { largest } from '../claims.ts';
+import { create, type Recorded } from '../created.ts';
+import { isMissing } from '../manifests.ts';
+import { until } from '../pods/wait.ts';
+
+const GROUP = 'snapshot.storage.k8s.io';
+const SNAPSHOTS: ResourceId = { group: GROUP, version: 'v1', resource: 'volumesnapshots' };
+const CLASSES: ResourceId = { ...SNAPSHOTS, resource: 'volumesnapshotclasses' };
+const IS_DEFAULT = 'snapshot.storage.kubernetes.io/is-default-class';
+/** The application may be frozen until the snapshot is cut. */
+const CUT_MS = 10 * 60_000;
+/** Cloud providers upload a snapshot before it can be used. */
+const READY_MS = 12 * 3_600_000;
+
+/** Finds the VolumeSnapshotClass of a claim. One that retains snapshots would leave a copy behind each backup. */
+export async function snapshotClassFinder({ client, warn }: Context) {
+  const unreadable = (error: unknown): null => {
+    if (isStatus(error, 'Forbidden')) warn(`no snapshots are used: ${(error as Error).message}`);
+    else if (!isMissing(error)) throw error;
+    return null;
+  };
+  const classes = (await client.list<KubeObject>(CLASSES).catch(unreadable))?.items ?? [];
+  return async ({ spec: { storageClassName } }: KubeObject): Promise<string | undefined> => {
+    if (classes.length === 0 || !storageClassName) return undefined;
+    const storage = await client.get<KubeObject>(STORAGE_CLASSES, storageClassName).catch(unreadable);
+    const own = classes.filter(({ driver }) => driver === storage?.provisioner);
+    const usable = own.filter(({ deletionPolicy }) => deletionPolicy === 'Delete');
+    if (own.length > 0 && usable.length === 0)
+      warn(`VolumeSnapshotClass ${own[0]!.metadata.name} is not used, because its deletionPolicy is Retain`);
+    return (usable.find(({ metadata }) => metadata.annotations?.[IS_DEFAULT] === 'true') ?? usable[0])?.metadata.name;
+  };
+}
+
+async function untilSnapshot({ context }: Recorded, namespace: string, name: string, field: string, withinMs: number) {
+  let snapshot: KubeObject | undefined;
+  const holds = async (): Promise<boolean> => {
+    snapshot = await context.client.get<KubeObject>({ ...SNAPSHOTS, namespace }, name);
+    const { status } = snapshot;
+    if (status?.[field] || status?.readyToUse) return true;
+    // The snapshot controller retries, so this is reported only if time runs out.
+    if (status?.error) throw new Error(status.error.message);
+    return false;
+  };
+  await until(context, `VolumeSnapshot ${name} has ${field}`, holds, withinMs);
+  return snapshot!;
+}
+
+/** Resolves once the snapshot's point in time has passed. */
+export async function cutSnapshot(run: Recorded, { metadata }: KubeObject, className: string, name: string) {
+  const { namespace = '' } = metadata;
+  const spec = { volumeSnapshotClassName: className, source: { persistentVolumeClaimName: metadata.name } };
+  const snapshot = { apiVersion: `${GROUP}/v1`, kind: 'VolumeSnapshot', metadata: { name }, spec };
+  await create(run, { ...SNAPSHOTS, namespace }, snapshot);
+  await untilSnapshot(run, namespace, name, 'creationTime', CUT_MS);
+}
+
+/** Creates a claim with the name and the content of a snapshot of this claim. */
+export async function claimFromSnapshot(run: Recorded, { metadata, spec, status }: KubeObject, name: string) {
+  const { namespace = '' } = metadata;
+  const snapshot = await untilSnapshot(run, namespace, name, 'readyToUse', READY_MS);
+  const storage = largest([spec.resources.requests.storage, status?.capacity?.storage, snapshot.status?.restoreSize]);
+  const { storageClassName, accessModes } = spec;
+  const dataSource = { apiGroup: GROUP, kind: 'VolumeSnapshot', name };
+  const claim = {
+    ...{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name } },
+    spec: { storageClassName, accessModes, dataSource, resources: { requests: { storage } } },
+  };
+  await create(run, { ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim);
+}

@@ -1,0 +1,33 @@
+# shellcheck shell=sh
+# Runs in a mover pod. Arguments: what to do, and the name of a volume.
+set -e
+tar --version 2>/dev/null | grep -q 'GNU tar' || { echo "the mover's image has no GNU tar" >&2; exit 1; }
+cd "/volumes/$2"
+export LC_ALL=C
+# The xattrs include ACLs and file capabilities. An SELinux label belongs to the pod that mounts the volume.
+with_xattrs() { tar --numeric-owner --xattrs --xattrs-include='*' --xattrs-exclude=security.selinux "$@"; }
+fail_unless_empty() { [ -z "$1" ] || { printf '%s\n' "$1" | head -n 10 >&2; exit 1; }; }
+
+case $1 in
+  save)
+    # The index has one line for each entry. Status 1 means that files changed while they were read.
+    { {
+      status=0
+      with_xattrs -cvf - --index-file=/dev/fd/4 --format=pax --sparse --blocking-factor=128 --anchored --exclude=./lost+found \
+        --warning=no-file-changed --warning=no-file-removed --warning=no-file-ignored . 4>&1 >&3 || status=$?
+      echo $status >/mover/status
+    } | wc -l >/mover/entries; } 3>&1
+    [ "$(cat /mover/status)" -le 1 ] ;;
+  saved) cat /mover/entries /mover/status ;;
+  load)
+    # Only root can set owners, and the mode of the mount point.
+    if [ "$(id -u)" = 0 ]; then set -- --same-owner; else set -- --no-same-owner --strip-components=1; fi
+    # tar only warns if it cannot set an xattr.
+    errors=$(with_xattrs -xpf - --delay-directory-restore --warning=no-timestamp "$@" 2>&1) || errors=${errors:-tar failed}
+    fail_unless_empty "$errors"
+    sync -f . ;;
+  compare)
+    differences=$(tar -df - --numeric-owner 2>&1) || differences=${differences:-tar failed}
+    [ "$(id -u)" = 0 ] || differences=$(printf '%s\n' "$differences" | grep -vE '^\./?: |: (Uid|Gid) differs$') || :
+    fail_unless_empty "$differences" ;;
+esac

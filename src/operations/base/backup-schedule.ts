@@ -1,0 +1,130 @@
+import type { KubeObject, ResourceId } from '../../schema/object.ts';
+import { parseLabelSelector } from '../../schema/selectors.ts';
+import type { PolicyStatus } from './data-policy.ts';
+
+const GROUP = { group: 'perdure.dev', version: 'v1alpha1' };
+export const BACKUP_SCHEDULES: ResourceId = { ...GROUP, resource: 'backupschedules' };
+export const BACKUPS: ResourceId = { ...GROUP, resource: 'backups' };
+
+/** On a BackupSchedule: each new value starts a backup, and then its restore test. */
+export const RUN_NOW_ANNOTATION = 'perdure.dev/run-now';
+
+export const TASKS = ['backup', 'log', 'test'] as const;
+export type Task = (typeof TASKS)[number];
+
+export interface ScheduleSpec {
+  readonly target?: {
+    readonly statefulSet?: string;
+    readonly deployment?: string;
+    readonly helmRelease?: string;
+    readonly selector?: string;
+  };
+  readonly store: string;
+  readonly storeClaim?: string;
+  readonly credentialsSecret?: string;
+  readonly encryptionKey?: { readonly secret: string; readonly key?: string };
+  readonly serviceAccountName: string;
+  readonly image?: string;
+  readonly moverImage?: string;
+  readonly imagePullSecrets?: readonly string[];
+  readonly resources?: object;
+  readonly timeZone?: string;
+  readonly timeout?: string;
+  readonly suspend?: boolean;
+  readonly backup: { readonly schedule: string; readonly withSecrets?: boolean; readonly snapshots?: string };
+  readonly log?: { readonly schedule: string };
+  readonly test?: { readonly schedule: string; readonly namespace?: string; readonly storageClass?: string };
+  readonly retention?: { readonly count?: number; readonly age?: string };
+  readonly objectives?: { readonly rpo?: string; readonly rto?: string };
+}
+
+export interface ActiveRun {
+  readonly job: string;
+  /** The time that it was due. */
+  readonly dueAt: string;
+  /** The Job has existed, so it is not created again. */
+  readonly created?: boolean;
+  /** A restore test follows. */
+  readonly thenTest?: boolean;
+}
+
+export interface TaskStatus {
+  /** The last time of its schedule that was run or counted as skipped. */
+  readonly lastScheduleTime?: string;
+  /** It runs as soon as it can, besides its schedule. */
+  readonly requested?: 'Run' | 'RunAndTest' | undefined;
+  /** Stored before the Job is created. */
+  readonly active?: ActiveRun | undefined;
+  readonly lastJob?: string;
+  readonly lastSuccessTime?: string;
+  /** Set while its latest run has failed. */
+  readonly error?: string | undefined;
+  readonly succeeded?: number;
+  readonly failed?: number;
+  readonly skipped?: number;
+}
+
+export interface ScheduleStatus {
+  readonly observedGeneration?: number;
+  readonly tasks?: { readonly [T in Task]?: TaskStatus };
+  readonly lastBackup?: { readonly holdsUntil: string; readonly path?: string; readonly consistency?: string };
+  /** Of the newest backup, or of the log after it. */
+  readonly holdsUntil?: string;
+  readonly lastTest?: {
+    readonly time: string;
+    readonly verified: boolean;
+    readonly path?: string;
+    readonly rtoSeconds?: number;
+  };
+  readonly verifiedAt?: string;
+  /** The requests that were acted on: the value of the annotation, and the revision of a held rollout. */
+  readonly handled?: { readonly annotation?: string; readonly rollout?: string };
+  readonly conditions?: PolicyStatus['conditions'];
+}
+
+export interface BackupSchedule extends KubeObject {
+  readonly spec: ScheduleSpec;
+  readonly status?: ScheduleStatus;
+}
+
+/** What `backup` and `restore` write to `--report-file`. It fits a container's termination message. */
+export interface RunReport {
+  readonly error?: string;
+  /** The log cannot be continued without a new backup. */
+  readonly needsBackup?: boolean;
+  readonly path?: string;
+  readonly holdsUntil?: string;
+  readonly consistency?: string;
+  readonly verified?: boolean;
+  readonly rtoSeconds?: number;
+}
+
+/** The first argument of `perdure backup`, in two parts. */
+export function subjectOf({ metadata, spec }: BackupSchedule): { readonly kind: string; readonly name: string } {
+  const { statefulSet, deployment, helmRelease, selector } = spec.target ?? {};
+  const own = metadata.name ?? '';
+  if (deployment !== undefined) return { kind: 'deploy', name: deployment };
+  if (helmRelease !== undefined) return { kind: 'release', name: helmRelease };
+  return selector === undefined ? { kind: 'sts', name: statefulSet ?? own } : { kind: 'app', name: own };
+}
+
+/** Whether a schedule backs up this StatefulSet, by itself or as part of an application. */
+export function covers(schedule: BackupSchedule, { metadata }: Pick<KubeObject, 'metadata'>): boolean {
+  const { kind, name } = subjectOf(schedule);
+  if (kind === 'sts') return name === metadata.name;
+  if (kind === 'release') return metadata.annotations?.['meta.helm.sh/release-name'] === name;
+  try {
+    return kind === 'app' && parseLabelSelector(schedule.spec.target?.selector ?? '').matches(metadata.labels);
+  } catch {
+    return false;
+  }
+}
+
+const UNITS_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
+export const DURATION_PATTERN = '^([0-9]{1,6}[smhdw])+$';
+
+/** Such as `90s`, `1h30m` or `30d`; NaN for anything else. */
+export function durationMs(text: string): number {
+  if (!new RegExp(DURATION_PATTERN).test(text)) return Number.NaN;
+  return [...text.matchAll(/(\d+)(\w)/g)].reduce((sum, [, count, unit]) => sum + Number(count) * UNITS_MS[unit!]!, 0);
+}

@@ -1,0 +1,153 @@
+import { DURATION_PATTERN } from '../base/backup-schedule.ts';
+import { ANY_FIELDS, crd, flag, freeForm, integer, listOf, number, object, strings, text, time } from './schema.ts';
+
+const duration = (description: string) =>
+  text(`${description} A duration such as 90m or 30d.`, { pattern: DURATION_PATTERN });
+const schedule = text('When it runs, in the cron syntax of a CronJob.', { minLength: 1 });
+const scheduled = { required: ['schedule'] };
+
+const spec = object(
+  'What is backed up, where to, and when.',
+  {
+    target: object(
+      'Set one field. Default: the StatefulSet with the name of the schedule.',
+      {
+        statefulSet: text('The name of a StatefulSet.'),
+        deployment: text('The name of a Deployment.'),
+        helmRelease: text('The name of a Helm release, which is saved as one backup.'),
+        selector: text('A label selector for an application. Its backups have the name of the schedule.'),
+      },
+      { maxProperties: 1 },
+    ),
+    store: text('s3://BUCKET/PREFIX, restic:REPOSITORY, or a directory under /backups with storeClaim.', {
+      minLength: 1,
+    }),
+    storeClaim: text('A PersistentVolumeClaim to mount at /backups.'),
+    credentialsSecret: text(
+      'A Secret whose keys become environment variables, such as AWS_ACCESS_KEY_ID or RESTIC_PASSWORD.',
+    ),
+    encryptionKey: object(
+      'The age key that encrypts the backups. Restore tests need the secret key.',
+      { secret: text('The name of a Secret.'), key: text('Its key. Default: key.') },
+      { required: ['secret'] },
+    ),
+    serviceAccountName: text('The ServiceAccount of the Jobs. It needs the permissions of perdure backup and restore.'),
+    image: text("The image of the Jobs. Default: the operator's."),
+    moverImage: text('The image of the mover pods. Default: that of the Jobs.'),
+    imagePullSecrets: strings('The names of Secrets for pulling the image of the Jobs.'),
+    resources: freeForm('The resource requests and limits of the Jobs.'),
+    timeZone: text('The time zone of the schedules. Default: UTC.'),
+    timeout: duration('A run fails after this long. Default: 24h.'),
+    suspend: flag('Start no run.'),
+    backup: object(
+      'Full backups. The first one starts at once.',
+      {
+        schedule,
+        withSecrets: flag('Also save the Secrets that the pods use.'),
+        snapshots: text('Whether claims are copied from CSI snapshots. Default: auto.', {
+          enum: ['auto', 'require', 'never'],
+        }),
+      },
+      scheduled,
+    ),
+    log: object('WAL shipping, for point-in-time recovery.', { schedule }, scheduled),
+    test: object(
+      'Restore tests of the newest backup.',
+      {
+        schedule,
+        namespace: text('A namespace with the label perdure.dev/restore-test=true. Default: a temporary one.'),
+        storageClass: text('The StorageClass of the restored claims.'),
+      },
+      scheduled,
+    ),
+    retention: object('Which backups stay. The last verified one always does. Default: all.', {
+      count: integer('How many good backups stay.', { minimum: 1 }),
+      age: duration('The backups that a restore to any time in this period needs stay too.'),
+    }),
+    objectives: object('The limits that the conditions report on.', {
+      rpo: duration('How old the newest data in the store may be.'),
+      rto: duration('How long a restore test may take.'),
+    }),
+  },
+  {
+    required: ['store', 'serviceAccountName', 'backup'],
+    'x-kubernetes-validations': [
+      {
+        rule: "has(self.storeClaim) ? self.store.matches('^(restic:)?/backups(/|$)') : self.store.matches('^(s3://|restic:[a-z0-9]+:)') && !self.store.startsWith('restic:local:')",
+        message: 'store must be s3://BUCKET, a remote restic repository, or a directory under /backups with storeClaim',
+      },
+    ],
+  },
+);
+
+const task = (description: string) =>
+  object(
+    description,
+    {
+      lastScheduleTime: time('The last time of its schedule that was run or skipped.'),
+      lastSuccessTime: time('When a run last succeeded.'),
+      error: text('Why its latest run failed.'),
+      succeeded: integer('How many runs succeeded.'),
+      failed: integer('How many runs failed.'),
+      skipped: integer('How many times passed while the operator was down or an earlier run was still going.'),
+    },
+    ANY_FIELDS,
+  );
+
+const status = object('What has run, and whether the objectives are met.', {
+  observedGeneration: integer('The generation of the spec that this describes.'),
+  tasks: object('The runs of each task.', {
+    backup: task('Full backups.'),
+    log: task('WAL shipping.'),
+    test: task('Restore tests.'),
+  }),
+  lastBackup: object('The newest backup.', {
+    path: text('The location to pass to perdure restore.'),
+    holdsUntil: text('When it started.'),
+    consistency: text('application-consistent, crash-consistent or live.'),
+  }),
+  holdsUntil: text('The time of the newest data in the store, in a backup or in the log.'),
+  lastTest: object('The latest restore test that did not fail.', {
+    time: time('When it ended.'),
+    path: text('The backup that it restored.'),
+    verified: flag('Whether it proved the contents.'),
+    rtoSeconds: number('How long the restore took.'),
+  }),
+  verifiedAt: time('When a restore test last proved the contents of a backup.'),
+  handled: freeForm('The requests for a run that were acted on.'),
+  conditions: listOf(
+    'Current, Succeeding, Verified and, with objectives.rto, RtoMet.',
+    {
+      type: text('The name of the condition.'),
+      status: text('True, False or Unknown.'),
+      reason: text('A stable CamelCase code.'),
+      message: text('The same for people.'),
+      lastTransitionTime: time('When the status last changed.'),
+    },
+    ['type', 'status'],
+  ),
+});
+
+const condition = (name: string) => ({
+  name,
+  type: 'string' as const,
+  jsonPath: `.status.conditions[?(@.type=="${name}")].status`,
+});
+
+export const BACKUP_SCHEDULE_CRD = crd({
+  kind: 'BackupSchedule',
+  plural: 'backupschedules',
+  scope: 'Namespaced',
+  statusSubresource: true,
+  columns: [
+    { name: 'Schedule', type: 'string', jsonPath: '.spec.backup.schedule' },
+    ...['Current', 'Succeeding', 'Verified'].map(condition),
+    { name: 'Data age', type: 'date', jsonPath: '.status.holdsUntil' },
+    { name: 'Store', type: 'string', jsonPath: '.spec.store', priority: 1 },
+  ],
+  schema: object(
+    'Runs backups, WAL shipping and restore tests as Jobs. A user who can write one can run a Job as any ServiceAccount of its namespace.',
+    { spec, status },
+    { required: ['spec'] },
+  ),
+});

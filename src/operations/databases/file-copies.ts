@@ -1,0 +1,58 @@
+import type { StatefulSet } from '../base/observed.ts';
+import { databaseOf } from './identify.ts';
+import type { DataProfile } from './profile.ts';
+
+/** When a copy of a database's files is a backup, by its own manual. */
+export interface FileCopyRule {
+  /** `stopped`: while no member runs. `atomic`: also from a snapshot of a member's only claim. */
+  readonly needs: 'never' | 'stopped' | 'atomic';
+  readonly because: string;
+  readonly instead?: string;
+}
+
+const SEARCH: FileCopyRule = {
+  needs: 'never',
+  because: 'its manual rules out restoring from copies of the data directory, which can lose data silently',
+  instead: 'Use its snapshot API, with a snapshot repository',
+};
+
+/** By the name of a profile, or else of a database. */
+const RULES: Readonly<Record<string, FileCopyRule>> = {
+  elasticsearch: SEARCH,
+  opensearch: SEARCH,
+  kafka: {
+    needs: 'stopped',
+    because: 'brokers that are copied at different moments disagree about partitions and metadata',
+    instead: 'Replicate a running cluster with MirrorMaker',
+  },
+  rabbitmq: {
+    needs: 'stopped',
+    because: 'its manual requires stopped nodes for a backup of messages',
+    instead: 'Save the definitions of a running cluster with rabbitmqctl export_definitions',
+  },
+  cassandra: {
+    needs: 'stopped',
+    because: 'compaction deletes files during the copy, and acknowledged writes may still be in memory',
+    instead: 'Or give it hooks that run nodetool snapshot and clearsnapshot',
+  },
+  zookeeper: { needs: 'atomic', because: 'it may purge the transaction log that a copied snapshot needs' },
+  'redis-cluster': { needs: 'atomic', because: 'an AOF rewrite replaces several files during the copy' },
+};
+
+/** Databases whose members store the addresses of their peers, besides all that vote. */
+const STORES_PEERS = ['kafka', 'rabbitmq', 'cassandra', 'redis-cluster', 'redis-sentinel', 'patroni'];
+
+function namesOf(set: StatefulSet, profile: DataProfile | undefined): readonly string[] {
+  return [profile?.name, databaseOf(set)?.database.name].filter((name) => name !== undefined);
+}
+
+export function fileCopyRuleFor(set: StatefulSet, profile: DataProfile | undefined) {
+  const database = namesOf(set, profile).find((name) => Object.hasOwn(RULES, name));
+  return database === undefined ? undefined : { database, ...RULES[database]! };
+}
+
+/** Whether a copy of its files that starts under other addresses would look for the members of its source. */
+export const storesPeers = (set: StatefulSet, profile: DataProfile | undefined): boolean =>
+  profile?.votes === true ||
+  databaseOf(set)?.database.votes === true ||
+  namesOf(set, profile).some((name) => STORES_PEERS.includes(name));

@@ -1,0 +1,51 @@
+// `rollout.requireBackupSeconds`: a rollout starts only after a recent backup has passed a restore test.
+import { parseTime } from '../../base/time.ts';
+import type { Client } from '../../client/client.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { isStatus } from '../../schema/status.ts';
+import { BACKUPS } from '../base/backup-schedule.ts';
+import type { DataPolicy } from '../base/data-policy.ts';
+import type { StatefulSet } from '../base/observed.ts';
+import type { Reason } from '../base/reason.ts';
+import { outdatedOf } from './fence.ts';
+import { gate } from './reasons.ts';
+import type { ObjectSnapshot } from './snapshot.ts';
+
+/** The time of the newest verified backup of these sets, by the records in the cluster. */
+export function verifiedUntil(records: readonly KubeObject[], sets: readonly StatefulSet[]): number | undefined {
+  const isOf = ({ spec, status }: KubeObject, { metadata }: StatefulSet): boolean =>
+    spec.uid === metadata.uid ||
+    (parseTime(status.holdsUntil) >= parseTime(metadata.creationTimestamp) &&
+      status.parts?.some(({ workload }: { workload: string }) => workload === `sts/${metadata.name}`));
+  const times = records
+    .filter(({ status }) => status.verifiedAt && status.verifiedBy && !status.testFailedAt)
+    .filter((record) => sets.some((set) => isOf(record, set)))
+    .map(({ status }) => parseTime(status.holdsUntil));
+  return times.length === 0 ? undefined : Math.max(...times);
+}
+
+/** Records that cannot be read prove nothing. */
+export async function readVerifiedUntil(client: Client, sets: readonly StatefulSet[]): Promise<number | undefined> {
+  const list = await client
+    .list<KubeObject>({ ...BACKUPS, namespace: sets[0]?.metadata.namespace ?? '' })
+    .catch((error: unknown) => {
+      if (!isStatus(error, 'Forbidden') && !isStatus(error, 'NotFound')) throw error;
+    });
+  return verifiedUntil(list?.items ?? [], sets);
+}
+
+/** Only the first member waits: a rollout that has begun, or is being undone, must be able to end. */
+export function backupGate({ spec, facts, now, verifiedUntil: until }: ObjectSnapshot): Reason | null {
+  const { requireBackupMs } = spec;
+  if (
+    requireBackupMs === undefined ||
+    outdatedOf(facts).length < facts.members.filter(({ pod }) => pod !== null).length
+  )
+    return null;
+  return until !== undefined && now - until <= requireBackupMs
+    ? null
+    : gate.BackupRequired({ seconds: requireBackupMs / 1000 });
+}
+
+export const waitsForBackup = ({ status }: DataPolicy): boolean =>
+  status?.phase === 'Held' && status.reason === 'BackupRequired';

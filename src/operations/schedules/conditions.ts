@@ -1,0 +1,106 @@
+import { humanDuration, parseTime, rfc3339 } from '../../base/time.ts';
+import { type BackupSchedule, durationMs, type ScheduleStatus, TASKS, type Task } from '../base/backup-schedule.ts';
+import { timeAfter } from './times.ts';
+
+export interface Verdict {
+  readonly type: 'Current' | 'Succeeding' | 'Verified' | 'RtoMet';
+  readonly status: 'True' | 'False' | 'Unknown';
+  readonly reason: string;
+  readonly message: string;
+  /** When it turns false unless something succeeds. */
+  readonly dueAt?: number;
+}
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** A task is late once the next run after its last success has not succeeded by the time of the run after that. */
+function lateAt({ spec, metadata }: BackupSchedule, task: Task, lastSuccess: string | undefined): number {
+  const next = timeAfter(spec, task, parseTime(lastSuccess ?? metadata.creationTimestamp));
+  return (next === null ? null : timeAfter(spec, task, next)) ?? NEVER;
+}
+
+export function dueTimeOf(schedule: BackupSchedule, { lastBackup, holdsUntil }: ScheduleStatus): number {
+  const { rpo } = schedule.spec.objectives ?? {};
+  const byRpo =
+    rpo === undefined ? NEVER : parseTime(holdsUntil ?? schedule.metadata.creationTimestamp) + durationMs(rpo);
+  return Math.min(byRpo, lateAt(schedule, 'backup', lastBackup?.holdsUntil));
+}
+
+function current(schedule: BackupSchedule, status: ScheduleStatus, now: number): Verdict {
+  const { lastBackup, holdsUntil } = status;
+  const dueAt = dueTimeOf(schedule, status);
+  const type = 'Current';
+  if (lastBackup === undefined)
+    return {
+      type,
+      status: now < dueAt ? 'Unknown' : 'False',
+      reason: 'NoBackupYet',
+      message: 'no backup has succeeded yet',
+      dueAt,
+    };
+  if (now < dueAt)
+    return { type, status: 'True', reason: 'OnTime', message: `the store has data until ${holdsUntil}`, dueAt };
+  const { rpo } = schedule.spec.objectives ?? {};
+  return rpo !== undefined && now >= parseTime(holdsUntil) + durationMs(rpo)
+    ? {
+        type,
+        status: 'False',
+        reason: 'RpoExceeded',
+        message: `the store has data until ${holdsUntil}, and the RPO is ${rpo}`,
+      }
+    : { type, status: 'False', reason: 'BackupLate', message: `the newest backup is from ${lastBackup.holdsUntil}` };
+}
+
+function succeeding({ spec }: BackupSchedule, { tasks = {} }: ScheduleStatus): Verdict {
+  const type = 'Succeeding';
+  const failing = TASKS.filter((task) => spec[task] !== undefined && tasks[task]?.error !== undefined);
+  if (failing.length > 0)
+    return {
+      type,
+      status: 'False',
+      reason: 'RunFailed',
+      message: failing.map((task) => `${task}: ${tasks[task]?.error}`).join('\n'),
+    };
+  return tasks.backup?.lastSuccessTime === undefined
+    ? { type, status: 'Unknown', reason: 'NoRunYet', message: 'no run has ended yet' }
+    : { type, status: 'True', reason: 'RunsSucceeded', message: 'the latest run of each task succeeded' };
+}
+
+function verified(schedule: BackupSchedule, { tasks, lastTest, verifiedAt }: ScheduleStatus, now: number): Verdict {
+  const no = (reason: string, message: string): Verdict => ({ type: 'Verified', status: 'False', reason, message });
+  if (schedule.spec.test === undefined) return no('NoRestoreTest', 'no restore test is scheduled: set spec.test');
+  if (tasks?.test?.error !== undefined) return no('TestFailed', `the latest restore test failed: ${tasks.test.error}`);
+  if (lastTest?.verified === false) return no('ContentsUnknown', 'the latest restore test did not prove the contents');
+  const dueAt = lateAt(schedule, 'test', verifiedAt);
+  const message =
+    verifiedAt === undefined ? 'no restore test has passed yet' : `a restore test last passed at ${verifiedAt}`;
+  if (now >= dueAt) return no('TestLate', message);
+  const state =
+    verifiedAt === undefined
+      ? ({ status: 'Unknown', reason: 'NoTestYet' } as const)
+      : ({ status: 'True', reason: 'TestPassed' } as const);
+  return { type: 'Verified', ...state, message, dueAt };
+}
+
+function rtoMet(rto: string, { lastTest }: ScheduleStatus): Verdict {
+  const type = 'RtoMet';
+  if (!lastTest?.rtoSeconds)
+    return { type, status: 'Unknown', reason: 'NotMeasured', message: 'no restore test has measured it' };
+  const message = `the latest restore test took ${humanDuration(lastTest.rtoSeconds * 1000)}, and the RTO is ${rto}`;
+  return lastTest.rtoSeconds * 1000 <= durationMs(rto)
+    ? { type, status: 'True', reason: 'WithinRto', message }
+    : { type, status: 'False', reason: 'RtoExceeded', message };
+}
+
+export function verdictsOf(schedule: BackupSchedule, status: ScheduleStatus, now: number): readonly Verdict[] {
+  const { rto } = schedule.spec.objectives ?? {};
+  const all = [current(schedule, status, now), succeeding(schedule, status), verified(schedule, status, now)];
+  return rto === undefined ? all : [...all, rtoMet(rto, status)];
+}
+
+export function conditionsOf(verdicts: readonly Verdict[], before: ScheduleStatus['conditions'], now: number) {
+  return verdicts.map(({ type, status, reason, message }) => {
+    const same = before?.find((each) => each.type === type && each.status === status);
+    return { type, status, reason, message, lastTransitionTime: same?.lastTransitionTime ?? rfc3339(now) };
+  });
+}

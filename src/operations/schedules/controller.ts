@@ -1,0 +1,172 @@
+import type { Clock } from '../../base/clock.ts';
+import { deepEqual } from '../../base/json.ts';
+import type { MetricsText } from '../../base/prometheus.ts';
+import type { Client } from '../../client/client.ts';
+import type { EventRecorder, EventRecorders } from '../../client/events.ts';
+import type { Informer } from '../../client/informer.ts';
+import type { InformerFactory } from '../../client/informer-factory.ts';
+import { keyOf, splitKey } from '../../client/meta.ts';
+import { JOBS, STATEFUL_SETS } from '../../client/resources.ts';
+import { WorkQueue } from '../../client/work-queue.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { isStatus } from '../../schema/status.ts';
+import {
+  BACKUP_SCHEDULES,
+  type BackupSchedule,
+  covers,
+  RUN_NOW_ANNOTATION,
+  TASKS,
+  type Task,
+} from '../base/backup-schedule.ts';
+import { DATA_POLICIES, type DataPolicy, setsOf } from '../base/data-policy.ts';
+import { waitsForBackup } from '../policy/backup-gate.ts';
+import { decideSchedule, type JobState } from './decide.ts';
+import { jobFor, SCHEDULE_LABEL } from './job.ts';
+import { jobStateOf } from './job-state.ts';
+import { writeScheduleMetrics } from './metrics.ts';
+
+export interface BackupSchedulesOptions {
+  readonly client: Client;
+  readonly clock: Clock;
+  readonly informers: InformerFactory;
+  readonly events: EventRecorders;
+  /** Has the `perdure` command. Without it, each schedule must name one. */
+  readonly jobImage?: string | undefined;
+  readonly onError?: ((key: string, error: unknown) => void) | undefined;
+}
+
+/**
+ * The BackupSchedule controller. A run is stored in the status before its Job is created, and the Job's name follows from that, so
+ * neither a restart nor a second instance loses or repeats one.
+ */
+export class BackupSchedules {
+  readonly #options: BackupSchedulesOptions;
+  readonly #schedules: Informer<BackupSchedule>;
+  readonly #policies: Informer<DataPolicy>;
+  readonly #sets: Informer<KubeObject>;
+  readonly #recorder: EventRecorder;
+  readonly #queue: WorkQueue;
+  #stopped = false;
+
+  constructor(options: BackupSchedulesOptions) {
+    const { clock, informers, events } = options;
+    this.#options = options;
+    this.#schedules = informers.informer<BackupSchedule>(BACKUP_SCHEDULES);
+    this.#policies = informers.informer<DataPolicy>(DATA_POLICIES);
+    this.#sets = informers.informer(STATEFUL_SETS);
+    this.#recorder = events.recorder({ component: 'backup-schedule' });
+    this.#queue = new WorkQueue({ clock, workers: 4, handle: (key) => this.#handle(key), maxDelayMs: 30_000 });
+  }
+
+  async start(): Promise<void> {
+    await Promise.all([this.#schedules, this.#policies, this.#sets].map((informer) => informer.start()));
+    const add = (schedule: BackupSchedule): void => this.#queue.add(keyOf(schedule));
+    const request = ({ metadata }: BackupSchedule): string =>
+      `${metadata.uid} ${metadata.generation} ${metadata.annotations?.[RUN_NOW_ANNOTATION]}`;
+    this.#schedules.on({
+      add,
+      update: (schedule, before) => void (request(schedule) !== request(before) && add(schedule)),
+    });
+    const onPolicy = (policy: DataPolicy): void => {
+      if (!waitsForBackup(policy)) return;
+      for (const each of this.#schedules.list()) if (each.metadata.namespace === policy.metadata.namespace) add(each);
+    };
+    this.#policies.on({ add: onPolicy, update: onPolicy });
+    this.#queue.start();
+  }
+
+  writeMetrics(text: MetricsText): void {
+    if (!this.#stopped) writeScheduleMetrics(text, this.#schedules.list());
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#queue.stop();
+  }
+
+  async #handle(key: string): Promise<void> {
+    try {
+      const requeueMs = await this.#reconcile(key);
+      this.#queue.forget(key);
+      if (requeueMs !== undefined) this.#queue.addAfter(key, requeueMs);
+    } catch (error) {
+      if (!isStatus(error, 'Conflict') && !this.#stopped) this.#options.onError?.(key, error);
+      this.#queue.addRateLimited(key);
+    }
+  }
+
+  #heldRollout(schedule: BackupSchedule): string | undefined {
+    const { namespace } = schedule.metadata;
+    const isCovered = (name: string): boolean => {
+      const set = this.#sets.get(namespace, name);
+      return set !== undefined && covers(schedule, set);
+    };
+    const held = this.#policies
+      .list()
+      .filter((policy) => policy.metadata.namespace === namespace && waitsForBackup(policy));
+    return held.find((policy) => setsOf(policy).some(isCovered))?.status?.revision;
+  }
+
+  /** The state of an active run's Job, which is created first if it has never existed. */
+  async #jobOf(schedule: BackupSchedule, task: Task): Promise<JobState | undefined> {
+    const { client, jobImage } = this.#options;
+    const { namespace = '' } = schedule.metadata;
+    const run = schedule.status?.tasks?.[task]?.active;
+    if (run === undefined) return undefined;
+    const state = await jobStateOf(client, namespace, run.job);
+    if (state.is !== 'missing' || run.created) return state;
+    const image = schedule.spec.image ?? jobImage;
+    if (image === undefined)
+      return {
+        is: 'rejected',
+        error: 'there is no image for its Job. Set spec.image, or start the operator with --job-image',
+      };
+    try {
+      await client.create({ ...JOBS, namespace }, jobFor(schedule, task, run, image));
+    } catch (error) {
+      if (isStatus(error, 'Forbidden') || isStatus(error, 'Invalid'))
+        return { is: 'rejected', error: (error as Error).message };
+      if (!isStatus(error, 'AlreadyExists')) throw error;
+    }
+    return { is: 'running' };
+  }
+
+  /** The latest Job of each task stays, for its log. */
+  async #deleteOldJobs({ metadata, status }: BackupSchedule): Promise<void> {
+    const { client } = this.#options;
+    const jobs = { ...JOBS, namespace: metadata.namespace ?? '' };
+    const kept = Object.values(status?.tasks ?? {}).flatMap(({ active, lastJob }) => [active?.job, lastJob]);
+    for (const job of (await client.list<KubeObject>(jobs, { labelSelector: `${SCHEDULE_LABEL}=${metadata.uid}` }))
+      .items)
+      if (!kept.includes(job.metadata.name) && !job.status?.active && job.status?.conditions?.length)
+        await client.delete(jobs, job.metadata.name ?? '', { propagationPolicy: 'Background' });
+  }
+
+  /** Returns the delay until the next reconciliation. */
+  async #reconcile(key: string): Promise<number | undefined> {
+    const { client, clock, onError } = this.#options;
+    const { namespace, name } = splitKey(key);
+    const target = { ...BACKUP_SCHEDULES, namespace };
+    const schedule = await client.get<BackupSchedule>(target, name).catch((error: unknown) => {
+      if (!isStatus(error, 'NotFound')) throw error;
+    });
+    if (schedule === undefined || schedule.metadata.deletionTimestamp !== undefined) return undefined;
+    const jobs: { [T in Task]?: JobState } = {};
+    for (const task of TASKS) {
+      const state = await this.#jobOf(schedule, task);
+      if (state !== undefined) jobs[task] = state;
+    }
+    const { status, events, requeueMs } = decideSchedule({
+      schedule,
+      jobs,
+      heldRollout: this.#heldRollout(schedule),
+      now: clock.now(),
+    });
+    if (deepEqual(status, schedule.status)) return requeueMs;
+    const stored = await client.update<BackupSchedule>(target, { ...schedule, status }, 'status');
+    for (const { type, reason, message } of events) this.#recorder.event(stored, type, reason, message);
+    if (Object.values(jobs).some(({ is }) => is === 'succeeded' || is === 'failed'))
+      await this.#deleteOldJobs(stored).catch((error: unknown) => onError?.(key, error));
+    return Object.values(status.tasks ?? {}).some(({ active }) => active && !active.created) ? 1 : requeueMs;
+  }
+}

@@ -1,0 +1,195 @@
+import { parseTime, rfc3339 } from '../../base/time.ts';
+import {
+  type ActiveRun,
+  type BackupSchedule,
+  RUN_NOW_ANNOTATION,
+  type RunReport,
+  type ScheduleStatus,
+  TASKS,
+  type Task,
+  type TaskStatus,
+} from '../base/backup-schedule.ts';
+import { counted } from '../base/text.ts';
+import { conditionsOf, type Verdict, verdictsOf } from './conditions.ts';
+import { jobName } from './job.ts';
+import { specError, timeAfter, timesDue } from './times.ts';
+
+/** What became of the Job of an active run. */
+export type JobState =
+  | { readonly is: 'missing' | 'running' }
+  | { readonly is: 'rejected'; readonly error: string }
+  | {
+      readonly is: 'succeeded' | 'failed';
+      readonly startedAt: string;
+      readonly endedAt: string;
+      readonly report: RunReport;
+    };
+
+export interface ScheduleSnapshot {
+  readonly schedule: BackupSchedule;
+  readonly jobs: { readonly [T in Task]?: JobState };
+  /** The revision of a rollout that waits for a verified backup. */
+  readonly heldRollout?: string | undefined;
+  readonly now: number;
+}
+
+interface ScheduleEvent {
+  readonly type: 'Normal' | 'Warning';
+  readonly reason: string;
+  readonly message: string;
+}
+
+export interface ScheduleDecision {
+  /** The controller stores it, and then creates the Job of each active run that has none. */
+  readonly status: ScheduleStatus;
+  readonly events: readonly ScheduleEvent[];
+  readonly requeueMs: number;
+}
+
+const POLL_MS = 3000;
+const IDLE_MS = 3_600_000;
+const EVENT_NAMES: Readonly<Record<Task, string>> = { backup: 'Backup', log: 'Log', test: 'Test' };
+
+/** A status while it is being worked out. */
+class Draft {
+  status: ScheduleStatus;
+  readonly events: ScheduleEvent[] = [];
+
+  constructor(status: ScheduleStatus) {
+    this.status = status;
+  }
+
+  task(task: Task): TaskStatus {
+    return this.status.tasks?.[task] ?? {};
+  }
+
+  set(change: Partial<ScheduleStatus>): void {
+    this.status = { ...this.status, ...change };
+  }
+
+  change(task: Task, change: Partial<TaskStatus>): void {
+    this.set({ tasks: { ...this.status.tasks, [task]: { ...this.task(task), ...change } } });
+  }
+
+  count(task: Task, field: 'succeeded' | 'failed' | 'skipped', more = 1): void {
+    this.change(task, { [field]: (this.task(task)[field] ?? 0) + more });
+  }
+}
+
+function recordSuccess(draft: Draft, task: Task, run: ActiveRun, job: Extract<JobState, { report: RunReport }>): void {
+  const { startedAt, endedAt, report } = job;
+  const { path, consistency, verified = false, rtoSeconds } = report;
+  draft.change(task, { lastSuccessTime: endedAt, error: undefined });
+  draft.count(task, 'succeeded');
+  if (task !== 'log')
+    draft.events.push({ type: 'Normal', reason: `${EVENT_NAMES[task]}Succeeded`, message: path ?? `Job ${run.job}` });
+  if (task === 'test') {
+    const lastTest = { time: endedAt, verified, ...(path && { path }), ...(rtoSeconds && { rtoSeconds }) };
+    draft.set({ lastTest, ...(verified && { verifiedAt: endedAt }) });
+    return;
+  }
+  // Without its pod, all that is known is that it began after it was due.
+  const holdsUntil = report.holdsUntil ?? (task === 'backup' ? run.dueAt : startedAt);
+  if (!(parseTime(draft.status.holdsUntil) > parseTime(holdsUntil))) draft.set({ holdsUntil });
+  if (task === 'backup')
+    draft.set({ lastBackup: { holdsUntil, ...(path && { path }), ...(consistency && { consistency }) } });
+  if (run.thenTest) draft.change('test', { requested: 'Run' });
+}
+
+/** Records the end of an active run. */
+function settle(draft: Draft, task: Task, job: JobState | undefined): void {
+  const { active } = draft.task(task);
+  if (active === undefined || job === undefined || (job.is === 'missing' && !active.created)) return;
+  const hasEnded = job.is !== 'running';
+  draft.change(task, hasEnded ? { active: undefined, lastJob: active.job } : { active: { ...active, created: true } });
+  if (job.is === 'succeeded') recordSuccess(draft, task, active, job);
+  else if (hasEnded) recordFailure(draft, task, active, job);
+}
+
+function recordFailure(draft: Draft, task: Task, active: ActiveRun, job: JobState): void {
+  const {
+    error = `Job ${active.job} ${job.is === 'missing' ? 'was deleted' : 'failed'}`,
+    needsBackup = false,
+  }: RunReport = 'report' in job ? job.report : job.is === 'rejected' ? job : {};
+  draft.change(task, { error });
+  draft.count(task, 'failed');
+  draft.events.push({ type: 'Warning', reason: `${EVENT_NAMES[task]}Failed`, message: error });
+  if (needsBackup && draft.task('backup').active === undefined)
+    draft.change('backup', { requested: draft.task('backup').requested ?? 'Run' });
+}
+
+function takeRequests(draft: Draft, { schedule, heldRollout: rollout }: ScheduleSnapshot): void {
+  const annotation = schedule.metadata.annotations?.[RUN_NOW_ANNOTATION];
+  const { handled = {} } = draft.status;
+  const isNew =
+    (annotation ?? handled.annotation) !== handled.annotation || (rollout ?? handled.rollout) !== handled.rollout;
+  if (draft.status.tasks?.backup === undefined) draft.change('backup', { requested: 'Run' });
+  if (!isNew) return;
+  draft.set({
+    handled: { ...handled, ...(annotation !== undefined && { annotation }), ...(rollout !== undefined && { rollout }) },
+  });
+  draft.change('backup', { requested: 'RunAndTest' });
+}
+
+/** Starts the latest run that is due. A time that passes during a run waits for it; earlier ones are counted as skipped. */
+function start(draft: Draft, task: Task, { schedule, now }: ScheduleSnapshot): void {
+  const { spec, metadata } = schedule;
+  const { active, requested, lastScheduleTime, succeeded = 0, failed = 0 } = draft.task(task);
+  if (spec[task] === undefined || active !== undefined) return;
+  if (lastScheduleTime === undefined) draft.change(task, { lastScheduleTime: rfc3339(now) });
+  const { count, last } = timesDue(spec, task, lastScheduleTime === undefined ? now : parseTime(lastScheduleTime), now);
+  if (count > 0) draft.change(task, { lastScheduleTime: rfc3339(last) });
+  const canRun = !spec.suspend && (task === 'backup' || draft.status.lastBackup !== undefined);
+  if (!canRun || (count === 0 && requested === undefined)) return;
+  if (count > 1) {
+    draft.count(task, 'skipped', count - 1);
+    const message = `skipped ${counted(count - 1, 'run')} before ${rfc3339(last)}, while the operator was down or an earlier run was still going`;
+    draft.events.push({ type: 'Warning', reason: `${EVENT_NAMES[task]}Skipped`, message });
+  }
+  const run = {
+    job: jobName(metadata, task, succeeded + failed + 1),
+    dueAt: rfc3339(requested === undefined ? last : now),
+    ...(requested === 'RunAndTest' && { thenTest: true }),
+  };
+  draft.change(task, { active: run, requested: undefined });
+}
+
+function announce(draft: Draft, verdicts: readonly Verdict[], before: ScheduleStatus['conditions'] = []): void {
+  for (const { type, status, reason, message } of verdicts) {
+    const old = before.find((each) => each.type === type);
+    // A failed run has its own event.
+    if (old?.status === status || ['RunFailed', 'TestFailed'].includes(reason)) continue;
+    if (status === 'False') draft.events.push({ type: 'Warning', reason, message });
+    else if (old?.status === 'False') draft.events.push({ type: 'Normal', reason, message });
+  }
+}
+
+export function decideSchedule(snapshot: ScheduleSnapshot): ScheduleDecision {
+  const { schedule, jobs, now } = snapshot;
+  const { spec, metadata, status: before = {} } = schedule;
+  const draft = new Draft({ ...before, observedGeneration: metadata.generation ?? 0 });
+  for (const task of TASKS) settle(draft, task, jobs[task]);
+  const message = specError(spec);
+  if (message === null) {
+    takeRequests(draft, snapshot);
+    for (const task of TASKS) start(draft, task, snapshot);
+  }
+  const verdicts: readonly Verdict[] =
+    message === null
+      ? verdictsOf(schedule, draft.status, now)
+      : (['Current', 'Succeeding'] as const).map((type) => ({ type, status: 'False', reason: 'InvalidSpec', message }));
+  announce(draft, verdicts, before.conditions);
+  draft.set({ conditions: conditionsOf(verdicts, before.conditions, now) });
+  const wakeUps = [
+    ...TASKS.map((task) => {
+      const { active, lastScheduleTime } = draft.task(task);
+      if (active !== undefined) return now + POLL_MS;
+      return message === null && lastScheduleTime !== undefined
+        ? timeAfter(spec, task, parseTime(lastScheduleTime))
+        : null;
+    }),
+    ...verdicts.map(({ dueAt }) => dueAt),
+  ];
+  const requeueMs = Math.min(IDLE_MS, ...wakeUps.flatMap((at) => (at != null && at > now ? at - now : [])));
+  return { status: JSON.parse(JSON.stringify(draft.status)), events: draft.events, requeueMs };
+}

@@ -1,0 +1,61 @@
+import type { MetricLabels, MetricsText } from '../../base/prometheus.ts';
+import { parseTime } from '../../base/time.ts';
+import { type BackupSchedule, type ScheduleStatus, TASKS } from '../base/backup-schedule.ts';
+
+/** An unknown value has no sample, so it is never taken for 0. */
+type Samples = (status: ScheduleStatus) => readonly (readonly [MetricLabels, number | undefined])[];
+
+const seconds = (time: string | undefined): number | undefined =>
+  time === undefined ? undefined : parseTime(time) / 1000;
+
+const FAMILIES: readonly (readonly [string, 'gauge' | 'counter', string, Samples])[] = [
+  [
+    'condition',
+    'gauge',
+    'Whether a condition of the BackupSchedule is true. Absent while it is unknown.',
+    ({ conditions = [] }) =>
+      conditions.map(({ type, status }) => [
+        { condition: type },
+        status === 'Unknown' ? undefined : Number(status === 'True'),
+      ]),
+  ],
+  [
+    'data_time_seconds',
+    'gauge',
+    'The time of the newest data in the store.',
+    ({ holdsUntil }) => [[{}, seconds(holdsUntil)]],
+  ],
+  [
+    'verified_time_seconds',
+    'gauge',
+    'When a restore test last proved a backup.',
+    ({ verifiedAt }) => [[{}, seconds(verifiedAt)]],
+  ],
+  [
+    'restore_duration_seconds',
+    'gauge',
+    'How long the latest restore test took.',
+    ({ lastTest }) => [[{}, lastTest?.rtoSeconds]],
+  ],
+  [
+    'runs_total',
+    'counter',
+    'The runs of each task by their result.',
+    ({ tasks = {} }) =>
+      TASKS.flatMap((task) =>
+        (['succeeded', 'failed', 'skipped'] as const).map(
+          (result) => [{ task, result }, tasks[task] && (tasks[task][result] ?? 0)] as const,
+        ),
+      ),
+  ],
+];
+
+export function writeScheduleMetrics(text: MetricsText, schedules: readonly BackupSchedule[]): void {
+  for (const [name, type, help, samples] of FAMILIES) {
+    text.family(`perdure_backup_${name}`, type, help);
+    for (const { metadata, status = {} } of schedules)
+      for (const [labels, value] of samples(status))
+        if (value !== undefined)
+          text.sample({ namespace: metadata.namespace ?? '', schedule: metadata.name ?? '', ...labels }, value);
+  }
+}

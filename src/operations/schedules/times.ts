@@ -1,0 +1,38 @@
+import { parseSchedule, scheduleError, timeZoneError } from '../../api/batch/schedule.ts';
+import { nextTime } from '../../api/batch/schedule-times.ts';
+import { type ScheduleSpec, TASKS, type Task } from '../base/backup-schedule.ts';
+
+/** More times than this that were missed in a row are not counted. */
+const MOST_COUNTED = 10_000;
+
+/** What the CRD's schema cannot check; null if nothing is wrong. */
+export function specError(spec: ScheduleSpec): string | null {
+  const zone = spec.timeZone === undefined ? null : timeZoneError(spec.timeZone);
+  if (zone !== null) return `timeZone: ${zone}`;
+  for (const task of TASKS) {
+    const schedule = spec[task]?.schedule;
+    const error =
+      schedule === undefined
+        ? null
+        : (scheduleError(schedule) ?? (timeAfter(spec, task, 0) === null ? 'it is never due' : null));
+    if (error !== null) return `${task}.schedule: ${error}`;
+  }
+  const isApplication = (spec.target?.helmRelease ?? spec.target?.selector) !== undefined;
+  return isApplication && spec.log ? 'log: an application has no log. Give its database a separate schedule' : null;
+}
+
+/** Null if the task has no schedule. */
+export function timeAfter(spec: ScheduleSpec, task: Task, after: number): number | null {
+  const schedule = spec[task]?.schedule;
+  return schedule === undefined ? null : nextTime(parseSchedule(schedule), after, spec.timeZone);
+}
+
+/** The times of a task that have come since `after`: how many, and the last. */
+export function timesDue(spec: ScheduleSpec, task: Task, after: number, now: number): { count: number; last: number } {
+  let [count, last] = [0, after];
+  for (let next = timeAfter(spec, task, last); next !== null && next <= now; next = timeAfter(spec, task, last)) {
+    if (++count === MOST_COUNTED) return { count, last: now - (now % 1000) };
+    last = next;
+  }
+  return { count, last };
+}
