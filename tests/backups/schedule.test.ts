@@ -42,7 +42,7 @@ describe.skipIf(!canRun)("the example's BackupSchedule, with the permissions of 
     await soon(() => condition('Verified')).toMatchObject({ status: 'True' });
     expect(await condition('RtoMet')).toMatchObject({ status: 'True' });
     expect(await kube.ok(['get', '--raw', '/metrics'])).toContain(
-      'perdure_backup_runs_total{namespace="default",schedule="ledger-store",task="backup",result="succeeded"} 2',
+      'perdure_backup_runs_total{namespace="default",result="succeeded",schedule="ledger-store",task="backup"} 2',
     );
   });
 

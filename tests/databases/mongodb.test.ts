@@ -40,7 +40,7 @@ const LOAD = `const session = db.getMongo().startSession();
     sleep(10);
   }
   true`;
-const DIGEST = `[db.runCommand({ dbHash: 1, collections: ['items'] }).md5, db.items.getIndexes(), db.even.countDocuments(),
+const DIGEST = `[db.runCommand({ dbHash: 1, collections: ['items'] }).md5, db.items.getIndexes().sort((a, b) => a.name.localeCompare(b.name)), db.even.countDocuments(),
   db.readings.find().toArray(), db.getUser('reader').roles, db.getCollectionInfos({ name: 'items' })[0].options]`;
 
 describeTrial({

@@ -84,7 +84,7 @@ export async function extract(
     }
     // A damaged archive must not reach tar.
     for await (const _ of withProgress(context, stored.stored(archive), archive.bytes));
-    await untar(withProgress(context, stored.data(archive), archive.source.bytes), inner, directory);
+    await untar(() => withProgress(context, stored.data(archive), archive.source.bytes), inner, directory);
     return inner;
   }).catch(failedTo(context, `${options.path} could not be extracted`));
   return { path: stored.address, claim, restored };

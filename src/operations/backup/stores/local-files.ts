@@ -7,11 +7,19 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 
-/** Unpacks one path of an archive with this host's `tar`. */
-export async function untar(archive: AsyncIterable<Buffer>, path: string, directory: string): Promise<void> {
+/** Unpacks one path of an archive with this host's `tar`; or all of it, if the path has a hard link to a file outside. */
+export async function untar(open: () => AsyncIterable<Buffer>, path: string, directory: string): Promise<void> {
+  await runTar(open(), path, directory).catch((error: Error) => {
+    if (path === '.' || !/hard.link/i.test(error.message)) throw error;
+    return runTar(open(), '.', directory);
+  });
+}
+
+async function runTar(archive: AsyncIterable<Buffer>, path: string, directory: string): Promise<void> {
   const members = path === '.' ? [] : [`./${path}`];
   const child = spawn('tar', ['-xf', '-', '--numeric-owner', '-C', directory, ...members], {
     stdio: ['pipe', 'ignore', 'pipe'],
+    env: { ...process.env, LC_ALL: 'C' },
   });
   await once(child, 'spawn');
   const sending = pipeline(Readable.from(archive), child.stdin).catch((error: NodeJS.ErrnoException) => error);

@@ -1,4 +1,4 @@
-import { PERSISTENT_VOLUME_CLAIMS, STORAGE_CLASSES } from '../../../client/resources.ts';
+import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, STORAGE_CLASSES } from '../../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
 import type { Context } from '../../base/context.ts';
@@ -24,10 +24,12 @@ export async function snapshotClassFinder({ client, warn }: Context) {
     return null;
   };
   const classes = (await client.list<KubeObject>(CLASSES).catch(unreadable))?.items ?? [];
-  return async ({ spec: { storageClassName } }: KubeObject): Promise<string | undefined> => {
+  return async ({ spec: { storageClassName, volumeName } }: KubeObject): Promise<string | undefined> => {
     if (classes.length === 0 || !storageClassName) return undefined;
+    // A class may name its provisioner by an alias of the driver.
+    const volume = await client.get<KubeObject>(PERSISTENT_VOLUMES, volumeName).catch(() => null);
     const storage = await client.get<KubeObject>(STORAGE_CLASSES, storageClassName).catch(unreadable);
-    const own = classes.filter(({ driver }) => driver === storage?.provisioner);
+    const own = classes.filter(({ driver }) => driver === (volume?.spec.csi?.driver ?? storage?.provisioner));
     const usable = own.filter(({ deletionPolicy }) => deletionPolicy === 'Delete');
     if (own.length > 0 && usable.length === 0)
       warn(`VolumeSnapshotClass ${own[0]!.metadata.name} is not used, because its deletionPolicy is Retain`);
