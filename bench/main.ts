@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import type { Figure, Scenario } from './scenario.ts';
 import { api, list, watch } from './scenarios/api.ts';
-import { backup } from './scenarios/backup.ts';
+import { backup } from './scenarios/backup/index.ts';
 import { bringUps, hundred } from './scenarios/bring-up.ts';
 import { coldStart } from './scenarios/cold-start.ts';
 import { envtest } from './scenarios/envtest.ts';

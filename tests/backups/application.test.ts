@@ -8,11 +8,19 @@ import { canRun, claimTemplate, Site } from './support/site.ts';
 
 const deployment = (name, pod) => ({
   ...{ apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name } },
-  spec: { selector: { matchLabels: { app: name } }, template: { metadata: { labels: { app: name } }, spec: { terminationGracePeriodSeconds: 0, ...pod } } },
+  spec: {
+    selector: { matchLabels: { app: name } },
+    template: { metadata: { labels: { app: name } }, spec: { terminationGracePeriodSeconds: 0, ...pod } },
+  },
 });
 // It is Ready only while it reaches the database that its configuration names.
 const web = {
-  ...{ name: 'web', image: 'debian:12', command: ['sleep', 'infinity'], envFrom: [{ configMapRef: { name: 'settings' } }] },
+  ...{
+    name: 'web',
+    image: 'debian:12',
+    command: ['sleep', 'infinity'],
+    envFrom: [{ configMapRef: { name: 'settings' } }],
+  },
   readinessProbe: { exec: { command: ['bash', '-c', ': </dev/tcp/$DB_HOST/5432'] }, periodSeconds: 1 },
 };
 const SHOP = [
@@ -29,7 +37,10 @@ const SHOP = [
     ...{ apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', metadata: { name: 'shop' } },
     spec: { defaultBackend: { service: { name: 'web', port: { number: 80 } } } },
   },
-].map((object) => ({ ...object, metadata: { ...object.metadata, annotations: { 'meta.helm.sh/release-name': 'shop' } } }));
+].map((object) => ({
+  ...object,
+  metadata: { ...object.metadata, annotations: { 'meta.helm.sh/release-name': 'shop' } },
+}));
 
 describe.skipIf(!canRun || !hasPostgres)('an application', () => {
   const site = new Site();
@@ -62,7 +73,10 @@ describe.skipIf(!canRun || !hasPostgres)('an application', () => {
     await site.run('restore', saved.path, '-n', 'copy');
     const copy = site.in('copy');
     expect(await psqlIn(copy, 'pg-0', 'select count(*) from orders')).toBe('100');
-    expect([await read(copy, 'pg-0', '/exports/r'), await read(copy, 'deploy/web', '/uploads/p')]).toEqual(['report\n', 'picture\n']);
+    expect([await read(copy, 'pg-0', '/exports/r'), await read(copy, 'deploy/web', '/uploads/p')]).toEqual([
+      'report\n',
+      'picture\n',
+    ]);
     expect(await copy.ok(['exec', 'deploy/worker', '--', 'printenv', 'DB_HOST'])).toBe('pg-0.pg.copy.svc\n');
     expect(await copy.ok(['get', 'ingress,configmap', '-o', 'name'])).toMatch(/^configmap\/dashboard\n/);
   });
@@ -71,12 +85,28 @@ describe.skipIf(!canRun || !hasPostgres)('an application', () => {
     await psqlIn(kube, 'pg-0', 'delete from orders');
     await kube.ok(['exec', 'pg-0', '--', 'rm', '/exports/r']);
     const { safetyCopy, verified } = await site.run('restore', join(store, saved.status.parts[0].name), '--in-place');
-    expect([verified, await psqlIn(kube, 'pg-0', 'select count(*) from orders'), await read(kube, 'pg-0', '/exports/r')]).toEqual([true, '100', 'report\n']);
+    expect([
+      verified,
+      await psqlIn(kube, 'pg-0', 'select count(*) from orders'),
+      await read(kube, 'pg-0', '/exports/r'),
+    ]).toEqual([true, '100', 'report\n']);
     expect(readdirSync(safetyCopy)).toContain('volume.data-pg-0.tar');
   });
 
   it('still has its database saved where no mover can start', async () => {
-    const { status } = await site.run('backup', 'sts/pg', store, '-n', 'shop', '--mover-image', 'example/none', '--pending-timeout', '1s');
-    expect(status.inventory.notSaved).toEqual([{ name: 'volume exports (volumeClaimTemplate)', reason: expect.stringContaining('no mover') }]);
+    const { status } = await site.run(
+      'backup',
+      'sts/pg',
+      store,
+      '-n',
+      'shop',
+      '--mover-image',
+      'example/none',
+      '--pending-timeout',
+      '1s',
+    );
+    expect(status.inventory.notSaved).toEqual([
+      { name: 'volume exports (volumeClaimTemplate)', reason: expect.stringContaining('no mover') },
+    ]);
   });
 });

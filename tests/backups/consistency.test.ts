@@ -30,11 +30,21 @@ describe.skipIf(!canRun)('SQLite under writes', () => {
   const backup = (name, ...more) => site.run('backup', `sts/${name}`, store, '-n', 'shop', ...more);
   const isPaused = async () => (await kube.try(['exec', 'hooked-0', '--', 'test', '-e', '/tmp/pause'])).code === 0;
   const mark = (pod) =>
-    kube.ok(['exec', pod, '--', 'python3', '-c', "import sqlite3; sqlite3.connect('/data/app.db', timeout=60).execute('create table marker as select 1')"]);
+    kube.ok([
+      'exec',
+      pod,
+      '--',
+      'python3',
+      '-c',
+      "import sqlite3; sqlite3.connect('/data/app.db', timeout=60).execute('create table marker as select 1')",
+    ]);
 
   beforeAll(async () => {
     await site.start({}, '--volume-snapshots');
-    kube = await site.deploy('shop', [...sqlite('plain'), ...sqlite('hooked', { ...hook('pre', PAUSE), ...hook('post', 'rm /tmp/pause') })]);
+    kube = await site.deploy('shop', [
+      ...sqlite('plain'),
+      ...sqlite('hooked', { ...hook('pre', PAUSE), ...hook('post', 'rm /tmp/pause') }),
+    ]);
     await mark('hooked-0');
   });
   afterAll(() => site.remove());
@@ -48,20 +58,38 @@ describe.skipIf(!canRun)('SQLite under writes', () => {
 
   it.each([
     ['a snapshot', 'plain', [], { copiedFrom: 'snapshot', consistency: 'crash-consistent' }],
-    ["Velero's hooks", 'hooked', ['--snapshots', 'never'], { copiedFrom: 'live-volume', consistency: 'application-consistent' }],
-  ])(`passes its integrity check in ${ROUNDS} of ${ROUNDS} restores with %s`, { timeout: ROUNDS * 300_000 }, async (_, name, flags, how) => {
-    for (let round = 0; round < ROUNDS; round++) {
-      const { path, status } = await backup(name, ...flags, '--keep', '1');
-      expect(status.volumes).toMatchObject([how]);
-      expect((await site.run('restore', path, '--test')).checks.at(-1)).toMatchObject({ name: 'command', result: 'passed' });
-    }
-    await until('nothing is left', async () => (await leftovers(kube)).length === 0);
-    expect(await kube.ok(['get', 'volumesnapshots', '-o', 'name'])).toBe('');
-  });
+    [
+      "Velero's hooks",
+      'hooked',
+      ['--snapshots', 'never'],
+      { copiedFrom: 'live-volume', consistency: 'application-consistent' },
+    ],
+  ])(
+    `passes its integrity check in ${ROUNDS} of ${ROUNDS} restores with %s`,
+    { timeout: ROUNDS * 300_000 },
+    async (_, name, flags, how) => {
+      for (let round = 0; round < ROUNDS; round++) {
+        const { path, status } = await backup(name, ...flags, '--keep', '1');
+        expect(status.volumes).toMatchObject([how]);
+        expect((await site.run('restore', path, '--test')).checks.at(-1)).toMatchObject({
+          name: 'command',
+          result: 'passed',
+        });
+      }
+      await until('nothing is left', async () => (await leftovers(kube)).length === 0);
+      expect(await kube.ok(['get', 'volumesnapshots', '-o', 'name'])).toBe('');
+    },
+  );
 
   it('fails with a hook, and still runs the post hook', async () => {
     const before = readdirSync(store);
-    const failing = backup('hooked', '--pre-hook', `${PAUSE}; echo no lock >&2; exit 3`, '--post-hook', 'rm /tmp/pause');
+    const failing = backup(
+      'hooked',
+      '--pre-hook',
+      `${PAUSE}; echo no lock >&2; exit 3`,
+      '--post-hook',
+      'rm /tmp/pause',
+    );
     await expect(failing).rejects.toThrow(/pre hook of hooked-0 failed: no lock/);
     expect([readdirSync(store), await isPaused()]).toEqual([before, false]);
   });

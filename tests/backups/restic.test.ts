@@ -43,50 +43,73 @@ describe.skipIf(!restic || !minio)('a restic repository', () => {
   it('restores them equal, file by file', async () => {
     expect(await site.run('restore', `${store}/files`, '-n', 'copy')).toMatchObject({ verified: true });
     expect(await site.witness(site.in('copy'))).toEqual(original);
-    const { restored } = await site.run('restore', saved.path, '--path', '/data/uploads/*', '--to', join(site.home, 'out'));
-    expect(readFileSync(restored).equals(readFileSync(join(await site.directoryOf(kube, 'data-files-0'), 'uploads/*')))).toBe(true);
+    const { restored } = await site.run(
+      'restore',
+      saved.path,
+      '--path',
+      '/data/uploads/*',
+      '--to',
+      join(site.home, 'out'),
+    );
+    expect(
+      readFileSync(restored).equals(readFileSync(join(await site.directoryOf(kube, 'data-files-0'), 'uploads/*'))),
+    ).toBe(true);
   });
 
   it('is restored with restic and kubectl alone, as the manual says', async () => {
     const page = readFileSync(join(root, 'docs/restic.md'), 'utf8');
     const [, script] = /## Restore without Perdure.*?```bash\n(.*?)```/s.exec(page);
-    shell(script.replace(/^BACKUP=\S+/m, `BACKUP=${basename(saved.path)}`), { PATH: `${dirname(kubectl.path)}:${site.env.PATH}` });
+    shell(script.replace(/^BACKUP=\S+/m, `BACKUP=${basename(saved.path)}`), {
+      PATH: `${dirname(kubectl.path)}:${site.env.PATH}`,
+    });
     expect(await site.witness(site.in('recovered'))).toEqual(original);
   });
 
-  it.skipIf(!hasPostgres)('copies PostgreSQL incrementally under writes, and recovers it to a point in time', async () => {
-    const db = await site.deploy('db', postgres('pg'));
-    const sql = (text: string, where = db) => psqlIn(where, 'pg-0', text);
-    await sql('create table ballast as select n, md5(n::text) from generate_series(1, 300000) n; create table rows (n int primary key); vacuum freeze');
-    const backup = (...more) => site.run('backup', 'sts/pg', store, '-n', 'db', ...more);
-    const first = await backup();
-    let [written, isDone] = [0, false];
-    const writing = (async () => {
-      while (!isDone) await sql(`insert into rows values (${++written}); checkpoint`);
-    })();
-    const second = await backup().finally(() => {
-      isDone = true;
-    });
-    await writing;
-    expect(second.status.databaseFiles.addedBytes).toBeLessThan(first.status.databaseFiles.addedBytes / 5);
-    expect(await sql('select count(*) from pg_replication_slots')).toBe('0');
-    expect(await site.run('restore', second.path, '--test')).toMatchObject({ verified: true });
-    const moment = await sql('select clock_timestamp()');
-    await sql('drop table rows');
-    await backup('--log');
-    await site.run('restore', `${store}/pg`, '--at', moment, '-n', 'db-copy');
-    expect(await sql('select count(*) from rows', site.in('db-copy'))).toBe(`${written}`);
-  });
+  it.skipIf(!hasPostgres)(
+    'copies PostgreSQL incrementally under writes, and recovers it to a point in time',
+    async () => {
+      const db = await site.deploy('db', postgres('pg'));
+      const sql = (text: string, where = db) => psqlIn(where, 'pg-0', text);
+      await sql(
+        'create table ballast as select n, md5(n::text) from generate_series(1, 300000) n; create table rows (n int primary key); vacuum freeze',
+      );
+      const backup = (...more) => site.run('backup', 'sts/pg', store, '-n', 'db', ...more);
+      const first = await backup();
+      let [written, isDone] = [0, false];
+      const writing = (async () => {
+        while (!isDone) await sql(`insert into rows values (${++written}); checkpoint`);
+      })();
+      const second = await backup().finally(() => {
+        isDone = true;
+      });
+      await writing;
+      expect(second.status.databaseFiles.addedBytes).toBeLessThan(first.status.databaseFiles.addedBytes / 5);
+      expect(await sql('select count(*) from pg_replication_slots')).toBe('0');
+      expect(await site.run('restore', second.path, '--test')).toMatchObject({ verified: true });
+      const moment = await sql('select clock_timestamp()');
+      await sql('drop table rows');
+      await backup('--log');
+      await site.run('restore', `${store}/pg`, '--at', moment, '-n', 'db-copy');
+      expect(await sql('select count(*) from rows', site.in('db-copy'))).toBe(`${written}`);
+    },
+  );
 
   it('in a directory takes an archive through this process, and names a damaged one', async () => {
     const directory = join(site.home, 'repository');
     const { path, status } = await site.run('backup', 'sts/files', `restic:${directory}`, '-n', 'shop');
     expect(status.volumes[0].archive.file).toBe('volume.data-files-0.tar');
-    const packs = readdirSync(join(directory, 'data'), { recursive: true }).map((name) => join(directory, 'data', name));
+    const packs = readdirSync(join(directory, 'data'), { recursive: true }).map((name) =>
+      join(directory, 'data', name),
+    );
     const [largest] = packs.sort((a, b) => statSync(b).size - statSync(a).size);
     chmodSync(largest, 0o600);
-    writeFileSync(largest, readFileSync(largest).map((byte, at) => (at === 100 ? byte ^ 1 : byte)));
-    await expect(site.run('restore', path, '-n', 'damaged')).rejects.toThrow(/volume\.data-files-0\.tar cannot be read: restic: /);
+    writeFileSync(
+      largest,
+      readFileSync(largest).map((byte, at) => (at === 100 ? byte ^ 1 : byte)),
+    );
+    await expect(site.run('restore', path, '-n', 'damaged')).rejects.toThrow(
+      /volume\.data-files-0\.tar cannot be read: restic: /,
+    );
     expect(await kube.ok(['get', 'namespaces', '-o', 'name'])).not.toContain('damaged');
   });
 });

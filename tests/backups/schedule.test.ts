@@ -14,11 +14,22 @@ describe.skipIf(!canRun)("the example's BackupSchedule, with the permissions of 
   let kube: Kube;
   const status = async (name = 'ledger-store') => (await kube.json(['get', 'backupschedule', name])).status ?? {};
   const condition = async (type, name?) => (await status(name)).conditions?.find((each) => each.type === type);
-  const apply = (...items) => kube.ok(['apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) });
-  const [schedule, ...others] = parseAllDocuments(readFileSync(example('backups/schedule.yaml'), 'utf8')).map((each) => each.toJS());
+  const apply = (...items) =>
+    kube.ok(['apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) });
+  const [schedule, ...others] = parseAllDocuments(readFileSync(example('backups/schedule.yaml'), 'utf8')).map((each) =>
+    each.toJS(),
+  );
 
   beforeAll(async () => {
-    await site.start({}, '-f', example('ledger-store'), '-f', example('backups/cluster-access.yaml'), '--wait', '--volume-snapshots');
+    await site.start(
+      {},
+      '-f',
+      example('ledger-store'),
+      '-f',
+      example('backups/cluster-access.yaml'),
+      '--wait',
+      '--volume-snapshots',
+    );
     kube = await site.deploy('default', statefulSet('files'));
     await apply(...others, schedule);
   });
@@ -38,7 +49,9 @@ describe.skipIf(!canRun)("the example's BackupSchedule, with the permissions of 
     await kube.ok(['rollout', 'restart', 'sts/ledger-store']);
     const reasons = async () => (await policy()).timeline?.map(({ reason }) => reason) ?? [];
     await soon(reasons).toContain('UpdatingMember');
-    expect((await reasons()).filter((reason) => /BackupRequired|UpdatingMember/.test(reason))[0]).toBe('BackupRequired');
+    expect((await reasons()).filter((reason) => /BackupRequired|UpdatingMember/.test(reason))[0]).toBe(
+      'BackupRequired',
+    );
     await soon(() => condition('Verified')).toMatchObject({ status: 'True' });
     expect(await condition('RtoMet')).toMatchObject({ status: 'True' });
     expect(await kube.ok(['get', '--raw', '/metrics'])).toContain(
@@ -50,10 +63,23 @@ describe.skipIf(!canRun)("the example's BackupSchedule, with the permissions of 
     const metadata = { name: 'files', annotations: { 'perdure.dev/run-now': '1' } };
     await apply({ ...schedule, metadata });
     await soon(async () => (await condition('Verified', 'files'))?.status).not.toMatch(/Unknown|^$/);
-    expect(await status('files')).toMatchObject({ lastBackup: { consistency: 'crash-consistent' }, lastTest: { verified: true } });
-    await kube.ok(['patch', 'backupschedule', 'files', '--type=merge', '-p', '{"spec":{"test":{"namespace":"default"}}}']);
+    expect(await status('files')).toMatchObject({
+      lastBackup: { consistency: 'crash-consistent' },
+      lastTest: { verified: true },
+    });
+    await kube.ok([
+      'patch',
+      'backupschedule',
+      'files',
+      '--type=merge',
+      '-p',
+      '{"spec":{"test":{"namespace":"default"}}}',
+    ]);
     await kube.ok(['annotate', '--overwrite', 'backupschedule', 'files', 'perdure.dev/run-now=2']);
-    await soon(() => condition('Succeeding', 'files')).toMatchObject({ status: 'False', message: expect.stringContaining('is not reserved') });
+    await soon(() => condition('Succeeding', 'files')).toMatchObject({
+      status: 'False',
+      message: expect.stringContaining('is not reserved'),
+    });
     await soon(() => kube.ok(['get', 'events', '--field-selector=reason=TestFailed', '-o', 'name'])).toContain('files');
   });
 });

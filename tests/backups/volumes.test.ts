@@ -39,20 +39,42 @@ describe.skipIf(!canRun)('a set with an unknown image that has no shell', () => 
 
   it('is equal file by file on another cluster, where its members keep apart', async () => {
     const { verified, checks } = await other.run('restore', saved.path);
-    expect([verified, checks.map(({ name, result }) => `${name} ${result}`)]).toEqual([true, ['checksum passed', 'files passed', 'ready passed']]);
+    expect([verified, checks.map(({ name, result }) => `${name} ${result}`)]).toEqual([
+      true,
+      ['checksum passed', 'files passed', 'ready passed'],
+    ]);
     expect(await other.witness(other.in('shop'))).toEqual(original);
     expect(await leftovers(other.in('shop'))).toEqual([]);
     await expect(other.run('restore', saved.path)).rejects.toThrow('never overwrites');
   });
 
   it('restores one member beside its source, under another name and in another size and class', async () => {
-    await site.run('restore', saved.path, '--name', 'copy', '--member', 'files-1', '--size', 'data=2Gi', '--storage-class', 'standard-retain');
+    await site.run(
+      'restore',
+      saved.path,
+      '--name',
+      'copy',
+      '--member',
+      'files-1',
+      '--size',
+      'data=2Gi',
+      '--storage-class',
+      'standard-retain',
+    );
     expect(await site.witness(kube, ['data-copy-1', 'logs-copy-1'])).toEqual([original[1], original[4]]);
     expect((await kube.json(['get', 'pvc', 'data-copy-1'])).spec).toMatchObject({
       storageClassName: 'standard-retain',
       resources: { requests: { storage: '2Gi' } },
     });
-    const endpoints = (service) => kube.ok(['get', 'endpointslices', '-l', `kubernetes.io/service-name=${service}`, '-o', 'jsonpath={..targetRef.name}']);
+    const endpoints = (service) =>
+      kube.ok([
+        'get',
+        'endpointslices',
+        '-l',
+        `kubernetes.io/service-name=${service}`,
+        '-o',
+        'jsonpath={..targetRef.name}',
+      ]);
     await expect.poll(() => endpoints('copy'), { timeout: 60_000 }).toBe('copy-1');
     expect(await endpoints('files')).not.toContain('copy');
   });
@@ -69,7 +91,15 @@ describe.skipIf(!canRun)('a set with an unknown image that has no shell', () => 
   });
 
   it.each([
-    ['a flipped bit', /SHA-256 mismatch in volume\.data-files-1\.tar/, (file) => writeFileSync(file, readFileSync(file).map((byte, at) => (at === 5000 ? byte ^ 1 : byte)))],
+    [
+      'a flipped bit',
+      /SHA-256 mismatch in volume\.data-files-1\.tar/,
+      (file) =>
+        writeFileSync(
+          file,
+          readFileSync(file).map((byte, at) => (at === 5000 ? byte ^ 1 : byte)),
+        ),
+    ],
     ['a missing file', /volume\.data-files-1\.tar cannot be read/, (file) => rmSync(file)],
   ])('names %s, and changes nothing, even in place', async (name, error, damage) => {
     const copy = join(site.home, name, basename(saved.path));
@@ -83,10 +113,18 @@ describe.skipIf(!canRun)('a set with an unknown image that has no shell', () => 
   it('names the file that a full store cannot take, and leaves the earlier backup', async ({ onTestFinished }) => {
     const small = join(site.home, 'small');
     cpSync(store, join(site.home, 'seed'), { recursive: true });
-    execFileSync('sh', ['-ec', 'mkdir "$1"; mount -t tmpfs -o size="$2" none "$1"', 'sh', small, `${saved.status.bytes + 1_000_000}`]);
+    execFileSync('sh', [
+      '-ec',
+      'mkdir "$1"; mount -t tmpfs -o size="$2" none "$1"',
+      'sh',
+      small,
+      `${saved.status.bytes + 1_000_000}`,
+    ]);
     onTestFinished(() => execFileSync('umount', [small]));
     cpSync(store, small, { recursive: true });
-    await expect(site.run('backup', 'sts/files', small, '-n', 'shop', '--keep', '1')).rejects.toThrow(/cannot write .*volume\.\w+-files-\d\.tar: ENOSPC/);
+    await expect(site.run('backup', 'sts/files', small, '-n', 'shop', '--keep', '1')).rejects.toThrow(
+      /cannot write .*volume\.\w+-files-\d\.tar: ENOSPC/,
+    );
     expect((await site.run('backup', 'list', small)).backups.map(({ state }) => state)).toEqual(['Stored']);
     expect(readdirSync(small)).toEqual([basename(saved.path)]);
   });
@@ -103,7 +141,12 @@ describe.skipIf(!canRun)('a set with an unknown image that has no shell', () => 
   });
 
   it('is saved and tested while it is scaled to zero, encrypted and without root', async () => {
-    const securityContext = { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000, seccompProfile: { type: 'RuntimeDefault' } };
+    const securityContext = {
+      runAsNonRoot: true,
+      runAsUser: 1000,
+      fsGroup: 1000,
+      seccompProfile: { type: 'RuntimeDefault' },
+    };
     const container = { securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } } };
     const restricted = { 'pod-security.kubernetes.io/enforce': 'restricted' };
     const strict = await site.deploy('strict', statefulSet('app', { pod: { securityContext }, container }), restricted);
@@ -112,9 +155,13 @@ describe.skipIf(!canRun)('a set with an unknown image that has no shell', () => 
     await strict.ok(['scale', 'sts/app', '--replicas=0']);
     await strict.ok(['wait', '--for=delete', 'pod/app-0']);
     const { path, status } = await site.run('backup', 'sts/app', store, '-n', 'strict', '--key-file', KEY_FILE);
-    expect(status.volumes).toMatchObject([{ copiedFrom: 'unused-volume', consistency: 'crash-consistent', entries: 3 }]);
+    expect(status.volumes).toMatchObject([
+      { copiedFrom: 'unused-volume', consistency: 'crash-consistent', entries: 3 },
+    ]);
     expect(readdirSync(path)).toContain('volume.data-app-0.tar.age');
-    expect(await site.run('restore', path, '--test-in', 'strict-tests', '--key-file', KEY_FILE)).toMatchObject({ verified: true });
+    expect(await site.run('restore', path, '--test-in', 'strict-tests', '--key-file', KEY_FILE)).toMatchObject({
+      verified: true,
+    });
     expect(await site.in('strict-tests').ok(['get', 'sts,pods,pvc', '-o', 'name'])).toBe('');
   });
 });

@@ -110,6 +110,13 @@ describe.skipIf(!kubectl || !images.every(canBuild))(`an independent witness, se
       await source.ok(['create', '-f', '-'], { input });
       session = await connect(source, history);
       const manifests = await strings(source);
+      const startLogs = (kube: Kube) =>
+        Promise.all(
+          setup.startLogs.map(([container, path]) =>
+            kube.ok(['exec', 'db-0', '-c', container, '--', 'head', '-n1', path]),
+          ),
+        );
+      const firstStarts = await startLogs(source);
 
       const writer = new Writer(history, session);
       await writer.start();
@@ -149,6 +156,7 @@ describe.skipIf(!kubectl || !images.every(canBuild))(`an independent witness, se
       expect(differences).toEqual([]);
       expect(step, 'the newest restored step').toBeGreaterThanOrEqual(beforeBackup);
       expect(await strings(target)).toEqual(manifests);
+      expect(await startLogs(target)).toEqual(firstStarts);
       const report = JSON.parse(restore.stdout);
       expect(report.verified, JSON.stringify(report.checks)).toBe(true);
       expectOmissions(setup, report.notRestored, restore.output);

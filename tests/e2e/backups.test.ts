@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -88,6 +89,15 @@ describe.skipIf(kubectl === undefined)('a backup', () => {
     appendFileSync(join(backup(), 'data'), 'x');
     await expect(perdure.command(['restore', backup(), '-n', 'other'])).rejects.toThrow('is corrupt');
     expect(await kube.ok(['get', 'namespaces', '-o', 'name'])).not.toContain('other');
+  });
+
+  it.each([
+    ['plain', []],
+    ['encrypted', ['--key-file', key]],
+  ])('of format 2 restores whole: %s', async (name, flags) => {
+    execFileSync('tar', ['-xJf', join(root, 'tests/promise/backup-format-2/store.tar.xz'), '-C', home, name]);
+    await perdure.command(['restore', join(home, name, SET), '-n', name, '--member', '0', ...flags]);
+    expect(await entries(name)).toEqual([1, 2, 3, 4, 5].map((n) => `entry ${n}`));
   });
 
   it('is made and tested by CronJobs, with the rights of their manifest', async () => {

@@ -18,7 +18,7 @@ import {
 } from './source.ts';
 import { AccessDenied, type BackupStore } from './stores/store.ts';
 
-export interface RetentionOptions {
+interface RetentionOptions {
   /** Then deletes older backups of this workload, except this many good ones and the last verified one. */
   readonly keep?: number | undefined;
   /** The same, except those that a restore to any time in this period needs. With `keep`, a backup stays if either keeps it. */

@@ -112,3 +112,17 @@ it('finds the newest with nothing from after a moment', async () => {
   expect(await nameOf(store, 'db-20260103t020000z', '2027-01-01T00:00:00Z')).toBe('db-20260103t020000z');
   await expect(nameOf(store, 'db-20260109t020000z', '2026-01-01T00:00:00Z')).rejects.toThrow('Omit the time');
 });
+
+it.each([
+  ['those of the period and the one before', 1, 3, [10, 8, 5]],
+  ['more if the count says so', 4, 3, [10, 8, 5, 3]],
+  ['all if none is older than the period', 1, 30, [10, 8, 5, 3, 1]],
+])('keeps by age %s', async (_, keep, days, kept) => {
+  const [newest] = [10, 8, 5, 3, 1].map((day) => put(day));
+  await prune(await openStore(folder), newest, keep, days * 86_400_000);
+  expect(
+    readdirSync(folder)
+      .map((name) => Number(name.slice(9, 11)))
+      .sort((a, b) => b - a),
+  ).toEqual(kept);
+});

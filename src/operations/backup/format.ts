@@ -61,7 +61,7 @@ export interface BackupStatus extends Measured {
   readonly parts?: readonly Part[];
 }
 
-export const CONSISTENCIES = ['live', 'crash-consistent', 'application-consistent'] as const;
+const CONSISTENCIES = ['live', 'crash-consistent', 'application-consistent'] as const;
 export type Consistency = (typeof CONSISTENCIES)[number];
 
 export interface StoredFile extends Measured {

@@ -37,7 +37,14 @@ async function backup(keyFile?: string, compression?: 'gzip'): Promise<string> {
       output.write(data);
       return measured;
     });
-    const status = { holdsUntil: '2026-01-15T12:00:00Z', position: 7, version: null, format: null, contents, ...written };
+    const status = {
+      holdsUntil: '2026-01-15T12:00:00Z',
+      position: 7,
+      version: null,
+      format: null,
+      contents,
+      ...written,
+    };
     const spec = { formatVersion: 3, statefulSet: 'db', profile: 'redis', member: 'db-0' };
     const metadata = { name: 'db-1', namespace: 'shop' };
     return { backup: { apiVersion: 'perdure.dev/v1alpha1', kind: 'Backup', metadata, spec, status }, manifests: [set] };
@@ -116,8 +123,8 @@ it('opens what the first version wrote', async () => {
 it('refuses a format that it does not know', async () => {
   const path = await backup();
   const file = join(path, 'backup.yaml');
-  writeFileSync(file, readFileSync(file, 'utf8').replace('spec:', 'spec:\n  formatVersion: 3'));
-  await expect(open(path)).rejects.toThrow('it has format 3: upgrade Perdure');
+  writeFileSync(file, readFileSync(file, 'utf8').replace('formatVersion: 3', 'formatVersion: 4'));
+  await expect(open(path)).rejects.toThrow('it has format 4: upgrade Perdure');
 });
 
 it('deletes the draft of a process that was killed, and no other', async () => {
@@ -129,4 +136,11 @@ it('deletes the draft of a process that was killed, and no other', async () => {
   writeFileSync(writer, JSON.stringify({ ...JSON.parse(readFileSync(writer, 'utf8')), pid }));
   await backup();
   expect(readdirSync(store.address('')).sort()).toEqual(['db-1', `${running}.part`]);
+});
+
+it('is compressed before it is encrypted', async () => {
+  const keyFile = key('key', SECRET);
+  const kept = await open(await backup(keyFile, 'gzip'), keyFile);
+  expect(kept.backup.status.bytes).toBeLessThan(data.length / 20);
+  expect((await read(kept)).equals(data)).toBe(true);
 });

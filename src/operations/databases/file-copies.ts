@@ -43,7 +43,7 @@ const RULES: Readonly<Record<string, FileCopyRule>> = {
 const STORES_PEERS = ['kafka', 'rabbitmq', 'cassandra', 'redis-cluster', 'redis-sentinel', 'patroni'];
 
 function namesOf(set: StatefulSet, profile: DataProfile | undefined): readonly string[] {
-  return [profile?.name, databaseOf(set)?.database.name].filter((name) => name !== undefined);
+  return [profile?.name, databaseOf(set)?.database.name.toLowerCase()].filter((name) => name !== undefined);
 }
 
 export function fileCopyRuleFor(set: StatefulSet, profile: DataProfile | undefined) {
@@ -51,8 +51,9 @@ export function fileCopyRuleFor(set: StatefulSet, profile: DataProfile | undefin
   return database === undefined ? undefined : { database, ...RULES[database]! };
 }
 
-/** Whether a copy of its files that starts under other addresses would look for the members of its source. */
+/** Whether a copy of its files that starts under other addresses could connect to its source. Only a database's own backup is isolated on restore. */
 export const storesPeers = (set: StatefulSet, profile: DataProfile | undefined): boolean =>
+  profile?.backup !== undefined ||
   profile?.votes === true ||
   databaseOf(set)?.database.votes === true ||
   namesOf(set, profile).some((name) => STORES_PEERS.includes(name));

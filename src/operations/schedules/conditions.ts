@@ -19,7 +19,7 @@ function lateAt({ spec, metadata }: BackupSchedule, task: Task, lastSuccess: str
   return (next === null ? null : timeAfter(spec, task, next)) ?? NEVER;
 }
 
-export function dueTimeOf(schedule: BackupSchedule, { lastBackup, holdsUntil }: ScheduleStatus): number {
+function dueTimeOf(schedule: BackupSchedule, { lastBackup, holdsUntil }: ScheduleStatus): number {
   const { rpo } = schedule.spec.objectives ?? {};
   const byRpo =
     rpo === undefined ? NEVER : parseTime(holdsUntil ?? schedule.metadata.creationTimestamp) + durationMs(rpo);

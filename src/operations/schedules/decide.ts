@@ -25,7 +25,7 @@ export type JobState =
       readonly report: RunReport;
     };
 
-export interface ScheduleSnapshot {
+interface ScheduleSnapshot {
   readonly schedule: BackupSchedule;
   readonly jobs: { readonly [T in Task]?: JobState };
   /** The revision of a rollout that waits for a verified backup. */
@@ -39,7 +39,7 @@ interface ScheduleEvent {
   readonly message: string;
 }
 
-export interface ScheduleDecision {
+interface ScheduleDecision {
   /** The controller stores it, and then creates the Job of each active run that has none. */
   readonly status: ScheduleStatus;
   readonly events: readonly ScheduleEvent[];

@@ -4,7 +4,7 @@ import { type ActiveRun, type BackupSchedule, durationMs, subjectOf, type Task }
 
 /** On a Job: the UID of its schedule, and its task. */
 export const SCHEDULE_LABEL = 'perdure.dev/backup-schedule';
-export const TASK_LABEL = 'perdure.dev/task';
+const TASK_LABEL = 'perdure.dev/task';
 const KEY_DIRECTORY = '/key';
 const USER = 65532;
 

@@ -25,13 +25,26 @@ export const claimTemplate = (name: string, storage = '1Gi') => ({
 });
 
 /** A StatefulSet with its headless Service. Each volume is mounted at /NAME. */
-export function statefulSet(name: string, { replicas = 1, volumes = ['data'], container = {}, pod = {}, annotations = {} } = {}) {
+export function statefulSet(
+  name: string,
+  { replicas = 1, volumes = ['data'], container = {}, pod = {}, annotations = {} } = {},
+) {
   const labels = { app: name };
   const volumeMounts = volumes.map((volume) => ({ name: volume, mountPath: `/${volume}` }));
   const main = { name: 'main', image: 'debian:12', command: ['sleep', 'infinity'], volumeMounts, ...container };
-  const template = { metadata: { labels, annotations }, spec: { terminationGracePeriodSeconds: 0, containers: [main], ...pod } };
+  const template = {
+    metadata: { labels, annotations },
+    spec: { terminationGracePeriodSeconds: 0, containers: [main], ...pod },
+  };
   const volumeClaimTemplates = volumes.map((volume) => claimTemplate(volume));
-  const spec = { replicas, serviceName: name, podManagementPolicy: 'Parallel', selector: { matchLabels: labels }, template, volumeClaimTemplates };
+  const spec = {
+    replicas,
+    serviceName: name,
+    podManagementPolicy: 'Parallel',
+    selector: { matchLabels: labels },
+    template,
+    volumeClaimTemplates,
+  };
   return [
     { apiVersion: 'v1', kind: 'Service', metadata: { name }, spec: { clusterIP: 'None', selector: labels } },
     { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name }, spec },
@@ -41,11 +54,19 @@ export function statefulSet(name: string, { replicas = 1, volumes = ['data'], co
 export class Site {
   readonly perdure = new Perdure();
   readonly home = mkdtempSync(join(tmpdir(), 'perdure-backups-'));
-  readonly env: Record<string, string> = { RESTIC_PASSWORD: 'a "test" $password', RESTIC_CACHE_DIR: join(this.home, 'cache') };
+  readonly env: Record<string, string> = {
+    RESTIC_PASSWORD: 'a "test" $password',
+    RESTIC_CACHE_DIR: join(this.home, 'cache'),
+  };
 
   /** `programs`: by image, a program of this host that it has on its PATH. */
   async start(programs: Record<string, string> = {}, ...flags: string[]): Promise<void> {
-    const images = Object.entries(programs).map(([match, path]) => ({ match, command: [path], path: [dirname(path)], expose: [KEPT] }));
+    const images = Object.entries(programs).map(([match, path]) => ({
+      match,
+      command: [path],
+      path: [dirname(path)],
+      expose: [KEPT],
+    }));
     writeFileSync(join(this.home, 'images.yaml'), JSON.stringify({ images }));
     this.env.PATH = [...Object.values(programs).map((path) => dirname(path)), process.env.PATH].join(':');
     await this.perdure.up('--nodes', '3', '--zones', 'a,b,c', '--images', join(this.home, 'images.yaml'), ...flags);
@@ -70,7 +91,12 @@ export class Site {
     const kube = this.in(namespace);
     await kube.ok(['apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) });
     for (const { kind, metadata, spec } of objects.filter((each) => /StatefulSet|Deployment/.test(each.kind)))
-      await kube.ok(['wait', `${kind}/${metadata.name}`, `--for=jsonpath={.status.readyReplicas}=${spec.replicas ?? 1}`, '--timeout=200s']);
+      await kube.ok([
+        'wait',
+        `${kind}/${metadata.name}`,
+        `--for=jsonpath={.status.readyReplicas}=${spec.replicas ?? 1}`,
+        '--timeout=200s',
+      ]);
     return kube;
   }
 
@@ -106,7 +132,8 @@ export class Site {
   /** Every file of these claims with its metadata, read on the host. */
   async witness(kube: Kube, claims?: readonly string[]) {
     const all = [];
-    for (const claim of claims ?? (await this.claims(kube))) all.push(JSON.parse(files('list', await this.directoryOf(kube, claim))));
+    for (const claim of claims ?? (await this.claims(kube)))
+      all.push(JSON.parse(files('list', await this.directoryOf(kube, claim))));
     return all;
   }
 
@@ -117,8 +144,18 @@ export class Site {
       ...{ MINIO_UPDATE: 'off', MINIO_CALLHOME_ENABLE: 'off', MINIO_BROWSER: 'off', MINIO_CI_CD: 'on' },
     }).map(([name, value]) => ({ name, value }));
     const readinessProbe = { httpGet: { port: 9000, path: '/minio/health/cluster' }, periodSeconds: 1 };
-    const container = { image: 'minio', command: ['sh', '-c', 'mkdir -p /data/backups; exec minio server /data'], env, readinessProbe };
-    const service = { apiVersion: 'v1', kind: 'Service', metadata: { name: 's3' }, spec: { selector: { app: 'minio' }, ports: [{ port: 9000 }] } };
+    const container = {
+      image: 'minio',
+      command: ['sh', '-c', 'mkdir -p /data/backups; exec minio server /data'],
+      env,
+      readinessProbe,
+    };
+    const service = {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: { name: 's3' },
+      spec: { selector: { app: 'minio' }, ports: [{ port: 9000 }] },
+    };
     const kube = await this.deploy('s3', [...statefulSet('minio', { container }), service]);
     Object.assign(this.env, S3_KEYS);
     return `http://${(await kube.json(['get', 'service', 's3'])).spec.clusterIP}:9000`;
@@ -127,4 +164,6 @@ export class Site {
 
 /** What a backup or restore may have left behind. */
 export const leftovers = async (kube: Kube): Promise<string[]> =>
-  (await kube.ok(['get', 'pods,pvc,configmaps', '-o', 'name'])).split('\n').filter((name) => /-mover$|-backup$|\/perdure-/.test(name));
+  (await kube.ok(['get', 'pods,pvc,configmaps', '-o', 'name']))
+    .split('\n')
+    .filter((name) => /-mover$|-backup$|\/perdure-/.test(name));

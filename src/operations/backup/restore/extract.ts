@@ -26,7 +26,7 @@ export interface ExtractResult {
 }
 
 /** The saved volume that has a path, and the path on it. @throws OperationError */
-export function locate(backup: Backup, given: string, member?: string): { volume: SavedVolume; inner: string } {
+function locate(backup: Backup, given: string, member?: string): { volume: SavedVolume; inner: string } {
   const { volumes = [], parts } = backup.status;
   if (parts !== undefined)
     throw new OperationError(

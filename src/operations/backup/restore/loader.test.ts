@@ -62,7 +62,14 @@ it('does not need an optional Secret', () => {
 
 const profile = PROFILES.find(({ name }) => name === 'postgresql')!;
 const storageFor = (inventory?: object, set = db) =>
-  storageOf({ set, profile, backup: { spec: {}, status: { bytes: 1, inventory } }, volumes: [], claimSizes: inventory?.claimSizes ?? {}, saved: [] });
+  storageOf({
+    set,
+    profile,
+    backup: { spec: {}, status: { bytes: 1, inventory } },
+    volumes: [],
+    claimSizes: inventory?.claimSizes ?? {},
+    saved: [],
+  });
 const on = (volume: string) => ({ locations: [{ role: 'data', path: '/x', volume }] });
 const sizes = (claims) => claims.map(({ metadata, spec }) => `${metadata.name} ${spec.resources.requests.storage}`);
 

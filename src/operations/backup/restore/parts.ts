@@ -13,7 +13,7 @@ const belongsToSource = (object: KubeObject): boolean =>
   ['Ingress', 'CronJob', 'DaemonSet', 'HorizontalPodAutoscaler'].includes(object.kind ?? '') || isReleaseRecord(object);
 
 /** Each object goes to the first part that has it. Those that no part has go to the first. */
-export function distribute(parts: readonly (readonly KubeObject[])[], others: readonly KubeObject[]): KubeObject[][] {
+function distribute(parts: readonly (readonly KubeObject[])[], others: readonly KubeObject[]): KubeObject[][] {
   const seen = new Set<string>();
   const isNew = (object: KubeObject): boolean => !seen.has(keyOf(object)) && seen.add(keyOf(object)) !== null;
   // These describe a part's own storage or commands, and are never overwritten.

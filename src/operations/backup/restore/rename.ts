@@ -19,7 +19,7 @@ const REFERENCES: Readonly<Record<string, readonly [string, string]>> = {
 const HOST_VARIABLE = /host|service|svc|addr|server|endpoint|domain|peer|seed|statefulset|(^|_)sts(_|$)/i;
 const BEFORE_HOST = String.raw`(?://|@|-h |host(?:name)?[=: ] ?|replicaof |slaveof |[)}]\.|\$\w+\.)`;
 
-export interface Renamed {
+interface Renamed {
   readonly objects: readonly KubeObject[];
   /** By `KIND/NAME`. */
   readonly names: ReadonlyMap<string, string>;

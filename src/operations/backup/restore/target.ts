@@ -146,7 +146,7 @@ export async function targetOf(
   const isMoved = namespace !== metadata.namespace || found.metadata.name !== spec.statefulSet;
   const hasPeers =
     commands === undefined && isMoved && (status.volumes?.length ?? 0) > 0 && storesPeers(whole, profile);
-  const peerAddresses = "its files have the addresses of the source's members";
+  const peerAddresses = "its files may have the addresses of the source's members";
   const staysStopped = !test
     ? undefined
     : choices.start === false

@@ -159,7 +159,14 @@ export class ResticStore implements BackupStore, Repository {
       write: (file, content) => this.#write(name, file, content),
       read: (file) => this.read(name, file),
       finish: (description) => this.#write(name, DESCRIPTION, Readable.from([Buffer.from(description)])),
-      discard: async () => this.#forget((await this.#load(0)).filter((each) => each.name === name)),
+      discard: async () => {
+        const ids = (await this.#load(0)).filter((each) => each.name === name).map(({ id }) => id);
+        let attempts = 0;
+        // It does not wait for a lock, which a mover that was just stopped may have left. Retention deletes what remains.
+        const forget = (): Promise<string> => text(this.#stream(['forget', ...ids]));
+        if (ids.length > 0) await this.#whenUnlocked(forget, () => ++attempts < 2);
+        this.#listedAt = Number.NEGATIVE_INFINITY;
+      },
     };
   }
 

@@ -86,14 +86,14 @@ export const extras = {
     setup.claimTemplate('uploads', '/uploads');
     setup.mount('reports', '/reports', setup.existingClaim('reports'));
     initContainer(setup, 'files', 'date >> /uploads/starts; date >> /reports/starts');
-    setup.notSaved.push('uploads', 'reports');
+    setup.startLogs.push([setup.container.name, '/uploads/starts'], [setup.container.name, '/reports/starts']);
   },
   'sidecar-with-claim'(setup: Setup) {
     const script = 'date >> /audit/starts; trap exit TERM INT; sleep 100000 & wait';
     const sidecar = { name: 'audit', image: setup.container.image, command: ['sh', '-c', script], volumeMounts: [] };
     setup.pod.containers.push(sidecar);
     setup.claimTemplate('audit-trail', '/audit', sidecar);
-    setup.notSaved.push('audit-trail');
+    setup.startLogs.push(['audit', '/audit/starts']);
   },
   'init-container'(setup: Setup) {
     const securityContext = { runAsUser: 0, runAsNonRoot: false };

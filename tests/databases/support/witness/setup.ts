@@ -26,6 +26,8 @@ export abstract class Setup {
   refused: RegExp | undefined;
   /** Backup and restore must name each of these as not saved. */
   readonly notSaved: string[] = [];
+  /** Files on other claims, by container, that get a line at each start. A restore must keep their lines. */
+  readonly startLogs: [string, string][] = [];
 
   constructor(image: string) {
     this.container.image = image;

@@ -1,0 +1,41 @@
+import { execFileSync, spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import * as zlib from 'node:zlib';
+import { expect, it } from 'vitest';
+import { chooseCompression, compressed, decompressed } from './compression.ts';
+
+const noise = createHash('shake128', { outputLength: 1_100_000 }).digest();
+const content = Buffer.concat([Buffer.alloc(3_000_000, 'row '), noise, noise.subarray(5), Buffer.from('end')]);
+const stream = (bytes: Buffer) => Readable.from([bytes.subarray(0, 7), bytes.subarray(7)]);
+const run = (program, args, input) => execFileSync(program, args, { input, maxBuffer: 2 ** 26 });
+const hasZstd = spawnSync('zstd', ['--version']).status === 0;
+
+it.each([[content], [Buffer.alloc(0)]])('writes gzip that gzip reads, and reads it back', async (plain) => {
+  const packed = await buffer(compressed(stream(plain), 'gzip'));
+  expect(packed.length).toBeLessThan(plain.length / 2 + 100);
+  expect(run('gzip', ['-dc'], packed).equals(plain)).toBe(true);
+  expect((await buffer(decompressed(stream(packed), 'gzip'))).equals(plain)).toBe(true);
+});
+
+it.skipIf(!hasZstd)('reads zstd on every Node.js', async () => {
+  expect((await buffer(decompressed(stream(run('zstd', ['-c'], content)), 'zstd'))).equals(content)).toBe(true);
+});
+
+it.skipIf(!hasZstd || !('createZstdCompress' in zlib))('writes zstd that zstd reads', async () => {
+  expect(run('zstd', ['-dc'], await buffer(compressed(stream(content), 'zstd'))).equals(content)).toBe(true);
+});
+
+it('passes on the error of its source', async () => {
+  async function* broken() {
+    yield content;
+    throw new Error('the connection broke');
+  }
+  await expect(buffer(compressed(broken(), chooseCompression({})))).rejects.toThrow('the connection broke');
+});
+
+it('leaves compression to restic', () => {
+  expect(chooseCompression({ repository: {} })).toBeUndefined();
+  expect(() => chooseCompression({ repository: {} }, 'gzip')).toThrow('--compress');
+});

@@ -1,0 +1,108 @@
+import fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { rfc3339 } from '../../base/time.ts';
+import { decideSchedule } from './decide.ts';
+import { jobFor } from './job.ts';
+
+const [START, MINUTE, HOUR] = [Date.parse('2026-01-15T00:30:00Z'), 60_000, 3_600_000];
+
+/** A schedule whose status is stored after each decision. */
+function scheduleWith(spec = {}) {
+  const metadata = { name: 'db', namespace: 'shop', uid: 'u', creationTimestamp: rfc3339(START), annotations: {} };
+  const schedule = {
+    metadata,
+    spec: { store: 's3://b', backup: { schedule: '0 * * * *' }, ...spec },
+    status: undefined,
+  };
+  const decide = (afterMs, jobs = {}, heldRollout?) => {
+    const decision = decideSchedule({ schedule, jobs, heldRollout, now: START + afterMs });
+    schedule.status = decision.status;
+    return decision;
+  };
+  const end = (afterMs, task, is, report = {}) => {
+    const time = rfc3339(START + afterMs);
+    return decide(afterMs, { [task]: { is, startedAt: time, endedAt: time, report } });
+  };
+  const reason = (type) => schedule.status.conditions.find((each) => each.type === type).reason;
+  return { schedule, decide, end, reason, task: (name = 'backup') => schedule.status.tasks[name] };
+}
+
+it('accounts for every time of the schedule exactly once, whenever the operator runs', () => {
+  const steps = fc.array(
+    fc.tuple(fc.integer({ min: 0, max: 5 * HOUR }), fc.constantFrom('running', 'missing', 'succeeded', 'failed')),
+  );
+  const accounts = fc.property(steps, (all) => {
+    const { decide, end, task } = scheduleWith();
+    const jobs = new Map();
+    let now = 0;
+    decide(0);
+    for (const [waitMs, is] of [...all, [0, 'succeeded']]) {
+      now += waitMs;
+      const { active } = task();
+      if (active) expect(jobs.get(active.job) ?? active.dueAt).toBe(active.dueAt);
+      if (active) jobs.set(active.job, active.dueAt);
+      if (is === 'running' || is === 'missing') decide(now, { backup: { is } });
+      else end(now, 'backup', is);
+    }
+    const { succeeded = 0, failed = 0, skipped = 0, active } = task();
+    // The first run, and one for each full hour.
+    expect(succeeded + failed + skipped + (active ? 1 : 0)).toBe(1 + Math.floor((now + 30 * MINUTE) / HOUR));
+    expect(new Set(jobs.values()).size).toBe(jobs.size);
+  });
+  fc.assert(accounts, { seed: 1 });
+});
+
+it('is late by its RPO or after two times, and wakes up for that', () => {
+  const { decide, end, reason } = scheduleWith({ objectives: { rpo: '10m' }, log: { schedule: '0 0 1 1 *' } });
+  decide(0);
+  expect(reason('Current')).toBe('NoBackupYet');
+  expect(end(MINUTE, 'backup', 'succeeded').requeueMs).toBe(9 * MINUTE);
+  expect(decide(10 * MINUTE).events).toMatchObject([{ type: 'Warning', reason: 'RpoExceeded' }]);
+
+  const plain = scheduleWith();
+  plain.decide(0);
+  plain.end(MINUTE, 'backup', 'succeeded');
+  plain.decide(89 * MINUTE);
+  expect([plain.reason('Current'), plain.reason('Verified')]).toEqual(['OnTime', 'NoRestoreTest']);
+  plain.decide(90 * MINUTE, { backup: { is: 'running' } });
+  expect(plain.reason('Current')).toBe('BackupLate');
+});
+
+it.each([
+  [{ verified: true, rtoSeconds: 30 }, 'TestPassed', 'WithinRto'],
+  [{ verified: true, rtoSeconds: 61 }, 'TestPassed', 'RtoExceeded'],
+  [{ verified: false }, 'ContentsUnknown', 'NotMeasured'],
+  [{}, 'ContentsUnknown', 'NotMeasured'],
+])('backs up and tests once for a held rollout, and believes only the report %j', (report, verified, rto) => {
+  const { decide, end, reason, task } = scheduleWith({ test: { schedule: '0 0 * * 0' }, objectives: { rto: '1m' } });
+  decide(0, {}, 'revision-2');
+  end(MINUTE, 'backup', 'succeeded');
+  end(2 * MINUTE, 'test', 'succeeded', report);
+  decide(3 * MINUTE, {}, 'revision-2');
+  expect([reason('Verified'), reason('RtoMet'), task().active]).toEqual([verified, rto, undefined]);
+});
+
+it('takes a backup when the log cannot go on without one', () => {
+  const { decide, end, reason, task } = scheduleWith({ log: { schedule: '* * * * *' } });
+  decide(0);
+  expect(task('log').active).toBeUndefined();
+  end(MINUTE, 'backup', 'succeeded');
+  end(MINUTE + 1000, 'log', 'failed', { error: 'gap', needsBackup: true });
+  expect([reason('Succeeding'), task().active?.job]).toEqual(['RunFailed', expect.stringContaining('db-backup-2-')]);
+});
+
+it.each([
+  [{ backup: { schedule: 'daily' } }],
+  [{ backup: { schedule: '0 0 31 2 *' } }],
+  [{ timeZone: 'Mars/Base' }],
+])('starts nothing with %j', (spec) => {
+  const { decide, reason, schedule } = scheduleWith(spec);
+  decide(0);
+  expect([reason('Current'), schedule.status.tasks]).toEqual(['InvalidSpec', undefined]);
+});
+
+it("keeps the user's text an argument", () => {
+  const { schedule } = scheduleWith({ store: '--log $(HOME)' });
+  const { command } = jobFor(schedule, 'backup', { job: 'j', dueAt: 't' }, 'image').spec.template.spec.containers[0];
+  expect(command.slice(-3)).toEqual(['--', 'sts/db', '--log $$(HOME)']);
+});
