@@ -97,7 +97,8 @@ export class TrialSet {
   async settled(timeoutMs = PATIENCE_MS) {
     await soon(() => this.#unsettled(), timeoutMs).toEqual([]);
     const unhealthy = async () => {
-      const { members, verdicts } = await this.facts();
+      const running = (await this.replicas()) > 0 ? undefined : (await this.sets()).find(({ spec }) => spec.replicas);
+      const { members, verdicts } = await this.facts(running?.metadata.name);
       return members.filter(({ healthy, role }) => !(verdicts ? healthy?.value : role));
     };
     await soon(unhealthy, Math.min(timeoutMs, 300_000)).toEqual([]);

@@ -29,7 +29,7 @@ async function using(work) {
 /** The ballast gives a decommission something to stream. */
 async function prepare(session) {
   for (const statement of SCHEMA) await session.execute(statement);
-  for (let n = 0; n < 2000; n++)
+  for (let n = 0; n < 1200; n++)
     await session.execute('INSERT INTO shop.ballast (n, bytes) VALUES (?, ?)', [n, randomBytes(100_000)], {
       prepare: true,
     });
