@@ -1,6 +1,6 @@
 /** An annotation, label or taint under perdure.dev. */
 export interface PerdureKey {
-  readonly key: `perdure.dev/${string}` | `simulate.perdure.dev/${string}`;
+  readonly key: `${string}perdure.dev/${string}`;
   readonly type: 'annotation' | 'label' | 'taint' | 'kubeconfig extension';
   readonly setBy: 'user' | 'Perdure';
   /** The kind of object that carries it. */
@@ -16,7 +16,7 @@ export interface PerdureKey {
 type Row = readonly [name: string, on: string, value: string, effect: string, see?: string];
 
 const keys = (
-  domain: 'perdure.dev' | 'simulate.perdure.dev',
+  domain: `${string}perdure.dev`,
   type: PerdureKey['type'],
   setBy: PerdureKey['setBy'],
   rows: readonly Row[],
@@ -50,12 +50,25 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['shutdown', 'Node', '`30s,10s`', 'Shuts the node down gracefully.', 'pods.md#stopping-the-cluster-or-a-node'],
     ['self-fencing', 'Node', '`true`', 'The node stops its stateful pods when it cannot renew its Lease.', 'self-fencing.md'],
     ['fail-closed', 'ValidatingWebhookConfiguration', '`true`', "The operator's webhook fails closed for StatefulSets with a DataPolicy.", 'operator.md#if-no-operator-is-available'],
+    ['run-now', 'BackupSchedule', 'any new text', 'Starts a backup, and then its restore test.', 'backup-schedules.md#run-one-now'],
+  ]),
+  ...keys('pre.hook.backup.perdure.dev', 'annotation', 'user', [
+    ['command', 'Pod', 'a JSON array', 'Runs before its claims are copied.', 'volume-backups.md#hooks'],
+  ]),
+  ...keys('post.hook.backup.perdure.dev', 'annotation', 'user', [
+    ['command', 'Pod', 'a JSON array', 'Runs after its claims are copied.', 'volume-backups.md#hooks'],
+  ]),
+  ...keys('check.restore.perdure.dev', 'annotation', 'user', [
+    ['command', 'Pod', 'a JSON array', 'Checks the restored data.', 'volume-backups.md#restore'],
   ]),
   ...keys('perdure.dev', 'label', 'user', [
     ['restore-test', 'Namespace', '`true`', 'Allows `restore --test-in` to overwrite and delete objects there.', 'restore.md#tests'],
   ]),
   ...keys('perdure.dev', 'label', 'Perdure', [
     ['role', 'Pod', '`leader`, `follower`', "The member's role, for Services to select.", 'data-policies.md#services-by-role'],
+    ['mover', 'Pod', 'an ID', 'Marks a mover, and names its backup or restore.', 'volume-backups.md#movers'],
+    ['backup-schedule', 'Job, Pod', 'a UID', 'The BackupSchedule of a run.', 'backup-schedules.md'],
+    ['task', 'Job, Pod', '`backup`, `log`, `test`', 'The task of a run.', 'backup-schedules.md'],
     ['restore-test-of', 'Namespace', 'a StatefulSet name', 'Marks the temporary namespace of a restore test.', 'restore.md#tests'],
   ]),
   ...keys('perdure.dev', 'annotation', 'Perdure', [
@@ -65,7 +78,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['size-limit', 'PersistentVolume', '`none`, `project-quota`, `file-system`', "How the volume's size is enforced.", 'volumes.md#size-limits'],
     ['self-fencing', 'Lease', 'seconds', 'How soon after this renewal the fenced pods are guaranteed to have stopped.', 'self-fencing.md#why-it-is-safe'],
     ['given-up', 'Lease', 'a timestamp', "When the control plane began to replace the node's fenced pods.", 'self-fencing.md#why-it-is-safe'],
-    ['restore', 'restored objects', 'an ID', 'The restore that created the object.', 'restore.md#failure-and-interruption'],
+    ['restore', 'restored and temporary objects', 'an ID', 'The restore or backup that created the object.', 'restore.md#failure-and-interruption'],
     ['managed-fields', 'manifests in a backup', 'JSON', "The object's `managedFields` at the source.", 'restore.md#steps'],
   ]),
   ...keys('perdure.dev', 'taint', 'Perdure', [

@@ -9,6 +9,7 @@ const EXAMPLES: Readonly<Record<string, Param>> = {
   ...{ member: 'db-1', by: 'db-0', from: 'db-0', to: 'db-1', candidate: 'db-1', name: 'db', namespace: 'shop' },
   ...{ leaders: ['db-0', 'db-1'], outdated: ['db-0'], candidates: ['db-1'], behind: ['db-1'], unknown: ['db-2'] },
   ...{ term: 4, latestTerm: 5, lag: 8192, amount: 8192, unit: 'bytes', attempts: 3, soakMs: 10_000 },
+  seconds: 3600,
   ...{ responding: 2, current: 2, voters: 4, quorum: 3, hasFollowers: true, automatic: true, overridden: false },
   ...{ image: 'postgres:16', format: '17', imageFormats: ['16'], members: ['db-0'], replicas: 3, directory: '/data' },
   ...{ profile: 'postgresql', revision: 'db-6f7d9c', user: 'admin', action: 'Evict' },

@@ -234,7 +234,8 @@ export function describeTrial(trial: Trial): void {
       const facts = await t.facts();
       expect(facts.profile).toBe(profile);
       await expectVersion(trial.version);
-      trial.facts?.(facts.members);
+      // Without a policy, `why` shows the members of one StatefulSet.
+      if (MODE !== 'no-policy') trial.facts?.(facts.members);
     });
 
     if (MODE !== 'no-policy')
