@@ -566,6 +566,43 @@ spec:
                       type: array
                       items:
                         type: string
+                    files:
+                      description: Replaces save where restic can copy the files of the survey straight from their claims.
+                      type: object
+                      properties:
+                        hold:
+                          description: Enters backup mode and prints "started". After a line of input, leaves it and prints "stopped STATE".
+                          type: array
+                          items:
+                            type: string
+                        rest:
+                          description: Prints what load needs besides the files, given that {state}.
+                          type: array
+                          items:
+                            type: string
+                        exceptRoles:
+                          description: The survey's locations that rest covers.
+                          type: array
+                          items:
+                            type: string
+                        exclude:
+                          description: "By role: the names at the top of that location that are not copied."
+                          type: object
+                          additionalProperties:
+                            type: array
+                            items:
+                              type: string
+                        excludeNames:
+                          description: Patterns for names at any depth that are not copied.
+                          type: array
+                          items:
+                            type: string
+                      required:
+                        - hold
+                        - rest
+                        - exceptRoles
+                        - exclude
+                        - excludeNames
                     finish:
                       description: Runs in the restored member, and removes what only its first start needed.
                       type: array

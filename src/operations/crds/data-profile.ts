@@ -80,6 +80,22 @@ const backup = object(
     count: strings(
       'Prints one line for each table or keyspace: its name, its count, and the count that a restore must have.',
     ),
+    files: object(
+      'Replaces save where restic can copy the files of the survey straight from their claims.',
+      {
+        hold: strings(
+          'Enters backup mode and prints "started". After a line of input, leaves it and prints "stopped STATE".',
+        ),
+        rest: strings('Prints what load needs besides the files, given that {state}.'),
+        exceptRoles: strings("The survey's locations that rest covers."),
+        exclude: mapOf('By role: the names at the top of that location that are not copied.', {
+          type: 'array',
+          items: STRING,
+        }),
+        excludeNames: strings('Patterns for names at any depth that are not copied.'),
+      },
+      { required: ['hold', 'rest', 'exceptRoles', 'exclude', 'excludeNames'] },
+    ),
     finish: strings('Runs in the restored member, and removes what only its first start needed.'),
     query: strings('Prints the result of {query} in {database}, for restore --query.'),
     checks: listOf(

@@ -21,7 +21,7 @@ export interface BackupProfile {
   readonly survey?: Command;
   /** Prints the data. */
   readonly save: Command;
-  /** Built-in profiles only: replaces `save` where a mover reaches the store. */
+  /** Replaces `save` where a mover reaches the store. */
   readonly files?: FileBackup;
   /** Prints how much the database holds: after `save` with the survey's `{state}`, after a restore without it. */
   readonly count?: Command;
