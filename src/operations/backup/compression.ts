@@ -20,7 +20,8 @@ const { createZstdCompress } = zlib as { createZstdCompress?: (options: object) 
 export function chooseCompression(store: BackupStore, wanted?: Compression | 'none'): Compression | undefined {
   if (store.repository !== undefined && wanted !== undefined && wanted !== 'none')
     throw new OperationError('restic compresses by itself, and cannot deduplicate compressed data. Omit --compress');
-  if (wanted === 'none' || store.repository !== undefined) return undefined;
+  if (wanted === 'none' || store.repository !== undefined || (wanted === undefined && store.prefersPlain))
+    return undefined;
   if (wanted === 'zstd' && createZstdCompress === undefined)
     throw new OperationError('writing zstd needs Node.js 22.15 or later. Use --compress gzip');
   return wanted ?? (createZstdCompress === undefined ? 'gzip' : 'zstd');

@@ -2,6 +2,8 @@ import { type BackupStore, DESCRIPTION, type Draft } from '../../operations/back
 
 /** A backup store in memory. Like an object store, it shows the files of a draft as they are written. */
 export class MemoryBackupStore implements BackupStore {
+  /** Compression runs on other threads, and virtual time would not wait for them. */
+  readonly prefersPlain = true;
   /** By `NAME/FILE`. A test may damage them. */
   readonly files = new Map<string, Buffer>();
 
