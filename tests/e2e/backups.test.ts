@@ -93,7 +93,7 @@ describe.skipIf(kubectl === undefined)('a backup', () => {
 
   it.each([
     ['plain', []],
-    ['encrypted', ['--key-file', key]],
+    ['encrypted', ['--key-file', join(root, 'tests/promise/backup-format-1/test-key.txt')]],
   ])('of format 2 restores whole: %s', async (name, flags) => {
     execFileSync('tar', ['-xJf', join(root, 'tests/promise/backup-format-2/store.tar.xz'), '-C', home, name]);
     await perdure.command(['restore', join(home, name, SET), '-n', name, '--member', '0', ...flags]);

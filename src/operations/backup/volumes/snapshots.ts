@@ -1,3 +1,4 @@
+import { DRIVER } from '../../../api/shared/attachment.ts';
 import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, STORAGE_CLASSES } from '../../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
@@ -29,7 +30,9 @@ export async function snapshotClassFinder({ client, warn }: Context) {
     // A class may name its provisioner by an alias of the driver.
     const volume = await client.get<KubeObject>(PERSISTENT_VOLUMES, volumeName).catch(() => null);
     const storage = await client.get<KubeObject>(STORAGE_CLASSES, storageClassName).catch(unreadable);
-    const own = classes.filter(({ driver }) => driver === (volume?.spec.csi?.driver ?? storage?.provisioner));
+    // The node-local volumes of Perdure have no CSI source, and its driver still takes their snapshots.
+    const provisioner = storage?.provisioner === 'perdure.dev/local' ? DRIVER : storage?.provisioner;
+    const own = classes.filter(({ driver }) => driver === (volume?.spec.csi?.driver ?? provisioner));
     const usable = own.filter(({ deletionPolicy }) => deletionPolicy === 'Delete');
     if (own.length > 0 && usable.length === 0)
       warn(`VolumeSnapshotClass ${own[0]!.metadata.name} is not used, because its deletionPolicy is Retain`);
