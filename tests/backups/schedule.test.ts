@@ -78,7 +78,7 @@ describe.skipIf(!canRun)("the example's BackupSchedule, with the permissions of 
     await kube.ok(['annotate', '--overwrite', 'backupschedule', 'files', 'perdure.dev/run-now=2']);
     await soon(() => condition('Succeeding', 'files')).toMatchObject({
       status: 'False',
-      message: expect.stringContaining('is not reserved'),
+      message: expect.stringContaining('cannot test in default'),
     });
     await soon(() => kube.ok(['get', 'events', '--field-selector=reason=TestFailed', '-o', 'name'])).toContain('files');
   });
