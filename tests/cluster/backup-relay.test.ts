@@ -59,7 +59,7 @@ it.concurrent.for([POSTGRESQL, REDIS])(
 
     // Each store starts with a good backup, which --keep 1 may replace only with another good one.
     const stores = Array.from({ length: WORKERS }, (_, worker) => join(home, `store-${worker}`));
-    for (const store of stores) await perdureOk('backup', 'sts/db', store, '-n', namespace);
+    for (const store of stores) await perdureOk('backup', 'sts/db', store, '-n', namespace, '--compress=none');
     const [first] = backupsIn(stores[0]);
     const { size } = statSync(join(first, 'data'));
     expect(await verify(first)).toBe(digest);
@@ -70,7 +70,7 @@ it.concurrent.for([POSTGRESQL, REDIS])(
       const before = backupsIn(store);
       const relay = await startRelay(link, `${store}.kubeconfig`);
       const args = ['sts/db', store, '-n', namespace, '--keep', '1', '--kubeconfig', `${store}.kubeconfig`];
-      const { code, output } = await perdure('backup', ...args).finally(relay.close);
+      const { code, output } = await perdure('backup', '--compress=none', ...args).finally(relay.close);
       const after = backupsIn(store);
       const context = `${JSON.stringify(link)}: exit ${code}: ${output}`;
       if (code === 0)

@@ -79,7 +79,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     await cli('-n', '3', 'MSET', 'a', 'a-known-value', 'b', '2', 'c1', '', 'c2', '', 'c3', '', 'c4', '');
     await cli('SET', 'session', '1', 'EX', '86400');
     for (const name of ['pg', 'cache'])
-      saved[name] = (await backUp(cluster.kube, `sts/${name}`, join(home, 'store'))).path;
+      saved[name] = (await backUp(cluster.kube, `sts/${name}`, join(home, 'store'), '--compress=none')).path;
   });
   afterAll(async () => {
     await cluster?.remove();
@@ -118,7 +118,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
   it('finds an index that lacks entries', async () => {
     await sql(`update pg_index set indisready = false where indexrelid = 't_pkey'::regclass; insert into t values (0);
       update pg_index set indisready = true where indexrelid = 't_pkey'::regclass`);
-    const { path } = await backUp(cluster.kube, 'sts/pg', join(home, 'store'));
+    const { path } = await backUp(cluster.kube, 'sts/pg', join(home, 'store'), '--compress=none');
     await expect(test(path)).rejects.toThrow(/check amcheck failed: .*lacks matching index tuple/);
   });
 
@@ -128,7 +128,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     await expect.poll(() => cli('INFO', 'persistence'), { timeout: 60_000 }).toContain('rdb_bgsave_in_progress:1');
     await cli('CONFIG', 'SET', 'rdb-key-save-delay', '0');
     await cli('SET', 'late', 'written-last');
-    const { path } = await backUp(cluster.kube, 'sts/cache', join(home, 'store'));
+    const { path } = await backUp(cluster.kube, 'sts/cache', join(home, 'store'), '--compress=none');
     await earlier;
     expect(readFileSync(join(path, 'data')).includes('written-last')).toBe(true);
   });
