@@ -28,7 +28,7 @@ function omissionLines(heading: string, omissions: readonly Omission[]): readonl
 const CONSISTENCY: Readonly<Record<Consistency, string>> = {
   'application-consistent': "application-consistent: by the database's own backup, or by hooks",
   'crash-consistent': 'crash-consistent: each claim is as after a power failure, or as its last pod left it',
-  live: 'a live copy: files were read while they could change. Hooks or a VolumeSnapshotClass make it consistent',
+  live: 'a live copy: files were read while they could change. For a consistent one, add hooks or a VolumeSnapshotClass',
 };
 
 function sourceOf({ spec, status: { volumes = [], parts } }: BackupResult): string {

@@ -75,8 +75,8 @@ export async function restore(options: RestoreOptions, given: OperationContext):
 async function execute(context: Context, request: Request, plans: readonly Plan[]): Promise<RestoreResult> {
   const { stored, test, options } = request;
   const executions = plans.map((plan) => new Execution(plan));
-  // A test of one member says nothing about the others.
-  const isJudged = test && options.member === undefined;
+  // A test of one member, or one that starts nothing, must not clear the failure of a full test.
+  const isJudged = test && options.member === undefined && options.start !== false;
   try {
     for (const before of ['start', 'check', undefined]) for (const each of executions) await each.advance(before);
   } catch (error) {

@@ -12,7 +12,7 @@ export const ALIVE_FILE = '/mover/alive';
 const WAIT = `trap "exit 0" TERM; touch ${ALIVE_FILE}; while rm ${ALIVE_FILE}; do sleep 300 & wait $!; done`;
 /** Small, because a mover beside a member has to fit on a node that may be full. */
 const REQUESTS = { cpu: '10m', memory: '32Mi' };
-const NOBODY = 65534;
+const FALLBACK_UID = 65534;
 
 export interface MoverSpec {
   readonly set: StatefulSet;
@@ -82,7 +82,7 @@ function securityOf({ set, asRoot, readOnly }: MoverSpec) {
   const groups = readOnly
     ? { supplementalGroups: [...supplementalGroups, ...(fsGroup === undefined ? [] : [fsGroup])] }
     : { supplementalGroups, fsGroup, fsGroupChangePolicy: 'OnRootMismatch' };
-  const runAsUser = own?.runAsUser || pod.runAsUser || NOBODY;
+  const runAsUser = own?.runAsUser || pod.runAsUser || FALLBACK_UID;
   return {
     pod: { ...common, ...groups, runAsNonRoot: true, runAsUser, runAsGroup: own?.runAsGroup ?? pod.runAsGroup },
     container: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
