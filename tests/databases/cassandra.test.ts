@@ -48,7 +48,8 @@ describeTrial({
     await t.scale(2);
     await t.settled();
     hostId = await idOf(t, LAST);
-    await t.sh(LAST, 'nodetool setstreamthroughput 8 && nodetool setstreamthroughput -e 1');
+    // In megabits a second, so the streams take minutes. The restart that undoes the decommission lifts the limit.
+    await t.sh(LAST, 'nodetool setstreamthroughput 1');
   },
   halfway: async (t) => (await t.db.status()).action?.progress?.params.unsent > 0,
   async afterTakeBack(t) {

@@ -17,6 +17,8 @@ listen_address: $address
 rpc_address: 0.0.0.0
 broadcast_rpc_address: $address
 native_transport_port: 9042
+# Whole SSTables cannot be throttled below 1 MiB/s.
+stream_entire_sstables: false
 storage_compatibility_mode: ${STORAGE_COMPATIBILITY_MODE:-CASSANDRA_4}
 seed_provider:
   - class_name: org.apache.cassandra.locator.SimpleSeedProvider
