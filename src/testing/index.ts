@@ -1,5 +1,7 @@
 export type * from '../client/objects.ts';
 export * as resources from '../client/resources.ts';
+export type * from '../cluster/faults/fault.ts';
+export type { NodeTimings, ThrowawayCluster, ThrowawayOptions } from '../cluster/throwaway/throwaway-cluster.ts';
 export type { Chain, DataEffect, Finding, Fix, Fix as Way, Severity } from '../operations/why/index.ts';
 export { isStatus, StatusError } from '../schema/status.ts';
 export { startCluster } from './cluster.ts';

@@ -1,0 +1,127 @@
+/**
+ * What a fault hits. A pod is `NAME` or `NAMESPACE/NAME`. Network faults and pauses follow the name: they also apply to
+ * pods that replace a named pod, or that start on a named node later.
+ */
+export type FaultTarget = { readonly pods: readonly string[] } | NodeTarget;
+
+export type NodeTarget = { readonly nodes: readonly string[] } | { readonly zones: readonly string[] };
+
+/** Which packets a partition drops, as seen from its target. */
+export type Direction = 'both' | 'inbound' | 'outbound';
+
+/** A fault of real pods. Disk faults hit the PersistentVolumes of the target's pods. */
+export type Fault =
+  /** Stops all the nodes at once, drops their unsynced writes, and sends peers nothing. Healing boots them. */
+  | { readonly kind: 'power-off'; readonly target: NodeTarget }
+  /** Separates only the node agents from the API server. */
+  | { readonly kind: 'cut-off'; readonly target: NodeTarget }
+  /**
+   * Separates the target from `from`. Without `from`, separates it from all other pods, DNS and the API server; the agent of
+   * a targeted node loses the API server too. Probes and exec streams that are already open keep working.
+   */
+  | {
+      readonly kind: 'partition';
+      readonly target: FaultTarget;
+      readonly from?: FaultTarget;
+      readonly direction?: Direction;
+    }
+  /** SIGKILL for every process of the containers; their `restartPolicy` applies. There is nothing to heal. */
+  | { readonly kind: 'kill'; readonly target: FaultTarget; readonly container?: string }
+  /** SIGSTOP for every process of the containers, including those started by exec. */
+  | { readonly kind: 'pause'; readonly target: FaultTarget; readonly container?: string }
+  | { readonly kind: 'disk-full'; readonly target: FaultTarget }
+  /** Limits each volume to `iops` writes a second. */
+  | { readonly kind: 'disk-slow'; readonly target: FaultTarget; readonly iops: number }
+  /** Blocks every write until it is healed. */
+  | { readonly kind: 'disk-stall'; readonly target: FaultTarget }
+  /** Drops this share of the packets in each direction between the target and everything else. */
+  | { readonly kind: 'packet-loss'; readonly target: FaultTarget; readonly percent: number }
+  /** Adds this delay in each direction between the target and everything else. */
+  | { readonly kind: 'delay'; readonly target: FaultTarget; readonly delayMs: number };
+
+export type FaultKind = Fault['kind'];
+
+/** Why a fault was not injected. Nothing has been changed. */
+export interface NotRun {
+  readonly code:
+    | 'NeedsRoot'
+    /** Pods are simulated. */
+    | 'NeedsRealPods'
+    /** Pods share the host's network. */
+    | 'NeedsNetworkNamespaces'
+    /** The host lacks a program or a kernel feature. */
+    | 'HostUnsupported'
+    /** A volume of the target is a plain directory. */
+    | 'NeedsLoopVolume'
+    /** The target has no running container, or no volume. */
+    | 'NothingToHit'
+    /** Another active fault holds the same node, process, link or volume. */
+    | 'Conflict';
+  readonly message: string;
+}
+
+/** One observation of a fault's effect, made independently of the step that caused it. */
+export interface Evidence {
+  readonly code:
+    | 'ProcessesGone'
+    | 'ProcessesStopped'
+    | 'AgentDisconnected'
+    | 'FileSystemShutDown'
+    | 'UnsyncedWriteLost'
+    | 'ProbeDropped'
+    | 'ProbeDelayed'
+    | 'PacketsDropped'
+    | 'ConnectionsStalled'
+    | 'WriteRefused'
+    | 'WriteBlocked'
+    | 'WriteSlowed';
+  /** The pod, node or volume that was observed. */
+  readonly subject: string;
+  readonly message: string;
+  /** The count or the milliseconds that the message names. */
+  readonly value?: number;
+}
+
+export interface InjectedFault {
+  readonly id: string;
+  readonly fault: Fault;
+  /** When the injection began, in milliseconds since the epoch. The fault had no effect before. */
+  readonly startedAt: number;
+  /** When the fault was fully in place. */
+  readonly injectedAt: number;
+  /** The pods that it hit at first, as `NAMESPACE/NAME`. */
+  readonly pods: readonly string[];
+  readonly nodes: readonly string[];
+  readonly evidence: readonly Evidence[];
+}
+
+export type Injection =
+  | ({ readonly status: 'injected' } & InjectedFault)
+  | { readonly status: 'not-run'; readonly fault: Fault; readonly reason: NotRun }
+  /** The fault was applied, but its effect could not be observed, so it was undone. It may have had some effect. */
+  | { readonly status: 'unproven'; readonly fault: Fault; readonly message: string };
+
+/** `evidence` also has what was counted while the fault lasted. */
+export interface HealedFault extends InjectedFault {
+  readonly healedAt: number;
+}
+
+export interface Availability {
+  readonly kind: FaultKind;
+  /** Null if this host and user can inject it. */
+  readonly notRun: NotRun | null;
+}
+
+/** The faults of one running Perdure. Calls are carried out one at a time, in order. */
+export interface Faults {
+  /** One entry for each kind. */
+  available(): Promise<readonly Availability[]>;
+  /** Resolves once the effect has been observed. Rejects if the fault is invalid or names an unknown pod, node or zone. */
+  inject(fault: Fault): Promise<Injection>;
+  /** Resolves once the fault is removed; the workload may still be recovering. Rejects if the ID is not active. */
+  heal(id: string): Promise<HealedFault>;
+  /** Heals the newest first. */
+  healAll(): Promise<readonly HealedFault[]>;
+  /** The faults that have not been healed, oldest first. A `kill` is listed until it is healed, like any other. */
+  active(): Promise<readonly InjectedFault[]>;
+}

@@ -1,0 +1,45 @@
+import type { Client } from '../../client/client.ts';
+import type { Faults } from '../faults/fault.ts';
+
+export interface ThrowawayOptions {
+  /** Default: 3, named `node-1` and so on. */
+  readonly nodes?: number;
+  /** Assigned to the nodes round-robin. Default: `a`, `b`, `c`. */
+  readonly zones?: readonly string[];
+  /** A data directory whose loaded images and permission to pull are used. It is only read. */
+  readonly imagesFrom?: string;
+  /** An images.yaml, as for `perdure up --images`. */
+  readonly images?: string;
+  /** Whether images may be pulled from registries. Default: as in `imagesFrom`, otherwise no. */
+  readonly pull?: boolean;
+  /** Overrides the shortened defaults. */
+  readonly timings?: Partial<NodeTimings>;
+  /** Further flags for `perdure up`, such as `--self-fencing`. */
+  readonly flags?: readonly string[];
+}
+
+/** How quickly the control plane reacts to a silent node. */
+export interface NodeTimings {
+  /** Kubernetes' default is 40 s. */
+  readonly nodeLeaseMs: number;
+  /** Kubernetes' default is 50 s. */
+  readonly nodeMonitorGraceMs: number;
+}
+
+/** A Perdure with real pods, in a child process and a temporary directory. */
+export interface ThrowawayCluster {
+  /** As administrator, over HTTPS. */
+  readonly client: Client;
+  /** The path of the administrator's kubeconfig. */
+  readonly kubeconfig: string;
+  readonly dataDir: string;
+  readonly nodes: readonly { readonly name: string; readonly zone: string }[];
+  readonly timings: NodeTimings;
+  /** Whether every claim gets its own loop file system, which needs root. */
+  readonly loopVolumes: boolean;
+  /** The directories of dead throwaway clusters that were cleaned up before this one started. */
+  readonly swept: readonly string[];
+  readonly faults: Faults;
+  /** Kills the pods and removes everything, whichever faults are active. Can be called more than once. */
+  stop(): Promise<void>;
+}
