@@ -31,6 +31,14 @@ const CONSISTENCY: Readonly<Record<Consistency, string>> = {
   live: 'a live copy: files were read while they could change. For a consistent one, add hooks or a VolumeSnapshotClass',
 };
 
+function consistencyOf({ status: { consistency, volumes = [] } }: BackupResult): readonly string[] {
+  if (consistency === undefined) return [];
+  const isOfDatabase = consistency === 'live' && !volumes.some((each) => each.consistency === 'live');
+  return [
+    `It is ${isOfDatabase ? 'a live copy: some data was read while it could change' : CONSISTENCY[consistency]}.`,
+  ];
+}
+
 function sourceOf({ spec, status: { volumes = [], parts } }: BackupResult): string {
   if (parts !== undefined) return counted(parts.length, 'workload');
   return [spec.member, volumes.length > 0 && counted(volumes.length, 'claim')].filter(Boolean).join(' and ');
@@ -38,7 +46,7 @@ function sourceOf({ spec, status: { volumes = [], parts } }: BackupResult): stri
 
 export function backupLines(result: BackupResult): readonly string[] {
   const { path, status, existed, deleted = [], left = [], deletedLogPieces = 0 } = result;
-  const { holdsUntil, inventory, contents, consistency } = status;
+  const { holdsUntil, inventory, contents } = status;
   const what = inventory === undefined ? 'the log' : scopeOf(result);
   const summary = `${path}: ${storedBytes(result)} bytes from ${sourceOf(result)}, ${what} until ${holdsUntil}`;
   if (inventory === undefined) return [summary];
@@ -46,7 +54,7 @@ export function backupLines(result: BackupResult): readonly string[] {
   return [
     summary,
     ...(existed ? ['It was in the store already, so no other was taken.'] : []),
-    ...(consistency === undefined ? [] : [`It is ${CONSISTENCY[consistency]}.`]),
+    ...consistencyOf(result),
     ...(objectCount === undefined
       ? []
       : [`Counted for the restore check: ${counted(objectCount, 'object')} with ${total} rows or keys.`]),

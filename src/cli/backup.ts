@@ -49,6 +49,7 @@ export function registerBackup(program: Command): void {
       'the same, except those needed to restore to any time in this period, such as 30d',
       periodOf,
     )
+    .option('--keep-since <time>', 'with --keep or --keep-for, also keep those needed to restore to this time or later')
     .option('--unless-since <time>', 'take no backup if the store has a good one from this time or later')
     .option('--no-counts', 'do not count rows or keys; a restore then has nothing to compare with')
     .addOption(

@@ -94,6 +94,43 @@ describe.skipIf(!restic || !minio)('a restic repository', () => {
     },
   );
 
+  it('names a pack that a mover finds damaged or missing, and restores nothing', async () => {
+    const own = `${repository}-damaged`;
+    const { path } = await site.run('backup', 'sts/files', `restic:${own}`, '-n', 'shop');
+    const curl =
+      'curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 -u "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" -H "x-amz-content-sha256: UNSIGNED-PAYLOAD"';
+    const packs = shell('for id in $(restic list index); do restic cat index $id; echo; done', {
+      RESTIC_REPOSITORY: own,
+    })
+      .split(/\n+/)
+      .flatMap((line) => (line === '' ? [] : JSON.parse(line).packs));
+    const [{ id }] = packs
+      .filter(({ blobs }) => blobs[0].type === 'data')
+      .sort((a, b) => b.blobs.length - a.blobs.length);
+    const [url, file] = [`${own.slice('s3:'.length)}/data/${id.slice(0, 2)}/${id}`, join(site.home, 'pack')];
+    shell(`${curl} -o pack ${url}`);
+    writeFileSync(
+      file,
+      readFileSync(file).map((byte, at) => (at === 20 ? byte ^ 1 : byte)),
+    );
+    for (const change of ['-T pack', '-X DELETE']) {
+      shell(`${curl} ${change} ${url}`);
+      await expect(site.run('restore', path, '-n', 'damaged')).rejects.toThrow(id.slice(0, 8));
+      expect(await kube.ok(['get', 'namespaces', '-o', 'name'])).not.toContain('damaged');
+    }
+  });
+
+  it('says that it is full when a mover cannot write, and keeps its backups', async () => {
+    const small = `restic:s3:${await site.startS3('small', '100Mi')}/backups/shop`;
+    const big = await site.deploy('big', statefulSet('big'));
+    const first = await site.run('backup', 'sts/big', small, '-n', 'big');
+    await big.ok(['exec', 'big-0', '--', 'sh', '-c', 'head -c 150M /dev/urandom >/data/random']);
+    await expect(site.run('backup', 'sts/big', small, '-n', 'big', '--keep', '1')).rejects.toThrow(
+      /free drive threshold|no space/i,
+    );
+    expect((await site.run('backup', 'list', small)).backups).toMatchObject([{ path: first.path, state: 'Stored' }]);
+  });
+
   it('in a directory takes an archive through this process, and names a damaged one', async () => {
     const directory = join(site.home, 'repository');
     const { path, status } = await site.run('backup', 'sts/files', `restic:${directory}`, '-n', 'shop');

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import type { Kube } from '../e2e/support/kubectl.ts';
 import { until } from '../e2e/support/perdure.ts';
 import { canRun, KEY_FILE, leftovers, SHELL_LESS, Site, statefulSet } from './support/site.ts';
@@ -163,5 +164,13 @@ describe.skipIf(!canRun)('a set with an unknown image that has no shell', () => 
       verified: true,
     });
     expect(await site.in('strict-tests').ok(['get', 'sts,pods,pvc', '-o', 'name'])).toBe('');
+
+    // A test that starts nothing does not clear the failure of one that did.
+    const description = join(path, 'backup.yaml');
+    const saved = parse(readFileSync(description, 'utf8'));
+    const testFailedAt = '2026-01-15T00:00:00Z';
+    writeFileSync(description, JSON.stringify({ ...saved, status: { ...saved.status, testFailedAt } }));
+    await site.run('restore', path, '--test-in', 'strict-tests', '--key-file', KEY_FILE, '--no-start');
+    expect(parse(readFileSync(description, 'utf8')).status.testFailedAt).toBe(testFailedAt);
   });
 });

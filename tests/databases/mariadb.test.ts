@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { expect } from 'vitest';
-import { adaptToHost, BACKUP_TRIAL, CREATE_TABLE, clientOf, mariadbImage, sql } from './support/mysql.ts';
+import { adaptToHost, BACKUP_TRIAL, CREATE_TABLE, clientOf, MYISAM_TRIAL, mariadbImage, sql } from './support/mysql.ts';
 import { soon } from './support/operated.ts';
 import { describeTrial } from './support/trial.ts';
 
@@ -28,6 +28,7 @@ describeTrial({
   alsoTested: ['backup', 'authentication'],
   extra: {
     ...BACKUP_TRIAL,
+    ...MYISAM_TRIAL,
     async 'gates a rollout by bytes if a replica uses file and offset'(t) {
       await sql(t.kube, 'mariadb-1', 'STOP SLAVE; CHANGE MASTER TO MASTER_USE_GTID = no; START SLAVE IO_THREAD');
       await sql(t.kube, 'mariadb-0', 'CREATE DATABASE unapplied');

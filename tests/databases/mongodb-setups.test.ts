@@ -75,7 +75,8 @@ describe.skipIf(!kubectl || !image || !has('openssl'))('MongoDB outside a replic
       ...{ role: 'leader', version: VERSION, format: '8.0', healthy: { value: true } },
       mayLeave: { why: { reason: 'MongoStandalone' } },
     });
-    const { path } = await backUp(kube, 'sts/alone', join(directory, 'store'));
+    const { path, status } = await backUp(kube, 'sts/alone', join(directory, 'store'));
+    expect(status.consistency).toBe('live');
     expect(
       await restore(kube, path, '--test', '--database', 'shop', '--query', 'db.items.countDocuments() === 3'),
     ).toMatchObject({

@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { adaptToHost, BACKUP_TRIAL, CREATE_TABLE, clientOf, mysqlImage, sql } from './support/mysql.ts';
+import { adaptToHost, BACKUP_TRIAL, CREATE_TABLE, clientOf, MYISAM_TRIAL, mysqlImage, sql } from './support/mysql.ts';
 import { soon } from './support/operated.ts';
 import { describeTrial } from './support/trial.ts';
 
@@ -41,6 +41,7 @@ describeTrial({
   alsoTested: ['backup', 'authentication', 'tls'],
   extra: {
     ...BACKUP_TRIAL,
+    ...MYISAM_TRIAL,
     async 'logs in over TLS with the Secret that the policy names'(t) {
       const grants = 'GRANT REPLICATION CLIENT ON *.* TO monitor; GRANT SELECT ON performance_schema.* TO monitor';
       await sql(t.kube, 'mysql-0', `CREATE USER monitor IDENTIFIED BY 'a "b" $c' REQUIRE SSL; ${grants}`);

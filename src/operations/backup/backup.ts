@@ -23,6 +23,8 @@ interface RetentionOptions {
   readonly keep?: number | undefined;
   /** The same, except those that a restore to any time in this period needs. With `keep`, a backup stays if either keeps it. */
   readonly keepForMs?: number | undefined;
+  /** A time in RFC 3339: `keep` and `keepForMs` spare the backups that a restore to this time or later needs. */
+  readonly keepSince?: string | undefined;
   /** A time in RFC 3339: if the store has a good backup from then or later, returns that instead of taking another. */
   readonly unlessSince?: string | undefined;
 }
@@ -88,13 +90,14 @@ export async function takeBackup(
   options: DestinationOptions & SaveOptions & RetentionOptions & { readonly namespace: string; readonly name: string },
   find: () => Promise<Subject>,
 ): Promise<BackupResult> {
-  const { namespace, name, keep, keepForMs, unlessSince } = options;
+  const { namespace, name, keep, keepForMs, keepSince, unlessSince } = options;
   if (keep !== undefined && !(Number.isInteger(keep) && keep >= 1))
     throw new OperationError(`keep must be a positive integer, not ${keep}`);
   if (keepForMs !== undefined && !(keepForMs > 0))
     throw new OperationError(`keepForMs must be positive, not ${keepForMs}`);
-  if (unlessSince !== undefined && Number.isNaN(parseTime(unlessSince)))
-    throw new OperationError(`"${unlessSince}" is not a time such as 2026-01-15T12:30:00Z`);
+  for (const time of [keepSince, unlessSince])
+    if (time !== undefined && Number.isNaN(parseTime(time)))
+      throw new OperationError(`"${time}" is not a time such as 2026-01-15T12:30:00Z`);
   const failed = failedTo(context, `the backup of ${namespace}/${name} failed`);
   const destination = await openDestination(options).catch(failed);
   const { store } = destination;
@@ -118,7 +121,11 @@ export async function takeBackup(
   await records.saved(saved, path);
   if (keep === undefined && keepForMs === undefined) return { path, ...saved, warnings: context.warnings };
   context.report({ kind: 'step', step: 'prune', description: 'delete old backups' });
-  const pruned = await prune(store, saved, keep ?? 1, keepForMs).catch(
+  const since = Math.min(
+    ...(keepForMs === undefined ? [] : [parseTime(saved.status.holdsUntil) - keepForMs]),
+    ...(keepSince === undefined ? [] : [parseTime(keepSince)]),
+  );
+  const pruned = await prune(store, saved, keep ?? 1, since).catch(
     failedTo(context, `${path} is saved, but retention failed`),
   );
   await records.deleted(namespace, pruned.deleted);

@@ -119,7 +119,7 @@ it.each([
   ['all if none is older than the period', 1, 30, [10, 8, 5, 3, 1]],
 ])('keeps by age %s', async (_, keep, days, kept) => {
   const [newest] = [10, 8, 5, 3, 1].map((day) => put(day));
-  await prune(await openStore(folder), newest, keep, days * 86_400_000);
+  await prune(await openStore(folder), newest, keep, Date.parse(newest.status.holdsUntil) - days * 86_400_000);
   expect(
     readdirSync(folder)
       .map((name) => Number(name.slice(9, 11)))

@@ -110,10 +110,14 @@ export interface Pruned {
   readonly deletedLogPieces: number;
 }
 
-/** Deletes the outdated backups of the workload that this backup is of. `keepForMs` is counted back from this backup. */
-export async function prune(store: BackupStore, newest: Backup, keep: number, keepForMs?: number): Promise<Pruned> {
-  const { metadata, spec, status } = newest;
-  const since = keepForMs === undefined ? Number.POSITIVE_INFINITY : parseTime(status.holdsUntil) - keepForMs;
+/** Deletes the outdated backups of the workload that this backup is of. Those that a restore to `since` or later needs stay. */
+export async function prune(
+  store: BackupStore,
+  newest: Backup,
+  keep: number,
+  since = Number.POSITIVE_INFINITY,
+): Promise<Pruned> {
+  const { metadata, spec } = newest;
   const same = (await backupsIn(store, spec.statefulSet)).filter(
     ({ backup }) =>
       backup.spec.uid === spec.uid && backup.metadata.namespace === metadata.namespace && isReadable(backup),

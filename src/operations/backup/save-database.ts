@@ -3,7 +3,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import type { Container } from '../base/observed.ts';
 import { containerFor } from '../members/index.ts';
-import { type Backup, type BackupStatus, type StoredFile, weakest } from './format.ts';
+import { type Backup, type BackupStatus, type Contents, type StoredFile, weakest } from './format.ts';
 import { type Mark, spanUntil } from './log.ts';
 import { holdsDatabase, inventoryOf, unrestorable } from './proof/inventory.ts';
 import { recordContents } from './proof/record-contents.ts';
@@ -37,8 +37,17 @@ async function surveySource(context: Context, source: Source): Promise<Surveyed>
 
 type Copied = { readonly data: StoredFile } & Pick<BackupStatus, 'databaseFiles'>;
 
-/** With restic, straight from the volumes where that is possible. Otherwise as a stream through this process. */
-async function copyDatabase(context: Context, source: Surveyed, { options }: SaveOrder, into: Into): Promise<Copied> {
+/**
+ * With restic, straight from the volumes where that is possible. Otherwise as a stream through this process.
+ * `onFixed` may be called early, once the backup can take in no further write.
+ */
+async function copyDatabase(
+  context: Context,
+  source: Surveyed,
+  { options }: SaveOrder,
+  into: Into,
+  onFixed: () => void,
+): Promise<Copied> {
   const { set, commands, leader, member, container, survey } = source;
   const { files } = commands;
   if (files !== undefined && survey !== null && (await into.store.repository?.moverAccess())) {
@@ -52,7 +61,7 @@ async function copyDatabase(context: Context, source: Surveyed, { options }: Sav
     );
     if (layout !== null)
       return inSession(context, set, into.store, options, (session) =>
-        saveDatabaseFiles(session, { files, layout, pod: leader.pod, member }, into),
+        saveDatabaseFiles(session, { files, layout, pod: leader.pod, member, onFixed }, into),
       );
     context.warn("a mover cannot mount all of the database's files, so they pass through the API server");
   }
@@ -101,11 +110,15 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
   const source = await surveySource(context, given);
   const { container, survey } = source;
   const finishContents = await recordContents(context, source, survey, options.counts ?? true);
-  return writeBackup(context, destination, name, async (write) => {
+  return writeBackup(context, destination, name, async (write, ahead) => {
     const into = { store: destination.store, name, write };
-    const { data, ...files } = await copyDatabase(context, source, order, into);
+    let counting: Promise<Contents> | undefined;
+    const count = (): Promise<Contents> => (counting ??= finishContents());
+    ahead.manifests(manifests);
+    const { data, ...files } = await copyDatabase(context, source, order, into, () => void count().catch(() => {}));
     const copiedAt = endOf(context);
-    const contents = await finishContents();
+    ahead.readBack();
+    const contents = await count();
     const after = before && (await mark());
     // After the database, so that the files that its rows refer to are in the backup.
     const { volumes, copied } = await copyOtherClaims(context, source, order, into);
@@ -118,7 +131,10 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
         ...inventoryOf({ set, pod: leader.pod, container, survey, copied, manifests, ...read }),
         claimSizes,
       },
-      consistency: weakest(volumes.map(({ consistency }) => consistency)),
+      consistency: weakest([
+        ...volumes.map(({ consistency }) => consistency),
+        survey?.isConsistent === false ? 'live' : undefined,
+      ]),
     };
     return { backup: describe(name, source, status), manifests };
   });

@@ -26,8 +26,19 @@ export type WriteFile = (
   expectedBytes?: number,
 ) => Promise<StoredFile>;
 
+/** Starts work early that would otherwise follow the last step. */
+interface Ahead {
+  /** Reads back the files that have been written so far. */
+  readBack(): void;
+  /** Stores the manifests, if the store is slow to start a write. */
+  manifests(manifests: readonly KubeObject[]): void;
+}
+
 /** Writes the data of a backup, and describes it. */
-type Fill = (write: WriteFile) => Promise<{ readonly backup: Backup; readonly manifests: readonly KubeObject[] }>;
+type Fill = (
+  write: WriteFile,
+  ahead: Ahead,
+) => Promise<{ readonly backup: Backup; readonly manifests: readonly KubeObject[] }>;
 
 type Writer = Pick<Context, 'signal' | 'report' | 'warn'>;
 
@@ -88,20 +99,42 @@ export async function writeBackup(
     files.push({ file, ...written, source });
     return files.at(-1)!;
   };
+  const stop = new AbortController();
+  const quietly = { ...context, signal: AbortSignal.any([context.signal, stop.signal]), report: () => {} };
+  let isShown = false;
+  const reading: Writer = { ...quietly, report: (progress) => void (isShown && context.report(progress)) };
+  let allRead = Promise.resolve(true);
+  const readFiles = (): Promise<boolean> => {
+    for (const each of files.splice(0))
+      allRead = allRead.then((isRead) => isRead && readBack(reading, draft, fileOf(each.file), each));
+    return allRead;
+  };
+  const storeManifests = async (documents: readonly object[], isRead: boolean): Promise<Measured> => {
+    // restic stores no empty file.
+    const stored = await put('manifests.yaml', Readable.from([Buffer.from(formatDocuments(documents) || '\n')]));
+    if (isRead) await readBack(quietly, draft, fileOf('manifests.yaml'), stored);
+    return stored;
+  };
+  let early: Promise<Measured> | undefined;
+  const ahead: Ahead = {
+    readBack: () => void readFiles().catch(() => {}),
+    manifests(manifests) {
+      if (store.repository === undefined || recipients !== null) return;
+      early = storeManifests(manifests, true);
+      early.catch(() => {});
+    },
+  };
   try {
-    const { backup: described, manifests } = await fill(write);
+    const { backup: described, manifests } = await fill(write, ahead);
 
     context.report({ kind: 'step', step: 'read-back', description: 'read it back from the store' });
-    let isRead = described.status.readBack ?? true;
-    for (const each of files) isRead &&= await readBack(context, draft, fileOf(each.file), each);
+    isShown = true;
+    const isRead = (described.status.readBack ?? true) && (await readFiles());
     const form = { ...(compression && { compression }), ...(recipients !== null && { encryption: 'age' as const }) };
     const spec = { ...described.spec, ...form };
     const backup: Backup = { ...described, spec, status: { ...described.status, readBack: isRead } };
     // The encrypted copy of the description stops anyone without the key from passing off other data under it.
-    const text = formatDocuments(recipients === null ? manifests : [backup, ...manifests]);
-    // restic stores no empty file.
-    const stored = await put('manifests.yaml', Readable.from([Buffer.from(text || '\n')]));
-    if (isRead) await readBack({ ...context, report: () => {} }, draft, fileOf('manifests.yaml'), stored);
+    const stored = await (early ?? storeManifests(recipients === null ? manifests : [backup, ...manifests], isRead));
     const readable: Backup =
       recipients === null
         ? { ...backup, status: { ...backup.status, manifestsSha256: stored.sha256 } }
@@ -110,6 +143,8 @@ export async function writeBackup(
     await draft.finish(formatDocuments([readable]));
     return readable;
   } catch (error) {
+    stop.abort();
+    await Promise.allSettled([allRead, early]);
     await draft.discard().catch(() => {});
     throw error;
   }

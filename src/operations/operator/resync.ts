@@ -1,7 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 import type { Informer } from '../../client/informer.ts';
-import { WorkQueue } from '../../client/work-queue.ts';
-import { isStatus } from '../../schema/status.ts';
+import { reconcileQueue } from '../base/reconcile-queue.ts';
 
 const LONGEST_RETRY_MS = 30_000;
 const KEY = 'all';
@@ -18,18 +17,10 @@ interface ResyncOptions {
 
 /** Runs one reconcile function on events and periodically, with backoff after a failure. Returns the function that stops it. */
 export function resync({ clock, informers, everyMs, pass, onError }: ResyncOptions): () => void {
-  const queue: WorkQueue = new WorkQueue({
+  const queue = reconcileQueue({
     ...{ clock, workers: 1, maxDelayMs: LONGEST_RETRY_MS },
-    async handle() {
-      try {
-        await pass();
-        queue.forget(KEY);
-        queue.addAfter(KEY, everyMs);
-      } catch (error) {
-        if (!isStatus(error, 'Conflict')) onError(error as Error);
-        queue.addRateLimited(KEY);
-      }
-    },
+    reconcile: () => pass().then(() => everyMs),
+    onError: (_, error) => onError(error as Error),
   });
   const add = (): void => queue.add(KEY);
   for (const informer of informers)

@@ -4,11 +4,11 @@ import type { Informer } from '../../client/informer.ts';
 import type { InformerFactory } from '../../client/informer-factory.ts';
 import { keyOf, splitKey } from '../../client/meta.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
-import { WorkQueue } from '../../client/work-queue.ts';
+import type { WorkQueue } from '../../client/work-queue.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { isStatus } from '../../schema/status.ts';
 import { DATA_POLICIES, type DataPolicy, OVERRIDE_ANNOTATION, type Phase, setsOf } from '../base/data-policy.ts';
 import type { Reason } from '../base/reason.ts';
+import { reconcileQueue } from '../base/reconcile-queue.ts';
 import { whyContested, whyMixed } from './conflicts.ts';
 import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts';
 import { decide, needsAnswers } from './decide.ts';
@@ -69,10 +69,11 @@ export class DataPolicies {
       isStopped: () => this.#stopped,
     });
     this.#policies = options.informers.informer<DataPolicy>(DATA_POLICIES);
-    this.#queue = new WorkQueue({
+    this.#queue = reconcileQueue({
       clock: options.clock,
       workers: WORKERS,
-      handle: (key) => this.#handle(key),
+      reconcile: (key) => this.#reconcile(key),
+      onError: options.onError,
       maxDelayMs: MAX_BACKOFF_MS,
     });
   }
@@ -110,18 +111,6 @@ export class DataPolicies {
   stop(): void {
     this.#stopped = true;
     this.#queue.stop();
-  }
-
-  async #handle(key: string): Promise<void> {
-    try {
-      const requeueMs = await this.#reconcile(key);
-      this.#queue.forget(key);
-      if (requeueMs !== undefined) this.#queue.addAfter(key, requeueMs);
-    } catch (error) {
-      this.#queue.addRateLimited(key);
-      // A conflict with another writer is routine.
-      if (!isStatus(error, 'Conflict')) this.#options.onError?.(key, error);
-    }
   }
 
   /** A key names a policy, a StatefulSet that may have lost its policy, or both. */

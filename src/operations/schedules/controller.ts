@@ -7,7 +7,7 @@ import type { Informer } from '../../client/informer.ts';
 import type { InformerFactory } from '../../client/informer-factory.ts';
 import { keyOf, splitKey } from '../../client/meta.ts';
 import { JOBS, STATEFUL_SETS } from '../../client/resources.ts';
-import { WorkQueue } from '../../client/work-queue.ts';
+import type { WorkQueue } from '../../client/work-queue.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import {
@@ -19,6 +19,7 @@ import {
   type Task,
 } from '../base/backup-schedule.ts';
 import { DATA_POLICIES, type DataPolicy, setsOf } from '../base/data-policy.ts';
+import { reconcileQueue } from '../base/reconcile-queue.ts';
 import { waitsForBackup } from '../policy/backup-gate.ts';
 import { decideSchedule, type JobState } from './decide.ts';
 import { jobFor, SCHEDULE_LABEL } from './job.ts';
@@ -55,7 +56,13 @@ export class BackupSchedules {
     this.#policies = informers.informer<DataPolicy>(DATA_POLICIES);
     this.#sets = informers.informer(STATEFUL_SETS);
     this.#recorder = events.recorder({ component: 'backup-schedule' });
-    this.#queue = new WorkQueue({ clock, workers: 4, handle: (key) => this.#handle(key), maxDelayMs: 30_000 });
+    this.#queue = reconcileQueue({
+      clock,
+      workers: 4,
+      maxDelayMs: 30_000,
+      reconcile: (key) => this.#reconcile(key),
+      onError: (key, error) => void (this.#stopped || options.onError?.(key, error)),
+    });
   }
 
   async start(): Promise<void> {
@@ -82,17 +89,6 @@ export class BackupSchedules {
   stop(): void {
     this.#stopped = true;
     this.#queue.stop();
-  }
-
-  async #handle(key: string): Promise<void> {
-    try {
-      const requeueMs = await this.#reconcile(key);
-      this.#queue.forget(key);
-      if (requeueMs !== undefined) this.#queue.addAfter(key, requeueMs);
-    } catch (error) {
-      if (!isStatus(error, 'Conflict') && !this.#stopped) this.#options.onError?.(key, error);
-      this.#queue.addRateLimited(key);
-    }
   }
 
   #heldRollout(schedule: BackupSchedule): string | undefined {

@@ -106,3 +106,15 @@ it("keeps the user's text an argument", () => {
   const { command } = jobFor(schedule, 'backup', { job: 'j', dueAt: 't' }, 'image').spec.template.spec.containers[0];
   expect(command.slice(-3)).toEqual(['--', 'sts/db', '--log $$(HOME)']);
 });
+
+it('never lets retention delete the backup that a test reads', () => {
+  const { decide, end, schedule, task } = scheduleWith({ retention: { count: 1 }, test: { schedule: '10 * * * *' } });
+  decide(0);
+  end(MINUTE, 'backup', 'succeeded');
+  decide(30 * MINUTE);
+  decide(40 * MINUTE, { backup: { is: 'running' } });
+  expect(task('test').active).toBeUndefined();
+  end(91 * MINUTE, 'backup', 'succeeded');
+  const { command } = jobFor(schedule, 'backup', task().active, 'image').spec.template.spec.containers[0];
+  expect(command).toContain(`--keep-since=${task('test').active.dueAt}`);
+});

@@ -48,6 +48,8 @@ interface ScheduleDecision {
 
 const POLL_MS = 3000;
 const IDLE_MS = 3_600_000;
+/** The test comes first, so that backups without a break do not hold it for ever. */
+const START_ORDER: readonly Task[] = ['test', 'backup', 'log'];
 const EVENT_NAMES: Readonly<Record<Task, string>> = { backup: 'Backup', log: 'Log', test: 'Test' };
 
 /** A status while it is being worked out. */
@@ -137,6 +139,8 @@ function start(draft: Draft, task: Task, { schedule, now }: ScheduleSnapshot): v
   const { active, requested, lastScheduleTime, succeeded = 0, failed = 0 } = draft.task(task);
   if (spec[task] === undefined || active !== undefined) return;
   if (lastScheduleTime === undefined) draft.change(task, { lastScheduleTime: rfc3339(now) });
+  // A backup that began before a test does not know of it, and its retention could delete what the test reads.
+  if (task === 'test' && spec.retention !== undefined && draft.task('backup').active !== undefined) return;
   const { count, last } = timesDue(spec, task, lastScheduleTime === undefined ? now : parseTime(lastScheduleTime), now);
   if (count > 0) draft.change(task, { lastScheduleTime: rfc3339(last) });
   const canRun = !spec.suspend && (task === 'backup' || draft.status.lastBackup !== undefined);
@@ -172,7 +176,7 @@ export function decideSchedule(snapshot: ScheduleSnapshot): ScheduleDecision {
   const message = specError(spec);
   if (message === null) {
     takeRequests(draft, snapshot);
-    for (const task of TASKS) start(draft, task, snapshot);
+    for (const task of START_ORDER) start(draft, task, snapshot);
   }
   const verdicts: readonly Verdict[] =
     message === null

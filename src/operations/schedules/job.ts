@@ -21,7 +21,7 @@ export function commandOf(
   { dueAt }: ActiveRun,
   moverImage: string,
 ): readonly string[] {
-  const { metadata, spec } = schedule;
+  const { metadata, spec, status } = schedule;
   const { store, encryptionKey, backup, retention, test } = spec;
   const { kind, name } = subjectOf(schedule);
   const common = ['--report-file=/dev/termination-log', ...option('key-file', encryptionKey && `${KEY_DIRECTORY}/key`)];
@@ -43,7 +43,9 @@ export function commandOf(
       ...(backup.withSecrets ? ['--with-secrets'] : []),
     ],
     ...[...option('snapshots', backup.snapshots), ...option('selector', spec.target?.selector)],
-    ...[...option('keep', retention?.count), ...option('keep-for', retention?.age), ...source],
+    ...[...option('keep', retention?.count), ...option('keep-for', retention?.age)],
+    // A running test reads the backup that was the newest when it began.
+    ...[...option('keep-since', retention && status?.tasks?.test?.active?.dueAt), ...source],
   ];
 }
 

@@ -1,6 +1,9 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { has, type Kube } from '../../e2e/support/kubectl.ts';
+import { backUp } from './commands.ts';
 import { fromConda } from './releases.ts';
 import { restoresUnderLoad } from './restore-trial.ts';
 import { imageOf } from './trial.ts';
@@ -68,6 +71,17 @@ export const BACKUP_TRIAL = {
         expect(await sql(copy, pod, "SHOW DATABASES LIKE 'only%'")).toBe('only_in_copy');
       },
     }),
+};
+
+/** Group Replication takes only InnoDB tables. */
+export const MYISAM_TRIAL = {
+  async 'calls a backup with a MyISAM table a live copy'(t: TrialSet) {
+    const { name } = (await t.facts()).members.find(({ role }) => role === 'leader');
+    await sql(t.kube, name, 'CREATE TABLE shop.plain (n INT PRIMARY KEY) ENGINE = MyISAM');
+    const store = mkdtempSync(join(tmpdir(), 'perdure-myisam-'));
+    const { status } = await backUp(t.kube, `sts/${t.set}`, store).finally(() => rmSync(store, { recursive: true }));
+    expect(status.consistency).toBe('live');
+  },
 };
 
 /** The pods see the host's files, and its MariaDB settings are not those of an image. The host may also be busy. */

@@ -51,6 +51,8 @@ push_images() {
   push_image library/debian:12-slim '{"Env":["'$IMAGE_PATH'"]}' "$base"
   cached "$LAYERS/restic.tar" restic_layer
   push_image restic/restic:0.18.1 '{"Env":["'$IMAGE_PATH'"],"Entrypoint":["restic"]}' "$base" "$LAYERS/restic.tar"
+  cached "$LAYERS/minio.tar" conda_layer minio-server
+  push_image example/minio:1 '{"Env":["'$IMAGE_PATH'"]}' "$base" "$LAYERS/minio.tar"
   push_image library/busybox:latest '{"Env":["'$IMAGE_PATH'"]}' "$base"
 
   cached "$LAYERS/node-22.tar" conda_layer nodejs=22

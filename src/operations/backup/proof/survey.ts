@@ -20,6 +20,8 @@ export interface Survey {
   /** Other files on the volumes that hold its data. */
   readonly others: readonly Placed[];
   readonly missing: readonly Omission[];
+  /** False: `save` reads some data while it can change. */
+  readonly isConsistent: boolean;
   /** The container's mounts without symbolic links, the innermost first. */
   readonly mounts: readonly { readonly name: string; readonly path: string; readonly subPath?: string | undefined }[];
   readonly identity: string | undefined;
@@ -73,7 +75,8 @@ export async function surveyOf(member: Member, command: readonly string[], conta
     uses: placed('uses'),
     others,
     mounts: innermostFirst,
-    missing: all('missing').map(([, name = '', reason = '']) => ({ name, reason })),
+    missing: [...all('inconsistent'), ...all('missing')].map(([, name = '', reason = '']) => ({ name, reason })),
+    isConsistent: all('inconsistent').length === 0,
     identity: all('identity')[0]?.[1],
     state: all('state')[0]?.[1] ?? '',
     bytes: Number(all('bytes')[0]?.[1]) || undefined,

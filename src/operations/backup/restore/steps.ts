@@ -48,12 +48,13 @@ async function checkChecksums({ context, stored, pieces, target, found }: Run): 
     // restic checks all that it restores, but in place the old data would be gone by then.
     if (target.inPlace) await store.repository?.verify(snapshot).catch(failedTo(context, `${address} is corrupt`));
   }
-  if (files.length + snapshots.length === 0) return;
+  const restored = [backup.status.databaseFiles, ...target.volumes.map(({ saved }) => saved.restic)].filter(Boolean);
+  if (files.length + restored.length === 0) return;
   const unproven = [stored, ...pieces].some((each) => each.backup.status.source === undefined);
   const details = [
     ...(files.length > 0 ? [`${total} bytes match the SHA-256 that was recorded`] : []),
-    ...(snapshots.length > 0
-      ? [`restic checks the data of ${counted(snapshots.length, 'snapshot')} as it restores it`]
+    ...(restored.length > 0
+      ? [`restic checks the data of ${counted(restored.length, 'snapshot')} as it restores it`]
       : []),
   ];
   found.checks.push({

@@ -74,14 +74,14 @@ export class ResticStore implements BackupStore, Repository {
   }
 
   async #load(maxAgeMs = FRESH_MS): Promise<readonly Entry[]> {
-    if (Date.now() - this.#listedAt < maxAgeMs) return this.#entries;
+    if (performance.now() - this.#listedAt < maxAgeMs) return this.#entries;
     const listed = await this.#run('snapshots', '--json', '--no-lock', '--tag', TAG).catch((error: unknown) => {
       if (error instanceof ResticFailed && error.isMissing) return null;
       throw error;
     });
     this.#exists = listed !== null;
     this.#entries = ((JSON.parse(listed ?? 'null') ?? []) as Listed[]).map(entryOf);
-    this.#listedAt = Date.now();
+    this.#listedAt = performance.now();
     return this.#entries;
   }
 

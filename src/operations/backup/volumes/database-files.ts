@@ -46,9 +46,18 @@ export function layoutOf(
   return { mounts: [...mounts].map(([volume, claim]) => ({ volume, claim })), paths, excludedPaths };
 }
 
+interface FileOrder {
+  readonly files: FileBackup;
+  readonly layout: FileLayout;
+  readonly pod: Pod;
+  readonly member: Member;
+  /** Called when the database has left backup mode. */
+  readonly onFixed: () => void;
+}
+
 export async function saveDatabaseFiles(
   { context, movers }: Session,
-  { files, layout, pod, member }: { files: FileBackup; layout: FileLayout; pod: Pod; member: Member },
+  { files, layout, pod, member, onFixed }: FileOrder,
   { store, name, write }: Into,
 ): Promise<{ readonly data: StoredFile; readonly databaseFiles: NonNullable<BackupStatus['databaseFiles']> }> {
   const { mounts, paths, excludedPaths } = layout;
@@ -67,6 +76,7 @@ export async function saveDatabaseFiles(
     });
     backupMode.proceed();
     const state = await backupMode.expect('stopped');
+    onFixed();
     const both = [
       write('data', (output) => member.run(files.rest, { state }, { output })),
       readSnapshotsBack(mover),

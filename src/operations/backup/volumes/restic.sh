@@ -9,6 +9,12 @@ done
 export LC_ALL=C RESTIC_CACHE_DIR=/mover/cache TMPDIR=/mover RESTIC_PACK_SIZE="${RESTIC_PACK_SIZE:-64}"
 supports() { restic help "$1" | grep -q -e "$2"; }
 packs() { restic list packs --no-lock >/mover/listed; sort /mover/listed; }
+check_packs() {
+  while read -r pack; do
+    found=$(restic cat pack "$pack" --no-lock </dev/null | sha256sum)
+    [ "${found%% *}" = "$pack" ] || { echo "the repository does not hold pack $pack as it was written" >&2; exit 1; }
+  done
+}
 cd /volumes
 action=$1
 shift
@@ -22,10 +28,10 @@ case $action in
     # A pack is named after its SHA-256.
     packs >/mover/packs-now
     comm -13 /mover/packs /mover/packs-now >/mover/packs-new
-    while read -r pack; do
-      found=$(restic cat pack "$pack" --no-lock </dev/null | sha256sum)
-      [ "${found%% *}" = "$pack" ] || { echo "the repository does not hold pack $pack as it was written" >&2; exit 1; }
-    done </mover/packs-new ;;
+    # Each run of restic first derives its key, so two run at once.
+    sed -n 'p;n' /mover/packs-new | check_packs &
+    sed -n 'n;p' /mover/packs-new | check_packs
+    wait $! ;;
   load)
     snapshot=$1 options=$2
     shift 2

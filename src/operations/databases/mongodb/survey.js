@@ -8,7 +8,7 @@ for (const { name } of local.getCollectionInfos({}, { nameOnly: true }))
     row('missing', `collection local.${name}`, 'a dump omits the database local');
 if (!hello.setName)
   row(
-    'missing',
+    'inconsistent',
     'a single point in time',
     'a standalone server has no oplog, so writes during the copy may be saved in part',
   );

@@ -6,7 +6,7 @@ if [ "$log_bin" = 1 ]; then
   logs=$(sql --raw -e 'SELECT @@log_bin_basename')
   case $logs in "$datadir"/*) ;; *) row data binlog "${logs%/*}" ;; esac
 fi
-sql -e "SELECT 'missing', CONCAT('a consistent copy of table ', $table),
+sql -e "SELECT 'inconsistent', CONCAT('a consistent copy of table ', $table),
   CONCAT('the dump has a snapshot only of InnoDB tables, and its engine is ', IFNULL(engine, 'unknown')) $tables AND NOT engine <=> 'InnoDB'"
 sql -e "SELECT 'missing', CONCAT('the history of table ', $table), 'the dump holds only its current rows' $tables AND table_type = 'SYSTEM VERSIONED'"
 if grep -qs '"Value"' "$datadir/mysqld-auto.cnf"; then row missing 'settings of SET PERSIST' 'mysqld-auto.cnf is not restored, because it may name the source'; fi
