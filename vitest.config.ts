@@ -16,8 +16,9 @@ const maxWorkers = Math.max(2, availableParallelism() - 1);
 /** What comes by itself has time to come on a busy machine too. */
 const PATIENT = { testTimeout: 60_000, hookTimeout: 60_000, expect: { poll: { timeout: 30_000 } } };
 
+// Without `css`, Vitest empties the style sheets that reports embed.
 const project = (name: string, include: string[], exclude: string[], settings: object) => ({
-  test: { name, include, exclude: [...ELSEWHERE, ...exclude], ...PATIENT, ...settings },
+  test: { name, include, exclude: [...ELSEWHERE, ...exclude], css: true, ...PATIENT, ...settings },
 });
 
 export default defineConfig({

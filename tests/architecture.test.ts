@@ -17,6 +17,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = (() => {
     'dns',
     'proxy',
     'operations',
+    'report',
     'cluster',
     'simulator',
     'testing',
@@ -31,6 +32,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = (() => {
     node: ['store', 'controllers', 'scheduler'],
     dns: ['store', 'apiserver', 'controllers', 'scheduler', 'node'],
     proxy: ['store', 'apiserver', 'controllers', 'scheduler', 'node', 'dns'],
+    report: ['store', 'apiserver', 'client', 'controllers', 'scheduler', 'node', 'dns', 'proxy'],
     operations: ['store', 'apiserver', 'controllers', 'scheduler', 'node', 'dns', 'proxy'],
   };
   return Object.fromEntries(
@@ -87,10 +89,10 @@ function programs(folder: string): string[] {
   return readdirSync(folder).flatMap((name) => {
     const path = join(folder, name);
     if (name === 'node_modules') return [];
-    return statSync(path).isDirectory() ? programs(path) : /\.(ts|mjs|js)$/.test(name) ? [path] : [];
+    return statSync(path).isDirectory() ? programs(path) : /\.(tsx?|mjs|js)$/.test(name) ? [path] : [];
   });
 }
-const sources = programs(src).filter((path) => path.endsWith('.ts') && !path.endsWith('.test.ts'));
+const sources = programs(src).filter((path) => /\.tsx?$/.test(path) && !path.endsWith('.test.ts'));
 const files = sources.map((path) => ({ path, name: relative(src, path), text: readFileSync(path, 'utf8') }));
 const layerOf = (name: string): string => (name.includes('/') ? name.slice(0, name.indexOf('/')) : '');
 

@@ -20,12 +20,18 @@ const entries = {
   etcd: 'src/cluster/envtest/etcd.ts',
   'kube-apiserver': 'src/cluster/envtest/kube-apiserver.ts',
 };
+/** Preact is a development dependency, so it is bundled. */
+const bundlePreact = {
+  name: 'bundle-preact',
+  setup: (bundler) =>
+    bundler.onResolve({ filter: /^preact\b/ }, ({ path }) => ({ path: fileURLToPath(import.meta.resolve(path)) })),
+};
 const common = {
   bundle: true,
   platform: 'node',
   target: 'node20',
   packages: 'external',
-  plugins: [sharedShapes],
+  plugins: [sharedShapes, bundlePreact],
   legalComments: 'none',
   logLevel: 'warning',
   define: { PERDURE_VERSION: JSON.stringify(JSON.parse(readFileSync('package.json', 'utf8')).version) },

@@ -1,9 +1,8 @@
-import { isFinished, isReady } from '../../api/shared/pod-state.ts';
+import { type MemberState, memberState } from '../../operations/base/facts/member-state.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { JournalEntry } from '../observe/journal.ts';
 
-/** What a member of a set was, from one moment to the next. `lost`: its machine is away, whatever the API still says. */
-export type MemberState = 'absent' | 'pending' | 'starting' | 'not-ready' | 'crashing' | 'ready' | 'leaving' | 'lost';
+export type { MemberState };
 
 export interface Interval {
   /** Virtual milliseconds since the beginning. */
@@ -101,29 +100,5 @@ export class MemberLines {
 
 function seenOf(pod: KubeObject, away: ReadonlySet<string>): Seen {
   const node = pod.spec?.nodeName ?? '';
-  const state = stateOf(pod);
-  return {
-    state: away.has(node) && state !== 'leaving' ? 'lost' : state,
-    node,
-    image: pod.spec?.containers?.[0]?.image ?? '',
-  };
-}
-
-interface Status {
-  readonly state?: { readonly waiting?: { readonly reason?: string }; readonly terminated?: object };
-}
-
-/** Whether a container of the pod waits to be started again after a crash. What has ended for good crashes no more. */
-export function isCrashing(pod: KubeObject): boolean {
-  if (isFinished(pod)) return false;
-  const statuses: readonly Status[] = pod.status?.containerStatuses ?? [];
-  return statuses.some(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff' || state?.terminated !== undefined);
-}
-
-function stateOf(pod: KubeObject): MemberState {
-  if (pod.metadata.deletionTimestamp !== undefined) return 'leaving';
-  if (!pod.spec?.nodeName) return 'pending';
-  if (isReady(pod)) return 'ready';
-  if (isCrashing(pod)) return 'crashing';
-  return pod.status?.phase === 'Running' ? 'not-ready' : 'starting';
+  return { state: memberState(pod, away.has(node)), node, image: pod.spec?.containers?.[0]?.image ?? '' };
 }

@@ -1,10 +1,11 @@
+import { isCrashing } from '../../operations/base/facts/member-state.ts';
 import { StatusError } from '../../schema/status.ts';
 import { present } from '../operations/lookup.ts';
 import { isMaterial } from '../run/quiet.ts';
 import { World } from '../world/world.ts';
 import { Conduct, type ConductOptions, readyMs } from './conduct.ts';
 import { type DataOptions, DataPlay, playsData } from './data/play.ts';
-import { isCrashing, MemberLines } from './members.ts';
+import { MemberLines } from './members.ts';
 import { quorumsOf, type Wanted } from './quorum.ts';
 import { isWrong, type Report, type StepReport } from './report.ts';
 import { describeStep, type ScenarioStep } from './scenario.ts';

@@ -2,10 +2,10 @@ import { isReady } from '../../../api/shared/pod-state.ts';
 import { parseTime } from '../../../base/time.ts';
 import type { PodView } from '../../../node/runtimes/runtime.ts';
 import { behaviourOf, SIMULATE } from '../../../node/runtimes/simulated.ts';
+import { isCrashing } from '../../../operations/base/facts/member-state.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { World } from '../../world/world.ts';
 import { type Conduct, CRASHING, NEVER_READY, pullFails, REVISION } from '../conduct.ts';
-import { isCrashing } from '../members.ts';
 
 /** A pod that is not ready so soon after its start may only be starting. */
 const STARTING_MS = 120_000;

@@ -1,5 +1,8 @@
+import { durationText, STATE_TEXT } from '../../../report/format.ts';
 import type { Interval, MemberLine, MemberState } from '../members.ts';
 import type { Report } from '../report.ts';
+
+export { durationText, STATE_TEXT };
 
 /** The part of a step that is worth looking at: to its last change, and a little more. */
 export interface Panel {
@@ -35,28 +38,6 @@ export const OUTCOME_TEXT: Readonly<Record<Report['outcome'], string>> = {
   stuck: 'desired state not reached',
   'writes lost': 'acknowledged writes lost',
 };
-
-export const STATE_TEXT: Readonly<Record<MemberState, string>> = {
-  absent: 'absent',
-  pending: 'pending',
-  starting: 'starting',
-  'not-ready': 'not ready',
-  crashing: 'crashing',
-  ready: 'ready',
-  leaving: 'terminating',
-  lost: 'lost',
-};
-
-/** `0s`, `2.4s`, `21s`, `2m30s`, `1h05m`. */
-export function durationText(ms: number): string {
-  const seconds = ms / 1000;
-  if (seconds < 9.95) return `${seconds.toFixed(1).replace('.0', '')}s`;
-  const whole = Math.round(seconds);
-  if (whole < 60) return `${whole}s`;
-  const two = (value: number): string => String(value).padStart(2, '0');
-  if (whole < 3600) return `${Math.floor(whole / 60)}m${two(whole % 60)}s`;
-  return `${Math.floor(whole / 3600)}h${two(Math.floor((whole % 3600) / 60))}m`;
-}
 
 /** How a step ended: `settled after 21s`, `still changing after 15m00s`. */
 export function endText({ fromMs, toMs, changedMs, ended }: Report['steps'][number]): string {

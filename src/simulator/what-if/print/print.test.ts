@@ -7,6 +7,7 @@ import { DEFAULTS, whatIf } from '../run.ts';
 import { scenarioOfWords } from '../scenario.ts';
 import { set } from '../testing.ts';
 import { printHtml } from './html.ts';
+import { htmlReportOf } from './html-report.ts';
 import { durationText, endText, panelsOf } from './panels.ts';
 import { printReport } from './text.ts';
 
@@ -64,19 +65,18 @@ describe('the page', () => {
     const nodes = [{ name: nasty, zone: nasty }];
     const page = printHtml({ ...report, scenario: nasty, notes: [nasty], nodes, members, steps: [step] });
     expect(page).not.toContain('<script');
-    expect(page.split('&lt;script&gt;').length).toBeGreaterThan(8);
+    expect(page.split('&lt;script').length).toBeGreaterThan(8);
     expect(page).not.toMatch(/(src|href)=/);
   });
 
-  it('draws one row a member and one frame a step, all within the picture', async () => {
-    const page = printHtml(await play([set('web')], 'roll web:2 never-ready=2 then undo'));
-    const [svg = ''] = /<svg role.*?<\/svg>/s.exec(page) ?? [];
-    expect(svg.match(/class="frame"/g)).toHaveLength(3);
-    expect(svg.match(/class="name"/g)).toHaveLength(3);
-    const [, width = '0'] = /viewBox="0 0 ([\d.]+)/.exec(svg) ?? [];
-    for (const [, x, wide] of svg.matchAll(/<rect x="([\d.]+)" y="[\d.]+" width="([\d.]+)"/g)) {
-      expect(Number(x) + Number(wide)).toBeLessThanOrEqual(Number(width));
-    }
+  it('draws a lane for each member and a panel for each step, and names the images', async () => {
+    const report = htmlReportOf(await play([set('web')], 'roll web:2 never-ready=2 then undo'));
+    const [timeline] = report.sections[0]!.blocks.flatMap((block) => (block.kind === 'timeline' ? block.timeline : []));
+    expect(timeline?.panels).toHaveLength(3);
+    const images = timeline?.lanes.map(({ intervals }) => [
+      ...new Set(intervals.flatMap((each) => each.revision || [])),
+    ]);
+    expect(images).toEqual([['web:1'], ['web:1'], ['web:1', 'web:2']]);
   });
 });
 

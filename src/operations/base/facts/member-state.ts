@@ -1,0 +1,25 @@
+import { isFinished, isReady } from '../../../api/shared/pod-state.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+
+/** What a member of a StatefulSet is at one moment. `lost`: its node is unreachable, whatever the pod's status still says. */
+export type MemberState = 'absent' | 'pending' | 'starting' | 'not-ready' | 'crashing' | 'ready' | 'leaving' | 'lost';
+
+interface Status {
+  readonly state?: { readonly waiting?: { readonly reason?: string }; readonly terminated?: object };
+}
+
+/** Whether a container of the pod waits to be restarted after a crash. A pod that has finished crashes no more. */
+export function isCrashing(pod: KubeObject): boolean {
+  if (isFinished(pod)) return false;
+  const statuses: readonly Status[] = pod.status?.containerStatuses ?? [];
+  return statuses.some(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff' || state?.terminated !== undefined);
+}
+
+export function memberState(pod: KubeObject, isNodeLost: boolean): MemberState {
+  if (pod.metadata.deletionTimestamp !== undefined) return 'leaving';
+  if (!pod.spec?.nodeName) return 'pending';
+  if (isNodeLost) return 'lost';
+  if (isReady(pod)) return 'ready';
+  if (isCrashing(pod)) return 'crashing';
+  return pod.status?.phase === 'Running' ? 'not-ready' : 'starting';
+}

@@ -1,0 +1,77 @@
+import { durationText, wallParts } from './format.ts';
+import type { Span, Timeline } from './model.ts';
+
+/** A period and its place in the plot, in percent of the width. */
+export interface PlacedPanel extends Span {
+  readonly title: string;
+  readonly left: number;
+  readonly width: number;
+}
+
+const GAP = 1;
+/** The part of the width that the panels share equally, so that a short one stays legible. */
+const EQUAL_SHARE = 0.5;
+
+/** The length of a panel shows, but none takes all the room. */
+export function placePanels({ panels, fromMs, toMs }: Timeline): readonly PlacedPanel[] {
+  const all = (panels ?? [{ title: '', fromMs, toMs }]).filter((panel) => panel.toMs > panel.fromMs);
+  const gap = Math.min(GAP, 10 / all.length);
+  const room = 100 - gap * (all.length - 1);
+  const weightOf = (panel: Span): number => Math.sqrt(panel.toMs - panel.fromMs);
+  const total = all.reduce((sum, panel) => sum + weightOf(panel), 0);
+  let next = 0;
+  return all.map((panel) => {
+    const width = room * (EQUAL_SHARE / all.length + ((1 - EQUAL_SHARE) * weightOf(panel)) / total);
+    const left = next;
+    next += width + gap;
+    return { ...panel, left, width };
+  });
+}
+
+const positionIn = ({ left, width, fromMs, toMs }: PlacedPanel, atMs: number): number =>
+  left + (width * (atMs - fromMs)) / (toMs - fromMs);
+
+export const percent = (value: number): string => `${Number(value.toFixed(3))}%`;
+
+/** Where a span is drawn: once in each panel that it touches. */
+export function boxesOf(span: Span, panels: readonly PlacedPanel[]): { left: string; width: string }[] {
+  return panels.flatMap((panel) => {
+    const [from, to] = [Math.max(span.fromMs, panel.fromMs), Math.min(span.toMs, panel.toMs)];
+    const isInstant = span.fromMs === span.toMs && from === to;
+    if (to <= from && !isInstant) return [];
+    const left = positionIn(panel, from);
+    return [{ left: percent(left), width: percent(positionIn(panel, to) - left) }];
+  });
+}
+
+/** Where a moment is drawn; undefined if no panel shows it. */
+export function pointOf(atMs: number, panels: readonly PlacedPanel[]): string | undefined {
+  const panel = panels.findLast(({ fromMs, toMs }) => fromMs <= atMs && atMs <= toMs);
+  return panel && percent(positionIn(panel, atMs));
+}
+
+const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
+const STEPS_MS = [
+  ...[1, 2, 5, 10, 15, 30].flatMap((count) => [count * 1000, count * MINUTE]),
+  ...[1, 2, 3, 6, 12].map((count) => count * HOUR),
+  ...[1, 2, 7, 14, 30, 90, 365].map((count) => count * DAY),
+].sort((a, b) => a - b);
+/** In percent of the plot: the least distance between ticks, and the room that a label needs after its tick. */
+const TICK_DISTANCE = 10;
+const LABEL_ROOM = 5;
+
+/** Round times within a panel. */
+export function ticksOf(panel: PlacedPanel, clock: Timeline['clock']): { left: string; text: string }[] {
+  const leastMs = ((panel.toMs - panel.fromMs) * TICK_DISTANCE) / panel.width;
+  const stepMs = STEPS_MS.find((each) => each >= leastMs) ?? leastMs;
+  // Steps are round in local time, and from the start of a panel of elapsed time.
+  const originMs = clock === 'wall' ? new Date(panel.toMs).getTimezoneOffset() * MINUTE : panel.fromMs;
+  const ticks = [];
+  for (let atMs = originMs + Math.ceil((panel.fromMs - originMs) / stepMs) * stepMs; ; atMs += stepMs) {
+    const left = positionIn(panel, atMs);
+    if (left > panel.left + panel.width - LABEL_ROOM) return ticks;
+    const { day, minute, second } = wallParts(atMs);
+    const wall = stepMs < MINUTE ? second : stepMs >= DAY || minute === '00:00' ? day : minute;
+    ticks.push({ left: percent(left), text: clock === 'wall' ? wall : durationText(atMs) });
+  }
+}

@@ -1,0 +1,53 @@
+import type { LaneState, Timeline } from './model.ts';
+
+const two = (value: number): string => String(value).padStart(2, '0');
+
+/** `0s`, `2.4s`, `21s`, `2m30s`, `1h05m`. */
+export function durationText(ms: number): string {
+  const seconds = ms / 1000;
+  if (seconds < 9.95) return `${seconds.toFixed(1).replace('.0', '')}s`;
+  const whole = Math.round(seconds);
+  if (whole < 60) return `${whole}s`;
+  if (whole < 3600) return `${Math.floor(whole / 60)}m${two(whole % 60)}s`;
+  return `${Math.floor(whole / 3600)}h${two(Math.floor((whole % 3600) / 60))}m`;
+}
+
+export const STATE_TEXT: Readonly<Record<LaneState, string>> = {
+  ready: 'ready',
+  starting: 'starting',
+  pending: 'pending',
+  'not-ready': 'not ready',
+  crashing: 'crashing',
+  leaving: 'terminating',
+  lost: 'lost',
+  absent: 'absent',
+  unknown: 'state unknown',
+};
+
+const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+
+/** `34 MiB` for bytes, else the number and its unit. */
+export function amountText(value: number, unit = 'bytes'): string {
+  if (unit !== 'bytes') return `${value.toLocaleString('en-US')} ${unit}`;
+  const power = Math.min(Math.floor(Math.log2(Math.max(1, value)) / 10), BYTE_UNITS.length - 1);
+  const scaled = value / 1024 ** power;
+  return `${scaled < 10 ? Number(scaled.toFixed(1)) : Math.round(scaled)} ${BYTE_UNITS[power]}`;
+}
+
+const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
+
+/** `Mar 4`, `14:05` and `14:05:09`, in the local time zone. */
+export function wallParts(atMs: number): { readonly day: string; readonly minute: string; readonly second: string } {
+  const date = new Date(atMs);
+  const minute = `${two(date.getHours())}:${two(date.getMinutes())}`;
+  return { day: `${MONTHS[date.getMonth()]} ${date.getDate()}`, minute, second: `${minute}:${two(date.getSeconds())}` };
+}
+
+const HALF_DAY_MS = 43_200_000;
+
+/** A moment on a timeline's clock, as exactly as a table needs it. */
+export function momentText(atMs: number, { clock, fromMs, toMs }: Pick<Timeline, 'clock' | 'fromMs' | 'toMs'>): string {
+  if (clock === 'elapsed') return durationText(atMs);
+  const { day, second } = wallParts(atMs);
+  return toMs - fromMs > HALF_DAY_MS ? `${day} ${second}` : second;
+}

@@ -1,0 +1,2 @@
+export { renderReport } from './html.tsx';
+export type * from './model.ts';

@@ -1,0 +1,109 @@
+// What a report and a timeline are made of. All of it is plain data, and every string is shown as text.
+import type { MemberState } from '../operations/base/facts/member-state.ts';
+
+/** `unknown` is for what was not observed or not proved. It never looks like `good`. */
+export type Tone = 'good' | 'warn' | 'bad' | 'unknown' | 'neutral';
+
+/** Milliseconds, on the clock that the timeline names. */
+export interface Span {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** `unknown`: the pod existed, but its state was not observed. */
+export type LaneState = MemberState | 'unknown';
+
+export interface LaneInterval extends Span {
+  readonly state: LaneState;
+  /** A change of `node` or `pod` is drawn as a notch, labelled with the node. */
+  readonly node?: string | undefined;
+  /** Anything that tells this pod from its predecessor, such as its UID. It is not shown. */
+  readonly pod?: string | undefined;
+  /** The label of the second band: a revision or an image. */
+  readonly revision?: string | undefined;
+  /** Reconstructed afterwards, not observed. */
+  readonly inferred?: boolean | undefined;
+}
+
+/** One member over time. Time without an interval is left blank, as not observed. */
+export interface Lane {
+  readonly name: string;
+  /** Ascending, without overlaps. */
+  readonly intervals: readonly LaneInterval[];
+  /** When it was the leader. */
+  readonly leader?: readonly Span[] | undefined;
+  /** How far it was behind, in the timeline's `lagUnit`. */
+  readonly lag?: readonly (Span & { readonly value: number })[] | undefined;
+}
+
+export interface Band extends Span {
+  readonly tone: Tone;
+  /** Shown in the band if it fits. */
+  readonly label: string;
+  /** Shown in the tooltip and the table. */
+  readonly detail?: string | undefined;
+}
+
+interface Marker {
+  readonly atMs: number;
+  readonly tone: Tone;
+  readonly label: string;
+}
+
+/** A row below the lanes, such as Faults, Writes or Events. */
+export interface Track {
+  readonly name: string;
+  readonly bands?: readonly Band[] | undefined;
+  readonly markers?: readonly Marker[] | undefined;
+}
+
+export interface Timeline extends Span {
+  /** Names the picture for screen readers. */
+  readonly label: string;
+  /** `elapsed`: milliseconds since some start. `wall`: since the epoch. */
+  readonly clock: 'elapsed' | 'wall';
+  /** Shows only these periods, side by side. Default: the whole span. */
+  readonly panels?: readonly (Span & { readonly title: string })[] | undefined;
+  readonly lanes: readonly Lane[];
+  readonly tracks?: readonly Track[] | undefined;
+  readonly lagUnit?: string | undefined;
+}
+
+export interface Toned {
+  readonly text: string;
+  readonly tone: Tone;
+}
+
+export type Cell = string | number | Toned;
+
+export type Block =
+  | { readonly kind: 'text'; readonly text: string; readonly tone?: Tone | undefined }
+  /** Headline figures. */
+  | { readonly kind: 'facts'; readonly facts: readonly { readonly label: string; readonly value: Cell }[] }
+  | {
+      readonly kind: 'table';
+      readonly label: string;
+      readonly columns: readonly string[];
+      readonly rows: readonly (readonly Cell[])[];
+    }
+  | {
+      readonly kind: 'list';
+      readonly items: readonly { readonly text: string; readonly tone?: Tone | undefined; readonly depth?: number }[];
+    }
+  /** A log or commands. With a title it is folded. */
+  | { readonly kind: 'code'; readonly text: string; readonly title?: string | undefined }
+  | { readonly kind: 'timeline'; readonly timeline: Timeline };
+
+export interface Section {
+  readonly heading: string;
+  readonly verdict?: Toned | undefined;
+  readonly blocks: readonly Block[];
+}
+
+export interface HtmlReport {
+  readonly title: string;
+  readonly verdict?: Toned | undefined;
+  /** Shown below the title, before the first section. */
+  readonly summary?: readonly Block[] | undefined;
+  readonly sections: readonly Section[];
+}
