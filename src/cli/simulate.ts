@@ -1,7 +1,6 @@
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { writeFileSync } from 'node:fs';
+import type { Command } from 'commander';
 import { systemClock } from '../base/clock.ts';
-import { parseGoDuration } from '../base/time.ts';
 import type { Report } from '../simulator/what-if/report.ts';
 import type { Scenario } from '../simulator/what-if/scenario.ts';
 import type { Stage } from '../simulator/what-if/stage.ts';
@@ -9,6 +8,7 @@ import { type CommonOptions, isDataDirNamed, withCommon, withOldSpelling } from 
 import { readManifests } from './manifests.ts';
 import { screenOf, UserError } from './output.ts';
 import { reach } from './reach.ts';
+import { count, duration, option, readScenarioOption } from './scenario-options.ts';
 
 interface SimulateOptions extends CommonOptions {
   readonly filename?: readonly string[];
@@ -32,32 +32,11 @@ interface SimulateOptions extends CommonOptions {
 const STUCK = 2;
 const MAX_NODES = 500;
 
-function duration(text: string): number {
-  try {
-    return parseGoDuration(/^\d+(\.\d+)?$/.test(text) ? `${text}s` : text);
-  } catch {
-    throw new InvalidArgumentError('Expected a duration, such as 30s or 5m.');
-  }
-}
-
-function count(min: number, max: number): (text: string) => number {
-  return (text) => {
-    const value = Number(text);
-    if (!Number.isInteger(value) || value < min || value > max)
-      throw new InvalidArgumentError(`Expected an integer from ${min} to ${max}.`);
-    return value;
-  };
-}
-
 const names = (text: string): readonly string[] =>
   text
     .split(',')
     .map((name) => name.trim())
     .filter((name) => name !== '');
-
-/** An option whose default is shown as it would be written. */
-const option = <T>(flags: string, about: string, read: (text: string) => T, fallback: T, shown: string): Option =>
-  new Option(flags, about).argParser(read).default(fallback, shown);
 
 export function registerSimulate(program: Command): void {
   const command = withCommon(
@@ -109,10 +88,16 @@ Exit status: 0 if the desired state is reached, 2 if something is stuck or write
 }
 
 async function simulate(options: SimulateOptions, command: Command): Promise<void> {
-  const { whatIf, WhatIfError } = await import('../simulator/what-if/index.ts');
+  const { whatIf, WhatIfError, readScenario, scenarioOfWords, STEP_NAMES } = await import(
+    '../simulator/what-if/index.ts'
+  );
   let report: Report;
   try {
-    const scenario = await readScenarioOption(options.scenario);
+    const scenario = await readScenarioOption(options.scenario, {
+      ofDocument: readScenario,
+      ofWords: scenarioOfWords,
+      names: STEP_NAMES,
+    });
     const stage = await stageOf(options, scenario, isDataDirNamed(command));
     const { seed, startDelay, readyAfter, limit, withoutPolicies = false } = options;
     if (withoutPolicies && stage.data.policies.length === 0)
@@ -148,23 +133,6 @@ async function print(report: Report, { output, html }: SimulateOptions): Promise
     process.stdout.write(printReport(report, screenOf()));
     if (html !== undefined) process.stdout.write(`\nWrote the report to ${html}.\n`);
   }
-}
-
-/** Inline steps, or a scenario file. */
-async function readScenarioOption(words: readonly string[]): Promise<Scenario> {
-  const { readScenario, scenarioOfWords, STEP_NAMES } = await import('../simulator/what-if/index.ts');
-  const text = words.join(' ').trim();
-  if (existsSync(text) && statSync(text).isFile()) {
-    const { parseDocument } = await import('yaml');
-    const document = parseDocument(readFileSync(text, 'utf8'));
-    const error = document.errors[0];
-    if (error !== undefined) throw new UserError(`${text}: ${error.message}`);
-    return readScenario(document.toJS(), text);
-  }
-  const scenario = scenarioOfWords(text);
-  if (scenario === null)
-    throw new UserError(`--scenario "${text}" is neither a file nor a step. The steps are ${STEP_NAMES.join(', ')}.`);
-  return scenario;
 }
 
 async function stageOf(options: SimulateOptions, scenario: Scenario, dataDirNamed: boolean): Promise<Stage> {

@@ -1,5 +1,4 @@
-import { parseGoDuration } from '../../base/time.ts';
-import { WhatIfError } from './what-if-error.ts';
+import { type Grammar, type StepReader, stepsOfDocument, stepsOfWords } from './grammar.ts';
 
 /** Steps about the data of members. */
 export type DataStep =
@@ -54,106 +53,10 @@ export interface Scenario {
   readonly steps: readonly ScenarioStep[];
 }
 
-/** Bad scenario; the message says which step and what is wrong with it. */
-class ScenarioError extends WhatIfError {}
-
 const DRAIN_TIMEOUT_MS = 600_000;
 const LOST_NODES = ['kept', 'deleted'] as const;
 export type LostNodes = (typeof LOST_NODES)[number];
 const CASCADES = ['background', 'foreground', 'orphan'] as const;
-type Fields = Readonly<Record<string, unknown>>;
-
-/** Reads one step as `{ roll: { set: web, image: web:2 } }`; a bare value stands for the field one would expect. */
-class StepReader {
-  readonly #fields: Fields;
-  readonly #where: string;
-  readonly #used = new Set<string>();
-
-  /** `bare` '': it takes no value. */
-  constructor(where: string, value: unknown, bare: string) {
-    this.#where = where;
-    const plain = typeof value === 'string' || typeof value === 'number';
-    if (!plain && (typeof value !== 'object' || value === null || Array.isArray(value)))
-      throw new ScenarioError(`${where}: expected ${bare === '' ? 'no value' : `${bare}, or a mapping of fields`}`);
-    if (plain && bare === '') throw new ScenarioError(`${where}: takes no value, not "${value}"`);
-    this.#fields = plain ? { [bare]: value } : (value as Fields);
-  }
-
-  text(name: string): string {
-    const value = this.optionalText(name);
-    if (value === undefined) throw new ScenarioError(`${this.#where}: "${name}" is missing`);
-    return value;
-  }
-
-  optionalText(name: string): string | undefined {
-    this.#used.add(name);
-    const value = this.#fields[name];
-    if (typeof value === 'object')
-      throw new ScenarioError(`${this.#where}: "${name}" must be a single value, not ${JSON.stringify(value)}`);
-    return value === undefined ? undefined : String(value);
-  }
-
-  number(name: string): number {
-    const value = this.optionalNumber(name);
-    if (value === undefined) throw new ScenarioError(`${this.#where}: "${name}" is missing`);
-    return value;
-  }
-
-  oneOf<T extends string>(name: string, choices: readonly T[], fallback: T): T {
-    const text = this.optionalText(name) ?? fallback;
-    const known = choices.find((one) => one === text);
-    if (known === undefined)
-      throw new ScenarioError(`${this.#where}: "${name}" must be one of ${choices.join(', ')}, not ${text}`);
-    return known;
-  }
-
-  optionalNumber(name: string): number | undefined {
-    const text = this.optionalText(name);
-    if (text === undefined) return undefined;
-    if (!/^\d+$/.test(text))
-      throw new ScenarioError(`${this.#where}: "${name}" must be a number, not ${JSON.stringify(text)}`);
-    return Number(text);
-  }
-
-  duration(name: string, fallbackMs?: number): number {
-    const text = this.optionalText(name);
-    if (text === undefined && fallbackMs !== undefined) return fallbackMs;
-    const ms = text === undefined ? null : durationMs(text);
-    if (ms === null || ms < 0)
-      throw new ScenarioError(
-        `${this.#where}: "${name}" must be a duration such as 90s or 10m, not ${JSON.stringify(text)}`,
-      );
-    return ms;
-  }
-
-  strings(name: string): Readonly<Record<string, string>> {
-    this.#used.add(name);
-    const value = this.#fields[name];
-    if (typeof value !== 'object' || value === null || Object.keys(value).length === 0)
-      throw new ScenarioError(`${this.#where}: "${name}" must be key: value pairs (inline: key=value)`);
-    return Object.fromEntries(Object.entries(value).map(([key, text]) => [key, String(text)]));
-  }
-
-  /** The step, once nothing unknown is left among its fields. */
-  done<T extends object>(step: T): T {
-    const unknown = Object.keys(this.#fields).filter((name) => !this.#used.has(name));
-    if (unknown.length > 0)
-      throw new ScenarioError(
-        `${this.#where}: unknown field "${unknown[0]}"; valid fields are ${[...this.#used].join(', ')}`,
-      );
-    return Object.fromEntries(Object.entries(step).filter(([, value]) => value !== undefined)) as T;
-  }
-}
-
-function durationMs(text: string): number | null {
-  try {
-    return parseGoDuration(/^\d+$/.test(text) ? `${text}s` : text);
-  } catch {
-    return null;
-  }
-}
-
-type Read = (reader: StepReader) => ScenarioStep;
 
 function readDatabase(r: StepReader): ScenarioStep {
   const [set, failover, replication] = ['set', 'failover', 'replication'].map((name) => r.optionalText(name));
@@ -167,8 +70,7 @@ function readDatabase(r: StepReader): ScenarioStep {
   };
 }
 
-/** Every step by name, with the field a bare value stands for. */
-const STEPS: Readonly<Record<string, readonly [bare: string, read: Read]>> = {
+const STEPS: Grammar<ScenarioStep> = {
   start: ['', () => ({ do: 'start' })],
   roll: [
     'image',
@@ -236,75 +138,14 @@ const STEPS: Readonly<Record<string, readonly [bare: string, read: Read]>> = {
 /** What a step may be called. */
 export const STEP_NAMES: readonly string[] = Object.keys(STEPS);
 
-/** The field that a bare value of the step stands for. */
-function bareOf(name: string, where: string): string {
-  const known = Object.hasOwn(STEPS, name) ? STEPS[name] : undefined;
-  if (known === undefined)
-    throw new ScenarioError(`${where}: unknown step "${name}"; valid steps are ${STEP_NAMES.join(', ')}`);
-  return known[0];
-}
-
-function readStep(value: unknown, where: string): ScenarioStep {
-  const entries = typeof value === 'string' ? [[value, {}] as const] : Object.entries((value ?? {}) as Fields);
-  const [entry] = entries;
-  if (entry === undefined || entries.length !== 1)
-    throw new ScenarioError(`${where}: a step must be one of ${STEP_NAMES.join(', ')}`);
-  const [name, fields] = entry;
-  const reader = new StepReader(`${where} ${name}`, fields ?? {}, bareOf(name, where));
-  return reader.done(STEPS[name]![1](reader));
-}
-
-/** Beginning is not something one does twice. */
-function withoutStart(steps: readonly ScenarioStep[], source: string): readonly ScenarioStep[] {
-  const rest = steps[0]?.do === 'start' ? steps.slice(1) : steps;
-  if (rest.some((step) => step.do === 'start'))
-    throw new ScenarioError(`${source}: "start" can only be the first step`);
-  return rest;
-}
-
 /**
  * A scenario from YAML that was read already: `{ name?, steps: [ { roll: { image: web:2, never-ready: 2 } }, { wait: 10m }, undo ] }`.
  * Throws ScenarioError.
  */
-export function readScenario(value: unknown, source: string): Scenario {
-  const document = value as { name?: unknown; steps?: unknown } | null;
-  if (typeof document !== 'object' || document === null || !Array.isArray(document.steps)) {
-    throw new ScenarioError(`${source}: a scenario must have a list of "steps"`);
-  }
-  const steps = document.steps.map((step, index) => readStep(step, `${source}: step ${index + 1}`));
-  return { name: typeof document.name === 'string' ? document.name : source, steps: withoutStart(steps, source) };
-}
+export const readScenario = (value: unknown, source: string): Scenario => stepsOfDocument(STEPS, value, source);
 
-/** One step in words as the fields of YAML. */
-function fieldsOfWords([name = '', ...rest]: readonly string[], where: string): Readonly<Record<string, unknown>> {
-  const bare = bareOf(name, where);
-  const fields: Record<string, unknown> = {};
-  const annotations: Record<string, string> = {};
-  for (const word of rest) {
-    const at = word.indexOf('=');
-    const [key, value] = at < 0 ? [bare, word] : [word.slice(0, at), word.slice(at + 1)];
-    if (at < 0 && bare === '') throw new ScenarioError(`${where}: "${name}" takes no value, not "${word}"`);
-    if (name === 'annotate' && at >= 0 && key !== 'set') annotations[key] = value;
-    else if (fields[key] !== undefined)
-      throw new ScenarioError(`${where}: ${key} is given twice, as "${fields[key]}" and "${value}"`);
-    else fields[key] = value;
-  }
-  return name === 'annotate' ? { ...fields, annotations } : fields;
-}
-
-/**
- * A scenario in words: steps separated by `then`, each a name, a bare value and `field=value`s: `drain node-1`,
- * `roll web:2 never-ready=2 then undo`. Null when the words do not begin with the name of a step.
- */
-export function scenarioOfWords(words: string): Scenario | null {
-  const parts = words.split(/\s+then\s+|\s*;\s*/).map((part) => part.trim().split(/\s+/));
-  if (!Object.hasOwn(STEPS, parts[0]?.[0] ?? '')) return null;
-  const steps = parts.map((part, index) => {
-    const where = `--scenario: step ${index + 1}`;
-    return readStep({ [part[0] ?? '']: fieldsOfWords(part, where) }, where);
-  });
-  return { name: words, steps: withoutStart(steps, '--scenario') };
-}
+/** A scenario in words, such as `roll web:2 never-ready=2 then undo`. Null when they do not begin with the name of a step. */
+export const scenarioOfWords = (words: string): Scenario | null => stepsOfWords(STEPS, words);
 
 const nameOfSet = (set: string | undefined): string => (set === undefined ? '' : ` ${set}`);
 

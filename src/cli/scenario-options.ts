@@ -1,0 +1,58 @@
+// Options that `simulate` and `drill` share.
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { InvalidArgumentError, Option } from 'commander';
+import { parseGoDuration } from '../base/time.ts';
+import { UserError } from './output.ts';
+
+export function duration(text: string): number {
+  try {
+    return parseGoDuration(/^\d+(\.\d+)?$/.test(text) ? `${text}s` : text);
+  } catch {
+    throw new InvalidArgumentError('Expected a duration, such as 30s or 5m.');
+  }
+}
+
+export function count(min: number, max: number): (text: string) => number {
+  return (text) => {
+    const value = Number(text);
+    if (!Number.isInteger(value) || value < min || value > max)
+      throw new InvalidArgumentError(`Expected an integer from ${min} to ${max}.`);
+    return value;
+  };
+}
+
+/** An option whose default is shown as it would be written. */
+export const option = <T>(
+  flags: string,
+  about: string,
+  read: (text: string) => T,
+  fallback: T,
+  shown: string,
+): Option => new Option(flags, about).argParser(read).default(fallback, shown);
+
+export async function readYamlFile(path: string): Promise<unknown> {
+  const { parseDocument } = await import('yaml');
+  if (!existsSync(path) || !statSync(path).isFile()) throw new UserError(`${path}: no such file.`);
+  const document = parseDocument(readFileSync(path, 'utf8'));
+  const error = document.errors[0];
+  if (error !== undefined) throw new UserError(`${path}: ${error.message}`);
+  return document.toJS();
+}
+
+interface ScenarioReaders<T> {
+  readonly ofDocument: (value: unknown, source: string) => T;
+  readonly ofWords: (words: string) => T | null;
+  readonly names: readonly string[];
+}
+
+/** Inline steps, or a scenario file. */
+export async function readScenarioOption<T>(words: readonly string[], readers: ScenarioReaders<T>): Promise<T> {
+  const text = words.join(' ').trim();
+  if (existsSync(text) && statSync(text).isFile()) return readers.ofDocument(await readYamlFile(text), text);
+  const scenario = readers.ofWords(text);
+  if (scenario === null)
+    throw new UserError(
+      `--scenario "${text}" is neither a file nor a step. The steps are ${readers.names.join(', ')}.`,
+    );
+  return scenario;
+}
