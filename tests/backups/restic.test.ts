@@ -115,8 +115,8 @@ describe.skipIf(!restic || !minio)('a restic repository', () => {
     );
     for (const change of ['-T pack', '-X DELETE']) {
       shell(`${curl} ${change} ${url}`);
-      await expect(site.run('restore', path, '-n', 'damaged')).rejects.toThrow(id.slice(0, 8));
-      expect(await kube.ok(['get', 'namespaces', '-o', 'name'])).not.toContain('damaged');
+      await expect(site.run('restore', path, '-n', 'broken')).rejects.toThrow(id.slice(0, 8));
+      expect(await site.in('broken').ok(['get', 'sts', '-o', 'name'])).toBe('');
     }
   });
 

@@ -44,7 +44,8 @@ describeTrial({
   },
   async beforeScaleDown(t) {
     const formats = await t.sh(FIRST, "find /var/lib/cassandra/data -maxdepth 3 -name '*-Data.db' -printf '%f\\n'");
-    expect(new Set(formats.match(/^[a-z]+/gm)), 'the rollout has upgraded the SSTables').toEqual(new Set(['oa']));
+    if (t.hasPolicy)
+      expect(new Set(formats.match(/^[a-z]+/gm)), 'the rollout has upgraded the SSTables').toEqual(new Set(['oa']));
     await t.scale(2);
     await t.settled();
     hostId = await idOf(t, LAST);

@@ -10,6 +10,8 @@ const VALUES = {
   random: 'gen_random_bytes(980)',
 };
 
+const KINDS = (['compressible', 'random'] as const).filter((kind) => kind === (process.env.PERDURE_BENCH_DATA ?? kind));
+
 type Add = (name: string, value: number, unit: Figure['unit']) => void;
 
 function compare(add: Add, name: string, seconds: number, other: string, otherSeconds: number): void {
@@ -17,54 +19,76 @@ function compare(add: Add, name: string, seconds: number, other: string, otherSe
   add(`${name} / ${other} (${otherSeconds.toFixed(1)} s)`, seconds / otherSeconds, '×');
 }
 
+/** Leaves a backup in the store. */
 function full(site: Site, store: string, add: Add): void {
   const tar = join(site.home, 'base');
   const base = site.run('pg_basebackup', '-D', tar, '--format=tar', '--compress=1', '--checkpoint=fast');
   rmSync(tar, { recursive: true });
-  const counted = site.perdure('backup', 'sts/db', store, '--compress=gzip');
+  const uncounted = site.perdure('backup', 'sts/db', store, '--compress=gzip', '--no-counts');
   rmSync(store, { recursive: true });
-  const own = site.perdure('backup', 'sts/db', store, '--compress=gzip', '--no-counts');
-  compare(add, 'full', counted.seconds, 'pg_basebackup', base.seconds);
-  compare(add, 'full without counts', own.seconds, 'pg_basebackup', base.seconds);
+  const own = site.perdure('backup', 'sts/db', store, '--compress=gzip');
+  compare(add, 'full', own.seconds, 'pg_basebackup', base.seconds);
+  compare(add, 'full without counts', uncounted.seconds, 'pg_basebackup', base.seconds);
   add('full: stored', JSON.parse(own.stdout).status.bytes / 2 ** 20, 'MiB');
   add('full: peak memory', own.peakMiB, 'MiB');
 }
 
+/** Each increment follows a change of its own, so that only one repository takes up space at a time. */
 function increment(site: Site, rows: number, value: string, add: Add): void {
   const [bare, own] = [`${site.bucket}/bare`, `restic:${site.bucket}/own`];
+  const share = Math.round(rows / 100);
+  const change = (index: number) => {
+    const update = `update filler set value = ${value} where n > ${index * share} and n <= ${(index + 1) * share}`;
+    site.run('psql', '-c', update, '-c', 'vacuum freeze filler', '-c', 'checkpoint');
+  };
   const restic = () => site.run('restic', '-r', bare, 'backup', '--exclude=pg_wal', site.pgData);
   site.run('restic', '-r', bare, 'init');
   restic();
-  site.perdure('backup', 'sts/db', own, '--no-counts');
-  site.run('psql', '-c', `update filler set value = ${value} where n <= ${Math.round(rows / 100)}`, '-c', 'checkpoint');
+  change(0);
   const other = restic();
-  const { seconds, stdout } = site.perdure('backup', 'sts/db', own);
+  site.emptyBucket();
+  site.perdure('backup', 'sts/db', own, '--no-counts');
+  change(1);
+  const uncounted = site.perdure('backup', 'sts/db', own, '--no-counts');
+  change(2);
+  const { seconds, stdout, peakMiB } = site.perdure('backup', 'sts/db', own);
+  site.emptyBucket();
   const { bytes, databaseFiles } = JSON.parse(stdout).status;
   compare(add, 'increment', seconds, 'restic', other.seconds);
+  compare(add, 'increment without counts', uncounted.seconds, 'restic', other.seconds);
   add('increment: stored, of the data', (100 * (databaseFiles.addedBytes + bytes)) / databaseFiles.fileBytes, '%');
+  add('increment: peak memory', peakMiB, 'MiB');
 }
 
-/** pgBackRest restores a backup of the stopped server into the same volume. Both times include the start of a pod. */
-async function restore(site: Site, store: string, add: Add): Promise<void> {
-  const restored = (...flags: readonly string[]) => site.perdure('restore', join(store, 'db'), '-n', 'copy', ...flags);
-  const checked = restored();
-  await site.deleteNamespace('copy');
-  const unchecked = restored('--no-verify');
-  await site.deleteNamespace('copy');
-  rmSync(store, { recursive: true });
+const wipe = (site: Site): unknown => site.run('find', site.pgData, '-mindepth', '1', '-delete');
+
+/** pgBackRest restores a backup of the stopped server into the same volume. The seconds include the start of a pod. */
+async function restoreWithBackRest(site: Site): Promise<number> {
   await site.scale(0);
-  const places = ['repo1-path', 'log-path', 'lock-path'].map((name) => `--${name}=${site.home}/backrest`);
+  const repository = join(site.home, 'backrest');
+  const places = ['repo1-path', 'log-path', 'lock-path'].map((name) => `--${name}=${repository}`);
   const backrest = (...args: readonly string[]) =>
     site.run('pgbackrest', '--stanza=db', `--pg1-path=${site.pgData}`, ...places, ...args);
   backrest('--no-online', 'stanza-create');
-  backrest('--no-online', '--type=full', '--compress-type=gz', '--compress-level=1', 'backup');
-  site.run('find', site.pgData, '-mindepth', '1', '-delete');
+  backrest('--no-online', '--type=full', '--compress-type=gz', '--compress-level=1', '--process-max=2', 'backup');
+  wipe(site);
   const startedAt = performance.now();
   backrest('--type=none', 'restore');
   await site.scale(1);
   const seconds = (performance.now() - startedAt) / 1000;
-  compare(add, 'restore', JSON.parse(checked.stdout).rtoSeconds, 'pgBackRest', seconds);
-  compare(add, 'restore --no-verify', JSON.parse(unchecked.stdout).rtoSeconds, 'pgBackRest', seconds);
+  rmSync(repository, { recursive: true });
+  return seconds;
+}
+
+async function restore(site: Site, store: string, otherSeconds: number, add: Add): Promise<void> {
+  await site.scale(0);
+  wipe(site);
+  const restored = (...flags: readonly string[]) => site.perdure('restore', join(store, 'db'), '-n', 'copy', ...flags);
+  const checked = restored();
+  await site.deleteNamespace('copy');
+  const unchecked = restored('--no-verify');
+  compare(add, 'restore', JSON.parse(checked.stdout).rtoSeconds, 'pgBackRest', otherSeconds);
+  compare(add, 'restore --no-verify', JSON.parse(unchecked.stdout).rtoSeconds, 'pgBackRest', otherSeconds);
   add('restore: peak memory', checked.peakMiB, 'MiB');
 }
 
@@ -80,9 +104,10 @@ async function measure(gigabytes: number, kind: keyof typeof VALUES, add: Add): 
       ...['vacuum freeze', 'checkpoint'],
     ];
     site.run('psql', '-v', 'ON_ERROR_STOP=1', ...statements.flatMap((statement) => ['-c', statement]));
-    full(site, store, add);
     increment(site, rows, VALUES[kind], add);
-    await restore(site, store, add);
+    const backRestSeconds = await restoreWithBackRest(site);
+    full(site, store, add);
+    await restore(site, store, backRestSeconds, add);
   } finally {
     site.stop();
   }
@@ -90,12 +115,12 @@ async function measure(gigabytes: number, kind: keyof typeof VALUES, add: Add): 
 
 export const backup: Scenario = {
   name: 'backup',
-  what: 'PostgreSQL beside pg_basebackup, restic and pgBackRest, at the sizes in PERDURE_BENCH_GB (needs root, minio, and disk for five copies)',
+  what: 'PostgreSQL beside pg_basebackup, restic and pgBackRest, at the sizes in PERDURE_BENCH_GB (needs root, minio, and disk for two copies)',
   args: ['--runtime', 'simulated'],
   async run({ pid }) {
     const figures: Figure[] = [];
     for (const gigabytes of pid === 0 ? [] : GIGABYTES)
-      for (const kind of ['compressible', 'random'] as const)
+      for (const kind of KINDS)
         await measure(gigabytes, kind, (name, value, unit) =>
           figures.push({ name: `${gigabytes} GB ${kind}: ${name}`, value, unit }),
         );

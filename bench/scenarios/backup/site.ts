@@ -67,6 +67,7 @@ export class Site {
   /** The data directory of PostgreSQL on this host, and the address of the bucket. */
   pgData = '';
   bucket = '';
+  #bucketPath = '';
 
   async start(): Promise<void> {
     pathOf('pgbackrest');
@@ -86,8 +87,17 @@ export class Site {
     this.#apply(MINIO);
     await this.scale(1);
     this.bucket = `s3:http://${(await this.#get('pods/s3-0')).status?.podIP}:9000/bench`;
-    const { spec } = await this.#get('persistentvolumeclaims/data-db-0');
-    this.pgData = join(this.#dataDir, 'volumes', spec?.volumeName ?? '', 'pg');
+    this.pgData = join(await this.#pathOf('data-db-0'), 'pg');
+    this.#bucketPath = join(await this.#pathOf('data-s3-0'), 'bench');
+  }
+
+  async #pathOf(claim: string): Promise<string> {
+    const { spec } = await this.#get(`persistentvolumeclaims/${claim}`);
+    return join(this.#dataDir, 'volumes', spec?.volumeName ?? '');
+  }
+
+  emptyBucket(): void {
+    this.run('find', this.#bucketPath, '-mindepth', '1', '-delete');
   }
 
   stop(): void {

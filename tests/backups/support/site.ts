@@ -137,8 +137,8 @@ export class Site {
     return all;
   }
 
-  /** Starts MinIO in a pod, and returns the address at which this host and all pods reach it. `sizeLimit` is that of its disk. */
-  async startS3(namespace = 's3', sizeLimit?: string): Promise<string> {
+  /** Starts MinIO in a pod, and returns the address at which this host and all pods reach it. `size` is that of its disk. */
+  async startS3(namespace = 's3', size?: string): Promise<string> {
     const env = Object.entries({
       ...{ MINIO_ROOT_USER: S3_KEYS.AWS_ACCESS_KEY_ID, MINIO_ROOT_PASSWORD: S3_KEYS.AWS_SECRET_ACCESS_KEY },
       ...{ MINIO_UPDATE: 'off', MINIO_CALLHOME_ENABLE: 'off', MINIO_BROWSER: 'off', MINIO_CI_CD: 'on' },
@@ -156,12 +156,18 @@ export class Site {
       metadata: { name: 's3' },
       spec: { selector: { app: 'minio' }, ports: [{ port: 9000 }] },
     };
-    const small = sizeLimit && {
-      volumes: [],
-      container: { ...container, volumeMounts: [{ name: 'data', mountPath: '/data' }] },
-      pod: { volumes: [{ name: 'data', emptyDir: { medium: 'Memory', sizeLimit } }] },
+    const [headless, set] = statefulSet('minio', { container });
+    const limited = {
+      ...{ apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name: 'limited' } },
+      ...{
+        provisioner: 'perdure.dev/local',
+        parameters: { enforce: 'loop' },
+        volumeBindingMode: 'WaitForFirstConsumer',
+      },
     };
-    const kube = await this.deploy(namespace, [...statefulSet('minio', small ?? { container }), service]);
+    if (size !== undefined)
+      set.spec.volumeClaimTemplates[0].spec = { ...claimTemplate('data', size).spec, storageClassName: 'limited' };
+    const kube = await this.deploy(namespace, [limited, headless, set, service]);
     Object.assign(this.env, S3_KEYS);
     return `http://${(await kube.json(['get', 'service', 's3'])).spec.clusterIP}:9000`;
   }

@@ -1,10 +1,10 @@
-import { spawn } from 'node:child_process';
+import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { text } from 'node:stream/consumers';
+import { createInterface } from 'node:readline';
 import type { Environment } from '../../../client/http-proxy-url.ts';
 import { OperationError } from '../../base/context.ts';
 import { credentialsFor } from './restic-access.ts';
-import { resticErrors } from './restic-output.ts';
+import { RETRIES_FULL_STORE, resticErrors } from './restic-output.ts';
 
 /** restic exited with an error. */
 export class ResticFailed extends Error {
@@ -25,6 +25,17 @@ export class ResticFailed extends Error {
   }
 }
 
+/** Its stderr. Interrupts it if the store is full. */
+async function errorsOf(child: ChildProcessWithoutNullStreams): Promise<string> {
+  const isFull = new RegExp(RETRIES_FULL_STORE, 'i');
+  const lines: string[] = [];
+  for await (const line of createInterface({ input: child.stderr })) {
+    lines.push(line);
+    if (isFull.test(line) && !child.killed) child.kill('SIGINT');
+  }
+  return lines.join('\n');
+}
+
 /**
  * Runs restic, and yields its output. If `input` fails, restic is stopped before it sees the end, so that it saves no snapshot.
  * @throws ResticFailed, or the error of `input`
@@ -43,7 +54,7 @@ export async function* restic(
     throw new OperationError(`restic cannot be started (${error.message}). Install restic 0.14 or later on the PATH`);
   });
   const closed = once(child, 'close');
-  const stderr = text(child.stderr);
+  const stderr = errorsOf(child);
   // A restic that has exited reports why through its status.
   child.stdin.on('error', () => {});
   const feed = async (): Promise<void> => {

@@ -3,7 +3,7 @@ import type { Writable } from 'node:stream';
 import { parsedObject } from '../../../base/json.ts';
 import { compact } from '../../databases/shell/script.ts';
 import type { ResticSnapshot, StoredFile } from '../format.ts';
-import { resticErrors, resticPattern } from '../stores/restic-output.ts';
+import { RETRIES_FULL_STORE, resticErrors, resticPattern } from '../stores/restic-output.ts';
 import { mismatch } from '../transfer/receipt.ts';
 import { CommandFailed } from '../transfer/transfer.ts';
 import type { WriteFile } from '../write.ts';
@@ -72,7 +72,18 @@ export async function saveSnapshot(mover: Mover, order: SnapshotOrder): Promise<
   const { host, tags, paths, excludedPaths, excludedNames = [] } = order;
   const patterns = [...excludedPaths.map((path) => resticPattern(`${VOLUMES}/${path}`)), ...excludedNames];
   const excludes = patterns.flatMap((pattern) => ['--exclude', pattern]);
-  const printed = await restic(mover, 'save', '--host', host, '--tag', tags.join(), ...excludes, '--', ...paths);
+  const printed = await restic(
+    mover,
+    'save',
+    RETRIES_FULL_STORE,
+    '--host',
+    host,
+    '--tag',
+    tags.join(),
+    ...excludes,
+    '--',
+    ...paths,
+  );
   const summary = parsedObject<Record<string, number>>(printed.trim().split('\n').at(-1) ?? '') ?? {};
   const snapshot = String(summary.snapshot_id);
   if (!/^[0-9a-f]{8,64}$/.test(snapshot)) throw new Error('restic reported no snapshot');

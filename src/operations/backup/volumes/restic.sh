@@ -15,6 +15,21 @@ check_packs() {
     [ "${found%% *}" = "$pack" ] || { echo "the repository does not hold pack $pack as it was written" >&2; exit 1; }
   done
 }
+# Interrupts the command once a line of its stderr matches $full.
+until_full() {
+  rm -f /mover/saved
+  { { sh -c 'echo $$ >/mover/pid; exec "$@"' sh "$@" 2>&1 >&3 && : >/mover/saved; } | while IFS= read -r line; do
+    printf '%s\n' "$line" >&2
+    if printf '%s\n' "$line" | grep -Eiq "$full"; then kill -INT "$(cat /mover/pid)" 2>/dev/null || :; fi
+  done; } 3>&1
+  [ -e /mover/saved ]
+}
+# Only the end of stderr is reported, but the first errors of a restore name the damaged pack, and the rest follow from it.
+restore() {
+  restic restore --no-lock --quiet "$@" 2>/mover/errors && return
+  { head -n 4 /mover/errors; tail -n 1 /mover/errors; } | cut -c 1-350 >&2
+  return 1
+}
 cd /volumes
 action=$1
 shift
@@ -22,8 +37,10 @@ shift
 case $action in
   begin) packs >/mover/packs ;;
   save)
+    full=$1
+    shift
     ! supports backup --retry-lock || set -- --retry-lock 30m "$@"
-    restic backup --json --quiet "$@" ;;
+    until_full restic backup --json --quiet "$@" ;;
   read-back)
     # A pack is named after its SHA-256.
     packs >/mover/packs-now
@@ -38,10 +55,10 @@ case $action in
     ! supports restore --sparse || options="$options --sparse"
     # shellcheck disable=SC2086
     if [ "$(id -u)" = 0 ]; then
-      restic restore "$snapshot" --no-lock --quiet $options --target /volumes
+      restore "$snapshot" $options --target /volumes
     else
       # Only root can set the mode of the mount point.
-      for volume; do restic restore "$snapshot:/$volume" --no-lock --quiet $options --target "/volumes/$volume"; done
+      for volume; do restore "$snapshot:/$volume" $options --target "/volumes/$volume"; done
     fi
     for volume; do sync -f "$volume"; done ;;
 esac

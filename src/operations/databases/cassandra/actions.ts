@@ -1,7 +1,7 @@
 import type { Reason } from '../../base/reason.ts';
 import type { Action, Session, Step, Task } from '../driver.ts';
 import { parseActivity } from './answers.ts';
-import { begin, nodetool, sstableVersions, survey } from './client.ts';
+import { begin, nodetool, sstableVersions, stopServer, survey } from './client.ts';
 import { CASSANDRA_REASONS as WHY } from './reasons.ts';
 import { entryOf, whyIrreplaceable, whyItOwnsTokens, whyOthersNeed } from './verdicts.ts';
 
@@ -56,8 +56,7 @@ export const cancelDrain: Action = async (session, task) => {
   // Between the last stream and the announcement, a restart could leave it neither in the ring nor decommissioned.
   const { mode, unsent } = parseActivity(await nodetool(session, peer, 'netstats'));
   if (mode === 'LEAVING' && unsent === 0) return waiting;
-  // The command ends with its container.
-  await begin(session, peer, 'stopdaemon').catch(() => false);
+  await stopServer(session, peer);
   return waiting;
 };
 

@@ -110,6 +110,7 @@ describe("Cassandra's actions", () => {
       ...answers,
     };
     const exec = async ({ name }, command) => {
+      if (command[2].includes('kill -TERM')) changes.push(`stop ${name}`);
       if (command.length === 3) return command[2].includes('Data.db') ? sstables : 'listening=true\nfree=1000000';
       if (!(command[5] in replies)) changes.push(`${command[5]} ${name}`);
       return replies[command[5]] ?? '';
@@ -139,7 +140,7 @@ describe("Cassandra's actions", () => {
     const [idle, streaming] = [recorded(), recorded(leaving)];
     expect((await cancelDrain(idle.session, { ...task, state: 'requested' })).done).toBe(true);
     await cancelDrain(streaming.session, { ...task, state: 'requested' });
-    expect([idle.changes, streaming.changes]).toEqual([[], ['stopdaemon c']]);
+    expect([idle.changes, streaming.changes]).toEqual([[], ['stop c']]);
   });
 
   it('does not pretend to undo a decommission that is complete', async () => {

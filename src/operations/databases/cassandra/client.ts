@@ -26,6 +26,10 @@ export async function nodetool(session: Session, peer: Peer, command: string): P
 export const begin = async (session: Session, peer: Peer, command: string): Promise<boolean> =>
   (await run(session, peer, 20, [command])).trim() !== 'running';
 
+/** Starts an orderly shutdown. `nodetool stopdaemon` reports success also when it could not even load the configuration. */
+export const stopServer = (session: Session, peer: Peer): Promise<string> =>
+  session.exec(peer, shell([JAVA, server, 'kill -TERM "$(basename "$server")"']));
+
 /** The format versions of its SSTables, the current one first. */
 export const sstableVersions = async (session: Session, peer: Peer): Promise<readonly string[]> => [
   ...new Set((await session.exec(peer, shell([JAVA, server, sstables]))).match(/\w+/g)),
