@@ -8,53 +8,12 @@ import { parseAllDocuments } from 'yaml';
 import { PODS } from '../../src/client/resources.ts';
 import { BACKUP_SCHEDULES, BACKUPS } from '../../src/operations/base/backup-schedule.ts';
 import { root } from '../e2e/support/perdure.ts';
-import {
-  apply,
-  bed,
-  client,
-  cluster,
-  deleteNamespace,
-  eventually,
-  kubeIn,
-  newNamespace,
-  perdureOk,
-} from './support/bed.ts';
+import { apply, bed, client, cluster, deleteNamespace, eventually, kubeIn, perdureOk } from './support/bed.ts';
 import { Redis } from './support/replicated.ts';
+import { KEYS, reachS3, startS3 } from './support/s3.ts';
 
-const KEYS = { AWS_ACCESS_KEY_ID: 'test-user', AWS_SECRET_ACCESS_KEY: 'test-password' };
 const STORE = 's3://backups/redis';
 const example = (name: string): string => readFileSync(join(root, 'examples', name), 'utf8');
-
-const labels = { app: 's3' };
-const minio = {
-  ...{
-    name: 'minio',
-    image: 'example/minio:1',
-    command: ['sh', '-c', 'mkdir -p /data/backups; exec minio server /data'],
-  },
-  env: Object.entries({
-    ...{ MINIO_ROOT_USER: KEYS.AWS_ACCESS_KEY_ID, MINIO_ROOT_PASSWORD: KEYS.AWS_SECRET_ACCESS_KEY },
-    ...{ MINIO_UPDATE: 'off', MINIO_BROWSER: 'off', MINIO_CI_CD: 'on' },
-  }).map(([name, value]) => ({ name, value })),
-  readinessProbe: { httpGet: { port: 9000, path: '/minio/health/cluster' }, periodSeconds: 2 },
-  volumeMounts: [{ name: 'data', mountPath: '/data' }],
-};
-const S3 = [
-  { apiVersion: 'v1', kind: 'Service', metadata: { name: 's3' }, spec: { selector: labels, ports: [{ port: 9000 }] } },
-  {
-    ...{ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: 's3' } },
-    spec: {
-      selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec: { containers: [minio] } },
-      volumeClaimTemplates: [
-        {
-          metadata: { name: 'data' },
-          spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
-        },
-      ],
-    },
-  },
-];
 
 describe('a schedule that backs up Redis every minute and keeps one backup', () => {
   const [redis, s3] = [new Redis(), kubeIn('s3')];
@@ -76,8 +35,7 @@ describe('a schedule that backs up Redis every minute and keeps one backup', () 
   }
 
   async function stored() {
-    const { status } = await client.get({ ...PODS, namespace: 's3' }, 's3-0');
-    Object.assign(process.env, KEYS, { AWS_ENDPOINT_URL: `http://${status.podIP}:9000` });
+    await reachS3('s3');
     return JSON.parse(await perdureOk('backup', 'list', STORE, '-o', 'json')).backups;
   }
 
@@ -92,9 +50,8 @@ describe('a schedule that backs up Redis every minute and keeps one backup', () 
 
   beforeAll(async () => {
     await bed('install-operator', '--set', 'metrics=true');
-    await apply(await newNamespace('s3'), ...S3);
+    await startS3('s3');
     await redis.start();
-    await s3.ok(['rollout', 'status', 'sts/s3']);
     await cluster.ok(['apply', '-f', '-'], {
       input: example('backups/cluster-access.yaml').replaceAll('namespace: default', 'namespace: redis'),
     });
