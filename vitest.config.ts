@@ -4,7 +4,7 @@ import { defineConfig } from 'vitest/config';
 /** Tests of what the machine has once: its network, mounts and control groups. One at a time. */
 const MACHINE = [
   'src/{cluster,proxy,node/images,node/runtimes/process}/**/*.test.ts',
-  'tests/{full-disk,images,loop-volumes,one-writer,store-crash,torture}.test.ts',
+  'tests/{fault-guard,full-disk,images,loop-volumes,one-writer,store-crash,torture}.test.ts',
   'tests/promise/surface.test.ts',
 ];
 /** Tests that change what a process has once: its output, its environment. */

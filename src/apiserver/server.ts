@@ -30,7 +30,7 @@ import { RequestHandler } from './http/handler.ts';
 import { httpsSend } from './http/https-send.ts';
 import { Identity } from './http/identity.ts';
 import type { Listener, ListenOptions } from './http/listener.ts';
-import { NonResourceHandler } from './http/non-resource.ts';
+import { NonResourceHandler, type Procedure } from './http/non-resource.ts';
 import { ResourceHandler } from './http/resource-handler.ts';
 import { CommonHeaders } from './http/respond.ts';
 import { StreamingHandler } from './http/streaming-handler.ts';
@@ -111,6 +111,7 @@ export class ApiServer {
   readonly #verbs: ResourceHandler;
   readonly #customResources: CustomResources;
   readonly #events: EventExpiry | null;
+  readonly #procedures = new Map<string, Procedure>();
   readonly #otherMetrics: ((text: MetricsText) => void)[] = [];
   readonly #requests = new RequestMetrics(({ group, version, resource, subresource }) => {
     const kind = this.core.kinds.find(group, version, resource);
@@ -184,6 +185,7 @@ export class ApiServer {
         wellbeing,
         pages,
         this.#options.tokenIssuer ?? null,
+        this.#procedures,
       ),
       observer: new RequestObserver(requests, core.clock),
       remote: (request) => {
@@ -230,6 +232,11 @@ export class ApiServer {
   /** Adds metrics of another part of the process to those of the server. */
   alsoExpose(write: (text: MetricsText) => void): void {
     this.#otherMetrics.push(write);
+  }
+
+  /** Serves POST requests to a path for another part of the process. */
+  alsoServe(path: string, procedure: Procedure): void {
+    this.#procedures.set(path, procedure);
   }
 
   /** Gives the last word on every write to a judge; null: to nobody. */

@@ -6,6 +6,7 @@ import { registerCrds } from './crds.ts';
 import { registerDown } from './down.ts';
 import { registerEnv } from './env.ts';
 import { registerEnvtest } from './envtest.ts';
+import { registerFault } from './fault.ts';
 import { registerImage } from './image.ts';
 import { registerLogs } from './logs.ts';
 import { registerOperator } from './operator.ts';
@@ -29,6 +30,7 @@ const COMMANDS = [
   registerWhy,
   registerCheck,
   registerSimulate,
+  registerFault,
   registerOperator,
   registerCrds,
   registerProfile,

@@ -28,6 +28,8 @@ export interface UpOptions extends CommonOptions {
   readonly aliasProvisioner?: readonly string[];
   readonly loadBalancers?: boolean;
   readonly volumeSnapshots?: boolean;
+  readonly loopVolumes?: boolean;
+  readonly throwaway?: boolean;
   readonly selfFencing?: boolean;
   readonly evictionHard?: string;
   readonly nodeMonitorGracePeriod: string;
@@ -117,6 +119,8 @@ export function startOptionsGiven(command: Command): string[] {
 
 /** Validates the options of `up`. Throws a UserError that names the flag and its valid values. */
 export function clusterOptions(options: UpOptions): ClusterOptions {
+  if (options.loopVolumes === true && process.getuid?.() !== 0)
+    throw new UserError('--loop-volumes needs root. Run Perdure as root, or omit the flag.');
   return {
     ...DEFAULT_OPTIONS,
     dataDir: resolve(options.dataDir),
@@ -135,6 +139,8 @@ export function clusterOptions(options: UpOptions): ClusterOptions {
     provisionerAliases: provisionerAliases(options.aliasProvisioner ?? []),
     loadBalancers: options.loadBalancers === true,
     volumeSnapshots: options.volumeSnapshots === true,
+    loopVolumes: options.loopVolumes === true,
+    throwaway: options.throwaway === true,
     selfFencing: options.selfFencing === true,
     evictionHard: evictionHard(options.evictionHard),
     nodeMonitorGraceMs: seconds('node-monitor-grace-period', options.nodeMonitorGracePeriod, 1, 86_400),

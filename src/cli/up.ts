@@ -217,6 +217,11 @@ export function registerUp(program: Command): void {
     )
     .option('--load-balancers', 'give LoadBalancer Services an address that is reachable from this host')
     .option('--volume-snapshots', 'install the VolumeSnapshot CRDs (snapshot.storage.k8s.io)')
+    .option(
+      '--loop-volumes',
+      'give every new claim its own file system, as power cuts and disk faults need (root only)',
+    )
+    .addOption(new Option('--throwaway').hideHelp())
     .option('--self-fencing', 'make a node stop its StatefulSet pods when it cannot renew its Lease')
     .option(
       '--eviction-hard <list>',
@@ -238,6 +243,7 @@ export function registerUp(program: Command): void {
       const output = outputFor(options.output);
       clusterOptions(options);
       waitLimit(options);
+      if (options.throwaway === true) (await import('../cluster/throwaway/orphan.ts')).endWithParent();
       if (directory.running() !== null) return useRunning(directory, options, output, startOptionsGiven(command));
       if (options.detach === true) return startDetached(directory);
       return runInForeground(directory, options, output);

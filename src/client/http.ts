@@ -152,6 +152,11 @@ export class HttpClient implements Client, PodExec, PodLogs {
     return this.#text({ method: 'GET', path: pathOf({ ...PODS, namespace }, pod, 'log') + query });
   }
 
+  /** Posts JSON to a non-resource URL. */
+  post<T>(path: string, body: object): Promise<T> {
+    return this.#call({ method: 'POST', path, body });
+  }
+
   async #call<T>(call: HttpRequest): Promise<T> {
     return JSON.parse(await this.#text(call)) as T;
   }

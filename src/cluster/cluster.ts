@@ -21,6 +21,7 @@ import { DataDirectory, explained, processNamespace, startTicks } from './data-d
 import { ensurePolicyViewRole } from './data-policy-role.ts';
 import { checkObjects } from './directory-mark.ts';
 import { placeOf } from './directory-place.ts';
+import type { Faults } from './faults/fault.ts';
 import { choosePort } from './free-port.ts';
 import { type Log, openLog } from './log.ts';
 import type { ClusterOptions } from './options.ts';
@@ -44,6 +45,7 @@ export interface Cluster {
   readonly client: Client;
   /** Whether a pod truly runs and is ready, whatever an earlier start left in the API. */
   runs(pod: KubeObject): boolean;
+  readonly faults: Faults;
   /** Stops pods and control plane; objects and volumes stay. */
   stop(): Promise<void>;
 }
@@ -68,8 +70,8 @@ function usualPorts(directory: DataDirectory): number[] {
 }
 
 /** The port asked for; else the last one, the usual one, or any. Throws Error when the one asked for is taken. */
-async function apiPort({ host, port: asked }: ClusterOptions, directory: DataDirectory): Promise<number> {
-  const port = await choosePort(host, asked > 0 ? [asked] : usualPorts(directory));
+async function apiPort({ host, port: asked, throwaway }: ClusterOptions, directory: DataDirectory): Promise<number> {
+  const port = await choosePort(host, asked > 0 ? [asked] : throwaway ? [] : usualPorts(directory));
   if (asked > 0 && port !== asked)
     throw new Error(`port ${asked} on ${host} is already in use. Choose another --port, or omit it.`);
   return port;
@@ -185,7 +187,7 @@ export async function startCluster(
       log.write('info', text);
     };
     const parts: Parts = { options, directory, clock, random, made, network, addresses, onError, tell };
-    const api = makeServer(parts, store, free, (name) => manager?.directory(name) ?? null);
+    const api = makeServer(parts, store, free, (name, user) => manager?.directory(name, user) ?? null);
     await api.start();
     const port = await listen(api, options.port === 0, {
       host: options.host,
@@ -226,6 +228,7 @@ export async function startCluster(
     return {
       server,
       client,
+      faults: planes.faults,
       runs: (pod) => manager!.runs(pod),
       async stop() {
         await planes?.stop();

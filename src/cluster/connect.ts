@@ -1,8 +1,9 @@
-import type { Client } from '../client/client.ts';
+import type { HttpClient } from '../client/http.ts';
+import type { Impersonation } from '../client/kubeconfig.ts';
 import type { DataDirectory } from './data-directory.ts';
 
 /** A client of the Perdure that runs on this directory, as its administrator. */
-export async function connect(directory: DataDirectory): Promise<Client & { close(): void }> {
+export async function connect(directory: DataDirectory, impersonate?: Impersonation): Promise<HttpClient> {
   const [{ HttpClient }, { parseKubeconfig }] = await Promise.all([
     import('../client/http.ts'),
     import('../client/kubeconfig.ts'),
@@ -10,5 +11,5 @@ export async function connect(directory: DataDirectory): Promise<Client & { clos
   const text = directory.read('kubeconfig');
   if (text === null)
     throw new Error(`${directory.kubeconfig} is missing. Run "perdure down" and "perdure up" to recreate it.`);
-  return new HttpClient(await parseKubeconfig(text));
+  return new HttpClient({ ...(await parseKubeconfig(text)), ...(impersonate && { impersonate }) });
 }

@@ -16,7 +16,7 @@ const VOLUMES: Shape = [[/^(pvc|snapshot)-[0-9a-f-]{36}(\.partial)?(\.img|\.grow
 const NODE: Shape = [[/^(containers|logs|pods|positions|sandboxes|volumes)$/, 'tree']];
 const DIRECTORY: Names = [
   [/^(credentials|network|state)\.json(\.tmp)?$/, 'file'],
-  [/^(kubeconfig(\.tmp)?|lock|perdure\.log)$/, 'file'],
+  [/^((kubeconfig|faults)(\.tmp)?|lock|perdure\.log)$/, 'file'],
   [/^store$/, STORE],
   [/^volumes$/, VOLUMES],
   [/^images$/, 'tree'],

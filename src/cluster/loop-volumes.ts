@@ -1,31 +1,43 @@
 import { chmod, lstat, mkdir, open, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { sleep, systemClock } from '../base/clock.ts';
+import { foregroundClock, sleep, systemClock } from '../base/clock.ts';
 import { VolumeFault } from '../controllers/framework/volume-backend.ts';
 import { type HostTool, hostTool, ToolFailed } from './host-tool.ts';
 
 const IMAGE = '.img';
 /** Beside an image that is larger than the file system in it. */
 const GROWS = '.grows';
-/** Room is made only for what is written; what is deleted gives its room back. */
-const MOUNT_OPTIONS = 'loop,discard,nosuid,nodev';
+/** Room is made only for what is written; what is deleted gives its room back. A sparse file needs no zeroing. */
+const MOUNT_OPTIONS = 'loop,discard,noinit_itable,nosuid,nodev';
 const LOST = 'lost+found';
 /** Exit status of e2fsck when it has put something right. */
 const CORRECTED = 1;
 /** Pods that are being set up have everything mounted for a moment. */
 const LOOKS = 20;
 const PAUSE_MS = 50;
+/** The kernel usually releases a loop device within a second of the unmount. */
+const RELEASE_LOOKS = 400;
 const PUBLIC_MODE = 0o777;
 
 /** File of the volume whose directory is given. */
-const imageOf = (path: string): string => `${path}${IMAGE}`;
+export const imageOf = (path: string): string => `${path}${IMAGE}`;
 
 const exists = async (path: string): Promise<boolean> => (await lstat(path).catch(() => null)) !== null;
 
 /** A directory on another device than the one it stands in. */
 async function isMounted(path: string): Promise<boolean> {
-  const [inside, outside] = await Promise.all([lstat(path).catch(() => null), lstat(dirname(path))]);
-  return inside !== null && inside.dev !== outside.dev;
+  const outside = await lstat(dirname(path));
+  return lstat(path).then(
+    (inside) => inside.dev !== outside.dev,
+    // A file system that was shut down may fail every call.
+    (error: NodeJS.ErrnoException) => error.code === 'EIO',
+  );
+}
+
+/** The directories of all loop volumes below a root. */
+export async function loopVolumesIn(root: string): Promise<string[]> {
+  const names = await readdir(root).catch(() => []);
+  return names.filter((name) => name.endsWith(IMAGE)).map((name) => join(root, name.slice(0, -IMAGE.length)));
 }
 
 /**
@@ -36,6 +48,9 @@ export class LoopVolumes {
   readonly #tool: HostTool;
   /** Work under way, by directory: one thing at a time. */
   readonly #busy = new Map<string, Promise<void>>();
+
+  /** Volumes whose file system was shut down: mounting one would bring the dead file system back. */
+  readonly #dead = new Set<string>();
 
   constructor(tool: HostTool = hostTool) {
     this.#tool = tool;
@@ -61,9 +76,42 @@ export class LoopVolumes {
   async stage(path: string): Promise<void> {
     if (!(await this.has(path))) return;
     await this.#alone(path, async () => {
+      if (this.#dead.has(path)) await this.#release(path);
       if (await exists(path + GROWS)) await this.#growUnused(path);
       await this.#mount(imageOf(path), path);
     });
+  }
+
+  /**
+   * Mounts a volume again after `crash` has shut its file system down and ended its users. Nothing else touches the volume
+   * meanwhile. If the old mount cannot be released, this rejects, and so does `stage` until it can.
+   */
+  remountAfter(path: string, crash: () => Promise<unknown>): Promise<void> {
+    return this.#alone(path, async () => {
+      this.#dead.add(path);
+      await crash();
+      await this.#release(path);
+      await this.#mount(imageOf(path), path);
+    });
+  }
+
+  /** Unmounts a volume everywhere, and waits until no loop device has its image. */
+  release(path: string): Promise<void> {
+    return this.#alone(path, () => this.#release(path));
+  }
+
+  async #release(path: string): Promise<void> {
+    for (let look = 1; ; look++) {
+      // Removing a mount point also detaches the copies of the mount in other mount namespaces.
+      await this.#unmount(path)
+        .then(() => rmdir(path))
+        .catch(() => undefined);
+      if ((await this.#deviceOf(path)) === '') break;
+      if (look === RELEASE_LOOKS)
+        throw new Error(`${imageOf(path)} is still in use; find its user with "losetup --list"`);
+      await sleep(foregroundClock, PAUSE_MS);
+    }
+    this.#dead.delete(path);
   }
 
   /** Makes the device larger; the file system has still to be grown. */
@@ -132,8 +180,7 @@ export class LoopVolumes {
 
   /** Unmounts all volumes below a directory that are not in use; the data stays. */
   async unmountAll(root: string): Promise<void> {
-    for (const name of await readdir(root).catch(() => []))
-      if (name.endsWith(IMAGE)) await this.#unmount(join(root, name.slice(0, -IMAGE.length))).catch(() => undefined);
+    for (const path of await loopVolumesIn(root)) await this.#unmount(path).catch(() => undefined);
   }
 
   async #make(path: string, sizeBytes: number, fill: ((directory: string) => Promise<void>) | null): Promise<void> {
@@ -145,7 +192,7 @@ export class LoopVolumes {
       .truncate(0)
       .then(() => file.truncate(sizeBytes))
       .finally(() => file.close());
-    await this.#tool('mkfs.ext4', ['-q', '-F', '-m', '0', '-E', 'nodiscard', imageOf(partial)]);
+    await this.#tool('mkfs.ext4', ['-q', '-F', '-m', '0', '-E', 'nodiscard,lazy_journal_init=1', imageOf(partial)]);
     await this.#mount(imageOf(partial), partial);
     // Programs want the directory of their data empty; fsck makes it again when it needs it.
     await rmdir(join(partial, LOST));

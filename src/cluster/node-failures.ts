@@ -11,6 +11,8 @@ interface NodeFailuresOptions {
   readonly recorder: EventRecorder;
   /** Starts the agent of a node of our own, by its name; resolves once it is registered. */
   readonly launch: (name: string) => Promise<unknown>;
+  /** Replaces `manager.powerOff` for real nodes, and resolves with a description for the event. */
+  readonly cutPower?: (name: string) => Promise<string>;
   readonly onError: (node: string, error: unknown) => void;
 }
 
@@ -30,6 +32,8 @@ export class NodeFailures {
   readonly #o: NodeFailuresOptions;
   readonly #states = new Map<string, State>();
   readonly #busy = new Set<string>();
+  /** The nodes of each active partition. */
+  readonly #partitions = new Set<readonly string[]>();
   readonly #unlisten: () => void;
 
   constructor(options: NodeFailuresOptions) {
@@ -54,6 +58,30 @@ export class NodeFailures {
     await this.#settle(name);
   }
 
+  /** The failure that is in effect on a node, as opposed to requested. Undefined: the node is not ours. */
+  stateOf(name: string): State | undefined {
+    return this.#states.get(name);
+  }
+
+  /** Cuts agents off whatever their annotations say. Returns the function that ends it. */
+  partition(names: readonly string[]): () => void {
+    const entry = [...names];
+    const relink = (): void => {
+      for (const name of entry) if (!this.#busy.has(name)) this.#relink(name);
+    };
+    this.#partitions.add(entry);
+    relink();
+    return () => {
+      this.#partitions.delete(entry);
+      relink();
+    };
+  }
+
+  #relink(name: string): void {
+    const partitioned = [...this.#partitions].some((names) => names.includes(name));
+    this.#o.manager.cutOff(name, partitioned || this.#states.get(name) === 'cut-off');
+  }
+
   stop(): void {
     this.#unlisten();
     this.#states.clear();
@@ -74,9 +102,10 @@ export class NodeFailures {
         const state = this.#states.get(name);
         const wanted = this.#wanted(name);
         if (state === undefined || wanted === undefined || wanted === state) return;
-        await this.#change(name, state, wanted);
+        const outcome = await this.#change(name, state, wanted);
         this.#states.set(name, wanted);
-        this.#tell(name, wanted);
+        this.#relink(name);
+        this.#tell(name, wanted, outcome);
       }
     } catch (error) {
       this.#o.onError(name, error);
@@ -85,18 +114,19 @@ export class NodeFailures {
     }
   }
 
-  async #change(name: string, from: State, to: State): Promise<void> {
-    const { manager, launch } = this.#o;
-    if (to === 'power-off') return manager.powerOff(name);
-    if (from === 'power-off') await launch(name);
-    manager.cutOff(name, to === 'cut-off');
+  async #change(name: string, from: State, to: State): Promise<string> {
+    const { manager, launch, cutPower } = this.#o;
+    if (to === 'power-off' && cutPower !== undefined) return cutPower(name);
+    if (to === 'power-off') await manager.powerOff(name);
+    else if (from === 'power-off') await launch(name);
+    return SAYS[to];
   }
 
-  #tell(name: string, state: State): void {
+  #tell(name: string, state: State, outcome: string): void {
     const node = this.#o.informers.informer(NODES).get(undefined, name);
     if (node === undefined) return;
     const reason = state === 'on' ? 'FailureEnded' : 'FailurePlayed';
     const why = state === 'on' ? `${NODE_FAILURE} was removed` : `${NODE_FAILURE} is ${state}`;
-    this.#o.recorder.event(node, state === 'on' ? 'Normal' : 'Warning', reason, `${why}: ${SAYS[state]}`);
+    this.#o.recorder.event(node, state === 'on' ? 'Normal' : 'Warning', reason, `${why}: ${outcome}`);
   }
 }

@@ -4,7 +4,10 @@ import type { InformerFactory } from '../client/informer-factory.ts';
 import type { VolumeBackend } from '../controllers/framework/volume-backend.ts';
 import { createDns, type Dns } from '../dns/dns.ts';
 import { type AgentManager, createAgentManager } from '../node/agent-manager.ts';
+import { Relays } from '../proxy/adapters/relays.ts';
 import type { Parts } from './api-server.ts';
+import type { Faults } from './faults/fault.ts';
+import { FaultPlane } from './faults/fault-plane.ts';
 import { tellOfFirewall } from './firewall-notice.ts';
 import { enforcePolicies } from './network-policies.ts';
 import { startOwnNodes } from './own-nodes.ts';
@@ -21,6 +24,8 @@ interface NodePlane {
   readonly dns: Dns;
   readonly manager: AgentManager;
   readonly volumes: VolumeBackend;
+  /** Usable once the nodes run. */
+  readonly faults: Faults;
   /** Fills the caches; no node runs yet. */
   follow(): Promise<void>;
   /** Starts the nodes, whose pods find the API at this port. Returns what stops all, giving pods their grace up to a limit. */
@@ -31,10 +36,14 @@ interface NodePlane {
 export function makeNodePlane(parts: Omit<Parts, 'made'>, { client, informers, events }: Api): NodePlane {
   const { options, directory, clock, random, network, addresses } = parts;
   // Ephemeral concerns API objects only: real pods need real directories either way.
-  const volumes =
+  const directories =
     options.runtime === 'process'
-      ? volumeDirectories(directory.ensure('volumes'), { hold: (volume) => manager.pauseUsers(volume) })
-      : imaginaryVolumes;
+      ? volumeDirectories(directory.ensure('volumes'), {
+          hold: (volume) => manager.pauseUsers(volume),
+          loopByDefault: options.loopVolumes,
+        })
+      : null;
+  const volumes: VolumeBackend = directories ?? imaginaryVolumes;
   const dns = createDns({ informers });
   const manager = createAgentManager({
     ...{ client, informers, clock, random, events },
@@ -43,10 +52,13 @@ export function makeNodePlane(parts: Omit<Parts, 'made'>, { client, informers, e
     leaseMs: options.nodeLeaseMs,
     ...(options.simulateNodes === null ? {} : { simulateNodes: options.simulateNodes }),
   });
+  const relays = new Relays();
+  const faults = new FaultPlane();
   return {
     dns,
     manager,
     volumes,
+    faults,
     async follow() {
       await dns.start();
       await manager.start();
@@ -55,16 +67,24 @@ export function makeNodePlane(parts: Omit<Parts, 'made'>, { client, informers, e
       const address = addresses.node;
       const policies = network === null ? null : await enforcePolicies(network, informers, parts);
       if (network !== null) tellOfFirewall(network.pods, { address, port }, { clock, informers, events });
-      const endFailures = await startOwnNodes({
+      const real = network &&
+        directories && { network: network.pods, volumes: directories, relays, api: { address, port } };
+      const onError = (error: unknown): void => parts.onError?.('faults', '', error);
+      await faults.open({ directory, clock, client, informers, manager, real, onError });
+      const failures = await startOwnNodes({
         ...{ options, directory, manager, client, informers, clock, random, dns, network, address, events },
+        cutPower: real === null ? null : (node) => faults.cutPower(node),
         stage: async (volume) => volumes.stage?.(volume),
         tell: parts.tell ?? (() => undefined),
         ...(parts.onError === undefined ? {} : { onError: parts.onError }),
       });
+      faults.attach(failures);
       void policies?.adopt(network?.left ?? []);
-      const proxy = network && proxyServices({ options, port, network, addresses, informers, clock, events, policies });
+      const proxy =
+        network && proxyServices({ options, port, network, addresses, informers, clock, events, policies, relays });
       return async (longestGraceMs) => {
-        endFailures();
+        await faults.close();
+        failures?.stop();
         await manager.haltPods(longestGraceMs);
         await proxy?.stop();
         policies?.stop();

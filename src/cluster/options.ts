@@ -34,6 +34,10 @@ export interface ClusterOptions {
   readonly loadBalancers: boolean;
   /** Install the kinds of snapshot.storage.k8s.io. */
   readonly volumeSnapshots: boolean;
+  /** Give every claim its own file system, unless its StorageClass asks for a quota. */
+  readonly loopVolumes: boolean;
+  /** Belongs to the parent process, and leaves the usual port to the user's own cluster. */
+  readonly throwaway: boolean;
   /** Our nodes end their members when they cannot renew their lease. */
   readonly selfFencing: boolean;
   /** Below which our real nodes give up pods (`parseThresholds`). */
@@ -60,6 +64,8 @@ export const DEFAULT_OPTIONS: Omit<ClusterOptions, 'dataDir'> = {
   provisionerAliases: [],
   loadBalancers: false,
   volumeSnapshots: false,
+  loopVolumes: false,
+  throwaway: false,
   selfFencing: false,
   evictionHard: DEFAULT_EVICTION,
   nodeMonitorGraceMs: 50_000,

@@ -13,6 +13,8 @@ interface OwnNodesOptions extends ProcessNodesOptions {
   /** Of real pods; null where there are none. */
   readonly network: ClusterNetwork | null;
   readonly events: EventBroadcaster;
+  /** Cuts a real node's power, and resolves with a description. Null for simulated nodes. */
+  readonly cutPower: ((node: string) => Promise<string>) | null;
   /** A node could not be brought into the state its annotation asks for. */
   readonly onError?: (part: string, node: string, error: unknown) => void;
 }
@@ -74,11 +76,11 @@ async function launcher(parts: OwnNodesOptions): Promise<Launch> {
 
 /**
  * Starts the agents of our own nodes, and from then on lets them fail as their Nodes ask for; real ones share the image
- * catalog and the pod network. Returns the function that ends the latter: call it before the agents are stopped.
+ * catalog and the pod network. Stop the result before the agents; it is null if there are no nodes.
  */
-export async function startOwnNodes(parts: OwnNodesOptions): Promise<() => void> {
+export async function startOwnNodes(parts: OwnNodesOptions): Promise<NodeFailures | null> {
   const { options, manager, informers, events, network, onError } = parts;
-  if (options.nodes === 0) return () => {};
+  if (options.nodes === 0) return null;
   if (options.nodes >= MANY_NODES) growHeapSlowly();
   const launch = await launcher(parts);
   const names = Array.from({ length: options.nodes }, (_, index) => nodeName(index));
@@ -86,10 +88,11 @@ export async function startOwnNodes(parts: OwnNodesOptions): Promise<() => void>
     manager,
     informers,
     recorder: events.recorder({ component: 'perdure' }),
+    ...(parts.cutPower === null ? {} : { cutPower: parts.cutPower }),
     launch: (name) => launch(names.indexOf(name)),
     onError: (node, error) => onError?.('node-failures', node, error),
   });
   if (network === null) await Promise.all(names.map((name) => failures.start(name)));
   else for (const name of names) await failures.start(name);
-  return () => failures.stop();
+  return failures;
 }

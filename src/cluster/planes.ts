@@ -11,6 +11,8 @@ import { followBackupSchedules } from './backup-schedules.ts';
 import { serverCatalog } from './catalog.ts';
 import { type ControllersOptions, makeControllers } from './controllers.ts';
 import { followDataPolicies } from './data-policies.ts';
+import type { Faults } from './faults/fault.ts';
+import { callFaults, FAULTS_PATH } from './faults/protocol.ts';
 import { makeNodePlane } from './node-plane.ts';
 
 /** What a pod gets to end when Perdure stops, however long its own grace is. */
@@ -19,6 +21,7 @@ const LONGEST_GRACE_MS = 30_000;
 export interface Planes {
   readonly dns: Dns;
   readonly manager: AgentManager;
+  readonly faults: Faults;
   /** Pods have the grace they ask for, up to this. */
   stop(longestGraceMs?: number): Promise<void>;
 }
@@ -47,7 +50,7 @@ export async function startPlanes(
   );
   const events = new EventBroadcaster(controllerClient, clock);
   const nodes = makeNodePlane(parts, { client: as('system:node', 'kubelet'), informers, events });
-  const { dns, manager, volumes } = nodes;
+  const { dns, manager, volumes, faults } = nodes;
   const controllers = makeControllers({
     client: controllerClient,
     informers,
@@ -97,9 +100,11 @@ export async function startPlanes(
   await nodes.follow();
   await Promise.all([...controllers.map((controller) => controller.start()), scheduler.start()]);
   const stopNodes = await nodes.run(port);
+  server.alsoServe(FAULTS_PATH, (request) => callFaults(faults, request));
   return {
     dns,
     manager,
+    faults,
     async stop(longestGraceMs = LONGEST_GRACE_MS) {
       scheduler.stop();
       for (const controller of controllers) controller.stop();

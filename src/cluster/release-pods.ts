@@ -6,6 +6,7 @@ import { ImageCatalog } from '../node/images/catalog.ts';
 import { ProcessRuntime } from '../node/runtimes/process/process-runtime.ts';
 import { detectSupport } from '../node/runtimes/process/support.ts';
 import type { DataDirectory } from './data-directory.ts';
+import { releaseDisks } from './faults/recover.ts';
 import { keptServiceRange, nodesIn, openPodNetwork } from './pod-network.ts';
 
 /**
@@ -15,17 +16,24 @@ import { keptServiceRange, nodesIn, openPodNetwork } from './pod-network.ts';
 export async function releasePods(directory: DataDirectory): Promise<void> {
   const nodes = nodesIn(directory).filter((node) => existsSync(directory.file('nodes', node, 'sandboxes')));
   if (nodes.length === 0) return;
+  await releaseNodes(directory, nodes);
+}
+
+/** The same for the given nodes. The network is removed even if there are none. */
+export async function releaseNodes(directory: DataDirectory, nodes: readonly string[]): Promise<void> {
   // Runtimes keep no process alive; here nothing else does. An open port does, without a timer.
   const { port1: hold } = new MessageChannel();
   hold.ref();
   try {
-    await releaseNodes(directory, nodes);
+    // A process on a frozen volume cannot die.
+    await releaseDisks(directory);
+    await removeNodes(directory, nodes);
   } finally {
     hold.close();
   }
 }
 
-async function releaseNodes(directory: DataDirectory, nodes: readonly string[]): Promise<void> {
+async function removeNodes(directory: DataDirectory, nodes: readonly string[]): Promise<void> {
   const support = detectSupport();
   const { pods: network } = await openPodNetwork(directory, 'auto');
   await network.serviceRange(keptServiceRange(directory));

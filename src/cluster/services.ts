@@ -2,6 +2,7 @@ import type { Clock } from '../base/clock.ts';
 import type { EventBroadcaster } from '../client/events.ts';
 import type { InformerFactory } from '../client/informer-factory.ts';
 import { PODS, SERVICES } from '../client/resources.ts';
+import type { Relays } from '../proxy/adapters/relays.ts';
 import type { PolicyEnforcer } from '../proxy/policies/enforcer.ts';
 import type { ServiceProxy } from '../proxy/service-proxy.ts';
 import type { KubeObject } from '../schema/object.ts';
@@ -22,6 +23,7 @@ interface ProxyParts {
   readonly events: EventBroadcaster;
   /** Null: network policies are not enforced. */
   readonly policies: PolicyEnforcer | null;
+  readonly relays: Relays;
 }
 
 const isApiService = ({ metadata }: KubeObject): boolean =>
@@ -72,7 +74,7 @@ async function startProxy(parts: ProxyParts): Promise<ServiceProxy> {
   const proxy = createServiceProxy({
     informers,
     clock,
-    sockets: machineSockets(),
+    sockets: machineSockets(parts.relays),
     recorder: events.recorder({ component: 'kube-proxy' }),
     clients: (address) => network.pods.isInside(address),
     ...(policies === null ? {} : { allows: (connection) => policies.allows(connection) }),

@@ -13,11 +13,15 @@ interface VolumeDirectoriesOptions {
   /** Keeps the pods that use a volume still while it is copied; returns the function that lets them go on. */
   readonly hold?: (volume: string) => () => void;
   readonly quota?: Quota;
+  /** Treats a volume that asks for no enforcement as `enforce: loop`. */
+  readonly loopByDefault?: boolean;
 }
 
 type Quota = Pick<ProjectQuota, 'limit' | 'forget'>;
 
-type VolumeDirectories = Required<VolumeBackend>;
+export interface VolumeDirectories extends Required<VolumeBackend> {
+  loops(): Promise<LoopVolumes>;
+}
 
 /**
  * Volumes as directories below one root, which all nodes of this machine reach: attaching one is a matter of the
@@ -31,10 +35,12 @@ export function volumeDirectories(root: string, options: VolumeDirectoriesOption
 class Directories implements VolumeDirectories {
   readonly #root: string;
   readonly #hold: (volume: string) => () => void;
+  readonly #loopByDefault: boolean;
   #quota: Promise<Quota> | null;
   #loop: Promise<LoopVolumes> | null = null;
 
-  constructor(root: string, { hold = () => () => {}, quota }: VolumeDirectoriesOptions) {
+  constructor(root: string, { hold = () => () => {}, quota, loopByDefault = false }: VolumeDirectoriesOptions) {
+    this.#loopByDefault = loopByDefault;
     this.#root = root;
     this.#hold = hold;
     this.#quota = quota === undefined ? null : Promise.resolve(quota);
@@ -44,9 +50,9 @@ class Directories implements VolumeDirectories {
     const path = this.#pathOf(volume.name);
     if (volume.block === true) throw new VolumeFault('infeasible', 'volumeMode Block is not supported');
     if (volume.copyOf !== null) await this.stage(volume.copyOf);
-    if (volume.enforce === 'loop') {
+    if (volume.enforce === 'loop' || (volume.enforce === undefined && this.#loopByDefault)) {
       const { copyOf, sizeBytes } = volume;
-      await (await this.#loops()).create(path, sizeBytes, copyOf === null ? null : (to) => this.#fill(copyOf, to));
+      await (await this.loops()).create(path, sizeBytes, copyOf === null ? null : (to) => this.#fill(copyOf, to));
       return { path, limit: 'file-system' };
     }
     await this.#makeDirectory(path, volume);
@@ -62,7 +68,7 @@ class Directories implements VolumeDirectories {
   readonly delete: VolumeDirectories['delete'] = async (name) => {
     const path = this.#pathOf(name);
     const partial = await this.#isLoop(`${path}.partial`);
-    if (partial || (await this.#isLoop(path))) await (await this.#loops()).remove(path);
+    if (partial || (await this.#isLoop(path))) await (await this.loops()).remove(path);
     else if ((await lstat(path).catch(() => null)) !== null) await (await this.#quotas()).forget(path);
     await removeTree(path);
   };
@@ -72,19 +78,19 @@ class Directories implements VolumeDirectories {
 
   readonly expand: VolumeDirectories['expand'] = async (name, sizeBytes) => {
     const path = this.#pathOf(name);
-    if (await this.#isLoop(path)) await (await this.#loops()).expand(path, sizeBytes);
+    if (await this.#isLoop(path)) await (await this.loops()).expand(path, sizeBytes);
     return true;
   };
 
   readonly growFileSystem: VolumeDirectories['growFileSystem'] = async (name, sizeBytes) => {
     const path = this.#pathOf(name);
-    if (await this.#isLoop(path)) await (await this.#loops()).growFileSystem(path);
+    if (await this.#isLoop(path)) await (await this.loops()).growFileSystem(path);
     else await (await this.#quotas()).limit(path, sizeBytes);
   };
 
   readonly stage: VolumeDirectories['stage'] = async (name) => {
     if (NAME.test(name) && (await this.#isLoop(join(this.#root, name))))
-      await (await this.#loops()).stage(join(this.#root, name));
+      await (await this.loops()).stage(join(this.#root, name));
   };
 
   #pathOf(name: string): string {
@@ -93,7 +99,7 @@ class Directories implements VolumeDirectories {
   }
 
   /** What few volumes need is loaded with the first that does. */
-  #loops(): Promise<LoopVolumes> {
+  loops(): Promise<LoopVolumes> {
     this.#loop ??= import('./loop-volumes.ts').then(({ LoopVolumes: Made }) => new Made());
     return this.#loop;
   }

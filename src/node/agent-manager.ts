@@ -1,4 +1,5 @@
 import { resizeStatusOf } from '../api/shared/claim-resize.ts';
+import { OBSERVER } from '../api/shared/node-failure.ts';
 import { isReady } from '../api/shared/pod-state.ts';
 import type { NodeDirectory } from '../apiserver/streaming/node-endpoint.ts';
 import type { Clock } from '../base/clock.ts';
@@ -124,7 +125,7 @@ class Manager implements AgentManager {
   }
 
   get directory(): NodeDirectory {
-    return (name) => this.#reachable(name) ?? null;
+    return (name, user) => (user === OBSERVER ? this.agents.get(name) : this.#reachable(name)) ?? null;
   }
 
   async start(): Promise<void> {

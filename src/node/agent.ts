@@ -23,7 +23,7 @@ import { createPodHost } from './pod-host.ts';
 import { NodePressure } from './pressure/node-pressure.ts';
 import { simulatedLeft } from './pressure/simulated.ts';
 import { DEFAULT_EVICTION, parseThresholds } from './pressure/thresholds.ts';
-import type { ContainerState, Sandbox } from './runtimes/runtime.ts';
+import type { ContainerState, Runtime, Sandbox } from './runtimes/runtime.ts';
 import { SelfFencing } from './self-fencing.ts';
 import { StatusWriter } from './status-writer.ts';
 import { removeStrayDirectories, removeStrays } from './strays.ts';
@@ -53,6 +53,8 @@ export interface NodeAgent extends NodeEndpoint {
   claimGrew(claim: KubeObject): void;
   /** Holds the pods that have a volume mounted here; returns the function that lets them go on. */
   pauseUsers(volume: string): () => void;
+  /** The sandboxes and containers on this node, whatever the API reports. */
+  inventory(): ReturnType<Runtime['list']>;
   /** Pods on this node with the worker that plays them. */
   readonly workers: ReadonlyMap<string, PodWorker>;
 }
@@ -238,6 +240,10 @@ class Agent implements NodeAgent {
   async powerOff(): Promise<void> {
     await this.#options.runtime.powerOff?.();
     await this.stop();
+  }
+
+  inventory(): ReturnType<Runtime['list']> {
+    return this.#options.runtime.list();
   }
 
   get awaitsClaims(): boolean {

@@ -9,6 +9,9 @@ export const NODE_FAILURE = 'perdure.dev/failure';
  */
 export type NodeFailure = 'power-off' | 'cut-off';
 
+/** The streams of this user reach a node that is cut off, so that a test can watch both sides of a partition. */
+export const OBSERVER = 'perdure:observer';
+
 /** Null: none, or a value that is none of them. */
 export function failureOf(node: { readonly metadata: KubeObject['metadata'] }): NodeFailure | null {
   const value = node.metadata.annotations?.[NODE_FAILURE];

@@ -1,10 +1,12 @@
+import { type JsonRecord, parsedObject } from '../../base/json.ts';
 import { METRICS_TYPE } from '../../base/prometheus.ts';
-import { StatusError } from '../../schema/status.ts';
+import { badRequest, StatusError } from '../../schema/status.ts';
 import type { TokenIssuer } from '../authentication/service-account-tokens.ts';
 import type { Discovery } from '../discovery/discovery.ts';
 import { VERSION } from '../discovery/version.ts';
 import type { MetricsPages } from '../metrics/server-metrics.ts';
 import type { KindRegistry } from '../registry.ts';
+import { readBody } from './exchange.ts';
 import { health, type Wellbeing } from './health.ts';
 import { ISSUER_PATHS, issuerPage } from './issuer-pages.ts';
 import { sendBody } from './list-body.ts';
@@ -18,6 +20,9 @@ const NOT_FOUND = '404 page not found\n';
 const OBJECT_METRICS = '/metrics/objects';
 const SCRAPE_TARGETS = '/metrics/targets';
 
+/** Answers a POST of a JSON object to a non-resource URL, which RBAC authorizes like any other. */
+export type Procedure = (request: JsonRecord) => Promise<unknown>;
+
 /** Everything that is no resource: discovery, OpenAPI, version, health, metrics. */
 export class NonResourceHandler {
   readonly #discovery: Discovery;
@@ -26,6 +31,7 @@ export class NonResourceHandler {
   readonly #metrics: MetricsPages;
   /** Of service-account tokens; null where there are none. */
   readonly #issuer: TokenIssuer | null;
+  readonly #procedures: ReadonlyMap<string, Procedure>;
   #openApi: Promise<OpenApiHandler> | undefined;
 
   constructor(
@@ -34,7 +40,9 @@ export class NonResourceHandler {
     wellbeing: Wellbeing,
     metrics: MetricsPages,
     issuer: TokenIssuer | null,
+    procedures: ReadonlyMap<string, Procedure>,
   ) {
+    this.#procedures = procedures;
     this.#issuer = issuer;
     this.#discovery = discovery;
     this.#kinds = kinds;
@@ -50,6 +58,8 @@ export class NonResourceHandler {
       sendText(exchange, request.headers('text/plain'), answered.code, answered.text);
       return;
     }
+    const procedure = exchange.method === 'POST' ? this.#procedures.get(path) : undefined;
+    if (procedure !== undefined) return this.#call(request, procedure);
     if (exchange.method !== 'GET') {
       sendText(exchange, request.headers('text/plain'), 404, NOT_FOUND);
       return;
@@ -65,6 +75,12 @@ export class NonResourceHandler {
     } else if (path === '/') this.#root(request);
     else if (path.startsWith('/openapi/')) (await this.#openApiHandler()).handle(request);
     else if (!this.#answerForIssuer(request)) this.#discover(request);
+  }
+
+  async #call({ exchange, headers }: ApiRequest, procedure: Procedure): Promise<void> {
+    const body = parsedObject<JsonRecord>((await readBody(exchange)).toString());
+    if (body === null) throw badRequest('the request body must be a JSON object');
+    exchange.respond(200, headers('application/json'), Buffer.from(JSON.stringify(await procedure(body))));
   }
 
   #answerForIssuer({ exchange, info, headers }: ApiRequest): boolean {

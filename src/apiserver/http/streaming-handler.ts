@@ -54,7 +54,7 @@ export class StreamingHandler {
       pod,
       subresource: subresource as StreamingSubresource,
       query: request.query,
-      endpoint: this.#endpoint(pod),
+      endpoint: this.#endpoint(pod, request),
     });
   }
 
@@ -76,7 +76,7 @@ export class StreamingHandler {
       pod,
       subresource: subresource as StreamingSubresource,
       query: request.query,
-      endpoint: this.#endpoint(pod),
+      endpoint: this.#endpoint(pod, request),
       request: message,
       socket,
       head,
@@ -103,15 +103,15 @@ export class StreamingHandler {
     return this.#resources.get(kind, request.info.namespace, request.info.name).value;
   }
 
-  #endpoint(pod: KubeObject): NodeEndpoint | null {
+  #endpoint(pod: KubeObject, { user }: ApiRequest): NodeEndpoint | null {
     const node: string = pod.spec?.nodeName ?? '';
-    return node === '' ? null : this.#nodes(node);
+    return node === '' ? null : this.#nodes(node, user.name);
   }
 
   async #log(kind: ServedKind, request: ApiRequest): Promise<void> {
     const { handleLog } = await import('../streaming/logs.ts');
     const pod = this.#pod(kind, request);
-    const stream = await handleLog({ pod, query: request.query, endpoint: this.#endpoint(pod) });
+    const stream = await handleLog({ pod, query: request.query, endpoint: this.#endpoint(pod, request) });
     const { exchange } = request;
     if (stream === null) {
       const headers = request.headers('text/plain');
@@ -158,7 +158,7 @@ export class StreamingHandler {
       pod: target.pod,
       port: target.port,
       secure: address.scheme === 'https',
-      endpoint: this.#endpoint(target.pod),
+      endpoint: this.#endpoint(target.pod, request),
     });
     const links = new Links(prefix, [answer.host, String(exchange.headers.host ?? '')]);
     const { headers, body } = throughProxy(answer, links, exchange.method);

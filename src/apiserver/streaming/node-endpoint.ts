@@ -62,4 +62,4 @@ export interface NodeEndpoint {
 }
 
 /** Finds the agent of a node; null when none of ours plays it. */
-export type NodeDirectory = (nodeName: string) => NodeEndpoint | null;
+export type NodeDirectory = (nodeName: string, user?: string) => NodeEndpoint | null;

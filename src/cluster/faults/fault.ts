@@ -1,5 +1,5 @@
 /**
- * What a fault hits. A pod is `NAME` or `NAMESPACE/NAME`. Network faults and pauses follow the name: they also apply to
+ * What a fault hits. A pod is `NAME` or `NAMESPACE/NAME`. Network faults follow the name: they also apply to
  * pods that replace a named pod, or that start on a named node later.
  */
 export type FaultTarget = { readonly pods: readonly string[] } | NodeTarget;
@@ -27,10 +27,10 @@ export type Fault =
     }
   /** SIGKILL for every process of the containers; their `restartPolicy` applies. There is nothing to heal. */
   | { readonly kind: 'kill'; readonly target: FaultTarget; readonly container?: string }
-  /** SIGSTOP for every process of the containers, including those started by exec. */
+  /** SIGSTOP for every process of the containers, including those started by exec. A restarted container runs. */
   | { readonly kind: 'pause'; readonly target: FaultTarget; readonly container?: string }
   | { readonly kind: 'disk-full'; readonly target: FaultTarget }
-  /** Limits each volume to `iops` writes a second. */
+  /** Limits the containers to `iops` writes a second on each volume. Continues through restarts and power cuts. */
   | { readonly kind: 'disk-slow'; readonly target: FaultTarget; readonly iops: number }
   /** Blocks every write until it is healed. */
   | { readonly kind: 'disk-stall'; readonly target: FaultTarget }

@@ -1,4 +1,5 @@
 import type { Client } from '../../client/client.ts';
+import type { PodExec, PodLogs } from '../../client/exec.ts';
 import type { Faults } from '../faults/fault.ts';
 
 export interface ThrowawayOptions {
@@ -29,7 +30,9 @@ export interface NodeTimings {
 /** A Perdure with real pods, in a child process and a temporary directory. */
 export interface ThrowawayCluster {
   /** As administrator, over HTTPS. */
-  readonly client: Client;
+  readonly client: Client & PodExec & PodLogs;
+  /** The same, except that its `exec` and `logs` also reach nodes that are partitioned or cut off. */
+  readonly observer: Client & PodExec & PodLogs;
   /** The path of the administrator's kubeconfig. */
   readonly kubeconfig: string;
   readonly dataDir: string;
@@ -40,6 +43,8 @@ export interface ThrowawayCluster {
   /** The directories of dead throwaway clusters that were cleaned up before this one started. */
   readonly swept: readonly string[];
   readonly faults: Faults;
+  /** Syncs all loop volumes, so that a power cut cannot lose the set-up. Waits while a volume is stalled. */
+  flush(): Promise<void>;
   /** Kills the pods and removes everything, whichever faults are active. Can be called more than once. */
   stop(): Promise<void>;
 }

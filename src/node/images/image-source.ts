@@ -87,7 +87,7 @@ export class ImageSource {
   /** Folders of layers, the uppermost first. */
   paths(layers: readonly string[]): string[] {
     const store = this.#store;
-    return store === null ? [] : layers.map((layer) => store.layerPath(layer)).reverse();
+    return store === null ? [] : layers.map((layer) => store.layerFiles(layer)).reverse();
   }
 
   /** The same for containers without root that may have other users: what is not root's is shown as its owner's. */
@@ -119,7 +119,7 @@ export class ImageSource {
     const store = this.#store;
     if (found === undefined && store !== null) {
       const folders = layers.map((layer) => ({
-        path: store.layerPath(layer),
+        path: store.layerFiles(layer),
         implied: new Set(store.impliedIn(layer)),
         owners: store.ownersIn(layer),
       }));

@@ -1,16 +1,13 @@
-import type { Socket } from 'node:net';
 import type { Sockets } from '../sockets.ts';
+import { Relays } from './relays.ts';
 import { listenTcp } from './tcp.ts';
 import { listenUdp } from './udp.ts';
 
 /** Real sockets of this machine. */
-export function machineSockets(): Sockets {
-  const open = new Set<Socket>();
+export function machineSockets(relays = new Relays()): Sockets {
   return {
-    tcp: (at, route) => listenTcp(at, route, open),
-    udp: listenUdp,
-    destroy() {
-      for (const socket of open) socket.destroy();
-    },
+    tcp: (at, route) => listenTcp(at, route, relays),
+    udp: (at, route, clock) => listenUdp(at, route, clock, relays),
+    destroy: () => relays.destroy(),
   };
 }

@@ -1,17 +1,19 @@
 import { connect, createServer, type Socket } from 'node:net';
 import type { Listener, Route, SocketAddress } from '../sockets.ts';
+import type { Relays } from './relays.ts';
 
 /** The kernel asks silent peers whether they are still there: a pod can vanish without a word. */
 const KEEP_ALIVE_MS = 60_000;
 const TRANSPARENT = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
 
 /** Listens on one address; each connection is passed on as it is, ends of either direction included. */
-export function listenTcp(at: SocketAddress, route: Route, open: Set<Socket>): Promise<Listener> {
+export function listenTcp(at: SocketAddress, route: Route, relays: Relays): Promise<Listener> {
   // Nothing is read before there is someone to pass it to.
   const server = createServer({ ...TRANSPARENT, pauseOnConnect: true }, (client) => {
     const to = route.pick(client.remoteAddress ?? '');
     if (to === null) client.resetAndDestroy();
-    else relay(client, to, open);
+    else if (relays.separates(client.remoteAddress ?? '', to.address)) relays.ignore(client, to.address);
+    else relay(client, to, relays);
   });
   return new Promise((resolve, reject) => {
     server.once('error', reject);
@@ -25,17 +27,16 @@ export function listenTcp(at: SocketAddress, route: Route, open: Set<Socket>): P
   });
 }
 
-function relay(client: Socket, to: SocketAddress, open: Set<Socket>): void {
+function relay(client: Socket, to: SocketAddress, relays: Relays): void {
   const upstream = connect({ host: to.address, port: to.port, ...TRANSPARENT });
   const tie = (one: Socket, other: Socket): void => {
-    open.add(one);
     one.on('error', () => other.resetAndDestroy());
     one.on('close', () => {
-      open.delete(one);
       // One that ended in order leaves the other to write out what it still has.
       if (!one.readableEnded) other.destroy();
     });
   };
+  relays.add({ client, upstream, endpoint: to });
   tie(client, upstream);
   tie(upstream, client);
   upstream.once('connect', () => {

@@ -1,6 +1,7 @@
 import { createSocket, type Socket } from 'node:dgram';
 import type { Clock, Timer } from '../../base/clock.ts';
 import type { Listener, Route, SocketAddress } from '../sockets.ts';
+import type { Relays } from './relays.ts';
 
 /** As long as connection tracking keeps a conversation that got answers. */
 const IDLE_MS = 120_000;
@@ -14,7 +15,12 @@ interface Flow {
 }
 
 /** Listens on one address; each client's datagrams go to one endpoint for as long as they talk. */
-export async function listenUdp(at: SocketAddress, route: Route, clock: Clock): Promise<Listener> {
+export async function listenUdp(
+  at: SocketAddress,
+  route: Route,
+  clock: Clock,
+  relays: Pick<Relays, 'drops'>,
+): Promise<Listener> {
   const server = createSocket(at.address.includes(':') ? 'udp6' : 'udp4');
   const flows = new Map<string, Flow>();
   let sweep: Timer | null = null;
@@ -39,7 +45,7 @@ export async function listenUdp(at: SocketAddress, route: Route, clock: Clock): 
     flows.set(key, flow);
     socket.unref();
     socket.on('message', (message, from) => {
-      if (from.address !== to.address || from.port !== to.port) return;
+      if (from.address !== to.address || from.port !== to.port || relays.drops(to.address, client.address)) return;
       flow.usedMs = clock.monotonic();
       server.send(message, client.port, client.address);
     });
@@ -50,7 +56,7 @@ export async function listenUdp(at: SocketAddress, route: Route, clock: Clock): 
   server.on('message', (message, { address, port }) => {
     const key = `${address}:${port}`;
     const flow = flows.get(key) ?? start(key, { address, port });
-    if (flow === null) return;
+    if (flow === null || relays.drops(address, flow.to.address)) return;
     flow.usedMs = clock.monotonic();
     flow.socket.send(message, flow.to.port, flow.to.address);
   });

@@ -2,9 +2,11 @@ import { createHash, randomBytes } from 'node:crypto';
 import {
   chmodSync,
   existsSync,
+  lstatSync,
   mkdirSync,
   readdirSync,
   readFileSync,
+  readlinkSync,
   renameSync,
   rmSync,
   statSync,
@@ -89,6 +91,12 @@ export class ImageStore {
   /** Folder with the files of a layer. */
   layerPath(layer: string): string {
     return join(this.directory, 'layers', hex(layer));
+  }
+
+  /** `layerPath`, resolved where the layer is a link into another store. */
+  layerFiles(layer: string): string {
+    const path = this.layerPath(layer);
+    return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true ? readlinkSync(path) : path;
   }
 
   /** Folders that a layer has without saying whose they are. */
@@ -250,7 +258,7 @@ export class ImageStore {
     try {
       mkdirSync(folder);
       chmodSync(folder, statSync(this.layerPath(layer)).mode & 0o7777);
-      await giveToOwners(this.layerPath(layer), folder, owners, this.#helper, others);
+      await giveToOwners(this.layerFiles(layer), folder, owners, this.#helper, others);
       // Another one may have been quicker.
       if (!existsSync(path)) renameSync(folder, path);
     } finally {

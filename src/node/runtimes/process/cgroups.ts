@@ -1,8 +1,13 @@
+import { createHash } from 'node:crypto';
 import { accessSync, constants, existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ContainerSpec } from '../runtime.ts';
 
 const ROOT = '/sys/fs/cgroup';
+
+/** The name of an instance's directory under the controllers. */
+export const cgroupName = (instance: string): string =>
+  `perdure-${createHash('sha256').update(instance).digest('hex').slice(0, 8)}`;
 
 type Limits = ContainerSpec['limits'];
 

@@ -1,7 +1,7 @@
 import { existsSync, rmSync } from 'node:fs';
 import { ipBatch, ipEnsure, runIp } from './ip-command.ts';
 
-const BRIDGE = 'pods';
+export const BRIDGE = 'pods';
 const UPLINK = 'machine';
 /** Before whatever rules VPNs and the like have. */
 const [OURS, OTHERS] = [200, 201];

@@ -5,7 +5,7 @@ import { RuntimeError } from '../runtime.ts';
 import { connectsFrom } from './dial.ts';
 import { firewallOf, missingForRules, runNft } from './firewall.ts';
 import { ipBatch, runIp } from './ip-command.ts';
-import type { Network, PodNetwork } from './network.ts';
+import type { Network, Plug, PodNetwork } from './network.ts';
 import { Hub, NAMESPACES, namespaceFile } from './network-hub.ts';
 
 /** Pod networks are 10.100.0.0/16 to 10.199.0.0/16. */
@@ -43,6 +43,10 @@ export class NamespaceNetwork implements Network {
 
   get link(): string {
     return this.#hub.name;
+  }
+
+  plugOf(uid: string): Plug {
+    return { namespace: namespaceFile(this.#name(uid)), link: this.#link(uid) };
   }
 
   reaches(uid: string, address: string, port: number): Promise<boolean> {

@@ -7,12 +7,22 @@ export interface PodNetwork {
   readonly namespace: string | null;
 }
 
+/** Where a pod is plugged in. */
+export interface Plug {
+  /** The path of the pod's network namespace. */
+  readonly namespace: string;
+  /** The name of its link in the hub. */
+  readonly link: string;
+}
+
 /** How pods get addresses. */
 export interface Network {
   readonly mode: 'namespaces' | 'loopback';
   readonly description: string;
   /** The machine's link to the pods, which its firewall has to let in; null: they share its network. */
   readonly link: string | null;
+  /** Null where pods share the host's network. */
+  plugOf(uid: string): Plug | null;
   /** Whether a pod gets a TCP connection with an address of the machine. */
   reaches(uid: string, address: string, port: number): Promise<boolean>;
   /** Address of the machine as pods see it. Known once open. */
@@ -82,6 +92,10 @@ export class LoopbackNetwork implements Network {
 
   restore(): Promise<void> {
     return Promise.resolve();
+  }
+
+  plugOf(): null {
+    return null;
   }
 
   reaches(): Promise<boolean> {

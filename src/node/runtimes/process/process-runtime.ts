@@ -22,7 +22,7 @@ import {
 } from '../runtime.ts';
 import { Watchdog } from '../watchdog.ts';
 import { attachTo } from './attach.ts';
-import { Cgroups } from './cgroups.ts';
+import { Cgroups, cgroupName } from './cgroups.ts';
 import { conditionsOf } from './conditions.ts';
 import { type ContainerFile, ProcessContainer } from './container.ts';
 import { dial, InnerDialer } from './dial.ts';
@@ -124,10 +124,7 @@ export class ProcessRuntime implements Runtime {
       shim: this.#shim,
     });
     this.#memory = new MemoryGuard(options.clock, () => this.#containers.values());
-    this.#cgroups = new Cgroups(
-      `perdure-${createHash('sha256').update(instance).digest('hex').slice(0, 8)}`,
-      options.controlGroups !== false,
-    );
+    this.#cgroups = new Cgroups(cgroupName(instance), options.controlGroups !== false);
   }
 
   get conditions(): Runtime['conditions'] {

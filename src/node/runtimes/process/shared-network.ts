@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { PodTraffic } from '../../../api/shared/pod-traffic.ts';
 import { parsedObject } from '../../../base/json.ts';
 import { type PodView, RuntimeError } from '../runtime.ts';
-import { LoopbackNetwork, type Network, type PodNetwork } from './network.ts';
+import { LoopbackNetwork, type Network, type Plug, type PodNetwork } from './network.ts';
 import { NamespaceNetwork } from './network-namespaces.ts';
 
 /** `auto`: namespaces as root where the machine lets us make them, else loopback. */
@@ -18,6 +18,7 @@ export class SharedNetwork {
   readonly #choice: NetworkChoice;
   readonly #instance: string;
   readonly #taken = new Set<string>();
+  readonly #added = new Map<string, { readonly pod: PodView; readonly ip: string }>();
   #network: Network;
   #opened: Promise<void> | null = null;
   #users = 0;
@@ -90,6 +91,15 @@ export class SharedNetwork {
     return this.#network.link;
   }
 
+  plugOf(uid: string): Plug | null {
+    return this.#network.plugOf(uid);
+  }
+
+  /** The pods that got their network from this process and still have it, by uid. */
+  get added(): ReadonlyMap<string, { readonly pod: PodView; readonly ip: string }> {
+    return this.#added;
+  }
+
   reaches(uid: string, address: string, port: number): Promise<boolean> {
     return this.#network.reaches(uid, address, port);
   }
@@ -113,9 +123,11 @@ export class SharedNetwork {
     this.#taken.add(ip);
     try {
       const made = await this.#network.add(uid, ip);
+      this.#added.set(uid, { pod, ip });
       for (const admit of this.#admits) await admit(pod, ip);
       return made;
     } catch (error) {
+      this.#added.delete(uid);
       await this.#network.remove(uid).catch(() => undefined);
       this.#taken.delete(ip);
       throw error;
@@ -123,6 +135,7 @@ export class SharedNetwork {
   }
 
   async remove(uid: string, network: PodNetwork): Promise<void> {
+    this.#added.delete(uid);
     await this.#network.remove(uid);
     this.#taken.delete(network.ip);
   }

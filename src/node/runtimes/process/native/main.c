@@ -67,6 +67,10 @@ static int check(void) {
 int main(int argc, char **argv) {
   if (argc == 2 && strcmp(argv[1], "version") == 0) return puts(SOURCE_HASH) < 0;
   if (argc == 2 && strcmp(argv[1], "check") == 0) return check();
+  if (argc > 2) {
+    close_inherited(STDERR_FILENO);
+    return run_fault(argc - 1, argv + 1);
+  }
   /* `try` has its steps from standard input, and says there what went wrong. */
   int trial = argc == 2 && strcmp(argv[1], "try") == 0;
   if (argc != 2 || (!trial && strcmp(argv[1], "run") != 0)) return 64;

@@ -98,3 +98,20 @@ void open_log(const char *path, off_t most_bytes, int files);
 void log_output(int stream, const char *bytes, size_t length);
 /* The last line may lack its end. */
 void end_log(void);
+
+/* faults.c */
+/* Runs the command that `words` name, and returns its exit status. */
+int run_fault(int count, char **words);
+/* Prints errno with the action that failed, and returns 1. */
+int complain(const char *action);
+void say(const char *line);
+/* Prints "ready" and waits. Standard input also ends when Perdure is killed, and so does the fault. */
+void hold_until_input_ends(void);
+int64_t monotonic_us(void);
+
+/* disk-faults.c */
+int disk_fault(const char *action, const char *directory, const char *image);
+
+/* network-faults.c */
+int delay_link(const char *namespace, const char *one, const char *other, int delay_ms);
+int probe_link(char **from_words, char **to_words, int count, int wait_ms);

@@ -1,0 +1,81 @@
+import { type Clock, sleep } from '../../base/clock.ts';
+import type { Evidence, NotRun } from './fault.ts';
+
+/** Thrown before anything is changed. */
+export class Refusal extends Error {
+  readonly code: NotRun['code'];
+
+  constructor(code: NotRun['code'], message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+/** One fault while it is injected and active: what it has observed, what it holds, and how to undo it. */
+export class Attempt {
+  readonly id: string;
+  readonly evidence: Evidence[] = [];
+  /** What no other fault may use, such as `volume pvc-1`. */
+  readonly held = new Set<string>();
+  readonly #holderOf: (resource: string) => string | undefined;
+  readonly #undo: (() => unknown)[] = [];
+
+  constructor(id: string, holderOf: (resource: string) => string | undefined) {
+    this.id = id;
+    this.#holderOf = holderOf;
+  }
+
+  /** Throws a Refusal if another fault holds one of the resources. */
+  requireFree(resources: readonly string[]): void {
+    for (const resource of resources) {
+      const holder = this.#holderOf(resource);
+      if (holder !== undefined) throw new Refusal('Conflict', `fault ${holder} holds ${resource}. Heal it first.`);
+    }
+  }
+
+  hold(resources: readonly string[]): void {
+    this.requireFree(resources);
+    for (const resource of resources) this.held.add(resource);
+  }
+
+  saw(code: Evidence['code'], subject: string, message: string, value?: number): void {
+    this.evidence.push({ code, subject, message, ...(value === undefined ? {} : { value }) });
+  }
+
+  onHeal(step: () => unknown): void {
+    this.#undo.push(step);
+  }
+
+  /** Runs every step, the newest first. Steps that fail are kept for the next call, and the first error is thrown. */
+  async undo(): Promise<void> {
+    const errors: unknown[] = [];
+    for (const step of this.#undo.splice(0).reverse()) {
+      try {
+        await step();
+      } catch (error) {
+        errors.push(error);
+        this.#undo.unshift(step);
+      }
+    }
+    if (errors.length > 0) throw errors[0];
+    this.held.clear();
+  }
+}
+
+/** Like `Promise.all`, but no step is still running when it rejects, so that an undo cannot overtake one. */
+export async function allOf<T>(steps: readonly Promise<T>[]): Promise<T[]> {
+  await Promise.allSettled(steps);
+  return Promise.all(steps);
+}
+
+const POLL_MS = 10;
+const PATIENCE_MS = 30_000;
+
+/** Waits for an observation. Throws `failure` if it does not come. */
+export async function observe(clock: Clock, failure: string, isSeen: () => boolean): Promise<void> {
+  const deadline = clock.monotonic() + PATIENCE_MS;
+  while (!isSeen()) {
+    if (clock.monotonic() > deadline) throw new Error(`${failure} after ${PATIENCE_MS / 1000} s`);
+    await sleep(clock, POLL_MS);
+  }
+}

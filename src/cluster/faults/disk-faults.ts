@@ -1,0 +1,129 @@
+import { sleep, type Timer } from '../../base/clock.ts';
+import { ProcessTable } from '../../node/runtimes/process/process-table.ts';
+import { processStat } from '../../node/runtimes/process/processes.ts';
+import { type Attempt, allOf, observe, Refusal } from './attempt.ts';
+import type { FaultHost } from './host.ts';
+import { podsIn, type RunningPod, type Scope, volumeNamesOf } from './scope.ts';
+import { moveInto, throttle, throttleName, unthrottle } from './throttle.ts';
+import { requireLoop, Volume } from './volume.ts';
+
+/** The workload may free space between the fill and the probe. */
+const FILLS = 3;
+const BLOCKED_MS = 300;
+/** How soon the limit reaches a container that has restarted. */
+const FOLLOW_MS = 250;
+
+export const volumesOf = (host: FaultHost, pods: readonly RunningPod[]): Volume[] =>
+  volumeNamesOf(host, pods).map((name) => new Volume(host.directory, name));
+
+function requireVolumes(host: FaultHost, pods: readonly RunningPod[]): Volume[] {
+  const volumes = volumesOf(host, pods);
+  if (volumes.length === 0) throw new Refusal('NothingToHit', 'no running pod of the target has a PersistentVolume');
+  requireLoop(volumes);
+  return volumes;
+}
+
+export async function fillDisks(host: FaultHost, pods: readonly RunningPod[], attempt: Attempt): Promise<void> {
+  const volumes = requireVolumes(host, pods);
+  attempt.hold(volumes.map(({ resource }) => resource));
+  const fill = async (volume: Volume): Promise<void> => {
+    for (let fills = 0; fills < FILLS; fills++) {
+      const ballast = await volume.hold('fill');
+      attempt.onHeal(() => ballast.stop());
+      if ((await volume.writeError()) === 'ENOSPC')
+        return attempt.saw('WriteRefused', volume.name, 'a write failed with ENOSPC');
+    }
+    throw new Error(`volume ${volume.name} still accepts writes`);
+  };
+  await allOf(volumes.map(fill));
+}
+
+export async function stallDisks(host: FaultHost, pods: readonly RunningPod[], attempt: Attempt): Promise<void> {
+  const volumes = requireVolumes(host, pods);
+  attempt.hold(volumes.map(({ resource }) => resource));
+  const stall = async (volume: Volume): Promise<void> => {
+    const freezer = await volume.hold('freeze');
+    let blocked: Promise<unknown> | null = null;
+    attempt.onHeal(async () => {
+      // A freezer that was killed has not thawed.
+      await freezer.end().catch(() => volume.thaw());
+      await blocked;
+    });
+    const writer = await volume.writer();
+    let returned = false;
+    blocked = Promise.allSettled([writer.write(1)]).then(() => {
+      returned = true;
+    });
+    await observe(
+      host.clock,
+      `no write to ${volume.name} blocked`,
+      () => returned || processStat(writer.pid)?.[0] === 'D',
+    );
+    await sleep(host.clock, BLOCKED_MS);
+    if (returned) throw new Error(`volume ${volume.name} still accepts writes`);
+    attempt.saw(
+      'WriteBlocked',
+      volume.name,
+      `a write was still blocked in the kernel after ${BLOCKED_MS} ms`,
+      BLOCKED_MS,
+    );
+  };
+  await allOf(volumes.map(stall));
+}
+
+export async function slowDisks(host: FaultHost, scope: Scope, iops: number, attempt: Attempt): Promise<void> {
+  const pods = (await podsIn(host, scope)).filter(({ containers }) => containers.length > 0);
+  requireVolumes(host, pods);
+  attempt.hold(pods.map(({ name }) => `the I/O limit of pod ${name}`));
+  const groups = new Set<string>();
+  const seen = new Map<string, string[]>();
+  let timer: Timer | null = null;
+  let healed = false;
+  attempt.onHeal(() => {
+    healed = true;
+    timer?.cancel();
+    for (const group of groups) unthrottle(group);
+  });
+  /** Returns a group that has the limit. */
+  const limit = async (pod: RunningPod): Promise<string | undefined> => {
+    // A volume may get another loop device at a power cut, which also replaces its containers.
+    const key = pod.containers.map(({ pid }) => pid).join();
+    const devices = seen.get(key) ?? (await Promise.all(volumesOf(host, [pod]).map((volume) => volume.device())));
+    if (healed || key === '' || devices.length === 0) return undefined;
+    seen.set(key, devices);
+    const table = new ProcessTable();
+    const name = throttleName(host.directory, attempt.id);
+    const own = pod.containers.map(({ pid }) => {
+      const group = throttle(name, { pid, processes: table.containerOf(pid) }, devices, iops);
+      groups.add(group);
+      return group;
+    });
+    return own[0];
+  };
+  const follow = (): void => {
+    timer = host.clock.setTimer(FOLLOW_MS, async () => {
+      // A container that is exiting or a volume that is being remounted fails, and is tried again.
+      await Promise.allSettled((await podsIn(host, scope)).map(limit));
+      if (!healed) follow();
+    });
+  };
+  const slow = async (pod: RunningPod): Promise<void> => {
+    const group = await limit(pod);
+    if (group !== undefined)
+      await allOf(volumesOf(host, [pod]).map((volume) => proveSlow(volume, group, iops, attempt)));
+  };
+  await allOf(pods.map(slow));
+  follow();
+}
+
+async function proveSlow(volume: Volume, group: string, iops: number, attempt: Attempt): Promise<void> {
+  const count = Math.ceil(iops / 2) + 2;
+  const writer = await volume.writer();
+  moveInto(group, writer.pid);
+  const { error, tookMs } = await writer.write(count);
+  if (error !== null) throw new Error(`a test write to ${volume.name} failed with ${error}`);
+  // The kernel lets a short burst through.
+  if (tookMs < (count / iops) * 500) throw new Error(`${count} synced writes to ${volume.name} took only ${tookMs} ms`);
+  const eachMs = Math.round(tookMs / count);
+  attempt.saw('WriteSlowed', volume.name, `${count} synced writes took ${eachMs} ms each`, eachMs);
+}

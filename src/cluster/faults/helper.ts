@@ -1,0 +1,59 @@
+import { spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
+
+/** A running fault command of the shim (`native/faults.c`). It ends its fault when its input closes. */
+export class Helper {
+  readonly #child;
+  readonly #lines: AsyncIterator<string>;
+  readonly #ended: Promise<void>;
+
+  constructor(shim: string, args: readonly (string | number)[]) {
+    const child = spawn(shim, args.map(String), { argv0: 'perdure-fault', env: {}, stdio: 'pipe' });
+    let complaint = '';
+    child.stderr.on('data', (text) => {
+      complaint += text;
+    });
+    child.stdin.on('error', () => undefined);
+    this.#child = child;
+    this.#lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
+    this.#ended = new Promise((resolve, reject) => {
+      child.once('error', reject);
+      child.once('close', (code, signal) => {
+        if (code === 0) resolve();
+        else reject(new Error(`${args.slice(0, 3).join(' ')}: ${complaint.trim() || `exited with ${signal ?? code}`}`));
+      });
+    });
+    this.#ended.catch(() => undefined);
+  }
+
+  get pid(): number {
+    return this.#child.pid ?? 0;
+  }
+
+  /** The next line of output. Rejects with the command's complaint if it exits first. */
+  async line(): Promise<string> {
+    const { done, value } = await this.#lines.next();
+    if (!done) return value;
+    await this.#ended;
+    throw new Error('the fault helper exited without a result');
+  }
+
+  async numbers(): Promise<number[]> {
+    return (await this.line()).split(' ').map(Number);
+  }
+
+  send(line: string | number): void {
+    this.#child.stdin.write(`${line}\n`);
+  }
+
+  /** Closes its input and waits for its exit. Rejects if it failed. */
+  end(): Promise<void> {
+    this.#child.stdin.end();
+    return this.#ended;
+  }
+
+  /** The same, however it exits. */
+  stop(): Promise<void> {
+    return this.end().catch(() => undefined);
+  }
+}

@@ -1,0 +1,88 @@
+import { readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Attempt, allOf } from './attempt.ts';
+import { volumesOf } from './disk-faults.ts';
+import type { FaultNetwork } from './fault-network.ts';
+import type { RealHost } from './host.ts';
+import { proveGone, stopProcesses } from './process-faults.ts';
+import { SILENCE_RULES } from './rules.ts';
+import { nodeScope, podsIn, runningPods } from './scope.ts';
+import type { Volume } from './volume.ts';
+
+/** Written without a sync just before the cut, while the workload is stopped, and removed before it runs again. */
+const CANARY = '.perdure-power-cut';
+
+/** The volumes of the nodes' pods. Those that a pod on another node uses too cannot be cut. */
+export async function volumesOnNodes(host: RealHost, nodes: readonly string[]) {
+  const pods = await runningPods(host);
+  const { includes } = nodeScope(nodes);
+  const elsewhere = new Set(
+    volumesOf(
+      host,
+      pods.filter(({ pod }) => !includes(pod)),
+    ).map(({ name }) => name),
+  );
+  const all = volumesOf(
+    host,
+    pods.filter(({ pod }) => includes(pod)),
+  );
+  return { all, shared: all.filter(({ name }) => elsewhere.has(name)) };
+}
+
+/** Resolves with whether the canary was written; a full volume has no room for it. */
+async function crash(volume: Volume, attempt: Attempt): Promise<boolean> {
+  // Also keeps the canary off the host's disk if the volume is not mounted.
+  await volume.device();
+  const canary = await writeFile(join(volume.path, CANARY), CANARY, { flag: 'wx' }).then(
+    () => true,
+    () => false,
+  );
+  await volume.shutDown();
+  if ((await volume.writeError()) !== 'EIO') throw new Error(`volume ${volume.name} was not shut down`);
+  attempt.saw(
+    'FileSystemShutDown',
+    volume.name,
+    'the file system stopped without a flush, and a write failed with EIO',
+  );
+  return canary;
+}
+
+async function checkCanary(volume: Volume, attempt: Attempt): Promise<void> {
+  const file = join(volume.path, CANARY);
+  const survived = (await readFile(file, 'utf8').catch(() => '')) === CANARY;
+  await rm(file, { force: true });
+  if (survived) throw new Error(`an unsynced write to volume ${volume.name} survived the power cut`);
+  attempt.saw('UnsyncedWriteLost', volume.name, 'a file that was written without a sync was lost');
+}
+
+/**
+ * Cuts the power of nodes at one moment. The order matters: the processes stop first, so that none sees its disk or network
+ * fail and reacts; then their packets are dropped, so that the kill sends no FIN or RST; then the file systems stop.
+ * The nodes end up off even if a step fails. `network` is null where peers cannot be kept from noticing.
+ */
+export async function cutPower(
+  host: RealHost,
+  network: FaultNetwork | null,
+  { nodes, volumes }: { readonly nodes: readonly string[]; readonly volumes: readonly Volume[] },
+  attempt: Attempt,
+): Promise<void> {
+  const scope = nodeScope(nodes);
+  const loops = await host.volumes.loops();
+  for (const node of nodes) host.manager.cutOff(node, true);
+  const stopped = stopProcesses(await podsIn(host, scope));
+  const silence = new Attempt(`${attempt.id}_power`, () => undefined);
+  const silenced = network?.filter(silence, SILENCE_RULES, (pods) => ({
+    inside: pods.filter(({ pod }) => scope.includes(pod)).map(({ ip }) => ip),
+    outside: [],
+  }));
+  await Promise.allSettled([silenced]);
+  const crashes = volumes.map((volume) => crash(volume, attempt));
+  const killed = Promise.allSettled(crashes).then(() => allOf(nodes.map((node) => host.manager.powerOff(node))));
+  const remounts = volumes.map(async (volume, index) => {
+    await loops.remountAfter(volume.path, () => Promise.allSettled([killed]));
+    if (await crashes[index]) await checkCanary(volume, attempt);
+  });
+  // Once the pods' links are gone, there is nothing left to drop.
+  await allOf<unknown>([Promise.resolve(silenced), killed, ...remounts]).finally(() => silence.undo());
+  await proveGone(host, stopped, attempt);
+}

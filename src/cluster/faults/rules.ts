@@ -1,0 +1,79 @@
+import type { Flow } from '../../proxy/adapters/relays.ts';
+import type { Direction } from './fault.ts';
+
+/** The nftables rules of network faults. Each fault has its own table, in the hub's namespace only. */
+export const TABLE_PREFIX = 'fault_';
+/** The links and the bridge of a delay are named with this, and nothing else in the hub is. */
+export const DELAY_PREFIX = 'd';
+
+/** The addresses on both sides of a fault. */
+export interface Sides {
+  readonly inside: readonly string[];
+  readonly outside: readonly string[];
+}
+
+const tableOf = (id: string): string => `bridge ${TABLE_PREFIX}${id}`;
+const DROP = 'counter name dropped drop';
+
+const byDirection = (direction: Direction, rules: (near: string, far: string, port: string) => string[]): string[] => [
+  ...(direction === 'inbound' ? [] : rules('ip saddr', 'ip daddr', 'dport')),
+  ...(direction === 'outbound' ? [] : rules('ip daddr', 'ip saddr', 'sport')),
+];
+
+/**
+ * `host`: the host's addresses and the ports of DNS and the API, if the partition covers them. Other traffic with the host
+ * passes, since probes come from there. So does the proxy's, except for the `flows` that cross the partition.
+ */
+export function partitionRules(
+  direction: Direction,
+  host: { readonly addresses: readonly string[]; readonly ports: readonly number[] } | null,
+): string[] {
+  const toHost = (near: string, far: string, port: string): string[] =>
+    host === null
+      ? []
+      : [
+          `${near} @inside ${far} { ${host.addresses.join(', ')} } meta l4proto { tcp, udp } th ${port} { ${host.ports.join(', ')} } ${DROP}`,
+        ];
+  return [
+    ...byDirection(direction, (near, far, port) => [
+      `${near} @inside ${far} @outside ${DROP}`,
+      ...toHost(near, far, port),
+    ]),
+    `ip saddr . tcp sport . ip daddr . tcp dport @flows ${DROP}`,
+  ];
+}
+
+/** Behind a delay a packet crosses two bridges, and must be at risk only on the first. */
+export const lossRules = (percent: number): string[] =>
+  byDirection('both', (near, far) => [
+    `iifname != "${DELAY_PREFIX}*" ${near} @inside ${far} != @inside numgen random mod 100 <= ${percent - 1} ${DROP}`,
+  ]);
+
+export const SILENCE_RULES = byDirection('both', (near) => [`${near} @inside ${DROP}`]);
+
+const addElements = (id: string, set: string, elements: readonly string[]): string =>
+  elements.length === 0 ? '' : `add element ${tableOf(id)} ${set} { ${[...new Set(elements)].join(', ')} }\n`;
+
+/** Tables with a higher `order` see packets first, so that a new fault's counter shows its own probes. */
+export function createTable(id: string, order: number, rules: readonly string[], flows: readonly Flow[] = []): string {
+  const elements = flows.map(({ from, to }) => `${from.address} . ${from.port} . ${to.address} . ${to.port}`);
+  return `table ${tableOf(id)} {
+counter dropped {}
+set inside { type ipv4_addr; }
+set outside { type ipv4_addr; }
+set flows { type ipv4_addr . inet_service . ipv4_addr . inet_service; }
+chain forward {
+type filter hook forward priority ${-order}; policy accept;
+${rules.join('\n')}
+}
+}
+${addElements(id, 'flows', elements)}`;
+}
+
+export const setSides = (id: string, sides: Sides): string =>
+  (['inside', 'outside'] as const)
+    .map((set) => `flush set ${tableOf(id)} ${set}\n${addElements(id, set, sides[set])}`)
+    .join('');
+
+/** Also valid if the table does not exist. */
+export const deleteTable = (id: string): string => `table ${tableOf(id)} {}\ndelete table ${tableOf(id)}\n`;

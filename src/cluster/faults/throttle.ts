@@ -1,0 +1,106 @@
+import { existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { cgroupName } from '../../node/runtimes/process/cgroups.ts';
+import { readText } from '../../node/runtimes/process/processes.ts';
+import type { DataDirectory } from '../data-directory.ts';
+
+const ROOT = '/sys/fs/cgroup';
+const BLKIO = join(ROOT, 'blkio');
+const V1_LIMIT = 'blkio.throttle.write_iops_device';
+/** Processes can fork while a group is being emptied. */
+const PASSES = 20;
+
+/** The version of cgroups that can limit writes here. */
+export function throttleVersion(): 1 | 2 | null {
+  if (existsSync(join(BLKIO, V1_LIMIT))) return 1;
+  return readText(join(ROOT, 'cgroup.controllers'))?.split(' ').includes('io') === true ? 2 : null;
+}
+
+const linesOf = (file: string): string[] => (readText(file) ?? '').split('\n').filter((line) => line !== '');
+
+/** The group of a process: with version 1 in the blkio hierarchy, with version 2 for `controller` ''. */
+function groupOf(pid: number | 'self', controller: 'blkio' | ''): string | undefined {
+  const fields = linesOf(`/proc/${pid}/cgroup`).map((line) => line.split(':'));
+  return fields.find(([, controllers]) => controllers === controller)?.[2];
+}
+
+/** A process that has exited meanwhile needs no group. */
+export function moveInto(group: string, pid: number | string): void {
+  try {
+    writeFileSync(join(group, 'cgroup.procs'), String(pid));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ESRCH') throw error;
+  }
+}
+
+/**
+ * Limits a container's writes to some devices, and returns its group. Limits are only ever set in Perdure's own groups: one
+ * in the root group would outlive the volume, and hit the next user of its loop device.
+ */
+export function throttle(
+  name: string,
+  container: { readonly pid: number; readonly processes: readonly number[] },
+  devices: readonly string[],
+  iops: number,
+): string {
+  if (throttleVersion() === 1) {
+    const group = join(BLKIO, name);
+    mkdirSync(group, { recursive: true });
+    const limits = linesOf(join(group, V1_LIMIT));
+    for (const limit of devices.map((device) => `${device} ${iops}`))
+      if (!limits.includes(limit)) writeFileSync(join(group, V1_LIMIT), limit);
+    const members = new Set(linesOf(join(group, 'cgroup.procs')).map(Number));
+    for (const pid of container.processes) if (!members.has(pid)) moveInto(group, pid);
+    return group;
+  }
+  const own = /^\/perdure-[0-9a-f]{8}\/[0-9a-f]{64}/.exec(groupOf(container.pid, '') ?? '')?.[0];
+  if (own === undefined) throw new Error(`process ${container.pid} is not in one of Perdure's cgroups`);
+  const group = join(ROOT, own);
+  for (const parent of [ROOT, dirname(group)]) writeFileSync(join(parent, 'cgroup.subtree_control'), '+io');
+  const limits = linesOf(join(group, 'io.max'));
+  for (const device of devices)
+    if (!limits.some((line) => line.startsWith(`${device} `) && line.endsWith(`wiops=${iops}`)))
+      writeFileSync(join(group, 'io.max'), `${device} wiops=${iops}`);
+  return group;
+}
+
+export function unthrottle(group: string): void {
+  for (const line of linesOf(join(group, 'io.max')))
+    writeFileSync(join(group, 'io.max'), `${line.split(' ')[0]} wiops=max`);
+  if (!group.startsWith(`${BLKIO}/`) || !existsSync(group)) return;
+  for (const line of linesOf(join(group, V1_LIMIT))) {
+    try {
+      writeFileSync(join(group, V1_LIMIT), `${line.split(' ')[0]} 0`);
+    } catch {
+      // The device is gone, and its limit with it.
+    }
+  }
+  const inherited = join(BLKIO, groupOf('self', 'blkio') ?? '');
+  const home = existsSync(inherited) ? inherited : BLKIO;
+  for (let pass = 1; ; pass++) {
+    for (const pid of linesOf(join(group, 'cgroup.procs'))) moveInto(home, pid);
+    try {
+      rmdirSync(group);
+      return;
+    } catch (error) {
+      if (pass === PASSES) throw error;
+    }
+  }
+}
+
+export const throttleName = (directory: DataDirectory, id: string): string =>
+  `${cgroupName(directory.instance)}-slow-${id}`;
+
+const groupsIn = (parent: string): string[] =>
+  existsSync(parent)
+    ? readdirSync(parent, { withFileTypes: true }).flatMap((entry) =>
+        entry.isDirectory() ? [join(parent, entry.name)] : [],
+      )
+    : [];
+
+/** Every group in which a cluster may have set a limit. */
+export function throttledGroups(directory: DataDirectory, nodes: readonly string[]): string[] {
+  if (throttleVersion() === 1)
+    return groupsIn(BLKIO).filter((group) => group.startsWith(join(BLKIO, throttleName(directory, ''))));
+  return nodes.flatMap((node) => groupsIn(join(ROOT, cgroupName(join(directory.instance, 'nodes', node)))));
+}

@@ -1,0 +1,93 @@
+import { existsSync } from 'node:fs';
+import { constants } from 'node:os';
+import { runnableShim } from '../../node/runtimes/process/shim.ts';
+import type { DataDirectory } from '../data-directory.ts';
+import { imageOf } from '../loop-volumes.ts';
+import { Refusal } from './attempt.ts';
+import { Helper } from './helper.ts';
+
+/**
+ * A loop volume as faults act on it. Each method runs the shim, which first checks on the open descriptor that the
+ * directory is on a loop device backed by this volume's image, and otherwise refuses.
+ */
+export class Volume {
+  readonly name: string;
+  readonly path: string;
+  readonly #shim: string;
+
+  constructor(directory: DataDirectory, name: string) {
+    this.name = name;
+    this.path = directory.file('volumes', name);
+    this.#shim = runnableShim(directory.path);
+  }
+
+  get isLoop(): boolean {
+    return existsSync(imageOf(this.path));
+  }
+
+  /** The name under which faults hold it. */
+  get resource(): string {
+    return `volume ${this.name}`;
+  }
+
+  /** `MAJOR:MINOR` of its loop device. */
+  device(): Promise<string> {
+    return this.#run('device').line();
+  }
+
+  /** Stops the file system without flushing anything. */
+  shutDown(): Promise<void> {
+    return this.#run('shutdown').end();
+  }
+
+  thaw(): Promise<void> {
+    return this.#run('thaw').end();
+  }
+
+  /** The fault lasts until the helper is ended. */
+  async hold(action: 'freeze' | 'fill'): Promise<Helper> {
+    const helper = this.#run(action);
+    await helper.line();
+    return helper;
+  }
+
+  /** Starts a process that makes synced writes to a nameless file when it is told to. */
+  async writer(): Promise<Writer> {
+    const helper = this.#run('write');
+    await helper.line();
+    return {
+      pid: helper.pid,
+      async write(count) {
+        helper.send(count);
+        const [errno = 0, tookMs = 0] = await helper.numbers();
+        await helper.end();
+        const name = Object.entries(constants.errno).find(([, number]) => number === errno)?.[0];
+        return { error: errno === 0 ? null : (name ?? `errno ${errno}`), tookMs };
+      },
+    };
+  }
+
+  /** The error of one synced write, such as `EIO`, or null. */
+  async writeError(): Promise<string | null> {
+    return (await (await this.writer()).write(1)).error;
+  }
+
+  #run(action: string): Helper {
+    return new Helper(this.#shim, ['disk', action, this.path, imageOf(this.path)]);
+  }
+}
+
+interface Writer {
+  readonly pid: number;
+  /** Call it exactly once. */
+  write(count: number): Promise<{ readonly error: string | null; readonly tookMs: number }>;
+}
+
+export function requireLoop(volumes: readonly Volume[]): void {
+  const plain = volumes.find((volume) => !volume.isLoop);
+  if (plain === undefined) return;
+  throw new Refusal(
+    'NeedsLoopVolume',
+    `volume ${plain.name} is a plain directory. Create the claim under "perdure up --loop-volumes", or with a StorageClass that has enforce: loop.`,
+  );
+}

@@ -1,0 +1,108 @@
+import { existsSync, readlinkSync, rmdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { foregroundClock } from '../../base/clock.ts';
+import { parsedObject } from '../../base/json.ts';
+import { cgroupName } from '../../node/runtimes/process/cgroups.ts';
+import { removeTree } from '../../node/runtimes/process/others-files.ts';
+import { processIds, processStat, readText, send, startTimeOf } from '../../node/runtimes/process/processes.ts';
+import { DataDirectory } from '../data-directory.ts';
+import { entriesOf, MARK } from '../directory-shape.ts';
+import { observe } from '../faults/attempt.ts';
+import { hostTool } from '../host-tool.ts';
+import { deleteImages } from '../image-store.ts';
+import { LoopVolumes, loopVolumesIn } from '../loop-volumes.ts';
+import { mountPoints } from '../mounts.ts';
+import { nodesIn } from '../pod-network.ts';
+import { releaseNodes } from '../release-pods.ts';
+import { type Claim, claimDead, throwawayRoot } from './owners.ts';
+
+const CGROUPS = ['/sys/fs/cgroup', '/sys/fs/cgroup/memory', '/sys/fs/cgroup/cpu'];
+
+const isServer = (pid: number, dataDir: string): boolean =>
+  readText(`/proc/${pid}/cmdline`)?.includes(['up', '--throwaway', '--data-dir', dataDir, ''].join('\0')) === true;
+
+/** The server runs in its data directory, and so do the tools that it starts. A user's shell there has a terminal. */
+function isTool(pid: number, dataDir: string): boolean {
+  try {
+    return readlinkSync(`/proc/${pid}/cwd`) === dataDir && processStat(pid)?.[4] === '0' && pid !== process.pid;
+  } catch {
+    return false;
+  }
+}
+
+/** A `mount` or `ip` that was under way must finish, or its result would appear after the cleanup. */
+async function killServer(dataDir: string): Promise<void> {
+  const servers = processIds().filter((pid) => isServer(pid, dataDir));
+  for (const pid of servers) send(pid, 'SIGKILL');
+  // The store's lock goes with the last thread, which may be waiting for a frozen volume whose holder is about to thaw it.
+  const hasThreads = (pid: number): boolean =>
+    startTimeOf(pid) !== null || (entriesOf(`/proc/${pid}/task`)?.length ?? 0) > 1;
+  await observe(foregroundClock, `the server of ${dataDir} is still running`, () => !servers.some(hasThreads));
+  await observe(foregroundClock, '', () => !processIds().some((pid) => isTool(pid, dataDir))).catch(() => undefined);
+}
+
+/** A server that was killed may have deleted a container's record before its cgroup. */
+async function removeCgroups(directory: DataDirectory, nodes: readonly string[]): Promise<void> {
+  const names = nodes.map((node) => cgroupName(join(directory.instance, 'nodes', node)));
+  const isRemoved = (group: string): boolean => {
+    if (!existsSync(group)) return true;
+    for (const name of entriesOf(group) ?? []) if (/^[0-9a-f]{64}$/.test(name)) isRemoved(join(group, name));
+    for (const pid of readText(join(group, 'cgroup.procs'))?.match(/^[1-9]\d*$/gm) ?? []) send(Number(pid), 'SIGKILL');
+    try {
+      rmdirSync(group);
+      return true;
+    } catch {
+      return false;
+    }
+  };
+  for (const group of CGROUPS.flatMap((root) => names.map((name) => join(root, name))))
+    await observe(foregroundClock, `cgroup ${group} is still in use`, () => isRemoved(group));
+}
+
+async function releaseHost(directory: DataDirectory): Promise<void> {
+  const nodes = nodesIn(directory);
+  await releaseNodes(directory, nodes);
+  await removeCgroups(directory, nodes);
+  const loops = new LoopVolumes();
+  await Promise.all((await loopVolumesIn(directory.file('volumes'))).map((path) => loops.release(path)));
+  const mounts = mountPoints().filter((path) => path.startsWith(`${directory.path}/`));
+  for (const path of mounts.reverse()) await hostTool('umount', [path]);
+}
+
+/** Removes everything of a throwaway cluster, however far it got and whichever faults are active. Safe to repeat. */
+export async function destroy({ dataDir, marker }: Claim): Promise<void> {
+  await killServer(dataDir);
+  const directory = new DataDirectory(dataDir);
+  // The server creates nothing on the host before it has written the mark.
+  if (parsedObject(readText(directory.file(MARK))) !== null) {
+    // Nothing in the store is needed, and a half-created one might not open.
+    await removeTree(directory.file('store'));
+    const store = await directory.lock();
+    await releaseHost(directory).finally(() => store.close());
+    rmSync(directory.file(MARK));
+  }
+  await deleteImages(directory);
+  await removeTree(dataDir);
+  rmSync(marker, { force: true });
+}
+
+export interface Sweep {
+  /** The data directories that were removed. */
+  readonly swept: readonly string[];
+  /** These are tried again by the first sweep after this process has exited. */
+  readonly failed: readonly { readonly dataDir: string; readonly message: string }[];
+}
+
+/** Removes this user's throwaway clusters whose owner has died. Live ones are not touched. */
+export async function sweepThrowaways(): Promise<Sweep> {
+  const swept: string[] = [];
+  const failed: { dataDir: string; message: string }[] = [];
+  for (const claim of claimDead(throwawayRoot())) {
+    const { dataDir } = claim;
+    await destroy(claim).then(
+      () => swept.push(dataDir),
+      ({ message }: Error) => failed.push({ dataDir, message }),
+    );
+  }
+  return { swept, failed };
+}

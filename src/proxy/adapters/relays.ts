@@ -1,0 +1,95 @@
+import type { Socket } from 'node:net';
+import type { SocketAddress } from '../sockets.ts';
+
+/** Whether packets from one address to another are dropped. */
+export type Barrier = (from: string, to: string) => boolean;
+
+/** One direction of one TCP connection. */
+export interface Flow {
+  readonly from: SocketAddress;
+  readonly to: SocketAddress;
+}
+
+interface Relay {
+  readonly client: Socket;
+  readonly upstream: Socket;
+  readonly endpoint: SocketAddress;
+}
+
+/**
+ * The proxy's TCP connections, and the partitions that it must obey. The proxy dials from the host's address, so the
+ * network alone cannot tell which pod a connection comes from.
+ */
+export class Relays {
+  readonly #open = new Set<Relay>();
+  readonly #barriers = new Set<Barrier>();
+  /** Clients that connected across a barrier, with the address of their endpoint. */
+  readonly #ignored = new Map<Socket, { readonly client: string; readonly endpoint: string }>();
+
+  add(relay: Relay): void {
+    this.#open.add(relay);
+    let sockets = 2;
+    for (const socket of [relay.client, relay.upstream])
+      socket.once('close', () => {
+        if (--sockets === 0) this.#open.delete(relay);
+      });
+  }
+
+  drops(from: string, to: string): boolean {
+    for (const barrier of this.#barriers) if (barrier(unmapped(from), unmapped(to))) return true;
+    return false;
+  }
+
+  /** A handshake needs both directions. */
+  separates(one: string, other: string): boolean {
+    return this.drops(one, other) || this.drops(other, one);
+  }
+
+  /** The kernel has accepted the client already. It hears nothing until the barrier is lifted, and is then reset. */
+  ignore(socket: Socket, endpoint: string): void {
+    this.#ignored.set(socket, { client: socket.remoteAddress ?? '', endpoint });
+    socket.on('error', () => undefined);
+    socket.once('end', () => socket.destroy());
+    socket.once('close', () => this.#ignored.delete(socket));
+    socket.resume();
+  }
+
+  /** Applies to new connections and to datagrams. Returns the function that lifts it. */
+  raise(barrier: Barrier): () => void {
+    this.#barriers.add(barrier);
+    return () => {
+      this.#barriers.delete(barrier);
+      for (const [socket, { client, endpoint }] of this.#ignored)
+        if (!this.separates(client, endpoint)) socket.resetAndDestroy();
+    };
+  }
+
+  /** For each open connection that a barrier cuts, the flows on both sides of the proxy that the network must drop. */
+  crossing(barrier: Barrier): Flow[][] {
+    return [...this.#open].flatMap(({ client, upstream, endpoint }) => {
+      const pod = at(client.remoteAddress, client.remotePort);
+      const service = at(client.localAddress, client.localPort);
+      const proxy = at(upstream.localAddress, upstream.localPort);
+      if (pod === null || service === null || proxy === null) return [];
+      const requests = [flow(pod, service), flow(proxy, endpoint)];
+      const flows = [
+        ...(barrier(pod.address, endpoint.address) ? requests : []),
+        ...(barrier(endpoint.address, pod.address) ? requests.map(({ from, to }) => flow(to, from)) : []),
+      ];
+      return flows.length === 0 ? [] : [flows];
+    });
+  }
+
+  destroy(): void {
+    for (const { client, upstream } of this.#open) for (const socket of [client, upstream]) socket.destroy();
+    for (const socket of this.#ignored.keys()) socket.destroy();
+  }
+}
+
+const flow = (from: SocketAddress, to: SocketAddress): Flow => ({ from, to });
+
+/** Null for a socket that is closed. A listener on `::` shows IPv4 addresses as mapped ones. */
+const at = (address: string | undefined, port: number | undefined): SocketAddress | null =>
+  address === undefined || port === undefined ? null : { address: unmapped(address), port };
+
+const unmapped = (address: string): string => address.replace(/^::ffff:/, '');
