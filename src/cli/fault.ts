@@ -43,6 +43,7 @@ function milliseconds(text: string): number {
 
 function faultOf(kind: string, targets: readonly string[], options: InjectOptions): Fault {
   const { namespace, from, direction, container, iops, percent, delay } = options;
+  if (kind === 'delay' && delay === undefined) throw new UserError('delay needs --delay, such as --delay 50ms.');
   return validFault({
     ...{ kind, target: targetOf(targets, namespace), direction, container },
     from: from && targetOf(from, namespace),

@@ -28,11 +28,13 @@ async function applyAll(
     output.warn(
       `skipped, because their controllers create them: ${written.leftOut.slice(0, 5).join(', ')}${written.leftOut.length > 5 ? ' …' : ''}`,
     );
+  const { CRDS } = await import('../operations/crds/index.ts');
   const all = written.manifests.length;
   const applied = await applyManifests(written.manifests, {
     client,
     clock: systemClock,
     fieldManager: 'perdure-up',
+    defaultCrds: CRDS,
     onApplied: (count) => {
       if (count % BATCH === 0 && count < all) output.line(`${count} of ${all} objects applied`);
     },

@@ -1,5 +1,9 @@
 import { expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { startCluster } from '../../testing/cluster.ts';
+import { ManualClock } from '../testing/manual-clock.ts';
+import { MemoryClient } from '../testing/memory-client.ts';
+import { applyManifests } from './apply.ts';
 import { removedVersion } from './removed-versions.ts';
 import { writtenManifests } from './written.ts';
 
@@ -61,4 +65,12 @@ it('takes an export of a cluster for what it was made from', () => {
     },
   ]);
   expect(leftOut).toEqual(['Pod web-0']);
+});
+
+it('applies a kind that the server serves without a stored CRD', async () => {
+  const client = new MemoryClient(new ManualClock());
+  const object = { apiVersion: 'example.com/v1', kind: 'Boat', metadata: { generateName: 'b-' } };
+  const options = { client, clock: new ManualClock(), fieldManager: 'test', defaultCrds: [parse(DEFINITION)] };
+  const [applied] = await applyManifests([{ source: 'test', object }], options);
+  expect(applied?.target).toEqual({ group: 'example.com', version: 'v1', resource: 'boats', namespace: 'default' });
 });

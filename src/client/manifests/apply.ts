@@ -16,6 +16,8 @@ export interface ApplyOptions {
   readonly client: Client;
   readonly clock: Clock;
   readonly fieldManager: string;
+  /** CRDs whose kinds the server serves without storing them. */
+  readonly defaultCrds?: readonly KubeObject[];
   /** After each object. */
   readonly onApplied?: (count: number) => void;
 }
@@ -88,7 +90,7 @@ class Targets {
   }
 
   #defining({ apiVersion, kind }: KubeObject): { readonly definition: KubeObject; readonly version: string } | null {
-    for (const definition of this.#definitions ?? []) {
+    for (const definition of [...(this.#definitions ?? []), ...(this.#options.defaultCrds ?? [])]) {
       const { group, names, versions } = definition.spec;
       const version = versions.find(
         (each: { name: string; served: boolean }) => each.served && groupVersion(group, each.name) === apiVersion,
@@ -100,7 +102,8 @@ class Targets {
 
   #custom(object: KubeObject): Target | null {
     const found = this.#defining(object);
-    if (found === null || !isEstablished(found.definition)) return null;
+    if (found === null) return null;
+    if (!isEstablished(found.definition) && !this.#options.defaultCrds?.includes(found.definition)) return null;
     const { group, names, scope } = found.definition.spec;
     const address = { group, version: found.version, resource: names.plural };
     return scope === 'Namespaced' ? { ...address, namespace: object.metadata.namespace ?? 'default' } : address;
