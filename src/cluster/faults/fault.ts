@@ -4,7 +4,7 @@
  */
 export type FaultTarget = { readonly pods: readonly string[] } | NodeTarget;
 
-export type NodeTarget = { readonly nodes: readonly string[] } | { readonly zones: readonly string[] };
+type NodeTarget = { readonly nodes: readonly string[] } | { readonly zones: readonly string[] };
 
 /** Which packets a partition drops, as seen from its target. */
 export type Direction = 'both' | 'inbound' | 'outbound';

@@ -11,7 +11,7 @@ import type { VolumeDirectories } from '../volume-directories.ts';
 export const FAULT_MARKER = 'faults';
 
 /** What only a cluster with real pods has. */
-export interface RealParts {
+interface RealParts {
   readonly network: SharedNetwork;
   readonly volumes: VolumeDirectories;
   readonly relays: Relays;

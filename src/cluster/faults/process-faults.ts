@@ -14,7 +14,7 @@ import type { RunningPod } from './scope.ts';
 const PASSES = 20;
 
 /** The processes of one pod that were sent SIGSTOP. */
-export interface StoppedPod {
+interface StoppedPod {
   readonly name: string;
   readonly processes: readonly ProcessIdentity[];
 }

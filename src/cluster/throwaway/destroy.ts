@@ -86,7 +86,7 @@ export async function destroy({ dataDir, marker }: Claim): Promise<void> {
   rmSync(marker, { force: true });
 }
 
-export interface Sweep {
+interface Sweep {
   /** The data directories that were removed. */
   readonly swept: readonly string[];
   /** These are tried again by the first sweep after this process has exited. */
