@@ -119,6 +119,8 @@ export class Transport {
         agent: this.#pools.upgrades,
         maxPayload: MAX_WEBSOCKET_MESSAGE_BYTES,
         perMessageDeflate: false,
+        // Masking protects proxies that can read the connection, and costs both ends more than TLS does. A mask of zeros is skipped.
+        ...(this.#connection.server.startsWith('https:') && { generateMask: (mask: Buffer) => void mask.fill(0) }),
       });
   }
 

@@ -16,6 +16,7 @@ const STDERR = 2;
 const ERROR = 3;
 const RESIZE = 4;
 const CLOSE = 255;
+const BATCH_BYTES = 256 * 1024;
 
 /** Subprotocols of exec and attach. v5 tells the end of stdin, v4 sends a Status on the error channel, others plain text. */
 export const COMMAND_PROTOCOLS = [
@@ -38,11 +39,10 @@ export class ChannelSocket {
     this.#base64 = protocol.includes('base64');
   }
 
-  send(channel: number, payload: Buffer, done?: (error?: Error | null) => void): void {
-    noteStreamed(payload.length);
-    const message = this.#base64
-      ? `${channel}${payload.toString('base64')}`
-      : Buffer.concat([Buffer.from([channel]), payload]);
+  send(channel: number, payload: Buffer | readonly Buffer[], done?: (error?: Error | null) => void): void {
+    const bytes = Buffer.concat([Buffer.of(channel), ...[payload].flat()]);
+    noteStreamed(bytes.length);
+    const message = this.#base64 ? `${channel}${bytes.toString('base64', 1)}` : bytes;
     this.#ws.send(message, { binary: !this.#base64 }, done);
   }
 
@@ -56,9 +56,17 @@ export class ChannelSocket {
     });
   }
 
-  /** A sink whose chunks become messages on this channel; sending waits for the transport. */
+  /** A sink for this channel. Chunks that arrive while the transport is busy go out as one message, which costs far less. */
   sink(channel: number): Writable {
-    return new Writable({ write: (chunk: Buffer, _encoding, done) => this.send(channel, chunk, done) });
+    return new Writable({
+      highWaterMark: BATCH_BYTES,
+      writev: (chunks, done) =>
+        this.send(
+          channel,
+          chunks.map(({ chunk }) => chunk),
+          done,
+        ),
+    });
   }
 
   /** A source fed by messages; a slow reader stops the whole socket. */
@@ -67,7 +75,7 @@ export class ChannelSocket {
       this.#full.delete(readable);
       if (this.#full.size === 0) this.#ws.resume();
     };
-    const readable: Readable = new Readable({ read: release }).on('close', release);
+    const readable: Readable = new Readable({ read: release, highWaterMark: 4 * BATCH_BYTES }).on('close', release);
     const feed = (payload: Buffer): void => {
       if (readable.readableEnded || readable.destroyed || payload.length === 0 || readable.push(payload)) return;
       this.#full.add(readable);

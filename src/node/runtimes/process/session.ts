@@ -4,6 +4,7 @@ import { PassThrough, Writable } from 'node:stream';
 import type { ExecSession } from '../../../base/exec-session.ts';
 
 const HEAD_BYTES = 5;
+const INPUT_BUFFER_BYTES = 512 * 1024;
 
 /** Frames of the shim's protocol: a letter, the length, the bytes (`native/supervise.c`). */
 function frame(kind: string, bytes: Uint8Array): Buffer {
@@ -95,6 +96,7 @@ export function sessionOver(socket: Socket, options: SessionOptions): ExecSessio
   exit.catch(() => undefined);
   if (options.stdin) socket.write(frame('a', Buffer.alloc(0)));
   const stdin = new Writable({
+    highWaterMark: INPUT_BUFFER_BYTES,
     write: (chunk: Buffer, _encoding, done) => void socket.write(frame('i', chunk), () => done()),
     final: (done) => void socket.write(frame('z', Buffer.alloc(0)), () => done()),
   });

@@ -24,6 +24,8 @@ export interface Transferred extends Measured {
 export class CommandFailed extends Error {}
 
 const STDERR_TAIL = 2000;
+/** Several messages, so that the connection is not paused after each. */
+const BUFFER_BYTES = 1024 * 1024;
 /** How long the rest of the output may stay away after the command has ended. */
 const TAIL_MS = 120_000;
 
@@ -112,6 +114,7 @@ export async function transfer(
   };
   const stderr = new Stderr(tag, review);
   const stdout = new Writable({
+    highWaterMark: BUFFER_BYTES,
     write(chunk: Buffer, _encoding, done) {
       if (output === undefined) return done();
       digest.add(chunk);

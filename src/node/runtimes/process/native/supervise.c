@@ -33,7 +33,7 @@ struct client {
   unsigned char head[5];
   size_t head_length;
   uint32_t left;
-  char waiting[4096];
+  char waiting[32768];
   size_t length;
   size_t done;
 };
