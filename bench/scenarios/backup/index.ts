@@ -24,11 +24,8 @@ function full(site: Site, store: string, add: Add): void {
   const tar = join(site.home, 'base');
   const base = site.run('pg_basebackup', '-D', tar, '--format=tar', '--compress=1', '--checkpoint=fast');
   rmSync(tar, { recursive: true });
-  const uncounted = site.perdure('backup', 'sts/db', store, '--compress=gzip', '--no-counts');
-  rmSync(store, { recursive: true });
   const own = site.perdure('backup', 'sts/db', store, '--compress=gzip');
   compare(add, 'full', own.seconds, 'pg_basebackup', base.seconds);
-  compare(add, 'full without counts', uncounted.seconds, 'pg_basebackup', base.seconds);
   add('full: stored', JSON.parse(own.stdout).status.bytes / 2 ** 20, 'MiB');
   add('full: peak memory', own.peakMiB, 'MiB');
 }
@@ -83,12 +80,8 @@ async function restoreWithBackRest(site: Site): Promise<number> {
 async function restore(site: Site, store: string, otherSeconds: number, add: Add): Promise<void> {
   await site.scale(0);
   wipe(site);
-  const restored = (...flags: readonly string[]) => site.perdure('restore', join(store, 'db'), '-n', 'copy', ...flags);
-  const checked = restored();
-  await site.deleteNamespace('copy');
-  const unchecked = restored('--no-verify');
+  const checked = site.perdure('restore', join(store, 'db'), '-n', 'copy');
   compare(add, 'restore', JSON.parse(checked.stdout).rtoSeconds, 'pgBackRest', otherSeconds);
-  compare(add, 'restore --no-verify', JSON.parse(unchecked.stdout).rtoSeconds, 'pgBackRest', otherSeconds);
   add('restore: peak memory', checked.peakMiB, 'MiB');
 }
 
@@ -121,9 +114,11 @@ export const backup: Scenario = {
     const figures: Figure[] = [];
     for (const gigabytes of pid === 0 ? [] : GIGABYTES)
       for (const kind of KINDS)
-        await measure(gigabytes, kind, (name, value, unit) =>
-          figures.push({ name: `${gigabytes} GB ${kind}: ${name}`, value, unit }),
-        );
+        await measure(gigabytes, kind, (name, value, unit) => {
+          figures.push({ name: `${gigabytes} GB ${kind}: ${name}`, value, unit });
+          // A run takes most of an hour.
+          console.error(`${figures.at(-1)!.name}: ${value.toFixed(2)} ${unit}`);
+        });
     return figures;
   },
 };

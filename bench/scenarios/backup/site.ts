@@ -110,19 +110,12 @@ export class Site {
     execFileSync(process.execPath, apply, { input: JSON.stringify(object), stdio: 'pipe' });
   }
 
-  async #request(method: string, path: string): Promise<Partial<Record<'spec' | 'status', Record<string, string>>>> {
+  async #get(path: string): Promise<Partial<Record<'spec' | 'status', Record<string, string>>>> {
     const client = await RawClient.open(this.server!.endpoint);
-    const { status, body } = await client.request(method, `/api/v1/namespaces/${path}`).finally(() => client.close());
+    const { status, body } = await client
+      .request('GET', `/api/v1/namespaces/default/${path}`)
+      .finally(() => client.close());
     return status === 404 ? {} : JSON.parse(body.toString());
-  }
-
-  #get(path: string) {
-    return this.#request('GET', `default/${path}`);
-  }
-
-  async deleteNamespace(name: string): Promise<void> {
-    await this.#request('DELETE', name);
-    await waitFor(async () => (await this.#request('GET', name)).spec === undefined, 600_000, 200);
   }
 
   /** Resolves once PostgreSQL is gone, or has answered a query. */
