@@ -39,6 +39,6 @@ export interface Report {
   readonly neverQuorate: readonly string[];
   /** Where data are played. */
   readonly data?: readonly DataReport[];
-  /** `stuck`: a set is not as wanted or takes no writes at the end, or a step was refused. */
-  readonly outcome: 'as wanted' | 'stuck' | 'writes lost';
+  /** `stuck`: a set is not as wanted or takes no writes at the end, or a step was refused. `loss unknown`: see `DataReport`. */
+  readonly outcome: 'as wanted' | 'stuck' | 'writes lost' | 'loss unknown';
 }

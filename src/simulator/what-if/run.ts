@@ -108,7 +108,7 @@ class WhatIf {
     const quorums = quorumsOf(members, this.#wanted);
     const stuck = this.#steps.some(({ failed }) => failed) || isWrong(this.#steps.at(-1)!);
     const data = this.#data?.report(this.#originMs);
-    const unlost = stuck ? 'stuck' : 'as wanted';
+    const unlost = stuck ? 'stuck' : data?.some(({ lossUnknown }) => lossUnknown) ? 'loss unknown' : 'as wanted';
     return {
       scenario: scenario.name,
       seed,

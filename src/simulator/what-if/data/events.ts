@@ -8,6 +8,8 @@ export const databaseEvent = reasons({
   FormatUnreadable: (p: { member: string; image: string; format: string }) =>
     `${p.member} crashes: ${p.image} cannot read data in format ${p.format}`,
   WritesLost: (p: { count: number }) => `${counted(p.count, 'acknowledged write')} lost`,
+  SecondLeader: (p: { isolated: string; leader: string }) =>
+    `${p.leader} takes over from the partitioned ${p.isolated}, which may have gone on acknowledging writes; those would be lost`,
   WritesResumed: (_: Record<string, never>) => 'writes resume',
 });
 

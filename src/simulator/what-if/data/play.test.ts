@@ -199,3 +199,27 @@ it('begins a live cluster with the leader that its members name, else its policy
   expect(leaders(behind)).toEqual(['db-1']);
   expect(eventsOf(behind, 'held')[0]).toMatchObject({ reason: 'MemberLagging', params: { member: 'db-0' } });
 });
+
+describe('a partitioned member', () => {
+  const stage = (image: string): Stage => stageOf(db(image), policy);
+  const nodeOf = async (image: string, ordinal: number) =>
+    (await play(stage(image), 'start')).members[ordinal]!.intervals.at(-1)!.node;
+
+  it('leaves the loss unknown if it led with asynchronous replication', async () => {
+    const node = await nodeOf('patroni:1', 0);
+    const report = await play(stage('patroni:1'), `partition ${node} then restore-node ${node}`);
+    expect(eventsOf(report, 'at-risk')).toMatchObject([{ reason: 'SecondLeader', params: { isolated: 'db-0' } }]);
+    expect(report).toMatchObject({ outcome: 'loss unknown', data: [{ lostWrites: 0, lossUnknown: true }] });
+  });
+
+  it.for([
+    ['is a follower', 'patroni:1', 1, 'database'],
+    ['needs a follower to acknowledge', 'patroni:1', 0, 'database replication=sync'],
+    ['is never replaced', 'patroni:1', 0, 'database failover=never'],
+    ['needs a quorum', 'etcd:3', 0, 'database'],
+  ] as const)('loses nothing if it %s', async ([, image, ordinal, first]) => {
+    const node = await nodeOf(image, ordinal);
+    const report = await play(stage(image), `${first} then partition ${node} then restore-node ${node}`);
+    expect(report).toMatchObject({ outcome: 'as wanted', data: [{ lostWrites: 0, lossUnknown: false }] });
+  });
+});

@@ -13,6 +13,7 @@ import { type Conduct, CRASHING, NEVER_READY, REVISION } from '../conduct.ts';
 import { assumedText, assumptionsFor } from './assumptions.ts';
 import { databaseEvent, writesStopped } from './events.ts';
 import { Formats } from './formats.ts';
+import { IsolatedLeader } from './isolated-leader.ts';
 import type { DataEvent, DataReport } from './report.ts';
 import { WriteHistory } from './writes.ts';
 
@@ -45,7 +46,9 @@ export class PlayedSet {
   readonly #namespace: string;
   readonly #processes = new Map<string, Process>();
   readonly #writes = new WriteHistory();
+  readonly #isolated = new IsolatedLeader();
   #lost = 0;
+  #isLossUnknown = false;
 
   constructor(options: PlayedSetOptions) {
     this.#o = options;
@@ -106,6 +109,7 @@ export class PlayedSet {
     if (entry.kind === 'started' || entry.kind === 'exited') {
       const { namespace, pod, container, id } = entry.container;
       if (namespace !== this.#namespace || container !== this.container || !this.database.isMember(pod)) return;
+      if (entry.kind === 'exited') this.#isolated.exited(entry.container.podUid);
       if (entry.kind === 'started') this.#started(entry.container);
       else if (this.#processes.get(pod)?.id === id) this.#exited(entry.container, entry.why);
     } else if (entry.kind === 'write') {
@@ -171,12 +175,30 @@ export class PlayedSet {
       const pod = this.#pod(member);
       process.wasReady ||= pod !== null && pod.metadata.uid === podUid && isReady(pod);
       const takesPart = process.wasReady && this.#o.world.machines.get(node)?.link.cut === 'none';
+      if (!takesPart && this.#writesAlone(member, process)) this.#isolated.isolate({ member, podUid });
       if (!takesPart) database.ended(member, podUid);
       else if (!database.runsAs(member, podUid)) {
         database.started(member, podUid);
         database.look();
       }
     }
+  }
+
+  /** Whether a member leads, and could acknowledge writes with only the members on its own node. */
+  #writesAlone(member: string, { podUid, node }: Process): boolean {
+    const { database } = this;
+    if (database.leader !== member || !database.runsAs(member, podUid) || database.dialect.votes) return false;
+    return (
+      !database.nature.synchronous ||
+      [...this.#processes].some(([name, other]) => name !== member && other.node === node)
+    );
+  }
+
+  #noteSecondLeader(leader: string): void {
+    const isolated = this.#isolated.replacedBy({ member: leader, podUid: this.#processes.get(leader)?.podUid ?? '' });
+    if (isolated === null) return;
+    this.#isLossUnknown = true;
+    this.#o.record('at-risk', databaseEvent.SecondLeader({ isolated, leader }), isolated);
   }
 
   #onDatabaseEvent(what: string, detail: string): void {
@@ -192,6 +214,7 @@ export class PlayedSet {
     if (database.lost > this.#lost) record('lost', databaseEvent.WritesLost({ count: database.lost - this.#lost }));
     this.#lost = database.lost;
     const why = database.whyNoWrites();
+    if (why === null && database.leader !== null) this.#noteSecondLeader(database.leader);
     const transition = this.#writes.add({ fromMs: world.clock.monotonic(), writer: why ?? database.leader ?? '' });
     if (transition === 'resumed') record('database', databaseEvent.WritesResumed({}));
     else if (transition !== null && why !== null) record('stopped', writesStopped(why, transition === 'stopped'));
@@ -204,6 +227,7 @@ export class PlayedSet {
       assumed: assumedText(profile, database.dialect, database.nature),
       ...this.#writes.spans(originMs, world.clock.monotonic(), found === undefined),
       lostWrites: database.lost,
+      lossUnknown: this.#isLossUnknown,
       strandedWrites: database.stranded(),
     };
   }

@@ -5,7 +5,7 @@ export interface DataEvent {
   readonly atMs: number;
   /** `namespace/name`. */
   readonly set: string;
-  readonly kind: 'policy' | 'held' | 'refused' | 'database' | 'stopped' | 'lost';
+  readonly kind: 'policy' | 'held' | 'refused' | 'database' | 'stopped' | 'lost' | 'at-risk';
   /** CamelCase, and stable across releases. */
   readonly reason: string;
   /** The name of the pod or StatefulSet that it is about. */
@@ -35,6 +35,8 @@ export interface DataReport {
   readonly stoppedMs: number;
   /** Acknowledged writes that are lost for good. */
   readonly lostWrites: number;
+  /** A partitioned leader was replaced. The writes that it acknowledged meanwhile are not in `lostWrites`. */
+  readonly lossUnknown: boolean;
   /** Acknowledged writes that, at the end, exist only on members that are not running. */
   readonly strandedWrites: number;
 }

@@ -37,6 +37,7 @@ export const OUTCOME_TEXT: Readonly<Record<Report['outcome'], string>> = {
   'as wanted': 'desired state reached',
   stuck: 'desired state not reached',
   'writes lost': 'acknowledged writes lost',
+  'loss unknown': 'acknowledged writes may be lost',
 };
 
 /** How a step ended: `settled after 21s`, `still changing after 15m00s`. */
