@@ -45,11 +45,13 @@ const echoPod = (name: string, node: string) => [
   }),
 ];
 
+type Reach = Pick<ThrowawayCluster, 'client' | 'observer' | 'faults'>;
+
 /** Pods of a throwaway cluster, as tests of faults use them. */
 export class FaultPods {
-  readonly #cluster: ThrowawayCluster;
+  readonly #cluster: Reach;
 
-  constructor(cluster: ThrowawayCluster) {
+  constructor(cluster: Reach) {
     this.#cluster = cluster;
   }
 
