@@ -8,8 +8,8 @@ import { DELAY_PREFIX } from './rules.ts';
 
 /** Enough for one to get through when packet loss is active too. */
 const PROBES = 20;
-/** The peer may be behind a delay of its own, and the host may be busy. */
-const EXTRA_WAIT_MS = 1_000;
+/** On a busy host the relay may be late. */
+const EXTRA_WAIT_MS = 2_000;
 const POD_LINK = /^p[0-9a-f]{14}$/;
 
 /** The links in the hub, each with the bridge that it is plugged into. */
@@ -51,6 +51,8 @@ export async function delay(target: NetworkTarget, delayMs: number): Promise<voi
   const relay = new Helper(runnableShim(host.directory.path), ['delay', namespaceFile(hub), near, far, delayMs]);
   attempt.onHeal(() => relay.stop());
   await relay.line();
+  network.delays.set(attempt.id, delayMs);
+  attempt.onHeal(() => network.delays.delete(attempt.id));
   let built = false;
   await network.follow(
     attempt,
@@ -69,7 +71,7 @@ export async function delay(target: NetworkTarget, delayMs: number): Promise<voi
   );
   await allOf(
     pathsOf(inside, peer, 'both').map(async ({ pod, from, to }) => {
-      const { arrived, fastestMs } = await network.probe(from, to, PROBES, 2 * delayMs + EXTRA_WAIT_MS);
+      const { arrived, fastestMs } = await network.probe(from, to, PROBES, EXTRA_WAIT_MS);
       if (arrived === 0) throw new Error(`no probe from ${from.name} reached ${to.name}`);
       const message = `the fastest probe from ${from.name} to ${to.name} took ${fastestMs} ms`;
       if (fastestMs < delayMs) throw new Error(message);

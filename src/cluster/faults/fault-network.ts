@@ -36,6 +36,8 @@ export class FaultNetwork {
   #tables = 0;
   /** The name of the hub's namespace. */
   readonly hub: string;
+  /** The milliseconds of each active delay, by fault. A probe waits for them before it counts a packet as lost. */
+  readonly delays = new Map<string, number>();
 
   /** Throws where pods share the host's network: there is no other namespace in which rules may be made. */
   constructor(host: RealHost) {
@@ -98,10 +100,11 @@ export class FaultNetwork {
     return Number(/packets (\d+)/.exec(await this.#list('counter', 'bridge', TABLE_PREFIX + id, 'dropped'))?.[1]);
   }
 
-  /** Sends datagrams that no socket receives, and waits at most `waitMs` for the last. */
+  /** Sends datagrams that no socket receives, and waits for the last at most `waitMs` beyond the active delays. */
   async probe(from: LinkEnd, to: LinkEnd, count: number, waitMs: number) {
     const ends = [from, to].flatMap(({ namespace, device, ip }) => [namespace, device, ip]);
-    const helper = new Helper(runnableShim(this.#host.directory.path), ['probe', ...ends, count, waitMs]);
+    const patienceMs = [...this.delays.values()].reduce((sum, ms) => sum + ms, waitMs);
+    const helper = new Helper(runnableShim(this.#host.directory.path), ['probe', ...ends, count, patienceMs]);
     const [arrived = 0, fastestMs = 0] = await helper.numbers();
     return { arrived, fastestMs };
   }

@@ -5,7 +5,7 @@ import { bootId, isAlive, startTimeOf } from '../../node/runtimes/process/proces
 import { processNamespace } from '../data-directory.ts';
 
 /** A process, identified across boots and containers. */
-export interface Owner {
+interface Owner {
   readonly boot: string;
   readonly namespace: string;
   readonly pid: number;
@@ -36,8 +36,8 @@ function claimOf(root: string, id: string): Claim {
 }
 
 /** An owner in another container counts as alive, since its pid means nothing here. */
-export const isDead = (owner: Owner, here: Owner, isRunning: (owner: Owner) => boolean): boolean =>
-  owner.boot !== here.boot || (owner.namespace === here.namespace && !isRunning(owner));
+const isDead = (owner: Owner, here: Owner): boolean =>
+  owner.boot !== here.boot || (owner.namespace === here.namespace && !isAlive(owner));
 
 /** This user's directory of throwaway clusters. It is under /var/tmp by default, because /tmp is often in memory. */
 export function throwawayRoot(): string {
@@ -60,7 +60,7 @@ export function claimNew(root: string): Claim {
 export function* claimDead(root: string): Iterable<Claim> {
   for (const name of readdirSync(root)) {
     const [, id, boot = '', namespace = '', pid, startTime = ''] = MARKER.exec(name) ?? [];
-    if (id === undefined || !isDead({ boot, namespace, pid: Number(pid), startTime }, self(), isAlive)) continue;
+    if (id === undefined || !isDead({ boot, namespace, pid: Number(pid), startTime }, self())) continue;
     const claim = claimOf(root, id);
     try {
       renameSync(join(root, name), claim.marker);
