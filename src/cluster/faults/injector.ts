@@ -86,7 +86,7 @@ export class Injector implements Faults {
   async #inject(fault: Fault): Promise<Injection> {
     const host = this.#host;
     const failures = this.#failures();
-    if (failures === null) throw badRequest('the cluster has no nodes of its own, or they are still starting.');
+    if (failures === null) throw badRequest('the cluster was started with --nodes 0, or its nodes are still starting.');
     const resolve = (target: FaultTarget) => scopeOf(host, target, (node) => failures.stateOf(node) !== undefined);
     const scope = resolve(fault.target);
     const from = fault.kind === 'partition' && fault.from !== undefined ? resolve(fault.from) : undefined;
