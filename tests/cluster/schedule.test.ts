@@ -31,7 +31,7 @@ describe('a schedule that backs up Redis every minute and keeps one backup', () 
     const targets = (await operators()).flatMap(({ status }) => (status.podIP ? `${status.podIP}:8080` : []));
     writeFileSync(join(home, 'targets.json'), JSON.stringify([{ targets }]));
     const { data } = await (await fetch('http://127.0.0.1:9090/api/v1/alerts')).json();
-    return data.alerts.filter(({ state }) => state === 'firing').map((alert) => alert.labels.alertname);
+    return data.alerts.flatMap(({ state, labels }) => (state === 'firing' && labels.schedule ? labels.alertname : []));
   }
 
   async function stored() {
@@ -65,7 +65,7 @@ describe('a schedule that backs up Redis every minute and keeps one backup', () 
         retention: { count: 1 },
         objectives: { rpo: '150s' },
       },
-      ...{ backup: { schedule: '* * * * *' }, test: { schedule: '0 0 1 1 *', namespace: 'restore-tests' } },
+      ...{ backup: { schedule: '* * * * *', withSecrets: true }, test: { schedule: '0 0 1 1 *', namespace: 'restore-tests' } },
     };
     const { resourceVersion } = await client.list(redis.in(BACKUPS));
     const onEvents = (events) => {
