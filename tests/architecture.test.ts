@@ -21,6 +21,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = (() => {
     'cluster',
     'simulator',
     'testing',
+    'drill',
     'cli',
   ];
   const forbidden: Record<string, readonly string[]> = {

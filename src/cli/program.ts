@@ -4,6 +4,7 @@ import { registerCheck } from './check.ts';
 import { registerCompletion } from './completion.ts';
 import { registerCrds } from './crds.ts';
 import { registerDown } from './down.ts';
+import { registerDrill } from './drill.ts';
 import { registerEnv } from './env.ts';
 import { registerEnvtest } from './envtest.ts';
 import { registerFault } from './fault.ts';
@@ -31,6 +32,7 @@ const COMMANDS = [
   registerCheck,
   registerSimulate,
   registerFault,
+  registerDrill,
   registerOperator,
   registerCrds,
   registerProfile,

@@ -78,6 +78,10 @@ export class StepReader {
     return Object.fromEntries(Object.entries(value).map(([key, text]) => [key, String(text)]));
   }
 
+  reject(message: string): never {
+    throw new ScenarioError(`${this.#where}: ${message}`);
+  }
+
   /** The step, once nothing unknown is left among its fields. */
   done<T extends object>(step: T): T {
     const unknown = Object.keys(this.#fields).filter((name) => !this.#used.has(name));

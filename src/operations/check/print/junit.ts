@@ -15,7 +15,7 @@ const ENTITIES: Readonly<Record<string, string>> = {
 const isAllowed = (char: string): boolean =>
   /[\t\n\r]/.test(char) || (char >= ' ' && !/[\ud800-\udfff\ufffe\uffff]/u.test(char));
 
-const xml = (text: string): string =>
+export const xml = (text: string): string =>
   [...text]
     .filter(isAllowed)
     .map((char) => ENTITIES[char] ?? char)

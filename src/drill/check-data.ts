@@ -1,0 +1,114 @@
+// Compares the history with what the members hold. The method is that of Jepsen's set tests.
+import { isAcknowledged, type Write } from './history.ts';
+
+export interface Reading {
+  readonly member: string;
+  /** Members of one shard must hold the same values. */
+  readonly shard: string;
+  /** Clients read from this member, so a value that it lacks is lost even if another member has it. */
+  readonly leads: boolean;
+  /** Null if the member could not be read. */
+  readonly values: readonly number[] | null;
+  readonly error?: string;
+}
+
+/** What earlier checks of the same drill established. */
+export interface Established {
+  /** Values that clients could read, whatever the outcome of their writes. */
+  readonly seen: ReadonlySet<number>;
+  readonly lost: ReadonlySet<number>;
+  /** Resurrected, duplicated and unexpected values, which are reported once. */
+  readonly reported: ReadonlySet<number>;
+}
+
+export const NOTHING_ESTABLISHED: Established = { seen: new Set(), lost: new Set(), reported: new Set() };
+
+export interface Difference {
+  readonly member: string;
+  /** Values that another member of its shard holds. */
+  readonly missing: readonly number[];
+}
+
+export interface DataCheck {
+  /** Acknowledged or read before, and now gone. */
+  readonly lost: readonly number[];
+  /** Refused or found lost before, and now present. */
+  readonly resurrected: readonly number[];
+  readonly duplicated: readonly number[];
+  /** Never written. */
+  readonly unexpected: readonly number[];
+  readonly differences: readonly Difference[];
+  readonly unreadable: readonly { readonly member: string; readonly error: string }[];
+}
+
+const valuesOf = (readings: readonly Reading[]): Set<number> => new Set(readings.flatMap(({ values }) => values ?? []));
+const ascending = (values: Iterable<number>): number[] => [...new Set(values)].sort((a, b) => a - b);
+
+function shardsOf(readings: readonly Reading[]): readonly (readonly Reading[])[] {
+  const names = new Set(readings.map(({ shard }) => shard));
+  return [...names].map((name) => readings.filter(({ shard }) => shard === name));
+}
+
+/** The readings that decide what a shard holds: those of its leaders or, without a leader, all. */
+function deciding(shard: readonly Reading[]): readonly Reading[] {
+  const leaders = shard.filter(({ leads }) => leads);
+  return leaders.length > 0 ? leaders : shard;
+}
+
+export function differencesOf(readings: readonly Reading[]): readonly Difference[] {
+  return shardsOf(readings).flatMap((shard) => {
+    const all = ascending(valuesOf(shard));
+    return shard.flatMap(({ member, values }) => {
+      const own = new Set(values);
+      return values === null || own.size === all.length
+        ? []
+        : { member, missing: all.filter((each) => !own.has(each)) };
+    });
+  });
+}
+
+function repeatedIn({ values }: Reading): number[] {
+  const met = new Set<number>();
+  return (values ?? []).filter((value) => met.size === met.add(value).size);
+}
+
+/**
+ * Checks readings that began at `readAtMs`. A write that was acknowledged later need not be in them. Nothing counts as lost while a
+ * member that may hold it for its clients is unreadable.
+ */
+export function checkData(
+  writes: readonly Write[],
+  readings: readonly Reading[],
+  readAtMs: number,
+  before: Established,
+): { readonly check: DataCheck; readonly established: Established } {
+  const authorities = shardsOf(readings).flatMap(deciding);
+  const readable = authorities.filter(({ values }) => values !== null);
+  // An unreadable member may be the leader of a shard that no other member tells of.
+  const isComplete = readable.length > 0 && readable.length === authorities.length;
+  const [visible, anywhere] = [valuesOf(authorities), valuesOf(readings)];
+  const byValue = new Map(writes.map((write) => [write.value, write]));
+
+  const promised = writes.filter((write) => isAcknowledged(write) && write.endMs <= readAtMs).map(({ value }) => value);
+  const isNewlyLost = (value: number): boolean => !visible.has(value) && !before.lost.has(value);
+  const lost = isComplete ? ascending([...promised, ...before.seen].filter(isNewlyLost)) : [];
+
+  const isRefused = (value: number): boolean => byValue.get(value)?.outcome === 'refused';
+  const unreported = (values: readonly number[]) => ascending(values.filter((value) => !before.reported.has(value)));
+  const resurrected = unreported([
+    ...[...anywhere].filter(isRefused),
+    ...[...visible].filter((value) => before.lost.has(value)),
+  ]);
+  const duplicated = unreported(readings.flatMap(repeatedIn));
+  const unexpected = unreported([...anywhere].filter((value) => !byValue.has(value)));
+
+  const unreadable = readings.flatMap(({ member, values, error = '' }) => (values === null ? { member, error } : []));
+  return {
+    check: { lost, resurrected, duplicated, unexpected, differences: differencesOf(readings), unreadable },
+    established: {
+      seen: new Set([...before.seen, ...[...visible].filter((value) => byValue.has(value) && !isRefused(value))]),
+      lost: new Set([...before.lost, ...lost]),
+      reported: new Set([...before.reported, ...resurrected, ...duplicated, ...unexpected]),
+    },
+  };
+}

@@ -1,0 +1,77 @@
+import { type Acknowledged, isAcknowledged, type Write } from './history.ts';
+
+/** Milliseconds since the drill started. */
+export interface Span {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+export const lengthOf = ({ fromMs, toMs }: Span): number => toMs - fromMs;
+
+/** The acknowledgements that the client pods got, except those on the nodes in `hit`. If that is all of them, all count. */
+export function servedWrites(writes: readonly Write[], hit: readonly string[]): readonly Acknowledged[] {
+  const clients = writes.filter(({ writer }) => writer.via === 'service');
+  const spared = clients.filter(({ writer }) => !hit.includes(writer.name));
+  return (spared.length > 0 ? spared : clients).filter(isAcknowledged);
+}
+
+/** The longest part of `during` in which none of the writes was acknowledged. */
+export function longestPause(served: readonly Acknowledged[], during: Span): Span {
+  const times = served.map(({ endMs }) => endMs).filter((at) => at > during.fromMs && at < during.toMs);
+  let longest: Span = { fromMs: during.fromMs, toMs: during.fromMs };
+  let fromMs = during.fromMs;
+  for (const toMs of [...times.sort((a, b) => a - b), during.toMs]) {
+    if (toMs - fromMs > lengthOf(longest)) longest = { fromMs, toMs };
+    fromMs = toMs;
+  }
+  return longest;
+}
+
+/** A time in which one member acknowledged every write of the writer beside it. */
+export interface Tenure extends Span {
+  readonly member: string;
+  /** When the last of these writes was sent. From `fromMs`, the first acknowledgement, until then it was certainly the leader. */
+  readonly lastSentMs: number;
+}
+
+/** Leadership cannot move away and back between two acknowledgements that are this close. */
+const MAX_GAP_MS = 1500;
+
+export function tenuresOf(writes: readonly Write[]): readonly Tenure[] {
+  const tenures: Tenure[] = [];
+  const open = new Map<string, number>();
+  for (const write of writes) {
+    const { via, name: member } = write.writer;
+    if (via !== 'member') continue;
+    if (!isAcknowledged(write)) {
+      open.delete(member);
+      continue;
+    }
+    const { startMs: lastSentMs, endMs: toMs } = write;
+    const index = open.get(member) ?? -1;
+    const current = tenures[index];
+    if (current !== undefined && toMs - current.toMs <= MAX_GAP_MS) tenures[index] = { ...current, toMs, lastSentMs };
+    else open.set(member, tenures.push({ member, fromMs: toMs, toMs, lastSentMs }) - 1);
+  }
+  return tenures;
+}
+
+export interface TwoLeaders extends Span {
+  /** The earlier leader first. */
+  readonly members: readonly [string, string];
+}
+
+/**
+ * The times in which two members both acknowledged writes. An acknowledgement that merely arrives late proves nothing, so each
+ * member must have acknowledged a write that was sent after the other's first acknowledgement.
+ */
+export function twoLeadersIn(writes: readonly Write[]): readonly TwoLeaders[] {
+  const tenures = tenuresOf(writes).toSorted((a, b) => a.fromMs - b.fromMs);
+  return tenures.flatMap((first, index) =>
+    tenures.slice(index + 1).flatMap((second) => {
+      const span = { fromMs: second.fromMs, toMs: Math.min(first.lastSentMs, second.lastSentMs) };
+      const overlaps = first.member !== second.member && lengthOf(span) > 0;
+      return overlaps ? { ...span, members: [first.member, second.member] as const } : [];
+    }),
+  );
+}

@@ -1,0 +1,59 @@
+import type { Container, Pod } from '../operations/base/observed.ts';
+
+export const CLIENT_NAME = 'perdure-drill-client';
+const LABEL = 'app.kubernetes.io/name';
+
+/** As process 1, the shell also reaps clients whose exec session has ended. */
+const IDLE = ['sh', '-c', 'trap exit TERM; while :; do sleep 3600 & wait; done'];
+
+export const isClientPod = ({ metadata }: Pod): boolean =>
+  metadata.ownerReferences?.some(({ kind, name }) => kind === 'DaemonSet' && name === CLIENT_NAME) === true;
+
+/**
+ * One idle pod on each node, with a member's image, variables, Secrets and ConfigMaps, but none of its labels or data. A DaemonSet's
+ * pods stay through drains and node failures.
+ */
+export function clientDaemonSet(
+  member: Pod,
+  { image, env = [], envFrom, securityContext, volumeMounts = [] }: Container,
+  {
+    idle = IDLE,
+    labels,
+  }: { readonly idle?: readonly string[] | undefined; readonly labels: Readonly<Record<string, string>> },
+) {
+  const isSettings = (name: string): boolean =>
+    member.spec.volumes?.some(
+      (volume) => volume.name === name && (volume.secret ?? volume.configMap ?? volume.projected) !== undefined,
+    ) === true && !name.startsWith('kube-api-access-');
+  const mounts = volumeMounts.filter(({ name }) => isSettings(name));
+  const podLabels = { [LABEL]: CLIENT_NAME, ...labels };
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'DaemonSet',
+    metadata: { name: CLIENT_NAME, namespace: member.metadata.namespace ?? '' },
+    spec: {
+      selector: { matchLabels: podLabels },
+      template: {
+        metadata: { labels: podLabels },
+        spec: {
+          terminationGracePeriodSeconds: 0,
+          automountServiceAccountToken: false,
+          enableServiceLinks: false,
+          tolerations: [{ operator: 'Exists' }],
+          imagePullSecrets: member.spec.imagePullSecrets,
+          securityContext: member.spec.securityContext,
+          containers: [
+            {
+              ...{ name: 'client', image, imagePullPolicy: 'IfNotPresent', command: idle, envFrom },
+              // etcdctl refuses a flag that has a variable too. Resource references may name containers that this pod lacks.
+              env: env.filter(({ name, valueFrom }) => name !== 'ETCDCTL_ENDPOINTS' && !valueFrom?.resourceFieldRef),
+              securityContext: { ...securityContext, readOnlyRootFilesystem: false },
+              volumeMounts: mounts,
+            },
+          ],
+          volumes: member.spec.volumes?.filter((volume) => mounts.some(({ name }) => name === volume.name)),
+        },
+      },
+    },
+  };
+}

@@ -1,0 +1,151 @@
+// Carries out the steps of one round, and heals what they leave.
+import type { Evidence, FaultKind } from '../cluster/faults/fault.ts';
+import { OperationError, pause, unlessCancelled } from '../operations/base/context.ts';
+import { cordon } from '../testing/drain.ts';
+import { type Span, servedWrites, tenuresOf } from './check-timing.ts';
+import { operate } from './operations.ts';
+import { type DrillStep, describeDrillStep, type FaultStep, type OperationStep, undoes } from './scenario.ts';
+import type { Scene } from './scene.ts';
+import { faultOf, type Placement, resolveTarget } from './targets.ts';
+import { FINDINGS, type Finding } from './verdict.ts';
+import { after, waitOut } from './wait.ts';
+
+/** A fault or an operation, from its start until it was healed. */
+export interface Disruption extends Span {
+  readonly kind: FaultKind | OperationStep['do'];
+  readonly description: string;
+  readonly pods: readonly string[];
+  /** The nodes that it hit as a whole, with their client pods. */
+  readonly nodes: readonly string[];
+  /** How its effect was observed. */
+  readonly evidence: readonly Evidence[];
+}
+
+interface Active {
+  readonly step: DrillStep;
+  readonly disruption: Omit<Disruption, 'toMs' | 'evidence'>;
+  readonly heal: () => Promise<readonly Evidence[]>;
+}
+
+/** Without `for`, a fault lasts until clients have been writing again for RESUMED_MS, and at most MAX_HOLD_MS. */
+const RESUMED_MS = 10_000;
+const MAX_HOLD_MS = 45_000;
+
+export const isFault = (step: DrillStep): step is FaultStep =>
+  'target' in step && !['heal', 'drain', 'delete-pod'].includes(step.do);
+
+export class Disrupter {
+  readonly done: Disruption[] = [];
+  readonly findings: Finding[] = [];
+  readonly #scene: Scene;
+  /** As the members reported at the start of the round. */
+  readonly #leaders: readonly string[];
+  #active: Active[] = [];
+
+  constructor(scene: Scene, leaders: readonly string[]) {
+    this.#scene = scene;
+    this.#leaders = leaders;
+  }
+
+  /** Stops at the first step that cannot be carried out. */
+  async perform(steps: readonly DrillStep[]): Promise<void> {
+    for (const [index, step] of steps.entries()) {
+      if (step.do === 'heal') await this.#heal((active) => undoes(step, active));
+      else if (step.do !== 'wait' && step.do !== 'start') await this.#disrupt(step, index > 0);
+      if (this.findings.length > 0) break;
+      const next = steps[index + 1];
+      if ('forMs' in step && step.forMs !== undefined) await pause(this.#scene.context, step.forMs);
+      else if (
+        (isFault(step) || step.do === 'drain') &&
+        step.do !== 'kill' &&
+        (next === undefined || next.do === 'heal')
+      )
+        await this.#hold();
+    }
+    await this.#heal(() => true);
+  }
+
+  #showPower(): void {
+    const { poweredOff } = this.#scene.timeline;
+    poweredOff.clear();
+    for (const { step, disruption } of this.#active)
+      if (step.do === 'power-off') for (const node of disruption.nodes) poweredOff.add(node);
+  }
+
+  /** While a fault is active, members may not answer queries; the writers beside them show who leads. */
+  #placement(isLater: boolean): Placement {
+    const { database, cluster, history, singleLeader } = this.#scene;
+    const newest = isLater && singleLeader ? tenuresOf(history.writes).at(-1)?.member : undefined;
+    const leaders = newest === undefined ? this.#leaders : [newest];
+    const place = ({ metadata: { name = '' }, spec }: (typeof database.members)[number]) => ({
+      ...{ name, node: spec.nodeName ?? '' },
+      leads: leaders.includes(name),
+    });
+    return {
+      namespace: database.namespace,
+      nodes: cluster.nodes,
+      members: database.members.map(place),
+      pods: database.pods.list().map(place),
+    };
+  }
+
+  async #disrupt(step: FaultStep | OperationStep, isLater: boolean): Promise<void> {
+    const { context, cluster, database, now } = this.#scene;
+    const placement = this.#placement(isLater);
+    const targets = 'target' in step ? resolveTarget(step.target, placement) : [];
+    const nodes = 'target' in step && step.target.scope !== 'pod' ? targets : [];
+    const pods = placement.members.filter(
+      ({ name, node }) => !('target' in step) || targets.includes(name) || nodes.includes(node),
+    );
+    const description = describeDrillStep(step);
+    const disruption = { kind: step.do, description, pods: pods.map(({ name }) => name), nodes, fromMs: now() };
+    if (isFault(step)) {
+      const injection = await cluster.faults.inject(faultOf(step, placement));
+      if (injection.status === 'not-run')
+        this.findings.push(
+          FINDINGS.FaultNotRun({ step: description, code: injection.reason.code, why: injection.reason.message }),
+        );
+      else if (injection.status === 'unproven')
+        this.findings.push(FINDINGS.FaultUnproven({ step: description, why: injection.message }));
+      else
+        this.#active.push({ step, disruption, heal: async () => (await cluster.faults.heal(injection.id)).evidence });
+      this.#showPower();
+      return;
+    }
+    const uncordon = async (): Promise<readonly Evidence[]> => {
+      for (const node of nodes) await cordon(context.client, node, false);
+      return [];
+    };
+    this.#active.push({ step, disruption: { ...disruption, nodes: [] }, heal: uncordon });
+    await unlessCancelled(context.signal, operate(context, database, step, targets)).catch((error: Error) => {
+      context.signal.throwIfAborted();
+      if (error instanceof OperationError) throw error;
+      this.findings.push(FINDINGS.StepRefused({ step: description, error: error.message }));
+    });
+  }
+
+  async #hold(): Promise<void> {
+    const { context, history, now } = this.#scene;
+    const sinceMs = now();
+    const hit = this.#active.flatMap(({ disruption }) => disruption.nodes);
+    await waitOut(context, { isOver: after(context, MAX_HOLD_MS), everyMs: 250 }, () => {
+      const served = servedWrites(history.writes, hit).filter(({ startMs }) => startMs >= sinceMs);
+      // A leader may go on for some seconds before it notices the fault, so only writes without a gap count.
+      const gap = served.findLastIndex(
+        ({ endMs }, index) => endMs - (served[index - 1]?.endMs ?? sinceMs) > RESUMED_MS / 4,
+      );
+      const [first, last] = [served[Math.max(0, gap)], served.at(-1)];
+      return first !== undefined && last !== undefined && last.endMs - first.endMs >= RESUMED_MS ? undefined : true;
+    });
+  }
+
+  async #heal(applies: (step: DrillStep) => boolean): Promise<void> {
+    const chosen = this.#active.filter(({ step }) => applies(step));
+    this.#active = this.#active.filter((active) => !chosen.includes(active));
+    for (const { disruption, heal } of chosen.toReversed()) {
+      const evidence = await heal();
+      this.done.push({ ...disruption, toMs: this.#scene.now(), evidence });
+    }
+    this.#showPower();
+  }
+}

@@ -1,0 +1,29 @@
+import type { Manifest } from '../client/manifests/index.ts';
+import type { Round } from './scenario.ts';
+import type { WorkloadFile } from './workloads/custom.ts';
+
+/** What a database may do in each round and still pass. */
+export interface Thresholds {
+  readonly maxLost: number;
+  /** Null: any pause passes. */
+  readonly maxPauseMs: number | null;
+  readonly maxTwoLeadersMs: number;
+  /** From the healing of the faults to full strength. */
+  readonly maxRecoveryMs: number;
+}
+
+export interface DrillOptions {
+  readonly manifests: readonly Manifest[];
+  readonly rounds: readonly Round[];
+  readonly thresholds: Thresholds;
+  /** `NAME` or `NAMESPACE/NAME`. Needed if there are several databases. */
+  readonly set?: string | undefined;
+  /** `NAME` or `NAME:PORT`. */
+  readonly service?: string | undefined;
+  readonly workload?: WorkloadFile | undefined;
+  readonly clientLabels: Readonly<Record<string, string>>;
+  readonly writesPerSecond?: number | undefined;
+  /** How long the clients write before each round. */
+  readonly warmUpMs: number;
+  readonly startTimeoutMs: number;
+}

@@ -1,0 +1,26 @@
+import { xml } from '../../operations/check/print/junit.ts';
+import { lengthOf } from '../check-timing.ts';
+import type { DrillReport, Result, RoundReport } from '../report.ts';
+import { isFailure } from '../verdict.ts';
+import { detailsOf, figuresOf } from './summary.ts';
+
+/** An inconclusive round is an error, not a skip: CI systems show skips as success. */
+function bodyOf(round: RoundReport): string {
+  const text = xml([...(round.measured ? [figuresOf(round.measured)] : []), ...detailsOf(round)].join('\n'));
+  const finding = round.findings.find(isFailure) ?? round.findings[0];
+  if (finding === undefined) return `<system-out>${text}</system-out>`;
+  const tag = round.result === 'failed' ? 'failure' : 'error';
+  return `<${tag} type="${finding.reason}" message="${xml(finding.message)}">${text}</${tag}>`;
+}
+
+/** One test case for each round. */
+export function printJunit({ database, rounds, durationMs }: DrillReport): string {
+  const name = xml(`${database.namespace}/${database.set}`);
+  const count = (result: Result): number => rounds.filter((round) => round.result === result).length;
+  const totals = `tests="${rounds.length}" failures="${count('failed')}" errors="${count('inconclusive')}" time="${durationMs / 1000}"`;
+  const cases = rounds.map(
+    (round, index) =>
+      `    <testcase classname="${name}" name="${xml(`${index} ${round.name}`)}" time="${round.measured ? lengthOf(round.measured) / 1000 : 0}">${bodyOf(round)}</testcase>\n`,
+  );
+  return `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="perdure drill" ${totals}>\n  <testsuite name="${name}" ${totals}>\n${cases.join('')}  </testsuite>\n</testsuites>\n`;
+}

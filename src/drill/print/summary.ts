@@ -1,0 +1,52 @@
+// The sentences that all formats share.
+import { formatGoDuration } from '../../base/time.ts';
+import { counted, listed } from '../../operations/base/text.ts';
+import { lengthOf } from '../check-timing.ts';
+import type { DrillReport, Measured, RoundReport, UnsafeSetting } from '../report.ts';
+import { seconds } from '../verdict.ts';
+
+export const titleOf = ({ database }: DrillReport): string => `Drill of ${database.namespace}/${database.set}`;
+
+export function conditionsOf({ database, members, nodes, route, timings }: DrillReport): string {
+  const workload = database.customWorkload ? 'your workload' : `the ${database.profile} workload`;
+  const by = route.hosts.length > 1 ? "the members' names in Service" : 'Service';
+  return (
+    `${counted(members.length, 'member')} in zones ${nodes.map(({ zone }) => zone).join(', ')}; ${workload} through ${by} ${route.service}; ` +
+    `a silent node is NotReady after ${formatGoDuration(timings.nodeMonitorGraceMs)} (Kubernetes: 50s)`
+  );
+}
+
+export function totalsOf({ writes, durationMs }: DrillReport): string {
+  const { acknowledged, lost, refused, unknown } = writes;
+  return `${counted(acknowledged, 'write')} acknowledged, ${lost} found lost, ${refused} refused, ${unknown} unknown, in ${formatGoDuration(Math.round(durationMs / 1000) * 1000)}`;
+}
+
+export const settingText = ({ setting, value, fix }: UnsafeSetting): string =>
+  `${setting} is ${value === '' ? 'empty' : value}: ${fix}`;
+
+export function figuresOf({ data, pause, recoveryMs, healedMs, fromMs, disruptions, twoLeaders }: Measured): string {
+  const lost = data.lost.length === 0 && data.unreadable.length > 0 ? 'loss unknown' : `${data.lost.length} lost`;
+  if (disruptions.length === 0) return lost;
+  const pods = [...new Set(disruptions.flatMap((each) => each.pods))];
+  const both = twoLeaders.reduce((sum, span) => sum + lengthOf(span), 0);
+  return [
+    `hit ${listed(pods) || 'no member'}${healedMs - fromMs < 1000 ? '' : ` for ${seconds(healedMs - fromMs)}`}`,
+    lost,
+    `longest pause ${seconds(lengthOf(pause))}`,
+    ...(both > 0 ? [`two leaders for ${seconds(both)}`] : []),
+    recoveryMs === null ? 'did not recover' : `full strength after ${seconds(recoveryMs)}`,
+  ].join('; ');
+}
+
+/** One line each. */
+export const detailsOf = ({ findings, measured, settingsToChange }: RoundReport): readonly string[] => [
+  ...findings.map(({ message }) => message),
+  ...(measured?.cause === undefined ? [] : [`cause: ${measured.cause.summary}`]),
+  ...settingsToChange.map((setting) => `to change: ${settingText(setting)}`),
+];
+
+/** Unsafe settings that explain no finding. */
+export const otherSettings = ({ unsafeSettings, rounds }: DrillReport): readonly UnsafeSetting[] =>
+  unsafeSettings.filter(
+    ({ setting }) => !rounds.some((round) => round.settingsToChange.some((each) => each.setting === setting)),
+  );

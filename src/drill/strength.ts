@@ -1,0 +1,54 @@
+// Whether a database is at full strength.
+import { isOwnedBy } from '../operations/base/facts/owner.ts';
+import { isReady, isTerminating, revisionLabel } from '../operations/base/facts/pod-facts.ts';
+import type { MemberFacts } from '../operations/base/member-facts.ts';
+import type { Pod, StatefulSet } from '../operations/base/observed.ts';
+import { type Reason, reasons } from '../operations/base/reason.ts';
+import { listed } from '../operations/base/text.ts';
+
+export const WEAK = reasons({
+  PodsNotReady: (p: { set: string; ready: number; replicas: number }) =>
+    `${p.set} has ${p.ready} of ${p.replicas} pods Ready`,
+  RolloutIncomplete: (p: { set: string; updated: number; replicas: number }) =>
+    `${p.set} has ${p.updated} of ${p.replicas} pods updated`,
+  MemberSilent: (p: { member: string; error: string }) => `${p.member} cannot be queried: ${p.error}`,
+  MemberUnhealthy: (p: { member: string; why: string }) => `${p.member} is unhealthy: ${p.why}`,
+  NoLeader: (_: Record<string, never>) => 'no member is the leader',
+  SeveralLeaders: (p: { members: readonly string[] }) => `${listed(p.members)} each report that they are the leader`,
+  NoWrites: (p: { service: string; error: string }) =>
+    `no write through Service ${p.service} is acknowledged: ${p.error}`,
+  SetUpFailed: (p: { error: string }) => `the workload cannot be set up: ${p.error}`,
+});
+
+/** `isRolling`: a step has changed the template, so all pods must have it. */
+export function whyPodsAreWeak(
+  sets: readonly StatefulSet[],
+  pods: readonly Pod[],
+  isRolling = false,
+): Reason | undefined {
+  for (const each of sets) {
+    const { metadata, spec, status } = each;
+    const [set, replicas] = [metadata.name ?? '', spec.replicas ?? 1];
+    const own = pods.filter((pod) => isOwnedBy(pod, each));
+    const ready = own.filter((pod) => isReady(pod) && !isTerminating(pod)).length;
+    if (ready !== replicas || own.length !== replicas) return WEAK.PodsNotReady({ set, ready, replicas });
+    const isObserved = status?.observedGeneration === metadata.generation;
+    const updated = isObserved ? own.filter((pod) => revisionLabel(pod) === status?.updateRevision).length : 0;
+    if (isRolling && updated < replicas) return WEAK.RolloutIncomplete({ set, updated, replicas });
+  }
+  return undefined;
+}
+
+export const leadersIn = (facts: readonly MemberFacts[]): readonly string[] =>
+  facts.filter(({ role }) => role === 'leader').map(({ name }) => name);
+
+export function whyMembersAreWeak(facts: readonly MemberFacts[], singleLeader: boolean): Reason | undefined {
+  for (const { name: member, silent, healthy } of facts) {
+    if (silent !== undefined) return WEAK.MemberSilent({ member, error: silent });
+    if (healthy?.value === false)
+      return WEAK.MemberUnhealthy({ member, why: healthy.why?.message ?? 'no reason given' });
+  }
+  const members = leadersIn(facts);
+  if (!singleLeader || facts.length === 0 || members.length === 1) return undefined;
+  return members.length === 0 ? WEAK.NoLeader({}) : WEAK.SeveralLeaders({ members });
+}

@@ -1,0 +1,128 @@
+import { describe, expect, it } from 'vitest';
+import { PROFILES } from '../operations/members/index.ts';
+import { PLAIN } from '../operations/why/index.ts';
+import type { Write } from './history.ts';
+import type { Thresholds } from './options.ts';
+import { printHtml } from './print/html.ts';
+import { printJunit } from './print/junit.ts';
+import { printText } from './print/text.ts';
+import type { DrillReport, Measured } from './report.ts';
+import { WEAK } from './strength.ts';
+import { findingsOf, resultOf, settingsToChange, unsafeSettingsIn } from './verdict.ts';
+import { WORKLOADS } from './workloads/index.ts';
+
+const THRESHOLDS: Thresholds = { maxLost: 0, maxPauseMs: 10_000, maxTwoLeadersMs: 0, maxRecoveryMs: 60_000 };
+const DATA = { lost: [], resurrected: [], duplicated: [], unexpected: [], differences: [], unreadable: [] };
+const CLEAN: Measured = {
+  ...{ fromMs: 1000, healedMs: 2000, toMs: 9000, data: DATA, twoLeaders: [], recoveryMs: 3000, leaders: ['db-0'] },
+  disruptions: [
+    { kind: 'power-off', description: 'cut', pods: ['db-0'], nodes: [], evidence: [], fromMs: 1000, toMs: 2000 },
+  ],
+  pause: { fromMs: 1000, toMs: 5000 },
+  stalledMs: { inPause: 0, inRecovery: 0 },
+};
+const WRITES: Write[] = [
+  { value: 7, writer: { via: 'service', name: 'node-1' }, startMs: 790, endMs: 800, outcome: 'acknowledged' },
+];
+const LOST = { data: { ...DATA, lost: [7] } };
+const UNREADABLE = [{ member: 'db-1', error: '<b>&\u001b' }];
+const LONG_PAUSE = { pause: { fromMs: 0, toMs: 12_000 } };
+const TWO = { twoLeaders: [{ members: ['db-0', 'db-1'] as const, fromMs: 0, toMs: 500 }] };
+const STUCK = { recoveryMs: null, weakness: WEAK.NoLeader({}) };
+
+describe('the verdict', () => {
+  it.each<[string, Partial<Measured>, Partial<Thresholds>, string, string[]]>([
+    ['nothing wrong', {}, {}, 'passed', []],
+    ['a lost write', LOST, {}, 'failed', ['WritesLost']],
+    ['a loss within the limit', LOST, { maxLost: 1 }, 'passed', []],
+    ['an unreadable member', { data: { ...DATA, unreadable: UNREADABLE } }, {}, 'inconclusive', ['MemberUnreadable']],
+    ['both', { data: { ...LOST.data, unreadable: UNREADABLE } }, {}, 'failed', ['WritesLost', 'MemberUnreadable']],
+    [
+      'members that differ',
+      { data: { ...DATA, differences: [{ member: 'db-1', missing: [7] }] } },
+      {},
+      'failed',
+      ['MembersDiffer'],
+    ],
+    ['two leaders', TWO, {}, 'failed', ['TwoLeaders']],
+    ['two leaders within the limit', TWO, { maxTwoLeadersMs: 500 }, 'passed', []],
+    ['a long pause', LONG_PAUSE, {}, 'failed', ['PauseTooLong']],
+    ['a pause without a limit', LONG_PAUSE, { maxPauseMs: null }, 'passed', []],
+    [
+      'a pause that the host caused',
+      { ...LONG_PAUSE, stalledMs: { inPause: 3000, inRecovery: 0 } },
+      {},
+      'inconclusive',
+      ['HostOverloaded'],
+    ],
+    ['no recovery', STUCK, {}, 'failed', ['NotRecovered']],
+    [
+      'no recovery on a starved host',
+      { ...STUCK, stalledMs: { inPause: 0, inRecovery: 30_000 } },
+      {},
+      'inconclusive',
+      ['HostOverloaded'],
+    ],
+  ])('%s', (_, measured, thresholds, result, reasons) => {
+    const findings = findingsOf({ ...CLEAN, ...measured }, WRITES, { ...THRESHOLDS, ...thresholds });
+    expect([resultOf(findings), findings.map(({ reason }) => reason)]).toEqual([result, reasons]);
+  });
+
+  it('dates a loss from the start of the fault', () => {
+    expect(findingsOf({ ...CLEAN, ...LOST }, WRITES, THRESHOLDS)[0]?.params).toMatchObject({
+      count: 1,
+      firstMs: -200,
+      throughService: 1,
+    });
+  });
+});
+
+describe('settings', () => {
+  const { rules = [] } = WORKLOADS.get('postgresql') ?? {};
+  const settings = { fsync: 'off', synchronous_commit: 'on', synchronous_standby_names: '' };
+  const unsafe = unsafeSettingsIn(settings, rules, 3);
+  const blamed = (measured: Partial<Measured>) =>
+    settingsToChange({ ...CLEAN, ...measured }, ['db-0'], unsafe).map(({ setting }) => setting);
+
+  it('blames the setting whose risk came true, and none without a finding', () => {
+    expect(blamed({})).toEqual([]);
+    expect(blamed(LOST)).toEqual(['fsync']);
+    const disruptions = CLEAN.disruptions.map((each) => ({ ...each, kind: 'partition' as const }));
+    expect(blamed({ ...LOST, disruptions, leaders: ['db-1'] })).toEqual(['synchronous_standby_names']);
+  });
+
+  it('asks no single server for a standby', () => {
+    expect(unsafeSettingsIn(settings, rules, 1).map(({ setting }) => setting)).toEqual(['fsync']);
+  });
+});
+
+it('has a workload for every built-in profile that holds data', () => {
+  expect(PROFILES.map(({ name }) => name).filter((name) => !WORKLOADS.has(name))).toEqual(['redis-sentinel']);
+});
+
+describe('reports', () => {
+  const round = (measured: Measured) => {
+    const findings = findingsOf(measured, WRITES, THRESHOLDS);
+    return { name: 'a <round>', result: resultOf(findings), findings, settingsToChange: [], measured };
+  };
+  const report: DrillReport = {
+    ...{ result: 'failed', thresholds: THRESHOLDS, durationMs: 9000, unsafeSettings: [], history: WRITES, nodes: [] },
+    database: { namespace: 'default', set: 'db', profile: 'postgresql', customWorkload: false, singleLeader: true },
+    route: { service: 'db', hosts: ['db'], port: 5432 },
+    timings: { nodeLeaseMs: 8000, nodeMonitorGraceMs: 14_000 },
+    writes: { acknowledged: 1, refused: 0, unknown: 0, lost: 1 },
+    rounds: [CLEAN, { ...CLEAN, ...LOST }, { ...CLEAN, data: { ...DATA, unreadable: UNREADABLE } }].map(round),
+    members: [{ name: 'db-0', states: [{ fromMs: 0, toMs: 9000, state: 'ready', node: 'node-1' }] }],
+  };
+
+  it('tells the three results apart in JUnit', () => {
+    const xml = printJunit(report);
+    expect(xml).toContain('tests="3" failures="1" errors="1"');
+    expect(xml).toMatch(/<failure type="WritesLost".*<error type="MemberUnreadable"/s);
+  });
+
+  it("keeps a database's words as text", () => {
+    for (const text of [printJunit(report), printHtml(report)]) expect(text).not.toMatch(/<b>&|<round>/);
+    expect(printText(report, PLAIN, (text) => text.replaceAll('\u001b', '?'))).toContain('<b>&?');
+  });
+});

@@ -1,0 +1,138 @@
+import { type Reason, reasons } from '../operations/base/reason.ts';
+import { counted, listed, plural } from '../operations/base/text.ts';
+import { lengthOf } from './check-timing.ts';
+import type { Write } from './history.ts';
+import type { Thresholds } from './options.ts';
+import type { Measured, Result, UnsafeSetting } from './report.ts';
+import type { SettingRule, Settings } from './workloads/workload.ts';
+
+export const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)}s`;
+const relative = (ms: number): string => `${seconds(Math.abs(ms))} ${ms < 0 ? 'before' : 'after'}`;
+const some = (values: readonly number[]): string => listed(values.map(String));
+
+type Values = { readonly count: number; readonly examples: readonly number[] };
+
+const FAILURES = reasons({
+  WritesLost: (p: { count: number; firstMs: number; lastMs: number; throughService: number }) =>
+    `${counted(p.count, 'write')} lost, made from ${relative(p.firstMs)} to ${relative(p.lastMs)} the fault began; ${p.throughService} went through the Service`,
+  WritesResurrected: (p: Values) =>
+    `${counted(p.count, 'value')} that had been refused or lost ${plural(p.count, 'is', 'are')} present, such as ${some(p.examples)}`,
+  WritesDuplicated: (p: Values) => `${counted(p.count, 'value')} stored more than once, such as ${some(p.examples)}`,
+  UnexpectedValues: (p: Values) => `${counted(p.count, 'value')} that no client wrote, such as ${some(p.examples)}`,
+  MembersDiffer: (p: { member: string; count: number }) =>
+    `${p.member} lacks ${counted(p.count, 'value')} that another member has`,
+  TwoLeaders: (p: { members: readonly string[]; forMs: number }) =>
+    `${listed(p.members)} both acknowledged writes for ${seconds(p.forMs)}`,
+  PauseTooLong: (p: { pauseMs: number; maxMs: number }) =>
+    `writes stopped for ${seconds(p.pauseMs)}, longer than --max-pause ${seconds(p.maxMs)}`,
+  NotRecovered: (p: { maxMs: number; weakness: string }) =>
+    `not at full strength ${seconds(p.maxMs)} after the fault was healed, so it needs a person or a longer --max-recovery: ${p.weakness}`,
+  StepRefused: (p: { step: string; error: string }) => `cannot ${p.step}: ${p.error}`,
+});
+
+const DOUBTS = reasons({
+  FaultNotRun: (p: { step: string; code: string; why: string }) => `not run: ${p.why}`,
+  FaultUnproven: (p: { step: string; why: string }) => `"${p.step}" had no observable effect: ${p.why}`,
+  MemberUnreadable: (p: { member: string; error: string }) => `cannot read ${p.member}: ${p.error}`,
+  TooFewWrites: (p: { acknowledged: number; service: string; error: string }) =>
+    `not run: only ${counted(p.acknowledged, 'write')} through Service ${p.service} succeeded; the last error was: ${p.error}`,
+  HostOverloaded: (p: { stalledMs: number; limit: string }) =>
+    `${p.limit} was exceeded, but the drill itself got no CPU for ${seconds(p.stalledMs)} of that time; repeat it on a less busy host`,
+  Skipped: (p: { after: string }) => `not run, because the database was not intact after "${p.after}"`,
+});
+
+export const FINDINGS = { ...FAILURES, ...DOUBTS };
+
+export type Finding = Reason<keyof typeof FINDINGS>;
+
+export const isFailure = ({ reason }: Finding): boolean => reason in FAILURES;
+
+/** Evidence of a failure stands even if something else is in doubt. */
+export function resultOf(findings: readonly Finding[]): Result {
+  if (findings.some(isFailure)) return 'failed';
+  return findings.length > 0 ? 'inconclusive' : 'passed';
+}
+
+/** A stall of the drill itself explains a missed recovery limit if it took this share of the time. */
+const OVERLOADED_SHARE = 0.25;
+
+function lossIn({ data, fromMs }: Measured, writes: readonly Write[]): Finding {
+  const values = new Set(data.lost);
+  const lost = writes.filter(({ value }) => values.has(value));
+  const times = lost.map(({ startMs, endMs }) => (endMs ?? startMs) - fromMs).sort((a, b) => a - b);
+  const throughService = lost.filter(({ writer }) => writer.via === 'service').length;
+  return FINDINGS.WritesLost({ count: values.size, firstMs: times[0] ?? 0, lastMs: times.at(-1) ?? 0, throughService });
+}
+
+function timingFindings(
+  { pause, weakness, stalledMs }: Measured,
+  { maxPauseMs, maxRecoveryMs }: Thresholds,
+): Finding[] {
+  const findings: Finding[] = [];
+  const pauseMs = lengthOf(pause);
+  if (maxPauseMs !== null && pauseMs > maxPauseMs)
+    findings.push(
+      pauseMs - stalledMs.inPause > maxPauseMs
+        ? FINDINGS.PauseTooLong({ pauseMs, maxMs: maxPauseMs })
+        : FINDINGS.HostOverloaded({ stalledMs: stalledMs.inPause, limit: '--max-pause' }),
+    );
+  if (weakness !== undefined)
+    findings.push(
+      stalledMs.inRecovery > OVERLOADED_SHARE * maxRecoveryMs
+        ? FINDINGS.HostOverloaded({ stalledMs: stalledMs.inRecovery, limit: '--max-recovery' })
+        : FINDINGS.NotRecovered({ maxMs: maxRecoveryMs, weakness: weakness.message }),
+    );
+  return findings;
+}
+
+export function findingsOf(measured: Measured, writes: readonly Write[], thresholds: Thresholds): readonly Finding[] {
+  const { data, twoLeaders } = measured;
+  const ifAny = (values: readonly number[], finding: (values: Values) => Finding): Finding[] =>
+    values.length === 0 ? [] : [finding({ count: values.length, examples: values.slice(0, 3) })];
+  const forMs = twoLeaders.reduce((sum, span) => sum + lengthOf(span), 0);
+  const members = [...new Set(twoLeaders.flatMap((span) => span.members))];
+  return [
+    ...(data.lost.length > thresholds.maxLost ? [lossIn(measured, writes)] : []),
+    ...ifAny(data.resurrected, FINDINGS.WritesResurrected),
+    ...ifAny(data.duplicated, FINDINGS.WritesDuplicated),
+    ...ifAny(data.unexpected, FINDINGS.UnexpectedValues),
+    ...data.differences.map(({ member, missing }) => FINDINGS.MembersDiffer({ member, count: missing.length })),
+    ...(forMs > thresholds.maxTwoLeadersMs ? [FINDINGS.TwoLeaders({ members, forMs })] : []),
+    ...timingFindings(measured, thresholds),
+    ...data.unreadable.map((each) => FINDINGS.MemberUnreadable(each)),
+  ];
+}
+
+/** Whether later rounds would say anything about their own faults. */
+export const isIntact = ({ data, weakness }: Measured): boolean =>
+  weakness === undefined && data.differences.length + data.unreadable.length === 0;
+
+export function unsafeSettingsIn(
+  settings: Settings,
+  rules: readonly SettingRule[],
+  members: number,
+): readonly UnsafeSetting[] {
+  return rules.flatMap(({ setting, risk, isUnsafe, fix }) => {
+    const value = settings[setting];
+    return value !== undefined && (risk === 'crash' || members > 1) && isUnsafe(value, settings)
+      ? { setting, value, risk, fix }
+      : [];
+  });
+}
+
+/** Faults that end processes without warning, and operations that end them too. */
+const CRASHES = ['power-off', 'kill', 'disk-full', 'delete-pod'];
+
+/** The unsafe settings whose risk came true in this round. They explain a finding, and never cause one. */
+export function settingsToChange(
+  measured: Measured,
+  formerLeaders: readonly string[],
+  unsafe: readonly UnsafeSetting[],
+): readonly UnsafeSetting[] {
+  const { data, disruptions, leaders, twoLeaders } = measured;
+  if (data.lost.length === 0 && isIntact(measured)) return [];
+  const failedOver = twoLeaders.length > 0 || leaders.some((leader) => !formerLeaders.includes(leader));
+  const crashed = disruptions.some(({ kind }) => CRASHES.includes(kind));
+  const fitting = unsafe.filter(({ risk }) => (risk === 'crash' ? crashed : failedOver));
+  return fitting.length > 0 || data.lost.length === 0 ? fitting : unsafe;
+}

@@ -1,0 +1,68 @@
+import { commandLine } from '../../operations/base/facts/settings.ts';
+import type { Peer, Session } from '../../operations/databases/driver.ts';
+import { etcdctl } from '../../operations/databases/etcd/client.ts';
+import { flagsFor } from '../../operations/databases/etcd/connection.ts';
+import { ETCD } from '../../operations/databases/etcd/index.ts';
+import LOGIN from '../../operations/databases/etcd/login.sh?raw' with { type: 'text' };
+import { CREDENTIALS, NO_SHELL, shell } from '../../operations/databases/shell/script.ts';
+import { clientScript, isOneOf, numbersIn, printVariables, SLOW, variablesIn } from './shared.ts';
+import type { Workload } from './workload.ts';
+
+const PREFIX = 'perdure-drill/';
+/** The drill's own variable, which carries the flags that reach a member: scheme and TLS files. */
+const FLAGS = 'PERDURE_ETCDCTL_FLAGS';
+
+/** etcdctl needs a shell only to get a password. */
+const loginOf = (session: Session, member: Peer) =>
+  session
+    .exec(
+      member,
+      shell([CREDENTIALS, LOGIN, '[ -n "$secret" ] || exit 0', printVariables('ETCDCTL_USER', 'ETCDCTL_PASSWORD')]),
+      SLOW,
+    )
+    .then(variablesIn, (error: Error) => (NO_SHELL.test(error.message) ? {} : Promise.reject(error)));
+
+export const etcd: Workload = {
+  // Followers forward writes.
+  singleLeader: false,
+  // etcdctl cannot read a series of writes from its input, so each write starts a process.
+  writesPerSecond: 6,
+  idle: ['etcd', 'gateway', 'start', '--listen-addr=127.0.0.1:0', '--endpoints=127.0.0.1:1'],
+  rules: [{ setting: 'unsafe-no-fsync', risk: 'crash', isUnsafe: isOneOf('true'), fix: 'remove --unsafe-no-fsync' }],
+  async prepare(session, member) {
+    await etcdctl(session, member, 'get', PREFIX);
+    const flags = flagsFor(member, session.connection);
+    const port = /^--endpoints=.*:(\d+)$/m.exec(flags.join('\n'))?.[1] ?? 2379;
+    return { port: Number(port), env: { ...(await loginOf(session, member)), [FLAGS]: JSON.stringify(flags) } };
+  },
+  client({ host, port, isBeside, login: { env } }) {
+    const own: readonly string[] = JSON.parse(env[FLAGS] ?? '[]');
+    const endpoint = own.find((flag) => flag.startsWith('--endpoints='));
+    const scheme =
+      endpoint?.includes('https:') || own.some((flag) => /^--(ca)?cert=|^--insecure/.test(flag)) ? 'https' : 'http';
+    // A member whose variables set the endpoint keeps it.
+    const flags = [
+      ...own.filter((flag) => flag !== endpoint),
+      ...(isBeside && endpoint === undefined ? [] : [`--endpoints=${scheme}://${host}:${port}`]),
+    ];
+    const put = (value: number) => [...flags, 'put', `${PREFIX}${value}`, '1'];
+    return {
+      kind: 'command',
+      command: (value) =>
+        'ETCDCTL_PASSWORD' in env
+          ? clientScript('etcdctl "$@"', { host, port }, ...put(value))
+          : ['etcdctl', ...put(value)],
+    };
+  },
+  async read(session, member) {
+    // A serializable read is answered from this member's own data.
+    const output = await etcdctl(session, member, 'get', '--prefix', '--keys-only', '--consistency=s', PREFIX);
+    return numbersIn(output, PREFIX);
+  },
+  // etcd does not report its flags.
+  async settings(_, { container }) {
+    const variables = (container.env ?? []).map(({ name, value }) => `${name}=${value}`);
+    const isSet = ETCD.unsafeSettings?.test([commandLine(container), ...variables].join('\n')) === true;
+    return { 'unsafe-no-fsync': String(isSet) };
+  },
+};

@@ -1,0 +1,82 @@
+import { shortened } from '../../operations/base/text.ts';
+import type { Peer, Session } from '../../operations/databases/driver.ts';
+import { shell } from '../../operations/databases/shell/script.ts';
+import type { Reply } from '../history.ts';
+import type { Endpoint, Exchange, Login, Settings } from './workload.ts';
+
+/** For `Session.exec`. */
+export const SLOW = { timeoutMs: 60_000, maxBytes: 64 * 2 ** 20 } as const;
+
+export const ACKNOWLEDGED: Reply = { outcome: 'acknowledged' };
+export const refused = (error: string): Reply => ({ outcome: 'refused', error });
+export const unknown = (error: string): Reply => ({ outcome: 'unknown', error });
+export const NOT_LEADER: Reply = refused('the server is not the leader');
+
+/** Exports the NAME=VALUE lines on standard input, up to an empty line. */
+export const READ_ENV = 'while IFS= read -r line && [ -n "$line" ]; do export "$line"; done';
+
+/** A command that gets the login's variables, PERDURE_HOST and PERDURE_PORT. Its input must begin with `envInput`. */
+export const clientScript = (
+  script: string,
+  { host, port }: Pick<Endpoint, 'host' | 'port'>,
+  ...args: readonly string[]
+) => shell([READ_ENV, 'export PERDURE_HOST="$1" PERDURE_PORT="$2"; shift 2', script], host, String(port), ...args);
+
+export const envInput = (env: Settings): string =>
+  `${Object.entries(env)
+    .map(([name, value]) => `${name}=${value}\n`)
+    .join('')}\n`;
+
+/** Runs a client script in a member, against that member, and returns its output. */
+export const runClient = (
+  session: Session,
+  member: Peer,
+  { port, env }: Login,
+  script: string,
+  ...args: readonly string[]
+): Promise<string> =>
+  session.exec(member, clientScript(script, { host: member.pod.status.podIP ?? '', port }, ...args), {
+    ...SLOW,
+    input: envInput(env),
+  });
+
+/** A line of shell that prints variables for `variablesIn`. Empty ones are left out. */
+export const printVariables = (...names: readonly string[]): string =>
+  `for name in ${names.join(' ')}; do eval "value=\\\${$name:-}"; [ -z "$value" ] || printf '@%s=%s\\n' "$name" "$value"; done`;
+
+export const variablesIn = (output: string): Settings =>
+  Object.fromEntries([...output.matchAll(/^@([\w.-]+)=(.*)$/gm)].map(([, name = '', value = '']) => [name, value]));
+
+const linesOf = (output: string): readonly string[] => output.split('\n').flatMap((line) => line.trim() || []);
+
+/** One number per line. Anything else is an error message, and must not be taken for an empty database. */
+export function numbersIn(output: string, prefix = ''): readonly number[] {
+  return linesOf(output).map((line) => {
+    const digits = line.slice(prefix.length);
+    if (line.startsWith(prefix) && /^\d{1,15}$/.test(digits)) return Number(digits);
+    throw new Error(`expected a number, got "${shortened(line)}"`);
+  });
+}
+
+/** The protocol of our own scripts and of users' commands: the answer to `WORD` is `ok WORD`, `refused WORD …` or `unknown WORD …`. */
+export const lineExchange = (word: string | number): Exchange => ({
+  send: `${word}\n`,
+  reply(lines) {
+    const [verdict, echoed, ...rest] = (lines.at(-1) ?? '').split(/\s+/);
+    if (echoed !== String(word)) return undefined;
+    const error = rest.join(' ') || lines.slice(0, -1).join(' ');
+    if (verdict === 'ok') return ACKNOWLEDGED;
+    if (verdict === 'refused') return refused(error);
+    return verdict === 'unknown' ? unknown(error) : undefined;
+  },
+});
+
+export const isOneOf =
+  (...values: readonly string[]) =>
+  (value: string): boolean =>
+    values.includes(value.toLowerCase());
+
+export const isNot =
+  (...values: readonly string[]) =>
+  (value: string): boolean =>
+    !values.includes(value.toLowerCase());

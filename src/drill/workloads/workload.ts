@@ -1,0 +1,92 @@
+import type { Peer, Session } from '../../operations/databases/driver.ts';
+import type { Reply } from '../history.ts';
+
+/** How a client logs in, as discovered in a member. */
+export interface Login {
+  /** The port on which members serve clients. */
+  readonly port: number;
+  /** Variables for the client. They are sent on its standard input, so that no password is in a command line. */
+  readonly env: Readonly<Record<string, string>>;
+}
+
+export interface Endpoint {
+  readonly host: string;
+  readonly port: number;
+  /** Every host of the route, for clients that find the leader themselves. */
+  readonly hosts: readonly string[];
+  /** The client runs inside `member` and must write to that member only. */
+  readonly isBeside: boolean;
+  /** In a client pod, the member that its settings were copied from. */
+  readonly member: Peer;
+  readonly login: Login;
+}
+
+/** One request to a running client. */
+export interface Exchange {
+  readonly send: string;
+  /** Gets the non-empty lines of stdout and stderr so far. Undefined: the reply is not complete. */
+  readonly reply: (lines: readonly string[]) => Reply | undefined;
+}
+
+/** A client that keeps its connection, and reads requests from its standard input. */
+export interface DialogClient {
+  readonly kind: 'dialog';
+  readonly command: readonly string[];
+  /** Acknowledged if the server accepts writes, and refused if it is a follower. It writes nothing. */
+  readonly hello?: Exchange;
+  readonly write: (value: number) => Exchange;
+  /** The client reconnects by itself, so an error does not end it. */
+  readonly reconnects?: boolean;
+}
+
+/** A client that is started for each write. Success is an acknowledgement, and failure an unknown outcome. */
+export interface CommandClient {
+  readonly kind: 'command';
+  readonly command: (value: number) => readonly string[];
+}
+
+/** A client that numbers its writes from 0, paces them itself, and prints their outcomes. */
+export interface StreamClient {
+  readonly kind: 'stream';
+  /** `batch` is unique to this run of the client. */
+  readonly command: (batch: number, writesPerSecond: number) => readonly string[];
+  readonly reply: (line: string) => (Reply & { readonly index: number }) | undefined;
+}
+
+export type WorkloadClient = DialogClient | CommandClient | StreamClient;
+
+/** A stream client's write has the value `batch * BATCH_SIZE + index`. */
+export const BATCH_SIZE = 1_000_000;
+
+export type Settings = Readonly<Record<string, string>>;
+
+/** A setting under which the database acknowledges a write that it can still lose. */
+export interface SettingRule {
+  readonly setting: string;
+  /** `crash`: the write is not yet on disk. `failover`: it is not yet on another member. */
+  readonly risk: 'crash' | 'failover';
+  readonly isUnsafe: (value: string, settings: Settings) => boolean;
+  readonly fix: string;
+}
+
+/** Adds unique numbers to a database and reads them back, with the client in the database's own image. */
+export interface Workload {
+  /** Only a leader acknowledges writes, and followers do not forward them. */
+  readonly singleLeader: boolean | ((settings: Settings) => boolean);
+  /** For all writers together. */
+  readonly writesPerSecond: number;
+  /** How long its client may take to start and connect. Default: 3 s. */
+  readonly startMs?: number;
+  /** Its client sends a write to the leader wherever it runs, so a writer beside a member would add nothing. */
+  readonly onlyClientPods?: true;
+  /** Keeps a client pod running, for images that have no shell. */
+  readonly idle?: readonly string[];
+  /** Creates what the writers need, on the leader if there is one. It is retried until it succeeds. */
+  prepare(session: Session, member: Peer): Promise<Login>;
+  client(endpoint: Endpoint): WorkloadClient;
+  /** Every value that the member holds, once for each copy. Null for a member without data, such as an arbiter. */
+  read(session: Session, member: Peer, login: Login): Promise<readonly number[] | null>;
+  /** The running server's values of the settings in `rules`. */
+  settings(session: Session, member: Peer): Promise<Settings>;
+  readonly rules: readonly SettingRule[];
+}

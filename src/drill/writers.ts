@@ -1,0 +1,118 @@
+import { setMaxListeners } from 'node:events';
+import type { Context } from '../operations/base/context.ts';
+import type { Pod } from '../operations/base/observed.ts';
+import type { Peer } from '../operations/databases/driver.ts';
+import { isClientPod } from './client-pods.ts';
+import type { Database } from './database.ts';
+import type { History, Writer } from './history.ts';
+import type { Route } from './route.ts';
+import type { Login, Workload } from './workloads/workload.ts';
+import { type Attachment, WriteLoop } from './write-loop.ts';
+
+export interface WritersOptions {
+  readonly database: Database;
+  readonly workload: Workload;
+  readonly history: History;
+  readonly route: Route;
+  readonly login: Login;
+  /** The members at the start. */
+  readonly peers: readonly [Peer, ...Peer[]];
+  readonly nodes: readonly string[];
+  readonly singleLeader: boolean;
+  readonly writesPerSecond: number;
+}
+
+const isRunning = ({ status }: Pod, container: string): boolean =>
+  status.containerStatuses?.some(({ name, state }) => name === container && state?.running !== undefined) === true;
+
+/** A writer on each node, through the Service, and one beside each member. Each kind makes half of the writes. */
+export class Writers {
+  /** The last error of a client pod. */
+  lastError = 'no client has started';
+  readonly #context: Context;
+  readonly #options: WritersOptions;
+  readonly #stopped = new AbortController();
+  readonly #loops = new Map<string, Promise<void>>();
+  #resume: (() => void) | undefined;
+  #active = Promise.resolve();
+
+  constructor(context: Context, options: WritersOptions) {
+    this.#context = context;
+    this.#options = options;
+    setMaxListeners(0, this.#stopped.signal);
+  }
+
+  /** Also starts writers for members that were added. */
+  resume(): void {
+    const { database, workload, nodes, peers, singleLeader, writesPerSecond } = this.#options;
+    this.#resume?.();
+    this.#resume = undefined;
+    const halfMs = (workload.onlyClientPods ? 1000 : 2000) / writesPerSecond;
+    for (const [index, name] of nodes.entries())
+      this.#start({ via: 'service', name }, halfMs * nodes.length, (connections) =>
+        this.#inClientPod(name, index + connections),
+      );
+    if (workload.onlyClientPods) return;
+    for (const { metadata } of database.members) {
+      const { name = '' } = metadata;
+      this.#start({ via: 'member', name }, halfMs * (singleLeader ? 1 : peers.length), () => this.#beside(name));
+    }
+  }
+
+  /** Sends no further write until `resume`. Connections stay open. */
+  suspend(): void {
+    if (this.#resume !== undefined) return;
+    this.#active = new Promise((resolve) => {
+      this.#resume = resolve;
+    });
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped.abort();
+    this.#resume?.();
+    await Promise.all(this.#loops.values());
+  }
+
+  #start(writer: Writer, intervalMs: number, attach: (connections: number) => Attachment | undefined): void {
+    const key = `${writer.via}/${writer.name}`;
+    if (this.#loops.has(key)) return;
+    const { workload, history } = this.#options;
+    const loop = new WriteLoop(
+      { ...this.#context, signal: this.#stopped.signal },
+      {
+        ...{ writer, workload, history, intervalMs, attach },
+        whenActive: () => this.#active,
+        isActive: () => this.#resume === undefined,
+        onError: (error) => {
+          if (writer.via === 'service') this.lastError = error;
+        },
+      },
+    );
+    this.#loops.set(key, loop.run());
+  }
+
+  #inClientPod(node: string, turn: number): Attachment | undefined {
+    const { database, route, login, peers } = this.#options;
+    const pod = database.pods
+      .list()
+      .find((each) => isClientPod(each) && each.spec.nodeName === node && isRunning(each, 'client'));
+    if (pod === undefined) return undefined;
+    const { hosts, port } = route;
+    return {
+      container: { namespace: database.namespace, pod: pod.metadata.name ?? '', container: 'client' },
+      endpoint: { host: hosts[turn % hosts.length] ?? '', hosts, port, isBeside: false, member: peers[0], login },
+    };
+  }
+
+  #beside(name: string): Attachment | undefined {
+    const { database, login, peers } = this.#options;
+    const pod = database.pods.get(database.namespace, name);
+    const member = peers.find((peer) => peer.name === name) ?? peers[0];
+    const host = pod?.status.podIP;
+    if (pod === undefined || host === undefined || !isRunning(pod, member.container.name)) return undefined;
+    return {
+      container: { namespace: database.namespace, pod: name, container: member.container.name },
+      endpoint: { host, hosts: [host], port: login.port, isBeside: true, member: { ...member, name, pod }, login },
+    };
+  }
+}
