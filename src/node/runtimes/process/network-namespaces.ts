@@ -151,7 +151,7 @@ export class NamespaceNetwork implements Network {
     const name = this.#name(uid);
     await this.#hub.plug(this.#link(uid), name);
     await ipBatch(
-      [`link set lo up`, `addr add ${ip}/16 dev eth0`, `link set eth0 up`, `route add default via ${this.gateway}`],
+      [`link set lo up`, `addr add ${ip}/16 dev eth0`, `link set eth0 address ${macOf(ip)} up`, `route add default via ${this.gateway}`],
       ['-n', name],
     );
   }
@@ -189,6 +189,10 @@ export class NamespaceNetwork implements Network {
     return `p${this.#tag}${createHash('sha256').update(uid).digest('hex').slice(0, 8)}`;
   }
 }
+
+/** A pod that gets its address back after a reboot must be reachable at once, though its peers still have it in their ARP caches. */
+const macOf = (ip: string): string =>
+  ['02', '51', ...ip.split('.').map((byte) => Number(byte).toString(16).padStart(2, '0'))].join(':');
 
 const guard = (verb: 'replace' | 'delete', range: string): string =>
   `route ${verb} unreachable ${range} metric ${GUARD_METRIC}`;
