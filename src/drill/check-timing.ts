@@ -28,7 +28,7 @@ export function longestPause(served: readonly Acknowledged[], during: Span): Spa
 }
 
 /** A time in which one member acknowledged every write of the writer beside it. */
-export interface Tenure extends Span {
+interface Tenure extends Span {
   readonly member: string;
   /** When the last of these writes was sent. From `fromMs`, the first acknowledgement, until then it was certainly the leader. */
   readonly lastSentMs: number;

@@ -1,6 +1,6 @@
 import type { Container, Pod } from '../operations/base/observed.ts';
 
-export const CLIENT_NAME = 'perdure-drill-client';
+const CLIENT_NAME = 'perdure-drill-client';
 const LABEL = 'app.kubernetes.io/name';
 
 /** As process 1, the shell also reaps clients whose exec session has ended. */

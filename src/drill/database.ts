@@ -25,7 +25,7 @@ const QUERY_TIMEOUT_SECONDS = 15;
 const keyOf = ({ metadata }: StatefulSet): string => `${metadata.namespace}/${metadata.name}`;
 
 /** The StatefulSet that the user named, or else the only database. Throws OperationError. */
-export function chooseSet(
+function chooseSet(
   sets: readonly StatefulSet[],
   profiles: readonly DataProfile[],
   policies: readonly DataPolicy[],

@@ -34,7 +34,8 @@ export class LineProcess {
       .exec(request, { input: this.#input, output, signal: this.#closed.signal })
       .then(
         () => null,
-        (error: Error) => error.message,
+        // Without stderr, the API server quotes the whole script.
+        (error: Error) => error.message.replace(/: error executing command \[.*/s, ''),
       )
       .then((error) => {
         this.#endedWith = error ?? 'the client exited';

@@ -19,7 +19,7 @@ export interface Attachment {
   readonly endpoint: Endpoint;
 }
 
-export interface LoopOptions {
+interface LoopOptions {
   readonly writer: Writer;
   readonly workload: Workload;
   readonly history: History;

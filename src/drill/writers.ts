@@ -9,7 +9,7 @@ import type { Route } from './route.ts';
 import type { Login, Workload } from './workloads/workload.ts';
 import { type Attachment, WriteLoop } from './write-loop.ts';
 
-export interface WritersOptions {
+interface WritersOptions {
   readonly database: Database;
   readonly workload: Workload;
   readonly history: History;

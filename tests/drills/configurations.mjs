@@ -72,45 +72,46 @@ function sentinel() {
     .filter(({ kind }) => kind !== 'DataPolicy');
 }
 
-/** A cut loses nothing if it happens to follow a periodic sync, so there are two. */
-const POWER_CUT = ['--scenario', 'power-cut', '--repeat', '2', '--warm-up', '2s', '--max-recovery', '90s'];
+const ONE_CUT = ['--scenario', 'power-cut', '--warm-up', '2s', '--max-recovery', '60s'];
+/** A cut loses nothing if it happens to follow a periodic sync. */
+const TWO_CUTS = [...ONE_CUT, '--repeat', '2'];
 const PARTITION = ['--scenario', 'partition leader'];
 
 /** An unsafe configuration names its safe counterpart, and the setting that the report must name. */
 export const CONFIGURATIONS = {
-  'postgres-default': { objects: postgres(), flags: POWER_CUT },
+  'postgres-default': { objects: postgres(), flags: TWO_CUTS },
   'postgres-fsync-off': {
     objects: postgres('fsync=off'),
-    flags: POWER_CUT,
+    flags: ONE_CUT,
     safe: 'postgres-default',
     setting: 'fsync',
   },
   'postgres-async-commit': {
-    ...{ objects: postgres('synchronous_commit=off'), flags: POWER_CUT },
+    ...{ objects: postgres('synchronous_commit=off'), flags: TWO_CUTS },
     ...{ safe: 'postgres-default', setting: 'synchronous_commit' },
   },
-  'redis-always': { objects: redis('--appendonly', 'yes', '--appendfsync', 'always'), flags: POWER_CUT },
+  'redis-always': { objects: redis('--appendonly', 'yes', '--appendfsync', 'always'), flags: TWO_CUTS },
   'redis-everysec': {
     objects: redis('--appendonly', 'yes'),
-    flags: POWER_CUT,
+    flags: TWO_CUTS,
     safe: 'redis-always',
     setting: 'appendfsync',
   },
-  'redis-snapshots': { objects: redis(), flags: POWER_CUT, safe: 'redis-always', setting: 'appendonly' },
-  'mariadb-default': { objects: mariadb(), flags: POWER_CUT },
+  'redis-snapshots': { objects: redis(), flags: ONE_CUT, safe: 'redis-always', setting: 'appendonly' },
+  'mariadb-default': { objects: mariadb(), flags: TWO_CUTS },
   ...Object.fromEntries(
     [0, 2].map((value) => [
       `mariadb-flush-${value}`,
       {
-        ...{ objects: mariadb(`--innodb-flush-log-at-trx-commit=${value}`), flags: POWER_CUT },
+        ...{ objects: mariadb(`--innodb-flush-log-at-trx-commit=${value}`), flags: TWO_CUTS },
         ...{ safe: 'mariadb-default', setting: 'innodb_flush_log_at_trx_commit' },
       },
     ]),
   ),
-  'etcd-default': { objects: etcd(), flags: POWER_CUT },
+  'etcd-default': { objects: etcd(), flags: TWO_CUTS },
   'etcd-no-fsync': {
     objects: etcd('--unsafe-no-fsync'),
-    flags: POWER_CUT,
+    flags: ONE_CUT,
     safe: 'etcd-default',
     setting: 'unsafe-no-fsync',
   },

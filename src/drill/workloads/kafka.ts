@@ -28,7 +28,7 @@ exec "$tool" --topic ${TOPIC} --producer.config /dev/stdin "$@" 2>&1 <<END
 $(printf %s "$properties" | tr '\\037' '\\n')
 END`;
 
-const valueOf = (line: string): number | undefined => {
+const valueIn = (line: string): number | undefined => {
   const [, batch, index] = /^(\d+)\.(\d+)$/.exec(line) ?? [];
   return batch === undefined ? undefined : Number(batch) * BATCH_SIZE + Number(index);
 };
@@ -107,7 +107,7 @@ export const kafka: Workload = {
       String(end),
     ];
     const output = await run(session, member, ['console-consumer', '--consumer.config', ...from]);
-    const values = output.split('\n').flatMap((line) => valueOf(line) ?? []);
+    const values = output.split('\n').flatMap((line) => valueIn(line) ?? []);
     if (values.length !== end) throw new Error(`the consumer got ${values.length} of ${end} records`);
     return values;
   },

@@ -4,7 +4,7 @@ import type { Workload } from './workload.ts';
 const PORT = 8080;
 const PREFIX = 'perdure-drill:';
 
-const WRITER = `const base = 'http://' + process.env.PERDURE_HOST + ':' + process.env.PERDURE_PORT;
+const WRITER = `const base = process.argv[1];
 async function outcomeOf(word) {
   if (word === 'hello') return (await (await fetch(base + '/status')).json()).role === 'leader' ? ['ok'] : ['refused', 'not the leader'];
   const response = await fetch(base + '/entries', { method: 'POST', body: '${PREFIX}' + word, redirect: 'manual' });
@@ -22,7 +22,7 @@ export const ledgerStore: Workload = {
   prepare: async (session) => ({ port: session.connection.port ?? PORT, env: {} }),
   client: (endpoint) => ({
     kind: 'dialog',
-    command: clientScript('node -e "$1" 2>&1', endpoint, WRITER),
+    command: clientScript('node -e "$1" "http://$PERDURE_HOST:$PERDURE_PORT" 2>&1', endpoint, WRITER),
     hello: lineExchange('hello'),
     write: lineExchange,
   }),

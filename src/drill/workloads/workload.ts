@@ -53,7 +53,7 @@ export interface StreamClient {
   readonly reply: (line: string) => (Reply & { readonly index: number }) | undefined;
 }
 
-export type WorkloadClient = DialogClient | CommandClient | StreamClient;
+type WorkloadClient = DialogClient | CommandClient | StreamClient;
 
 /** A stream client's write has the value `batch * BATCH_SIZE + index`. */
 export const BATCH_SIZE = 1_000_000;

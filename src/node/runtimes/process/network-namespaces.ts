@@ -151,7 +151,12 @@ export class NamespaceNetwork implements Network {
     const name = this.#name(uid);
     await this.#hub.plug(this.#link(uid), name);
     await ipBatch(
-      [`link set lo up`, `addr add ${ip}/16 dev eth0`, `link set eth0 address ${macOf(ip)} up`, `route add default via ${this.gateway}`],
+      [
+        `link set lo up`,
+        `addr add ${ip}/16 dev eth0`,
+        `link set eth0 address ${macOf(ip)} up`,
+        `route add default via ${this.gateway}`,
+      ],
       ['-n', name],
     );
   }
