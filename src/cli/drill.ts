@@ -133,6 +133,9 @@ async function optionsOf(flags: DrillFlags): Promise<DrillOptions> {
   };
 }
 
+/** In whole seconds, and in Kubernetes' proportion. */
+const leaseFor = (graceMs: number): number => Math.max(4, Math.floor((graceMs * 0.8) / 1000)) * 1000;
+
 /** A drill takes minutes, so a path that cannot be written fails first. */
 function checkWritable(flag: string, path: string | undefined): void {
   try {
@@ -159,7 +162,7 @@ async function run(flags: DrillFlags): Promise<void> {
       ...(images !== undefined && { images: resolve(images) }),
       ...(pull !== undefined && { pull }),
       ...(graceMs !== undefined && {
-        timings: { nodeMonitorGraceMs: graceMs, nodeLeaseMs: Math.round(graceMs * 0.8) },
+        timings: { nodeMonitorGraceMs: graceMs, nodeLeaseMs: leaseFor(graceMs) },
       }),
       flags: selfFencing ? ['--self-fencing'] : [],
     });
