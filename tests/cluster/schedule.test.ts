@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { PODS } from '../../src/client/resources.ts';
@@ -22,10 +22,20 @@ describe('a schedule that backs up Redis every minute and keeps one backup', () 
   let verified: string;
   /** Every backup that was ever recorded. */
   const taken = new Set<string>();
-  let stopWatching: () => void;
+  /** Every run by its Job, with the backup that it reported. */
+  const runs = new Map();
+  const watches: (() => void)[] = [];
   const schedule = () => client.get(redis.in(BACKUP_SCHEDULES), 'redis');
   const backups = async () => (await schedule()).status.tasks.backup;
   const operators = async () => (await client.list({ ...PODS, namespace: 'perdure' })).items;
+
+  async function watch(resource, onObject) {
+    const { resourceVersion } = await client.list(redis.in(resource));
+    const onEvents = (events) => {
+      for (const { object } of events) if (object?.metadata.name) onObject(object);
+    };
+    watches.push(client.watch(redis.in(resource), { resourceVersion }, { onEvents, onEnd() {} }));
+  }
 
   async function firing(): Promise<string[]> {
     const targets = (await operators()).flatMap(({ status }) => (status.podIP ? `${status.podIP}:8080` : []));
@@ -67,11 +77,12 @@ describe('a schedule that backs up Redis every minute and keeps one backup', () 
       },
       ...{ backup: { schedule: '* * * * *', withSecrets: true }, test: { schedule: '0 0 1 1 *', namespace: 'restore-tests' } },
     };
-    const { resourceVersion } = await client.list(redis.in(BACKUPS));
-    const onEvents = (events) => {
-      for (const { object } of events) if (object) taken.add(object.metadata.name);
-    };
-    stopWatching = client.watch(redis.in(BACKUPS), { resourceVersion }, { onEvents, onEnd() {} });
+    await watch(BACKUPS, ({ metadata }) => taken.add(metadata.name));
+    await watch(BACKUP_SCHEDULES, ({ status }) => {
+      const { active, lastJob, error } = status?.tasks?.backup ?? {};
+      if (active) runs.set(active.job, { dueAt: active.dueAt });
+      if (lastJob && !error) runs.get(lastJob).backup = status.lastBackup;
+    });
     const metadata = { name: 'redis', annotations: { 'perdure.dev/run-now': 'first' } };
     await apply(
       redis.kube,
@@ -94,7 +105,7 @@ describe('a schedule that backs up Redis every minute and keeps one backup', () 
   });
   afterAll(async () => {
     prometheus?.kill();
-    stopWatching?.();
+    for (const stop of watches) stop();
     await bed('uninstall-operator');
     await Promise.all(['redis', 's3', 'restore-tests'].map(deleteNamespace));
     rmSync(home, { recursive: true, force: true });
@@ -133,7 +144,7 @@ describe('a schedule that backs up Redis every minute and keeps one backup', () 
     await eventually(async () => expect(await firing()).toEqual([]));
   });
 
-  it('has accounted for every minute once, and stored one backup for each success', async () => {
+  it('has accounted for every minute once, with a current backup for each success and no other', async () => {
     await redis.kube.ok([
       'patch',
       'backupschedule',
@@ -147,7 +158,12 @@ describe('a schedule that backs up Redis every minute and keeps one backup', () 
     const minuteOf = (time: string): number => Math.floor(Date.parse(time) / 60_000);
     const minutes = minuteOf(lastScheduleTime) - minuteOf((await schedule()).metadata.creationTimestamp);
     console.log(JSON.stringify({ minutes, succeeded, failed, skipped, taken: taken.size }));
-    expect([succeeded + failed + skipped, taken.size]).toEqual([1 + minutes, succeeded]);
+    expect(succeeded + failed + skipped).toBe(1 + minutes);
+    const successes = () => [...runs.values()].filter(({ backup }) => backup);
+    await eventually(async () => expect(successes()).toHaveLength(succeeded));
+    // A late run can take its backup after the next was due, which then needs none.
+    expect(successes().filter(({ dueAt, backup }) => backup.holdsUntil < dueAt)).toEqual([]);
+    expect(taken).toEqual(new Set(successes().map(({ backup }) => basename(backup.path))));
     expect(await stored()).toHaveLength(2);
   });
 });
