@@ -34,6 +34,8 @@ const MAX_HOLD_MS = 45_000;
 export const isFault = (step: DrillStep): step is FaultStep =>
   'target' in step && !['heal', 'drain', 'delete-pod'].includes(step.do);
 
+const lasts = (step: DrillStep): boolean => (isFault(step) ? step.do !== 'kill' : step.do === 'drain');
+
 export class Disrupter {
   readonly done: Disruption[] = [];
   readonly findings: Finding[] = [];
@@ -53,14 +55,9 @@ export class Disrupter {
       if (step.do === 'heal') await this.#heal((active) => undoes(step, active));
       else if (step.do !== 'wait' && step.do !== 'start') await this.#disrupt(step, index > 0);
       if (this.findings.length > 0) break;
-      const next = steps[index + 1];
+      const isLast = (steps[index + 1]?.do ?? 'heal') === 'heal';
       if ('forMs' in step && step.forMs !== undefined) await pause(this.#scene.context, step.forMs);
-      else if (
-        (isFault(step) || step.do === 'drain') &&
-        step.do !== 'kill' &&
-        (next === undefined || next.do === 'heal')
-      )
-        await this.#hold();
+      else if (isLast && step.do !== 'heal' && this.#active.some((each) => lasts(each.step))) await this.#hold();
     }
     await this.#heal(() => true);
   }

@@ -103,11 +103,13 @@ async function runRounds(
     }
     const { measured, ...ran } = await runRound(scene, round, carried);
     const findings = [...ran.findings, ...findingsOf(measured, history.writes, options.thresholds)];
+    const result = resultOf(findings);
     reports.push({
       name,
-      result: resultOf(findings),
+      result,
       findings,
-      settingsToChange: settingsToChange(measured, carried.leaders, unsafe),
+      settingsToChange:
+        result === 'failed' || measured.data.lost.length > 0 ? settingsToChange(measured, carried.leaders, unsafe) : [],
       measured,
     });
     if (!isIntact(measured) || (round === BASELINE && measured.data.lost.length > 0))

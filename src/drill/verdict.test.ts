@@ -16,7 +16,15 @@ const DATA = { lost: [], resurrected: [], duplicated: [], unexpected: [], differ
 const CLEAN: Measured = {
   ...{ fromMs: 1000, healedMs: 2000, toMs: 9000, data: DATA, twoLeaders: [], recoveryMs: 3000, leaders: ['db-0'] },
   disruptions: [
-    { kind: 'power-off', description: 'cut', pods: ['db-0'], nodes: [], evidence: [], fromMs: 1000, toMs: 2000 },
+    {
+      kind: 'power-off',
+      description: 'cut',
+      pods: ['db-0'],
+      nodes: [],
+      evidence: [{ code: 'FileSystemShutDown', subject: 'pv', message: '' }],
+      fromMs: 1000,
+      toMs: 2000,
+    },
   ],
   pause: { fromMs: 1000, toMs: 5000 },
   stalledMs: { inPause: 0, inRecovery: 0 },
@@ -43,6 +51,13 @@ describe('the verdict', () => {
       {},
       'failed',
       ['MembersDiffer'],
+    ],
+    [
+      'a power cut without a volume',
+      { disruptions: CLEAN.disruptions.map((each) => ({ ...each, evidence: [] })) },
+      {},
+      'inconclusive',
+      ['UnsyncedWritesKept'],
     ],
     ['two leaders', TWO, {}, 'failed', ['TwoLeaders']],
     ['two leaders within the limit', TWO, { maxTwoLeadersMs: 500 }, 'passed', []],

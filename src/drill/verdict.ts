@@ -1,6 +1,7 @@
 import { type Reason, reasons } from '../operations/base/reason.ts';
 import { counted, listed, plural } from '../operations/base/text.ts';
 import { lengthOf } from './check-timing.ts';
+import type { Disruption } from './disrupt.ts';
 import type { Write } from './history.ts';
 import type { Thresholds } from './options.ts';
 import type { Measured, Result, UnsafeSetting } from './report.ts';
@@ -33,6 +34,8 @@ const FAILURES = reasons({
 const DOUBTS = reasons({
   FaultNotRun: (p: { step: string; code: string; why: string }) => `not run: ${p.why}`,
   FaultUnproven: (p: { step: string; why: string }) => `"${p.step}" had no observable effect: ${p.why}`,
+  UnsyncedWritesKept: (p: { members: readonly string[] }) =>
+    `no PersistentVolume of ${listed(p.members)} lost power, and only those drop unsynced writes`,
   MemberUnreadable: (p: { member: string; error: string }) => `cannot read ${p.member}: ${p.error}`,
   TooFewWrites: (p: { acknowledged: number; service: string; error: string }) =>
     `not run: only ${counted(p.acknowledged, 'write')} through Service ${p.service} succeeded; the last error was: ${p.error}`,
@@ -85,6 +88,9 @@ function timingFindings(
   return findings;
 }
 
+const keptUnsyncedWrites = ({ kind, pods, evidence }: Disruption): boolean =>
+  kind === 'power-off' && pods.length > 0 && !evidence.some(({ code }) => code === 'FileSystemShutDown');
+
 export function findingsOf(measured: Measured, writes: readonly Write[], thresholds: Thresholds): readonly Finding[] {
   const { data, twoLeaders } = measured;
   const ifAny = (values: readonly number[], finding: (values: Values) => Finding): Finding[] =>
@@ -99,6 +105,9 @@ export function findingsOf(measured: Measured, writes: readonly Write[], thresho
     ...data.differences.map(({ member, missing }) => FINDINGS.MembersDiffer({ member, count: missing.length })),
     ...(forMs > thresholds.maxTwoLeadersMs ? [FINDINGS.TwoLeaders({ members, forMs })] : []),
     ...timingFindings(measured, thresholds),
+    ...measured.disruptions
+      .filter(keptUnsyncedWrites)
+      .map(({ pods }) => FINDINGS.UnsyncedWritesKept({ members: pods })),
     ...data.unreadable.map((each) => FINDINGS.MemberUnreadable(each)),
   ];
 }

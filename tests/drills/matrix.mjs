@@ -1,5 +1,6 @@
 // Drills unsafe configurations and their safe counterparts again and again, and prints how often each lost writes.
-// Usage, as root: node tests/drills/matrix.mjs [--runs 10] [--parallel 3] [--reports DIR] [CONFIGURATION…]
+// Usage, as root: node tests/drills/matrix.mjs [--runs 10] [--parallel 3] [--reports DIR] [--etcd DIRS] [CONFIGURATION…]
+// --etcd lists the directories with etcd and etcdctl, as PATH does.
 // With --reports, each report is kept, and runs that are already there are not repeated.
 import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// Runs docs/tutorials as a new user would: with the installed package, without root, in an empty directory.
+// Runs docs/tutorials as a new user would: with the installed package, without root unless they ask for it, in an empty directory.
 // PERDURE_UPDATE_TUTORIALS=1 writes the real output into the pages.
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -35,6 +35,10 @@ const PODS = {
   'unprivileged user namespaces': succeeds('unshare', '--user', '--map-root-user', '--mount', 'true'),
 };
 const PREREQUISITES: Readonly<Record<string, Readonly<Record<string, boolean>>>> = {
+  'drill.md': {
+    ...{ root: process.getuid?.() === 0, 'loop devices': existsSync('/dev/loop-control') },
+    ...Object.fromEntries(['redis-server', 'nft', 'mkfs.ext4'].map((program) => [program, has(program)])),
+  },
   'postgresql.md': { ...PODS, PostgreSQL: existsSync('/usr/lib/postgresql') },
   'run-your-image.md': { ...PODS, curl: has('curl'), ldd: has('ldd') },
   'test-an-operator.md': ALL,
@@ -60,14 +64,20 @@ afterAll(() => rmSync(work, { recursive: true, force: true }));
 /** Runs the commands in one shell, up to the first that fails. Returns what each printed on stdout and stderr. */
 async function follow(name: string, commands: readonly string[]): Promise<{ status: number; outputs: string[] }> {
   const home = join(work, name);
+  const account = name === 'drill' ? {} : user;
   const cwd = join(home, 'tutorial');
   for (const folder of [home, cwd]) {
     mkdirSync(folder);
-    if (user.uid !== undefined) chownSync(folder, user.uid, user.gid);
+    if (account === user && user.uid !== undefined) chownSync(folder, user.uid, user.gid);
   }
   const env = {
     HOME: home,
-    PATH: [join(prefix, 'bin'), dirname(process.execPath), '/usr/local/bin:/usr/bin:/bin'].join(':'),
+    PATH: [
+      join(prefix, 'bin'),
+      dirname(process.execPath),
+      '/usr/local/bin:/usr/bin:/bin',
+      ...(account === user ? [] : ['/usr/sbin']),
+    ].join(':'),
     LANG: 'C.UTF-8',
     TZ: 'UTC',
     npm_config_prefix: prefix,
@@ -76,7 +86,7 @@ async function follow(name: string, commands: readonly string[]): Promise<{ stat
   };
   const logOf = (index: number): string => join(home, `${index}.log`);
   const script = commands.map((command, index) => `exec > '${logOf(index)}' 2>&1\n${command}`).join('');
-  const options = { ...user, cwd, env, stdio: 'ignore' } as const;
+  const options = { ...account, cwd, env, stdio: 'ignore' } as const;
   const [status] = await once(
     spawn('bash', ['-e', '-o', 'pipefail', '-c', script], { ...options, timeout: 540_000 }),
     'exit',

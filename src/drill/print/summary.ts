@@ -11,7 +11,7 @@ export function conditionsOf({ database, members, nodes, route, timings }: Drill
   const workload = database.customWorkload ? 'your workload' : `the ${database.profile} workload`;
   const by = route.hosts.length > 1 ? "the members' names in Service" : 'Service';
   return (
-    `${counted(members.length, 'member')} in zones ${nodes.map(({ zone }) => zone).join(', ')}; ${workload} through ${by} ${route.service}; ` +
+    `${counted(members.length, 'member')} in a cluster of ${counted(nodes.length, 'zone')}; ${workload} through ${by} ${route.service}; ` +
     `a silent node is NotReady after ${formatGoDuration(timings.nodeMonitorGraceMs)} (Kubernetes: 50s)`
   );
 }
@@ -24,15 +24,19 @@ export function totalsOf({ writes, durationMs }: DrillReport): string {
 export const settingText = ({ setting, value, fix }: UnsafeSetting): string =>
   `${setting} is ${value === '' ? 'empty' : value}: ${fix}`;
 
+/** A shorter fault leaves no time for a failover. */
+const LONG_FAULT_MS = 10_000;
+
 export function figuresOf({ data, pause, recoveryMs, healedMs, fromMs, disruptions, twoLeaders }: Measured): string {
   const lost = data.lost.length === 0 && data.unreadable.length > 0 ? 'loss unknown' : `${data.lost.length} lost`;
   if (disruptions.length === 0) return lost;
   const pods = [...new Set(disruptions.flatMap((each) => each.pods))];
+  const needsHealing = pause.toMs >= healedMs && healedMs - pause.fromMs >= LONG_FAULT_MS;
   const both = twoLeaders.reduce((sum, span) => sum + lengthOf(span), 0);
   return [
     `hit ${listed(pods) || 'no member'}${healedMs - fromMs < 1000 ? '' : ` for ${seconds(healedMs - fromMs)}`}`,
     lost,
-    `longest pause ${seconds(lengthOf(pause))}`,
+    `longest pause ${seconds(lengthOf(pause))}${needsHealing ? ', until after the fault was healed' : ''}`,
     ...(both > 0 ? [`two leaders for ${seconds(both)}`] : []),
     recoveryMs === null ? 'did not recover' : `full strength after ${seconds(recoveryMs)}`,
   ].join('; ');

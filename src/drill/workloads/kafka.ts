@@ -22,8 +22,8 @@ ${printVariables('properties', 'bin', 'port', 'KAFKA_HEAP_OPTS', 'KAFKA_JMX_OPTS
 /** It replaces the shell, so that it ends with the exec session: it would go on writing by itself. */
 const PRODUCER = `${READ_ENV}
 unset JMX_PORT KAFKA_JMX_PORT KAFKA_OPTS KAFKA_DEBUG KAFKA_GC_LOG_OPTS JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
-tool=$bin/kafka-verifiable-producer
-[ -x "$tool" ] || tool=$tool.sh
+tool=$(PATH=$bin:$PATH; command -v kafka-verifiable-producer.sh || command -v kafka-verifiable-producer) ||
+{ echo 'this image has no kafka-verifiable-producer.sh'; exit 1; }
 exec "$tool" --topic ${TOPIC} --producer.config /dev/stdin "$@" 2>&1 <<END
 $(printf %s "$properties" | tr '\\037' '\\n')
 END`;

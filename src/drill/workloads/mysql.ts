@@ -130,7 +130,10 @@ function workload(flavor: Flavor): Workload {
         sql(`SHOW GLOBAL VARIABLES WHERE variable_name IN (${names.join()})`),
         SLOW,
       );
-      return variablesIn(output.replace(/^(\w+)\t/gm, '@$1='));
+      const settings = variablesIn(output.replace(/^(\w+)\t/gm, '@$1='));
+      // Without their plugins, these variables do not exist.
+      const hasPlugin = Object.keys(settings).some((name) => /^(rpl_semi_sync|group_replication)_/.test(name));
+      return hasPlugin ? settings : { ...settings, rpl_semi_sync_source_enabled: 'not installed' };
     },
   };
 }

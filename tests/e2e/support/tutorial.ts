@@ -22,6 +22,10 @@ const VOLATILE: readonly (readonly [RegExp, string])[] = [
   [/\bpid \d+/g, 'pid PID'],
   [/\b(sha256:)?[0-9a-f]{12,}\b/g, 'DIGEST'],
   [/\b\d+ (B-tree indexes) and \d+ tables/g, 'N $1 and N tables'],
+  // How many writes a drill makes depends on the host. Whether it loses any does not.
+  [/\b[1-9]\d* (writes? |found )?lost\b/g, 'SOME lost'],
+  [/\b\d+ (writes acknowledged|refused|unknown|went through)/g, 'N $1'],
+  [/DURATION (before|after)( to| the fault began)|(?<=hit \S+) for DURATION|, until after the fault was healed/g, ''],
   [/ +/g, ' '],
 ];
 
