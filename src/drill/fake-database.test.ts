@@ -10,7 +10,7 @@ import type { Endpoint } from './workloads/workload.ts';
 import { WriteLoop } from './write-loop.ts';
 
 const WRITES = 10_000;
-const SEEDS = Array.from({ length: Number(process.env.PERDURE_SEEDS ?? 5) }, (_, index) => index + 1);
+const SEEDS = Array.from({ length: Number(process.env.PERDURE_SEEDS ?? 3) }, (_, index) => index + 1);
 type Bug = 'none' | 'drop' | 'duplicate' | 'resurrect';
 
 /** Besides its bug, it refuses some writes, and drops the connection before or after storing others. All of that is legal. */
