@@ -10,6 +10,8 @@ export interface StateSpan extends Span {
 }
 
 const TICK_MS = 100;
+/** On an idle host, a timer is less late than this. */
+const JITTER_MS = 10;
 
 /** Records the states of the members, and the times in which this process did not get to run. */
 export class Timeline {
@@ -23,7 +25,7 @@ export class Timeline {
     let lastMs = now();
     const tick = (): void => {
       const atMs = now();
-      if (atMs - lastMs > 3 * TICK_MS) this.#stalls.push({ fromMs: lastMs + TICK_MS, toMs: atMs });
+      if (atMs - lastMs > TICK_MS + JITTER_MS) this.#stalls.push({ fromMs: lastMs + TICK_MS, toMs: atMs });
       for (const pod of database.members) this.#record(pod, lastMs, atMs);
       lastMs = atMs;
       this.#timer = clock.setTimer(TICK_MS, tick);

@@ -57,7 +57,7 @@ export function resultOf(findings: readonly Finding[]): Result {
 }
 
 /** A stall of the drill itself explains a missed recovery limit if it took this share of the time. */
-const OVERLOADED_SHARE = 0.25;
+const OVERLOADED_SHARE = 0.1;
 
 function lossIn({ data, fromMs }: Measured, writes: readonly Write[]): Finding {
   const values = new Set(data.lost);
