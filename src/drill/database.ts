@@ -20,7 +20,8 @@ import { openSession } from '../operations/members/session.ts';
 
 /** For a database that only the user's workload knows. */
 const NO_PROFILE: DataProfile = { name: 'none', images: [], unit: '', votes: false, observe: [] };
-const QUERY_TIMEOUT_SECONDS = 15;
+/** All members share one host, and a query that is abandoned keeps using its CPU. */
+const QUERY_TIMEOUT_SECONDS = 60;
 
 const keyOf = ({ metadata }: StatefulSet): string => `${metadata.namespace}/${metadata.name}`;
 
