@@ -13,6 +13,7 @@ import { jobs } from './scenarios/jobs.ts';
 import { latency } from './scenarios/latency.ts';
 import { replicas } from './scenarios/replicas.ts';
 import { scheduling } from './scenarios/scheduling.ts';
+import { ui } from './scenarios/ui.ts';
 import { type Server, startPerdure } from './server.ts';
 
 const SCENARIOS: readonly Scenario[] = [
@@ -31,6 +32,7 @@ const SCENARIOS: readonly Scenario[] = [
   idlePolicy,
   imageStarts,
   backup,
+  ui,
 ];
 const HELP = `usage: npm run bench -- [SCENARIO…] [--server URL --token T | --cert F --key F] [--keep] [--rounds N] [--json]
 

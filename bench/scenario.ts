@@ -4,7 +4,7 @@ import type { Server } from './server.ts';
 export interface Figure {
   readonly name: string;
   readonly value: number;
-  readonly unit: 'ms' | 's' | '/s' | 'MiB' | '%' | '×';
+  readonly unit: 'ms' | 's' | '/s' | 'kB/s' | 'MiB' | '%' | '×';
 }
 
 export interface Scenario {

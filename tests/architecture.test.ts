@@ -20,6 +20,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = (() => {
     'report',
     'cluster',
     'simulator',
+    'ui',
     'testing',
     'drill',
     'cli',
@@ -67,6 +68,7 @@ const ADAPTERS = [
   /^operations\/backup\/(stores|age)\//,
   /^operations\/operator\/(keys|metrics-server|registration|run|webhook-server)\.ts$/,
   /^cluster\//,
+  /^ui\//,
   /^cli\//,
   /^testing\//,
 ];
@@ -126,6 +128,7 @@ describe('architecture', () => {
       'operator',
       'why',
       'check',
+      'monitor',
       'backup',
       '',
     ];
@@ -138,6 +141,18 @@ describe('architecture', () => {
         .filter((target) => target.startsWith('operations/') && rank(target) > rank(name))
         .map((target) => `${name} imports ${target}`),
     );
+    expect(breaches).toEqual([]);
+  });
+
+  it('gives the page of perdure ui nothing but types from perdure/operations', () => {
+    const breaches = files
+      .filter(({ name }) => name.startsWith('ui/page/'))
+      .flatMap(({ path, name, text }) =>
+        [...text.matchAll(/^import (type )?[^;]*?'(\.[^']+)';/gm)]
+          .map(([, type = '', target]) => `${type}${relative(src, resolve(dirname(path), target!))}`)
+          .filter((target) => !/^(type )?(ui\/page\/|ui\/protocol|report\/)|^type operations\/index/.test(target))
+          .map((target) => `${name} imports ${target}`),
+      );
     expect(breaches).toEqual([]);
   });
 

@@ -10,6 +10,7 @@ buildSync({
   entryPoints: [join(root, 'bench', 'main.ts')],
   outfile,
   bundle: true,
+  external: ['playwright-core'],
   platform: 'node',
   format: 'esm',
   target: 'node20',

@@ -18,6 +18,7 @@ const entries = {
   operations: 'src/operations/index.ts',
   testing: 'src/testing/index.ts',
   etcd: 'src/cluster/envtest/etcd.ts',
+  'what-if-worker': 'src/ui/server/what-if-worker.ts',
   'kube-apiserver': 'src/cluster/envtest/kube-apiserver.ts',
 };
 /** Preact is a development dependency, so it is bundled. */
@@ -56,6 +57,16 @@ const {
 });
 const text = script.text.replace(/\bimport\("/g, '$import("');
 writeFileSync('dist/cli.cjs', `(function (require, $import, importMetaUrl) {${text}\n})`);
+await build({
+  entryPoints: { page: 'src/ui/page/main.tsx', index: 'src/ui/page/index.html', icon: 'src/ui/page/icon.svg' },
+  outdir: 'dist/ui',
+  loader: { '.html': 'copy', '.svg': 'copy' },
+  bundle: true,
+  minify: true,
+  format: 'esm',
+  target: 'es2023',
+  logLevel: 'warning',
+});
 for (const name of readdirSync(SHIM_SOURCES))
   if (name.startsWith('shim-')) cpSync(join(SHIM_SOURCES, name), join('dist', 'native', name));
 // Without it a start takes longer, and works.

@@ -1,7 +1,7 @@
 import type { EventEmitter } from 'node:events';
 import { homedir } from 'node:os';
 import { delimiter, join, relative, resolve } from 'node:path';
-import { type Command, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { DataDirectory, isAlive, type RunningState } from '../cluster/data-directory.ts';
 import { shellQuote } from '../operations/base/text.ts';
 import { type OutputFormat, UserError } from './output.ts';
@@ -46,6 +46,12 @@ export function withCommon(command: Command): Command {
     )
     .hook('preAction', () => void named(command.getOptionValue('dataDir')))
     .addOption(new Option('-o, --output <format>', 'output format').choices(['text', 'json']).default('text'));
+}
+
+export function portOf(text: string): number {
+  const port = Number(text);
+  if (/^\d+$/.test(text) && port <= 65_535) return port;
+  throw new InvalidArgumentError('Expected a port from 0 to 65535.');
 }
 
 /** Keeps a released flag working, unlisted, as another name of an option. */

@@ -1,7 +1,7 @@
-import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { systemClock } from '../base/clock.ts';
 import type { Progress } from '../operations/base/context.ts';
-import { isDataDirNamed, withCommon } from './common.ts';
+import { isDataDirNamed, portOf, withCommon } from './common.ts';
 import { type ReachOptions, reach, reachFromPod } from './reach.ts';
 
 export function registerOperator(program: Command): void {
@@ -24,12 +24,6 @@ export function registerOperator(program: Command): void {
       ).conflicts(['webhook', 'metrics']),
     )
     .action(operate);
-}
-
-function portOf(text: string): number {
-  const port = Number(text);
-  if (/^\d+$/.test(text) && port <= 65_535) return port;
-  throw new InvalidArgumentError('Expected a port from 0 to 65535.');
 }
 
 interface OperatorOptions {

@@ -16,6 +16,7 @@ import { registerReset } from './reset.ts';
 import { registerRestore } from './restore.ts';
 import { registerSimulate } from './simulate.ts';
 import { registerStatus } from './status.ts';
+import { registerUi } from './ui.ts';
 import { registerUp } from './up.ts';
 import { registerWhy } from './why.ts';
 
@@ -28,6 +29,7 @@ const COMMANDS = [
   registerEnvtest,
   registerLogs,
   registerImage,
+  registerUi,
   registerWhy,
   registerCheck,
   registerSimulate,

@@ -4,6 +4,7 @@ import type { Client } from '../client/client.ts';
 import type { PodExec } from '../client/exec.ts';
 import type { Connection } from '../client/kubeconfig.ts';
 import { MARK } from '../cluster/directory-shape.ts';
+import type { ClusterFlags } from '../operations/base/commands.ts';
 import { shellQuote } from '../operations/base/text.ts';
 import { type CommonOptions, dataDirectory, requireRunning } from './common.ts';
 import { UserError } from './output.ts';
@@ -23,6 +24,8 @@ export interface Reached {
   readonly kubectl: string;
   /** Set if the cluster is a Perdure with a non-default data directory. */
   readonly dataDir?: string;
+  /** The files that were loaded; absent in a pod. */
+  readonly kubeconfigs?: readonly string[];
 }
 
 /** The in-cluster connection; null outside a pod. */
@@ -68,6 +71,7 @@ export async function reach(options: ReachOptions, { reads = false } = {}): Prom
       connection,
       client: new HttpClient(connection),
       kubectl,
+      kubeconfigs: paths,
       ...(own === undefined || isUsual ? {} : { dataDir: own }),
     };
   } catch (error) {
@@ -75,6 +79,21 @@ export async function reach(options: ReachOptions, { reads = false } = {}): Prom
       `${paths.join(', ')}: ${(error as Error).message}\nSelect another one with --kubeconfig or --context ("kubectl config get-contexts" lists them).`,
     );
   }
+}
+
+/** How suggested commands select the same cluster. */
+export function flagsOf(options: ReachOptions, reached: Reached): Required<ClusterFlags> {
+  const { context, kubeconfig, dataDir, dataDirNamed } = options;
+  const isLocal = dataDirNamed && context === undefined && kubeconfig === undefined;
+  const textOf = (named: Readonly<Record<string, string | undefined>>): string =>
+    Object.entries(named)
+      .map(([option, value]) => (value === undefined ? '' : ` --${option} ${shellQuote(value)}`))
+      .join('');
+  return {
+    kubectl: reached.kubectl,
+    reach: textOf({ context, kubeconfig, 'data-dir': isLocal ? dataDir : undefined }),
+    dataDir: textOf({ 'data-dir': reached.dataDir }),
+  };
 }
 
 /** The data directory that one of the kubeconfigs belongs to. */

@@ -80,6 +80,7 @@ function printNextSteps(directory: DataDirectory, server: string, output: Output
   output.fact('context', 'perdure');
   output.fact('data', directory.path);
   output.fact('next', `export KUBECONFIG=${shellQuote(directory.kubeconfig)}; kubectl get pods -o wide`);
+  output.fact('web page', `${selfName()} ui --data-dir ${shellQuote(directory.path)}`);
   output.fact('stop', foreground ? 'Ctrl-C' : `${selfName()} down --data-dir ${shellQuote(directory.path)}`);
 }
 

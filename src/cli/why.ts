@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
-import { shellQuote } from '../operations/base/text.ts';
 import { isDataDirNamed, withCommon } from './common.ts';
 import { screenOf } from './output.ts';
-import { type ReachOptions, reach } from './reach.ts';
+import { flagsOf, type ReachOptions, reach } from './reach.ts';
 
 interface WhyOptions extends ReachOptions {
   readonly namespace?: string;
@@ -39,35 +38,17 @@ async function why(
     import('../operations/explain.ts'),
     import('../operations/why/index.ts'),
   ]);
-  const { client, connection, kubectl, dataDir } = await reach(
-    { ...options, dataDirNamed: isDataDirNamed(command) },
-    { reads: true },
-  );
+  const selection = { ...options, dataDirNamed: isDataDirNamed(command) };
+  const reached = await reach(selection, { reads: true });
+  const { client, connection } = reached;
   try {
     const chain = await explain({ subject, namespace: options.namespace ?? connection.namespace }, { client });
     if (options.output === 'json') {
       process.stdout.write(`${JSON.stringify(chain, null, 2)}\n`);
       return;
     }
-    process.stdout.write(
-      printChain(chain, {
-        ...screenOf(),
-        kubectl,
-        reach: reachText(options, isDataDirNamed(command)),
-        ...(dataDir === undefined ? {} : { dataDir: ` --data-dir ${shellQuote(dataDir)}` }),
-        now: Date.now(),
-      }),
-    );
+    process.stdout.write(printChain(chain, { ...screenOf(), ...flagsOf(selection, reached), now: Date.now() }));
   } finally {
     client.close();
   }
-}
-
-/** The options that point another perdure command at the same cluster. */
-function reachText({ context, kubeconfig, dataDir }: WhyOptions, dataDirNamed: boolean): string {
-  const isLocal = dataDirNamed && context === undefined && kubeconfig === undefined;
-  const named = { context, kubeconfig, 'data-dir': isLocal ? dataDir : undefined };
-  return Object.entries(named)
-    .map(([option, value]) => (value === undefined ? '' : ` --${option} ${shellQuote(value)}`))
-    .join('');
 }

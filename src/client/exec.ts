@@ -31,6 +31,11 @@ export interface PodExec {
 export interface PodLogs {
   /** The last lines of a container's current run, or of its last one while it waits to restart. `previous`: of the run before the last restart. */
   logs(
-    request: Omit<ExecRequest, 'command'> & { readonly tailLines: number; readonly previous?: boolean },
+    request: Omit<ExecRequest, 'command'> & {
+      readonly tailLines: number;
+      readonly previous?: boolean;
+      /** Begin each line with its time. */
+      readonly timestamps?: boolean;
+    },
   ): Promise<string>;
 }

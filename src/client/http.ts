@@ -147,8 +147,21 @@ export class HttpClient implements Client, PodExec, PodLogs {
     }
   }
 
-  logs({ namespace, pod, container, tailLines, previous }: Parameters<PodLogs['logs']>[0]): Promise<string> {
-    const query = queryOf({ container, tailLines, previous: previous || undefined, limitBytes: MAX_LOG_BYTES });
+  logs({
+    namespace,
+    pod,
+    container,
+    tailLines,
+    previous,
+    timestamps,
+  }: Parameters<PodLogs['logs']>[0]): Promise<string> {
+    const query = queryOf({
+      container,
+      tailLines,
+      previous: previous || undefined,
+      timestamps: timestamps || undefined,
+      limitBytes: MAX_LOG_BYTES,
+    });
     return this.#text({ method: 'GET', path: pathOf({ ...PODS, namespace }, pod, 'log') + query });
   }
 

@@ -41,6 +41,10 @@ export async function loadKubeconfig(options: LoadKubeconfigOptions = {}): Promi
   return { ...connection, certificateAuthority: systemAuthorities(env) };
 }
 
+/** The `current-context` of these files. */
+export const currentContext = async (paths: readonly string[]): Promise<string | undefined> =>
+  (await merged(paths))['current-context'] as string | undefined;
+
 /** The files that `KUBECONFIG` lists, else `~/.kube/config`. */
 export function kubeconfigPaths(env: Environment = process.env): readonly string[] {
   const listed = env.KUBECONFIG?.split(delimiter).filter((path) => path !== '') ?? [];

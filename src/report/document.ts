@@ -1,8 +1,22 @@
 import { neutralised } from '../operations/base/quote.ts';
 
 /** A saved file runs no script and loads nothing. */
-export const SAVED_FILE_POLICY = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'";
+const SAVED_FILE_POLICY = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'";
 
 /** JSON in which control characters, and those that reorder text on screen, are replaced by a visible mark. */
 export const printableJson = (value: unknown): string =>
   JSON.stringify(value, (_, each) => (typeof each === 'string' ? neutralised(each) : each));
+
+/** A self-contained file. `title` and `main` are HTML elements. */
+export const htmlFile = (title: string, css: string, main: string): string => `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta http-equiv="Content-Security-Policy" content="${SAVED_FILE_POLICY}">
+${title}
+<style>${css}</style>
+</head>
+<body>${main}</body>
+</html>
+`;

@@ -128,7 +128,7 @@ function TrackRow({ track, plot }: { readonly track: Track; readonly plot: Plot 
   );
 }
 
-const StateKey = ({ state }: { readonly state: LaneState }) => (
+export const StateKey = ({ state }: { readonly state: LaneState }) => (
   <span class="key">
     <i class={`swatch s-${state}`} />
     {STATE_TEXT[state]}

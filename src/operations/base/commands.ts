@@ -36,3 +36,20 @@ export const mergePatch = (namespace: string | undefined, kind: string, name: st
 
 /** Whether one of the commands that we suggest only inspects the cluster. */
 export const isReadOnly = (command: string): boolean => /^kubectl (-n \S+ )?(logs|describe|get|exec) /.test(command);
+
+/** How commands select the cluster that the user asked about. */
+export interface ClusterFlags {
+  /** How to invoke kubectl: `kubectl --context prod`. */
+  readonly kubectl?: string;
+  /** The options for `perdure up` and `down`, with a leading space: ` --data-dir DIR`. */
+  readonly dataDir?: string;
+  /** The options for the other perdure commands, likewise: ` --context prod`. */
+  readonly reach?: string;
+}
+
+/** Points a suggested command at a cluster. */
+export const forCluster = (command: string, { kubectl: own = 'kubectl', dataDir = '' }: ClusterFlags): string =>
+  command
+    .replace(/^kubectl\b/, () => own)
+    .replace(/(\| |\$\()kubectl\b/, (_, before: string) => before + own)
+    .replace(/^perdure (?:up|down)\b/, (start) => start + dataDir);

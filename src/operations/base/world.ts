@@ -26,7 +26,7 @@ export interface TimedEvent {
 
 const keyOf = (namespace: string | undefined, name: string | undefined): string => `${namespace ?? ''}/${name ?? ''}`;
 
-function timed(event: Event): TimedEvent {
+export function timed(event: Event): TimedEvent {
   const times = [event.series?.lastObservedTime, event.lastTimestamp, event.eventTime, event.firstTimestamp];
   const at = [...times, event.metadata.creationTimestamp]
     .map((time) => parseTime(time))

@@ -11,15 +11,17 @@ import { outdatedOf } from './fence.ts';
 import { gate } from './reasons.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 
+/** Whether a Backup record is of this StatefulSet, alone or in an application, and not of an earlier one with its name. */
+export const isRecordOf = ({ spec, status }: KubeObject, { metadata }: StatefulSet): boolean =>
+  spec.uid === metadata.uid ||
+  (parseTime(status.holdsUntil) >= parseTime(metadata.creationTimestamp) &&
+    status.parts?.some(({ workload }: { workload: string }) => workload === `sts/${metadata.name}`));
+
 /** The time of the newest verified backup of these sets, by the records in the cluster. */
 export function verifiedUntil(records: readonly KubeObject[], sets: readonly StatefulSet[]): number | undefined {
-  const isOf = ({ spec, status }: KubeObject, { metadata }: StatefulSet): boolean =>
-    spec.uid === metadata.uid ||
-    (parseTime(status.holdsUntil) >= parseTime(metadata.creationTimestamp) &&
-      status.parts?.some(({ workload }: { workload: string }) => workload === `sts/${metadata.name}`));
   const times = records
     .filter(({ status }) => status.verifiedAt && status.verifiedBy && !status.testFailedAt)
-    .filter((record) => sets.some((set) => isOf(record, set)))
+    .filter((record) => sets.some((set) => isRecordOf(record, set)))
     .map(({ status }) => parseTime(status.holdsUntil));
   return times.length === 0 ? undefined : Math.max(...times);
 }

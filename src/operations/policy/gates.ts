@@ -31,7 +31,11 @@ export function updateGate(next: Member, snapshot: PolicySnapshot): GateResult {
   const closed = othersGate(next, snapshot) ?? formatBarrier([next.name], snapshot) ?? backupGate(snapshot);
   if (closed !== null) return closed;
   const objection = next.pod === null ? null : stopGate(next.pod, snapshot, 'Update');
-  if (objection !== null) return objection;
+  return objection ?? roleGate(next, snapshot);
+}
+
+/** What a member's role requires before it is updated. */
+export function roleGate(next: Member, snapshot: PolicySnapshot): GateResult {
   if (snapshot.data?.verdicts === true)
     return snapshot.spec.pauseBeforeLeader && leadersOf(snapshot).includes(next.name)
       ? gate.PausedBeforeLeader({})
@@ -67,16 +71,20 @@ export function whyNeeded(pod: Pod, data: SetDataFacts, maxLag: number): Reason 
 /** Whether all other members are healthy, and are enough without this one. */
 function othersGate(next: Member, snapshot: PolicySnapshot): Reason | null {
   const { name } = next;
-  const { data, profile, spec } = snapshot;
+  const { data, profile } = snapshot;
   if (profile === undefined) return gate.NoProfile({});
-  const members = allMembers(snapshot);
-  for (const member of members) {
+  for (const member of allMembers(snapshot)) {
     const why = member.name === name ? null : whyUnhealthy(member, snapshot);
     if (why !== null) return why;
   }
-  if (data === null) return health.MemberNotQueried({ member: name });
-  if (data.verdicts === true) return null;
-  const leaderless = members.length > 1 ? singleLeaderGate(snapshot) : null;
+  return data === null ? health.MemberNotQueried({ member: name }) : quorumGate(next, snapshot);
+}
+
+/** Whether there is one leader, and a quorum without this member, where roles and positions decide that. */
+export function quorumGate(next: Member, snapshot: PolicySnapshot): Reason | null {
+  const { data, spec } = snapshot;
+  if (data === null || data.verdicts === true) return null;
+  const leaderless = allMembers(snapshot).length > 1 ? singleLeaderGate(snapshot) : null;
   if (leaderless !== null) return leaderless;
   if (!data.votes || spec.allowDowntime) return null;
   const why = next.pod === null ? null : whyNeeded(next.pod, data, spec.maxLag);

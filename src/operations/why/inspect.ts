@@ -32,7 +32,7 @@ interface Summary extends KubeObject {
   }[];
 }
 
-function withTimeout<T>(clock: Clock, work: Promise<T>): Promise<T> {
+export function withKubeletTimeout<T>(clock: Clock, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const timer = clock.setTimer(KUBELET_TIMEOUT_MS, () =>
       reject(new Error(`no response within ${KUBELET_TIMEOUT_MS / 1000} s`)),
@@ -41,19 +41,19 @@ function withTimeout<T>(clock: Clock, work: Promise<T>): Promise<T> {
   });
 }
 
-const errorText = (error: unknown, permission: string): string =>
+export const readErrorText = (error: unknown, permission: string): string =>
   error instanceof StatusError && error.reason === 'Forbidden'
     ? `forbidden (needs get on ${permission})`
     : (error as Error).message;
 
-function readLogs(client: PodLogs, clock: Clock, pods: readonly Pod[], world: World): Promise<ContainerLog[]> {
+export function readLogs(client: PodLogs, clock: Clock, pods: readonly Pod[], world: World): Promise<ContainerLog[]> {
   const requests = pods.flatMap((pod) =>
     runsToRead(pod, world).map(async (run): Promise<ContainerLog> => {
       const request = { namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name ?? '', ...run };
       if (nodeLost(pod, world)) return { ...request, error: `node ${pod.spec.nodeName} is not ready` };
-      return withTimeout(clock, client.logs({ ...request, tailLines: LOG_LINES })).then(
+      return withKubeletTimeout(clock, client.logs({ ...request, tailLines: LOG_LINES })).then(
         (text) => ({ ...request, text }),
-        (error) => ({ ...request, error: errorText(error, 'pods/log') }),
+        (error) => ({ ...request, error: readErrorText(error, 'pods/log') }),
       );
     }),
   );
@@ -83,7 +83,8 @@ async function readSecrets(client: Client, objects: readonly KubeObject[]) {
   const secrets = await Promise.all(
     [...new Set(keys)].map(splitKey).map(({ namespace, name }) =>
       client.get({ ...SECRETS, namespace }, name).catch((failure: unknown) => {
-        if (!(failure instanceof StatusError && failure.reason === 'NotFound')) error = errorText(failure, 'secrets');
+        if (!(failure instanceof StatusError && failure.reason === 'NotFound'))
+          error = readErrorText(failure, 'secrets');
         return undefined;
       }),
     ),
@@ -92,28 +93,32 @@ async function readSecrets(client: Client, objects: readonly KubeObject[]) {
   return { values: encoded.map((value) => Buffer.from(value, 'base64').toString()), error };
 }
 
-/** Asks the kubelets of these pods how full their claims are. */
-async function readVolumeUsage(client: Client, clock: Clock, pods: readonly Pod[], world: World) {
-  const mounting = pods.filter((pod) => isLive(pod, world) && claimNames(pod).length > 0);
-  const nodes = [...new Set(mounting.map(({ spec }) => spec.nodeName ?? ''))];
-  let error = nodes.length > MAX_NODES ? `only ${MAX_NODES} of ${nodes.length} nodes were queried` : undefined;
-  const summaries = await Promise.all(
-    nodes.slice(0, MAX_NODES).map((node) =>
-      withTimeout(clock, client.get<Summary>(NODES, node, 'proxy/stats/summary')).catch((failure: unknown) => {
-        error = errorText(failure, 'nodes/proxy');
-        return undefined;
-      }),
-    ),
-  );
-  const usage = summaries
-    .flatMap((summary) => summary?.pods ?? [])
+/** Asks a kubelet how full its mounted claims are. */
+export async function readNodeUsage(client: Client, clock: Clock, node: string): Promise<readonly VolumeUsage[]> {
+  const { pods } = await withKubeletTimeout(clock, client.get<Summary>(NODES, node, 'proxy/stats/summary'));
+  return (pods ?? [])
     .flatMap(({ volume }) => volume ?? [])
     .flatMap(({ pvcRef, capacityBytes, availableBytes, inodes, inodesFree }): VolumeUsage[] =>
       pvcRef === undefined || !capacityBytes || availableBytes === undefined
         ? []
         : [{ namespace: pvcRef.namespace, claim: pvcRef.name, capacityBytes, availableBytes, inodes, inodesFree }],
     );
-  return { usage, error };
+}
+
+/** Asks the kubelets of these pods. */
+async function readVolumeUsage(client: Client, clock: Clock, pods: readonly Pod[], world: World) {
+  const mounting = pods.filter((pod) => isLive(pod, world) && claimNames(pod).length > 0);
+  const nodes = [...new Set(mounting.map(({ spec }) => spec.nodeName ?? ''))];
+  let error = nodes.length > MAX_NODES ? `only ${MAX_NODES} of ${nodes.length} nodes were queried` : undefined;
+  const usage = await Promise.all(
+    nodes.slice(0, MAX_NODES).map((node) =>
+      readNodeUsage(client, clock, node).catch((failure: unknown) => {
+        error = readErrorText(failure, 'nodes/proxy');
+        return [];
+      }),
+    ),
+  );
+  return { usage: usage.flat(), error };
 }
 
 /**

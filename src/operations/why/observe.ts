@@ -34,8 +34,8 @@ const PAGE = 500;
 /** Bounds the work in a huge namespace. A list that is cut short is reported as unseen. */
 const MAX_PAGES = 20;
 
-const PRIORITY_CLASSES: ResourceId = { group: 'scheduling.k8s.io', version: 'v1', resource: 'priorityclasses' };
-const VOLUME_ATTACHMENTS: ResourceId = { group: 'storage.k8s.io', version: 'v1', resource: 'volumeattachments' };
+export const PRIORITY_CLASSES: ResourceId = { group: 'scheduling.k8s.io', version: 'v1', resource: 'priorityclasses' };
+export const VOLUME_ATTACHMENTS: ResourceId = { group: 'storage.k8s.io', version: 'v1', resource: 'volumeattachments' };
 
 const webhooks = (kind: string): ResourceId => ({
   group: 'admissionregistration.k8s.io',
@@ -133,6 +133,13 @@ async function operatorLeases(client: Client): Promise<readonly Lease[]> {
   return items as readonly Lease[];
 }
 
+/** `Observed.beside`. Without these objects, only less is known about backups and settings. */
+export async function listForChecks(client: Client, namespace: string): Promise<readonly KubeObject[]> {
+  const targets = [...FOR_CHECKS.map((each) => (namespace === '' ? each : { ...each, namespace })), DATA_PROFILES];
+  const listings = await Promise.all(targets.map((target) => tryList(client, 'statefulSets', target)));
+  return listings.flatMap(({ items }) => items);
+}
+
 /** Lists what `check` needs, in one namespace or (`''`) in all. */
 export async function observeAll(client: Client, namespace: string): Promise<Observed> {
   const place = namespace === '' ? {} : { namespace };
@@ -140,13 +147,12 @@ export async function observeAll(client: Client, namespace: string): Promise<Obs
     ...CLUSTER.map(([list, resource]) => tryList(client, list, resource)),
     ...NAMESPACED.map(([list, resource]) => tryList(client, list, { ...resource, ...place })),
   ];
-  // Without these, only less is known about backups and settings.
-  const beside = FOR_CHECKS.map((resource) => tryList(client, 'statefulSets', { ...resource, ...place }));
-  beside.push(tryList(client, 'statefulSets', DATA_PROFILES));
-  const policies = policiesOf(client, { ...DATA_POLICIES, ...place });
-  const observed = merged(await Promise.all(lists));
-  const items = (await Promise.all(beside)).flatMap((answer) => answer.items);
-  return { ...observed, beside: items, policies: await policies };
+  const [listings, beside, policies] = await Promise.all([
+    Promise.all(lists),
+    listForChecks(client, namespace),
+    policiesOf(client, { ...DATA_POLICIES, ...place }),
+  ]);
+  return { ...merged(listings), beside, policies };
 }
 
 /** Events about nodes are recorded in the default namespace. A user who may not read them still has the subject's own events. */

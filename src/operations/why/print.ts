@@ -1,3 +1,4 @@
+import { type ClusterFlags, forCluster } from '../base/commands.ts';
 import { type Chain, dataText, type Finding, type Fix } from '../base/finding.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import { neutralised } from '../base/quote.ts';
@@ -18,18 +19,12 @@ export interface Paint {
 const same = (text: string): string => text;
 export const PLAIN: Paint = { bold: same, dim: same, good: same, warn: same, bad: same };
 
-export interface PrintOptions {
+export interface PrintOptions extends ClusterFlags {
   /** Terminal columns. */
   readonly width: number;
   readonly paint: Paint;
-  /** How to invoke kubectl for this cluster: `kubectl --context prod`. */
-  readonly kubectl?: string;
   /** The current time, for ages. Without it, evidence shows timestamps. */
   readonly now?: number;
-  /** The options that point `perdure up` and `down` at this cluster: `--data-dir DIR`. */
-  readonly dataDir?: string;
-  /** The options that point `perdure check` at this cluster: `--context prod`. */
-  readonly reach?: string;
 }
 
 /** Wraps at spaces and neutralises control characters. Long words stay whole, so that they can be copied. */
@@ -129,11 +124,7 @@ function fixesOf(findings: readonly Finding[], options: PrintOptions): string {
   return texts.length === 0 ? '' : [options.paint.bold('Fixes'), ...texts].join('\n');
 }
 
-function fixText(
-  { does, commands, data }: Fix,
-  label: string,
-  { width, paint, kubectl = 'kubectl', dataDir = '' }: PrintOptions,
-): string {
+function fixText({ does, commands, data }: Fix, label: string, { width, paint, ...cluster }: PrintOptions): string {
   const indent = ' '.repeat(label.length);
   // A short effect stays on one line. Colours are added after wrapping, because they have no width.
   const effect = data.kind === 'keeps' ? 'keeps\u00a0data' : dataText(data);
@@ -142,13 +133,7 @@ function fixText(
     /\[(keeps\u00a0data|loses|risk:)/,
     (_, words: string) => `[${colour(words.replace('\u00a0', ' '))}`,
   );
-  const lines = commands.map(
-    (command) =>
-      `${indent}  ${paint.dim('$')} ${neutralised(command)
-        .replace(/^kubectl\b/, () => kubectl)
-        .replace(/(\| |\$\()kubectl\b/, (_, before: string) => before + kubectl)
-        .replace(/^perdure (?:up|down)\b/, (own) => own + dataDir)}`,
-  );
+  const lines = commands.map((command) => `${indent}  ${paint.dim('$')} ${forCluster(neutralised(command), cluster)}`);
   return [text, ...lines].join('\n');
 }
 

@@ -40,9 +40,13 @@ function writersOf(pod: Pod, claim: string) {
 export const claimWriters = (claim: PersistentVolumeClaim, world: World) =>
   usersOf(claim, world).flatMap((pod) => writersOf(pod, claim.metadata.name ?? ''));
 
+/** Whether the file system is much larger than the claim, as with hostPath and NFS. */
+export const isShared = ({ capacityBytes }: VolumeUsage, claim: PersistentVolumeClaim): boolean =>
+  capacityBytes > 2 * quantityValue(claim.status.capacity?.storage ?? String(capacityBytes));
+
 function measuredShortage(usage: VolumeUsage, claim: PersistentVolumeClaim): Shortage | null {
   const { capacityBytes, availableBytes, inodes = 0, inodesFree = inodes } = usage;
-  const shared = capacityBytes > 2 * quantityValue(claim.status.capacity?.storage ?? String(capacityBytes));
+  const shared = isShared(usage, claim);
   if (availableBytes <= Math.min(FULL_BYTES, capacityBytes * FULL_SHARE))
     return { kind: 'full', resource: 'bytes', usage, shared };
   if (inodes > 0 && inodesFree <= Math.min(FULL_INODES, inodes * FULL_SHARE))

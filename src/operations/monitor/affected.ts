@@ -1,0 +1,53 @@
+// Which StatefulSets a change concerns. Whatever this misses is found by the periodic diagnosis of all sets.
+import { deepEqual } from '../../base/json.ts';
+import { objectKey } from '../../client/meta.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { labelSelectorMatcher } from '../../schema/selectors.ts';
+import { readyCondition } from '../base/facts/node-facts.ts';
+import type { Node, StatefulSet } from '../base/observed.ts';
+import type { ClusterCache } from './cluster-cache.ts';
+import { kindOf, type ListName, stemOf } from './lists.ts';
+
+/** Both the template's name and the set's may contain hyphens, so each suffix is a candidate. */
+export const setsOfClaim = (namespace: string | undefined, claim: string): string[] =>
+  [...stemOf(claim).matchAll(/-(?=(.+))/g)].map(([, name]) => objectKey(namespace, name!));
+
+const gistOf = (node: KubeObject) => [node.spec, readyCondition(node as Node)?.status];
+
+/** The keys of the sets. Some may not exist. */
+export function affectedSets(
+  cache: ClusterCache,
+  list: ListName,
+  object: KubeObject,
+  previous: KubeObject | undefined,
+): readonly string[] {
+  const { namespace, name = '' } = object.metadata;
+  const indexed = kindOf(list).indexes?.set;
+  if (indexed !== undefined) return [...indexed(object), ...(previous === undefined ? [] : indexed(previous))];
+  switch (list) {
+    case 'statefulSets':
+      return [objectKey(namespace, name)];
+    case 'claims':
+      return setsOfClaim(namespace, name);
+    case 'volumes':
+      return setsOfClaim(object.spec.claimRef?.namespace, object.spec.claimRef?.name ?? '');
+    case 'events': {
+      const { kind, name: subject = '' } = object.involvedObject;
+      if (kind === 'PersistentVolumeClaim') return setsOfClaim(namespace, subject);
+      return [objectKey(namespace, kind === 'Pod' ? stemOf(subject) : subject)];
+    }
+    case 'nodes':
+      if (previous !== undefined && deepEqual(gistOf(object), gistOf(previous))) return [];
+      return cache.lists.pods.under('node', name).flatMap((pod) => affectedSets(cache, 'pods', pod, undefined));
+    case 'budgets': {
+      if (previous?.metadata.generation === object.metadata.generation) return [];
+      const selector = labelSelectorMatcher(object.spec.selector);
+      return cache.lists.statefulSets
+        .all<StatefulSet>(namespace)
+        .filter(({ spec }) => selector.matches(spec.template.metadata?.labels))
+        .map(({ metadata }) => objectKey(namespace, metadata.name ?? ''));
+    }
+    default:
+      return [];
+  }
+}

@@ -1,0 +1,85 @@
+import { objectKey } from '../../client/meta.ts';
+import * as resources from '../../client/resources.ts';
+import type { KubeObject, ResourceId } from '../../schema/object.ts';
+import { BACKUP_SCHEDULES, BACKUPS } from '../base/backup-schedule.ts';
+import { DATA_POLICIES, setsOf } from '../base/data-policy.ts';
+import { OPERATOR_LEASE } from '../base/facts/operator.ts';
+import { DATA_PROFILES } from '../databases/profile.ts';
+import { PRIORITY_CLASSES, VOLUME_ATTACHMENTS } from '../why/observe.ts';
+import type { ListSpec } from './watched-list.ts';
+
+/** `db` for `db-2`, and `data-db` for `data-db-2`. */
+export const stemOf = (name: string): string => name.replace(/-\d+$/, '');
+
+const keyIn = ({ metadata }: KubeObject, name: string): string => objectKey(metadata.namespace, name);
+const byStem = (object: KubeObject): string[] => [keyIn(object, stemOf(object.metadata.name ?? ''))];
+const byOwner = (object: KubeObject): string[] =>
+  (object.metadata.ownerReferences ?? []).map(({ name }) => keyIn(object, name));
+
+/** The StatefulSets in a Backup or Restore record: the one that it names, and those of its application. */
+const byRecord = (record: KubeObject): string[] => {
+  const parts: readonly { readonly workload?: unknown }[] = Array.isArray(record.status?.parts)
+    ? record.status.parts
+    : [];
+  const workloads = parts.flatMap(({ workload }) => /^sts\/(.+)$/.exec(String(workload))?.[1] ?? []);
+  return [...new Set([String(record.spec?.statefulSet), ...workloads])].map((name) => keyIn(record, name));
+};
+
+/** `Pod/shop/db` for events about the pods of shop/db. */
+const bySubject = ({ involvedObject: { kind, namespace = '', name = '' } }: KubeObject): string[] => {
+  if (kind === 'Node') return ['Node'];
+  return [`${kind}/${objectKey(namespace, kind === 'StatefulSet' ? name : stemOf(name))}`];
+};
+
+interface Kind extends Omit<ListSpec, 'target'> {
+  readonly resource: ResourceId;
+  readonly clusterWide?: boolean;
+  /** Its absence or refusal is no gap in a diagnosis. */
+  readonly optional?: boolean;
+}
+
+/** What a Monitor watches. The index `set` has the keys of StatefulSets. */
+export const LISTS = {
+  statefulSets: { resource: resources.STATEFUL_SETS },
+  pods: {
+    resource: resources.PODS,
+    trimmed: true,
+    indexes: { set: byStem, node: ({ spec }) => [spec.nodeName ?? ''] },
+  },
+  claims: { resource: resources.PERSISTENT_VOLUME_CLAIMS, trimmed: true, indexes: { stem: byStem } },
+  budgets: { resource: resources.POD_DISRUPTION_BUDGETS },
+  revisions: { resource: resources.CONTROLLER_REVISIONS, trimmed: true, indexes: { set: byOwner } },
+  events: { resource: resources.EVENTS, trimmed: true, indexes: { subject: bySubject } },
+  services: { resource: resources.SERVICES, trimmed: true },
+  endpointSlices: { resource: resources.ENDPOINT_SLICES, trimmed: true },
+  networkPolicies: { resource: resources.NETWORK_POLICIES },
+  volumes: {
+    resource: resources.PERSISTENT_VOLUMES,
+    clusterWide: true,
+    trimmed: true,
+    indexes: { claimNamespace: ({ spec }) => [spec.claimRef?.namespace ?? ''] },
+  },
+  classes: { resource: resources.STORAGE_CLASSES, clusterWide: true },
+  nodes: { resource: resources.NODES, clusterWide: true, trimmed: true },
+  priorityClasses: { resource: PRIORITY_CLASSES, clusterWide: true },
+  attachments: { resource: VOLUME_ATTACHMENTS, clusterWide: true, trimmed: true },
+  policies: {
+    resource: DATA_POLICIES,
+    optional: true,
+    indexes: { set: (policy) => setsOf(policy).map((name) => keyIn(policy, name)) },
+  },
+  profiles: { resource: DATA_PROFILES, clusterWide: true, optional: true },
+  operatorLeases: {
+    resource: resources.LEASES,
+    clusterWide: true,
+    optional: true,
+    fieldSelector: `metadata.name=${OPERATOR_LEASE}`,
+  },
+  backups: { resource: BACKUPS, optional: true, indexes: { set: byRecord } },
+  restores: { resource: { ...BACKUPS, resource: 'restores' }, optional: true, indexes: { set: byRecord } },
+  schedules: { resource: BACKUP_SCHEDULES, optional: true },
+} as const satisfies Readonly<Record<string, Kind>>;
+
+export type ListName = keyof typeof LISTS;
+export const LIST_NAMES = Object.keys(LISTS) as readonly ListName[];
+export const kindOf = (name: ListName): Kind => LISTS[name];

@@ -1,0 +1,87 @@
+// The series that are recorded for a StatefulSet, and how a state becomes samples.
+import { parseTime } from '../../base/time.ts';
+import type { MemberState } from '../base/facts/member-state.ts';
+import { conditionOf } from '../base/facts/pod-facts.ts';
+import type { Event } from '../base/observed.ts';
+import { bounded } from '../base/quote.ts';
+import { timed } from '../base/world.ts';
+import type { ClusterCache } from './cluster-cache.ts';
+import type { Recording } from './recording.ts';
+import type { SetState } from './set-state.ts';
+import type { Note } from './types.ts';
+
+/** `pod/NAME`. The other series are `leader/NAME` (true), `lag/NAME`, `replicas`, `unit` and `note/ID`. */
+export interface PodSample {
+  readonly state: MemberState | 'unknown';
+  readonly node: string;
+  readonly uid: string;
+  readonly revision: string;
+  /** By its Ready condition. It outlives the pod, so that the time before the recording can still be inferred. */
+  readonly readySinceMs?: number;
+}
+
+/** A policy refreshes a lag that persists once a minute. */
+const LAG_VALID_MS = 90_000;
+const MAX_MESSAGE = 600;
+const POLICY_WARNINGS = /^(Failover|.*Failed|.*Overridden|ActionBlocked)$/;
+
+/** The events about a set, its pods and its claims. */
+export function eventsOf({ key, facts: { set, namespace, name } }: SetState, cache: ClusterCache): readonly Event[] {
+  const claims = (set.spec.volumeClaimTemplates ?? []).map(
+    ({ metadata }) => `PersistentVolumeClaim/${namespace}/${metadata.name}-${name}`,
+  );
+  return [`StatefulSet/${key}`, `Pod/${key}`, ...claims].flatMap((subject) =>
+    cache.lists.events.under<Event>('subject', subject),
+  );
+}
+
+export function noteOfEvent(event: Event, { world }: SetState): Note {
+  const { at: atMs, reason, message, count } = timed(event);
+  const subject = event.involvedObject.name ?? '';
+  const text = bounded(world.quote(message), MAX_MESSAGE);
+  return { atMs, source: 'event', warning: event.type === 'Warning', reason, subject, message: text, count };
+}
+
+/** By an ID that stays the same. The policy keeps only its last 30 entries. */
+function policyNotes({ policy, world }: SetState): readonly (readonly [string, Note])[] {
+  return (policy?.status?.timeline ?? []).flatMap(({ time, says, reason = '', subject = '', override }) => {
+    const atMs = parseTime(time);
+    const warning = override !== undefined || POLICY_WARNINGS.test(reason);
+    const message = bounded(world.quote(says), MAX_MESSAGE);
+    const note: Note = { atMs, source: 'policy', warning, reason, subject, message };
+    return Number.isNaN(atMs) ? [] : [[`${time} ${reason} ${subject}`, note] as const];
+  });
+}
+
+/** Two significant digits are enough for a picture, and most changes of a lag then need no sample. */
+const rounded = (lag: number): number => Number(lag.toPrecision(2));
+
+/** Records a set, or with `state` undefined that it is gone. Of events it keeps only warnings: there are too many others. */
+export function recordSet(
+  recording: Recording,
+  key: string,
+  state: SetState | undefined,
+  cache: ClusterCache,
+  now: number,
+): void {
+  const values = new Map<string, unknown>([
+    ['replicas', state?.facts.replicas ?? null],
+    ['unit', state?.reports?.unit ?? null],
+  ]);
+  for (const prefix of ['pod/', 'leader/', 'lag/'])
+    for (const name of recording.series(key, prefix).keys()) values.set(prefix + name, null);
+  for (const { name, pod, state: is, revision = '', report } of state?.members ?? []) {
+    const sample: PodSample = { state: is, node: pod?.spec.nodeName ?? '', uid: pod?.metadata.uid ?? '', revision };
+    const readySinceMs = is === 'ready' && parseTime(conditionOf(pod!, 'Ready')?.lastTransitionTime);
+    const lag = report !== undefined && now - report.observedMs <= LAG_VALID_MS ? report.lagReceived : undefined;
+    values.set(`pod/${name}`, readySinceMs ? { ...sample, readySinceMs } : sample);
+    values.set(`leader/${name}`, report?.role === 'leader' || null);
+    values.set(`lag/${name}`, lag ? rounded(lag) : null);
+  }
+  for (const [series, value] of values) recording.record(key, series, now, value);
+  if (state === undefined) return;
+  const warnings = eventsOf(state, cache)
+    .filter(({ type }) => type === 'Warning')
+    .map((event) => [event.metadata.name ?? '', noteOfEvent(event, state)] as const);
+  for (const [id, note] of [...warnings, ...policyNotes(state)]) recording.record(key, `note/${id}`, note.atMs, note);
+}

@@ -1,0 +1,81 @@
+// What the members of a database report: to this process while their set is open, or else to their DataPolicy.
+import { parseTime } from '../../base/time.ts';
+import type { PolicyStatus } from '../base/data-policy.ts';
+import { conditionOf, containersOf } from '../base/facts/pod-facts.ts';
+import type { SetDataFacts } from '../base/member-facts.ts';
+import type { Pod } from '../base/observed.ts';
+import { shortened } from '../base/text.ts';
+import { mayStop, neededMembers, shownLags } from '../members/may-stop.ts';
+import { objectionToHealth, responds } from '../members/verdicts.ts';
+import type { MemberReport } from './types.ts';
+
+export interface Reports {
+  readonly source: 'members' | 'policy';
+  readonly profile: string | undefined;
+  readonly unit: string | undefined;
+  readonly members: readonly MemberReport[];
+}
+
+const MAX_TEXT = 400;
+
+/** Drops unknown values, and masks secrets in what a database wrote. */
+function known(fields: object, quote: (text: string) => string): MemberReport {
+  const entries = Object.entries(fields)
+    .filter(([, value]) => value !== null && value !== undefined)
+    .map(([key, value]) => [
+      key,
+      typeof value === 'string' && key !== 'name' ? shortened(quote(value), MAX_TEXT) : value,
+    ]);
+  return Object.fromEntries(entries);
+}
+
+function ofMembers(data: SetDataFacts, maxLag: number, quote: (text: string) => string): Reports {
+  const needed = neededMembers(data, maxLag);
+  const members = data.members.map((member) => {
+    const { name, role, shard, term, version, format, voters, silent, at } = member;
+    const { received: lagReceived, applied: lagApplied } = shownLags(member, data);
+    const verdicts = {
+      healthy: member.healthy?.value,
+      recovering: member.recovering?.value,
+      mayStop: mayStop(member, data, maxLag),
+      whyNotStop: needed.find((each) => each.name === name)?.why.message,
+      whyUnhealthy: objectionToHealth(member)?.message,
+    };
+    const facts = { name, role, shard, term, lagReceived, lagApplied, version, format, voters, silent };
+    return known({ ...facts, ...verdicts, observedMs: at }, quote);
+  });
+  return { source: 'members', profile: data.profile, unit: data.unit, members };
+}
+
+/** The members' own answers if any responds, else what the policy has recorded. */
+export function reportsOf(
+  data: SetDataFacts | undefined,
+  status: PolicyStatus | undefined,
+  maxLag: number,
+  quote: (text: string) => string,
+): Reports | undefined {
+  if (data !== undefined && (data.members.some(responds) || status?.members === undefined))
+    return ofMembers(data, maxLag, quote);
+  if (status?.members === undefined) return undefined;
+  const members = status.members.map(({ observedAt, ...rest }) =>
+    known({ ...rest, observedMs: parseTime(observedAt) }, quote),
+  );
+  return { source: 'policy', profile: status.profile, unit: status.unit, members };
+}
+
+/** Timestamps in the API are rounded down to seconds. */
+const ROUNDING_MS = 1000;
+
+/** A report is void once a container has started, or the pod's readiness has changed, after it was made. */
+export function isAboutCurrentRun({ observedMs }: MemberReport, pod: Pod): boolean {
+  const starts = containersOf(pod).map(({ status }) => status?.state?.running?.startedAt);
+  return [pod.metadata.creationTimestamp, conditionOf(pod, 'Ready')?.lastTransitionTime, ...starts].every(
+    (time) => !(parseTime(time) >= observedMs + ROUNDING_MS),
+  );
+}
+
+/** Whether two members claim to lead the same shard. */
+export function isSplitBrain(reports: readonly MemberReport[]): boolean {
+  const shards = reports.filter(({ role }) => role === 'leader').map(({ shard }) => shard);
+  return new Set(shards).size < shards.length;
+}

@@ -1,0 +1,92 @@
+import { parseTime } from '../../base/time.ts';
+import { type Finding, stateOf } from '../base/finding.ts';
+import type { Observed } from '../base/observed.ts';
+import { backupsOf, summaryOf } from './backup-records.ts';
+import { isSplitBrain } from './reports.ts';
+import { isRunning, profileOfSet, type SetState, type Sources } from './set-state.ts';
+import type { Health, SetRow } from './types.ts';
+
+const MAX_CELLS = 24;
+const RECENT_FAILOVER_MS = 3_600_000;
+
+export type Diagnosis = Pick<SetRow, 'health' | 'cause'>;
+
+/** Nothing is called fine while something that could show a problem is unread. */
+export function diagnosisOf(findings: readonly Finding[], unseen: Observed['unseen']): Diagnosis {
+  const state = stateOf(findings);
+  const { secretValues: _, ...gaps } = unseen;
+  if (state === 'fine')
+    return { health: gaps.pods !== undefined ? 'unknown' : Object.keys(gaps).length > 0 ? 'unconfirmed' : 'fine' };
+  let root = findings[0]!;
+  while (root.because[0] !== undefined) root = root.because[0];
+  return { health: state, cause: { reason: root.reason, message: root.says } };
+}
+
+function cellsOf({ members }: SetState): SetRow['cells'] {
+  const cells = members.map(({ name, state, report }) => ({
+    name,
+    count: 1,
+    state,
+    leader: report?.role === 'leader',
+  }));
+  if (cells.length <= MAX_CELLS) return cells;
+  // One cell for each state, in the place of its first member.
+  const byState = new Map<string, (typeof cells)[number]>();
+  for (const cell of cells) {
+    const first = byState.get(cell.state);
+    if (first === undefined) byState.set(cell.state, { ...cell, leader: false });
+    else first.count++;
+  }
+  return [...byState.values()];
+}
+
+function failoverOf({ policy, world, members }: SetState): SetRow['failover'] {
+  const last = policy?.status?.timeline?.findLast(
+    ({ reason, subject }) => reason === 'Failover' && members.some(({ name }) => name === subject),
+  );
+  if (last === undefined || !(world.since(last.time) <= RECENT_FAILOVER_MS)) return undefined;
+  return { atMs: parseTime(last.time), from: String(last.params?.from), to: String(last.params?.to) };
+}
+
+/** Everything in a row except the diagnosis. */
+export function rowOf(state: SetState, sources: Sources): Omit<SetRow, keyof Diagnosis> {
+  const { cache, fill } = sources;
+  const { facts, members } = state;
+  const { namespace, name, replicas } = facts;
+  const own = members.flatMap(({ report }) => report ?? []);
+  // The leader of a database may be in another of its StatefulSets.
+  const partners = state.reports?.members.filter((report) => !members.some((each) => each.name === report.name)) ?? [];
+  const reports = [...own, ...partners.filter((report) => cache.lists.pods.get(namespace, report.name))];
+  const leaders = reports.filter(({ role }) => role === 'leader').map((report) => report.name);
+  const allFollow = own.length > 0 && members.filter(isRunning).every(({ report }) => report?.role === 'follower');
+  const claims = members.flatMap((member) => member.claims);
+  const fills = claims.flatMap((claim) => fill.fillOf(claim) ?? []);
+  return {
+    ...{ namespace, name, replicas },
+    ready: members.filter((member) => member.state === 'ready').length,
+    cells: cellsOf(state),
+    leaders: leaders.length > 0 || allFollow ? leaders : undefined,
+    isDatabase: profileOfSet(state, sources) !== undefined,
+    splitBrain: isSplitBrain(reports),
+    failover: failoverOf(state),
+    claims: Math.max(claims.length, facts.set.spec.volumeClaimTemplates?.length ?? 0),
+    fill: fills.sort((a, b) => b.usedBytes / b.capacityBytes - a.usedBytes / a.capacityBytes)[0],
+    backups: cache.problemOf('backups') === undefined ? summaryOf(backupsOf(facts.set, cache)) : undefined,
+  };
+}
+
+const RANKS: Readonly<Record<Health, number>> = {
+  blocked: 1,
+  waiting: 2,
+  warned: 3,
+  unconfirmed: 5,
+  unknown: 5,
+  fine: 5,
+};
+
+/** Lower is worse. A set that is not diagnosed yet is ranked by its pods, so that rows do not jump. */
+export function rankOf({ health, splitBrain, failover, ready, replicas, leaders }: SetRow): number {
+  if (splitBrain) return 0;
+  const rank = health === 'unknown' && ready < replicas ? RANKS.waiting : RANKS[health];
+  return Math.min(rank, leaders?.length === 0 ? RANKS.warned : failover === undefined ? rank : 4);
+}

@@ -1,0 +1,160 @@
+import type { Clock } from '../../base/clock.ts';
+import { deepEqual } from '../../base/json.ts';
+import { splitKey } from '../../client/meta.ts';
+import type { Observed, Pod } from '../base/observed.ts';
+import { World } from '../base/world.ts';
+import { analyse } from '../why/explain.ts';
+import { recordSet } from './recorder.ts';
+import type { Recording } from './recording.ts';
+import { type Diagnosis, diagnosisOf, rowOf } from './rows.ts';
+import { type Sources, setState } from './set-state.ts';
+import type { SetRow } from './types.ts';
+
+/** Findings depend on the time too: a pod that waits becomes one that is stuck. */
+const UNHEALTHY_AGAIN_MS = 5000;
+const HEALTHY_AGAIN_MS = 60_000;
+
+interface Entry {
+  row: SetRow;
+  /** When it is to be diagnosed again, in monotonic time. */
+  dueMs: number;
+}
+
+const isSettled = ({ health, ready, replicas }: SetRow): boolean =>
+  ready === replicas && health !== 'blocked' && health !== 'waiting' && health !== 'warned';
+
+/** What `perdure why` would observe, with the volume usage that is known. */
+export function observedIn(namespaces: readonly string[], { cache, fill }: Sources): Observed {
+  const observed = cache.observed(namespaces);
+  const volumeUsage = observed.claims.flatMap(
+    ({ metadata }) => fill.of(metadata.namespace ?? '', metadata.name ?? '') ?? [],
+  );
+  return { ...observed, volumeUsage };
+}
+
+/** `unseen` for these pods: their volumes may not have been measured. */
+export function unseenFor(pods: readonly Pod[], { cache, fill }: Sources): Observed['unseen'] {
+  const volumeUsage = fill.problemOf(pods);
+  return { ...cache.unseen(), ...(volumeUsage !== undefined && { volumeUsage }) };
+}
+
+/**
+ * A row for each StatefulSet. Rows are rebuilt and recorded when their objects change. The diagnosis costs far more, so it follows
+ * as time allows: first for sets that are in trouble or on screen.
+ */
+export class SetTable {
+  /** False until every set has had a row. */
+  hasRows = false;
+  readonly #sources: Sources;
+  readonly #recording: Recording;
+  readonly #clock: Clock;
+  readonly #entries = new Map<string, Entry>();
+  readonly #changed = new Set<string>();
+  readonly #urgent = new Set<string>();
+  readonly #routine = new Set<string>();
+
+  constructor(sources: Sources, recording: Recording, clock: Clock) {
+    this.#sources = sources;
+    this.#recording = recording;
+    this.#clock = clock;
+  }
+
+  /** Whether every change has reached the rows and the recording. */
+  get isCurrent(): boolean {
+    return this.#changed.size === 0;
+  }
+
+  rows(): SetRow[] {
+    return Array.from(this.#entries.values(), ({ row }) => row);
+  }
+
+  /** A row that is on screen. */
+  shown(key: string): SetRow | undefined {
+    const entry = this.#entries.get(key);
+    if (entry !== undefined && entry.dueMs <= this.#clock.monotonic()) this.#urgent.add(key);
+    return entry?.row;
+  }
+
+  touch(key: string): void {
+    this.#changed.add(key);
+  }
+
+  touchAll(): void {
+    for (const { metadata } of this.#sources.cache.lists.statefulSets.all())
+      this.touch(`${metadata.namespace}/${metadata.name}`);
+    for (const key of [...this.#entries.keys(), ...this.#recording.sets()]) this.touch(key);
+  }
+
+  /** Queues the diagnoses that have become due. To be called once a second. */
+  queueDue(): void {
+    const now = this.#clock.monotonic();
+    for (const [key, { row, dueMs }] of this.#entries)
+      if (dueMs <= now) (isSettled(row) ? this.#routine : this.#urgent).add(key);
+  }
+
+  /** Works for about `budgetMs`, and for a fifth of that on diagnoses that are not urgent. */
+  work(budgetMs: number): void {
+    const startMs = this.#clock.monotonic();
+    const drain = (queue: Set<string>, limitMs: number, handle: (key: string) => void): void => {
+      for (const key of queue) {
+        queue.delete(key);
+        handle(key);
+        if (this.#clock.monotonic() - startMs > limitMs) return;
+      }
+    };
+    drain(this.#changed, budgetMs, (key) => this.#rebuild(key));
+    this.hasRows ||= this.isCurrent;
+    if (!this.#sources.cache.isComplete || !this.isCurrent) return;
+    const worlds = new Map<string, World>();
+    drain(this.#urgent, budgetMs, (key) => this.#diagnose(key, worlds));
+    drain(this.#routine, budgetMs / 5, (key) => this.#diagnose(key, worlds));
+  }
+
+  #rebuild(key: string): void {
+    const { cache } = this.#sources;
+    const { namespace, name } = splitKey(key);
+    const now = this.#clock.now();
+    const set = cache.set(namespace, name);
+    const state = set && setState(set, this.#sources, now);
+    recordSet(this.#recording, key, state, cache, now);
+    if (state === undefined) {
+      this.#entries.delete(key);
+      return;
+    }
+    const row = rowOf(state, this.#sources);
+    const before = this.#entries.get(key)?.row;
+    // Until the next diagnosis the last one stands, but a set whose members have changed is not called fine.
+    const stands = before !== undefined && (before.cause !== undefined || deepEqual(before.cells, row.cells));
+    const diagnosis: Diagnosis = stands ? { health: before.health, cause: before.cause } : { health: 'unknown' };
+    const entry = { row: { ...row, ...diagnosis }, dueMs: 0 };
+    this.#entries.set(key, entry);
+    const isUrgent = !isSettled(entry.row) || state.facts.outdated.length > 0 || (before !== undefined && !stands);
+    (isUrgent ? this.#urgent : this.#routine).add(key);
+  }
+
+  #diagnose(key: string, worlds: Map<string, World>): void {
+    const { namespace, name } = splitKey(key);
+    const set = this.#sources.cache.set(namespace, name);
+    // Recent failovers and lags expire without any change of an object.
+    if (this.#entries.get(key)?.dueMs !== 0) this.#rebuild(key);
+    this.#urgent.delete(key);
+    this.#routine.delete(key);
+    const entry = this.#entries.get(key);
+    if (set === undefined || entry === undefined) return;
+    const world = worlds.get(namespace) ?? new World(observedIn([namespace], this.#sources), this.#clock.now());
+    worlds.set(namespace, world);
+    const unseen = unseenFor(this.#sources.cache.ofSet('pods', set), this.#sources);
+    entry.row = { ...entry.row, cause: undefined, ...diagnose(namespace, name, world, unseen) };
+    entry.dueMs = this.#clock.monotonic() + (isSettled(entry.row) ? HEALTHY_AGAIN_MS : UNHEALTHY_AGAIN_MS);
+  }
+}
+
+/** A bug in one cause must not hide the other sets. */
+function diagnose(namespace: string, name: string, world: World, unseen: Observed['unseen']): Diagnosis {
+  try {
+    return diagnosisOf(analyse({ kind: 'StatefulSet', namespace, name }, world).findings, unseen);
+  } catch (error) {
+    const message = `the diagnosis failed: ${(error as Error).message}`;
+    return { health: 'unknown', cause: { reason: 'DiagnosisFailed', message } };
+  }
+}

@@ -1,0 +1,52 @@
+import { type BackupSchedule, covers, TASKS } from '../../base/backup-schedule.ts';
+import { NOTHING_OBSERVED, type StatefulSet } from '../../base/observed.ts';
+import { quoter } from '../../base/quote.ts';
+import { shellQuote } from '../../base/text.ts';
+import { backupsOf, restoresOf, summaryOf } from '../backup-records.ts';
+import type { Backups, Scope, SetBackups } from '../types.ts';
+import { setsIn, type ViewContext } from './context.ts';
+
+const MAX_SETS = 100;
+const MAX_RECORDS = 100;
+
+function backupsOfSet(set: StatefulSet, { cache, flags: { reach = '' } }: ViewContext): SetBackups {
+  const { namespace = '', name = '' } = set.metadata;
+  const quote = quoter({ ...NOTHING_OBSERVED, pods: cache.ofSet('pods', set) });
+  const backups = backupsOf(set, cache).map((backup) => ({ ...backup, path: quote(backup.path) }));
+  const schedules = cache.lists.schedules.all<BackupSchedule>(namespace).filter((schedule) => covers(schedule, set));
+  const path = backups[0]?.path;
+  // Anyone who may create a record chooses its path, which must not pass for an option.
+  const test = path && !path.startsWith('-') ? `perdure restore ${shellQuote(path)} --test${reach}` : undefined;
+  return {
+    ...{ namespace, name, summary: summaryOf(backups) },
+    backups: backups.slice(0, MAX_RECORDS),
+    restores: restoresOf(set, cache, quote).slice(0, MAX_RECORDS),
+    schedules: schedules.map(({ metadata, spec, status }) => ({
+      name: metadata.name ?? '',
+      schedule: spec.backup.schedule,
+      suspended: spec.suspend === true,
+      errors: TASKS.flatMap((task) => {
+        const error = status?.tasks?.[task]?.error;
+        return error === undefined ? [] : `${task}: ${quote(error)}`;
+      }),
+    })),
+    commands: { backup: `perdure backup ${shellQuote(`sts/${name}`)} STORE -n ${shellQuote(namespace)}${reach}`, test },
+  };
+}
+
+/** By the records in the cluster. No store is read. */
+export function backupsView(scope: Scope, context: ViewContext): Backups | undefined {
+  const { cache } = context;
+  const hasData = (set: StatefulSet): boolean =>
+    scope.name !== undefined ||
+    Boolean(set.spec.volumeClaimTemplates?.length) ||
+    cache.ofSet('backups', set).length > 0;
+  const sets = setsIn(scope, context).filter(hasData);
+  if (!cache.isComplete) return undefined;
+  const unreadable = cache.problemOf('backups');
+  if (unreadable !== undefined) return { unreadable, sets: [], more: 0 };
+  return {
+    sets: sets.slice(0, MAX_SETS).map((set) => backupsOfSet(set, context)),
+    more: Math.max(0, sets.length - MAX_SETS),
+  };
+}

@@ -1,0 +1,145 @@
+import type { Clock, Timer } from '../../base/clock.ts';
+import type { Client, Target } from '../../client/client.ts';
+import type { IndexFunction } from '../../client/indexed-store.ts';
+import { Informer } from '../../client/informer.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { StatusError } from '../../schema/status.ts';
+
+const PAGE = 2000;
+const RETRY_MS = 1000;
+const MAX_FAILED_RETRY_MS = 3000;
+/** An API server that has just started refuses everyone, and a CRD may be installed later, so refusals are retried too. */
+const MAX_REFUSED_RETRY_MS = 60_000;
+
+/** `unserved`: the cluster has no such resource. `failed`: the objects are those from before the failure. */
+type ListState = 'loading' | 'live' | 'forbidden' | 'unserved' | 'failed';
+
+export interface ListSpec {
+  readonly target: Target;
+  readonly fieldSelector?: string;
+  readonly indexes?: Readonly<Record<string, IndexFunction<KubeObject>>>;
+  /** Saves memory for kinds whose `managedFields` nothing reads. */
+  readonly trimmed?: boolean;
+}
+
+interface ListHandlers {
+  /** `other` is the previous version in an update. */
+  onObject(object: KubeObject, other?: KubeObject): void;
+  /** The state has changed. `replaced`: so may have any object. */
+  onState(replaced: boolean): void;
+}
+
+function trim<T extends KubeObject>(object: T): T {
+  const { managedFields, ...metadata } = object.metadata;
+  return managedFields === undefined ? object : { ...object, metadata };
+}
+
+/**
+ * An Informer that knows whether it is current. After a failure it keeps its objects and starts a new Informer, so that it also
+ * recovers from a server whose revisions start over.
+ */
+export class WatchedList {
+  state: ListState = 'loading';
+  error: string | undefined;
+  readonly #client: Client;
+  readonly #clock: Clock;
+  readonly #spec: ListSpec;
+  readonly #handlers: ListHandlers;
+  #current: Informer | undefined;
+  #running: Informer | undefined;
+  #retry: Timer | undefined;
+  #retryMs = RETRY_MS;
+  #lastFailure: { readonly state: ListState; readonly atMs: number } | undefined;
+
+  constructor(client: Client, clock: Clock, spec: ListSpec, handlers: ListHandlers) {
+    this.#client = client;
+    this.#clock = clock;
+    this.#spec = spec;
+    this.#handlers = handlers;
+  }
+
+  get<T = KubeObject>(namespace: string | undefined, name: string): T | undefined {
+    return this.#current?.get(namespace, name) as T | undefined;
+  }
+
+  all<T = KubeObject>(namespace?: string): T[] {
+    return (this.#current?.list(namespace) ?? []) as T[];
+  }
+
+  under<T = KubeObject>(index: string, value: string): T[] {
+    return (this.#current?.byIndex(index, value) ?? []) as T[];
+  }
+
+  /** Also cuts short the wait for a retry. */
+  start(): void {
+    if (this.#running !== undefined) return;
+    this.#retry?.cancel();
+    const { target, fieldSelector, indexes = {} } = this.#spec;
+    const client = this.#reporting((error) => this.#running === informer && this.#failed(error));
+    const informer: Informer = new Informer(client, this.#clock, target, fieldSelector ? { fieldSelector } : {});
+    for (const [name, index] of Object.entries(indexes)) informer.addIndex(name, index);
+    this.#running = informer;
+    void informer.start().then(() => {
+      if (this.#running !== informer) return;
+      const { onObject, onState } = this.#handlers;
+      let isListed = false;
+      informer.on({ add: (object) => isListed && onObject(object), update: onObject, delete: onObject });
+      isListed = true;
+      this.#current = informer;
+      this.state = 'live';
+      this.error = undefined;
+      onState(true);
+    });
+  }
+
+  stop(): void {
+    this.#retry?.cancel();
+    this.#running?.stop();
+    this.#running = undefined;
+  }
+
+  #failed(error: Error): void {
+    this.stop();
+    const code = error instanceof StatusError ? error.status.code : undefined;
+    const state = code === 403 ? 'forbidden' : code === 404 ? 'unserved' : 'failed';
+    const isDropped = state !== 'failed' && this.#current !== undefined;
+    if (isDropped) this.#current = undefined;
+    // A list that succeeds in between does not reset the backoff: its watch may be what fails.
+    const atMs = this.#clock.monotonic();
+    const isRepeated = state === this.#lastFailure?.state && atMs - this.#lastFailure.atMs < 2 * MAX_REFUSED_RETRY_MS;
+    this.#lastFailure = { state, atMs };
+    const limitMs = state === 'failed' ? MAX_FAILED_RETRY_MS : MAX_REFUSED_RETRY_MS;
+    this.#retryMs = isRepeated ? Math.min(this.#retryMs * 2, limitMs) : RETRY_MS;
+    this.state = state;
+    this.error = error.message;
+    this.#retry = this.#clock.setTimer(this.#retryMs, () => this.start());
+    this.#handlers.onState(isDropped);
+  }
+
+  /** The two calls that an Informer makes, with their errors reported. It handles an expired watch (410) itself. */
+  #reporting(report: (error: Error) => void): Client {
+    const client = this.#client;
+    const keep = <T extends KubeObject>(object: T): T => (this.#spec.trimmed ? trim(object) : object);
+    const list: Client['list'] = async <T extends KubeObject>(target: Target, options = {}) => {
+      try {
+        const page = await client.list<T>(target, { ...options, limit: PAGE });
+        return { ...page, items: page.items.map(keep) };
+      } catch (error) {
+        report(error as Error);
+        throw error;
+      }
+    };
+    const watch: Client['watch'] = (target, options, { onEvents, onEnd }) =>
+      client.watch(target, options, {
+        onEvents: (events) =>
+          onEvents(
+            events.map((event) => ('object' in event ? { ...event, object: keep(event.object) } : event)) as never,
+          ),
+        onEnd: (error) => {
+          if (error !== null && !(error instanceof StatusError && error.status.code === 410)) report(error);
+          onEnd(error);
+        },
+      });
+    return { ...client, list, watch };
+  }
+}

@@ -1,0 +1,16 @@
+import { htmlFile } from '../../report/document.ts';
+
+/** Downloads what is on screen as one HTML file, without scripts, controls or links. */
+export function savePage(note: string): void {
+  const main = document.querySelector('main')!.cloneNode(true) as HTMLElement;
+  for (const control of main.querySelectorAll('button, form, nav, .live-only')) control.remove();
+  for (const link of main.querySelectorAll('a')) link.removeAttribute('href');
+  main.append(Object.assign(document.createElement('p'), { className: 'dim', textContent: note }));
+  const rules = [...document.styleSheets].flatMap((sheet) => [...sheet.cssRules].map(({ cssText }) => cssText));
+  const html = htmlFile(document.querySelector('title')!.outerHTML, rules.join('\n'), main.outerHTML);
+  const link = document.createElement('a');
+  link.href = URL.createObjectURL(new Blob([html], { type: 'text/html' }));
+  link.download = `perdure${location.pathname.replace(/\W+/g, '-').replace(/-$/, '')}.html`;
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+}

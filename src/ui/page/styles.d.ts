@@ -1,0 +1,2 @@
+/** Importing a style sheet adds it to page.css. */
+declare module '*.css';

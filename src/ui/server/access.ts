@@ -1,0 +1,64 @@
+import { createHash, randomBytes } from 'node:crypto';
+import type { IncomingHttpHeaders } from 'node:http';
+
+export const LOOPBACK = '127.0.0.1';
+
+/** No framing, no other hosts, no inline code, and no string is ever parsed as HTML (Trusted Types). */
+const CONTENT_POLICY = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "img-src 'self'",
+  "connect-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+  "require-trusted-types-for 'script'",
+  "trusted-types 'none'",
+].join('; ');
+
+export const SAFETY_HEADERS = {
+  'content-security-policy': CONTENT_POLICY,
+  'x-content-type-options': 'nosniff',
+  'referrer-policy': 'no-referrer',
+  'cross-origin-opener-policy': 'same-origin',
+  'cross-origin-resource-policy': 'same-origin',
+  'cache-control': 'no-store',
+} as const;
+
+/**
+ * Whether a request names this server, and comes from its page or from no page. A web site can make a browser send requests to
+ * loopback, even under the site's own name (DNS rebinding), but cannot forge these headers.
+ */
+export function isOwnRequest({ host, origin }: IncomingHttpHeaders, port: number): boolean {
+  const isOwnHost = host === `${LOOPBACK}:${port}` || host === `localhost:${port}`;
+  return isOwnHost && (origin === undefined || origin === `http://${host}`);
+}
+
+const newSecret = (): string => randomBytes(24).toString('base64url');
+/** Secrets are looked up by their hash, so the time of a comparison reveals nothing. */
+const digest = (secret: string): string => createHash('sha256').update(secret).digest('hex');
+const bearerOf = ({ authorization = '' }: IncomingHttpHeaders): string =>
+  /^Bearer (\S+)$/.exec(authorization)?.[1] ?? '';
+
+/** One-time codes, and the token that they are traded for. It is valid until the process ends. */
+export class Access {
+  readonly #token = newSecret();
+  readonly #codes = new Set<string>();
+
+  newCode(): string {
+    const code = newSecret();
+    this.#codes.add(digest(code));
+    return code;
+  }
+
+  /** The token, if the request carries a code that has not been used. */
+  redeem(headers: IncomingHttpHeaders): string | undefined {
+    return this.#codes.delete(digest(bearerOf(headers))) ? this.#token : undefined;
+  }
+
+  /** Only the header counts. Cookies ignore ports, so they would reach every server on 127.0.0.1, a pod's node port too. */
+  allows(headers: IncomingHttpHeaders): boolean {
+    return digest(bearerOf(headers)) === digest(this.#token);
+  }
+}

@@ -1,0 +1,49 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { STATEFUL_SETS } from '../../client/resources.ts';
+import type { ClusterFlags } from '../../operations/base/commands.ts';
+import type { HistoryStore, OperationContext } from '../../operations/index.ts';
+import { Monitor } from '../../operations/monitor/index.ts';
+import { isStatus } from '../../schema/status.ts';
+import type { ClusterName } from '../protocol.ts';
+import { serveUi, type UiServer } from './server.ts';
+import { whatIfRunner } from './what-if.ts';
+
+export { historyFile } from './history-file.ts';
+export { openBrowser } from './open-browser.ts';
+
+interface UiOptions {
+  readonly client: OperationContext['client'];
+  readonly port: number;
+  readonly cluster: ClusterName & ClusterFlags;
+  readonly namespace: string | undefined;
+  readonly queryMembers: boolean;
+  readonly history: HistoryStore | undefined;
+}
+
+/** Whether the user is refused the StatefulSets of all namespaces. Any other error is for the page to show. */
+export const isConfined = (client: UiOptions['client']): Promise<boolean> =>
+  client.list(STATEFUL_SETS, { limit: 1 }).then(
+    () => false,
+    (error) => isStatus(error, 'Forbidden'),
+  );
+
+/** Starts `perdure ui`. It needs the built page and worker, which lie beside this code in dist/. */
+export async function startUi(options: UiOptions): Promise<UiServer> {
+  const { client, port, cluster, namespace, queryMembers, history } = options;
+  const folder = new URL('ui/', import.meta.url);
+  const assets = new Map(readdirSync(folder).map((name) => [name, readFileSync(new URL(name, folder))]));
+  const worker = new URL('what-if-worker.js', import.meta.url);
+  const whatIf = whatIfRunner({ client, queryMembers, reach: cluster.reach, worker });
+  const monitor = new Monitor({ namespace, queryMembers, history, flags: cluster }, { client });
+  const server = await serveUi({ port, monitor, cluster, assets, whatIf }).catch((error: unknown) => {
+    monitor.stop();
+    throw error;
+  });
+  return {
+    ...server,
+    close() {
+      server.close();
+      monitor.stop();
+    },
+  };
+}

@@ -1,0 +1,19 @@
+import { spawn } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+/**
+ * Opens a link with `$BROWSER` or xdg-open. Other users can read a command's arguments, so the browser gets a private file that
+ * redirects to the link. Returns the function that removes the file.
+ */
+export function openBrowser(link: string, warn: (message: string) => void): () => void {
+  const directory = mkdtempSync(join(tmpdir(), 'perdure-ui-'));
+  const path = join(directory, 'open.html');
+  writeFileSync(path, `<!doctype html><meta http-equiv="refresh" content="0;url=${link}">`, { mode: 0o600 });
+  const program = process.env.BROWSER || (process.platform === 'darwin' ? 'open' : 'xdg-open');
+  spawn(program, [path], { stdio: 'ignore', detached: true })
+    .on('error', (error) => warn(`cannot run ${program}: ${error.message}. Open the link yourself.`))
+    .unref();
+  return () => rmSync(directory, { recursive: true, force: true });
+}

@@ -1,0 +1,52 @@
+import type { ServerResponse } from 'node:http';
+import type { JsonRecord } from '../../base/json.ts';
+import { printableJson } from '../../report/document.ts';
+import { type Frame, HEARTBEAT_MS, patchBetween } from '../protocol.ts';
+
+const MIN_INTERVAL_MS = 250;
+const BYTES_PER_MS = 50;
+/** A view that is slow to compute gets at most a fifth of the time. */
+const REST_PER_WORK = 4;
+const LOADING_INTERVAL_MS = 50;
+const MAX_INTERVAL_MS = 30_000;
+
+/** Sends the changes of a view until the response is closed: at most four times and, on average, 50 kB a second. */
+export function streamView(response: ServerResponse, frameNow: () => Frame): void {
+  let [sent, sentText]: [JsonRecord, string] = [{}, ''];
+  let wroteMs = 0;
+  let timer: NodeJS.Timeout;
+  const write = (line: string): void => {
+    wroteMs = performance.now();
+    response.write(`${line}\n`);
+  };
+  const send = (): void => {
+    // A tab that does not read gets nothing more until it does.
+    if (response.writableNeedDrain) {
+      response.once('drain', send);
+      return;
+    }
+    const startMs = performance.now();
+    const frame = frameNow();
+    const text = printableJson(frame);
+    let bytes = 0;
+    if (text !== sentText) {
+      const next = JSON.parse(text);
+      const line = JSON.stringify(patchBetween(sent, next));
+      [sent, sentText, bytes] = [next, text, Buffer.byteLength(line)];
+      write(line);
+    }
+    const isLoading =
+      frame.data === undefined && frame.error === undefined && frame.status.connection !== 'disconnected';
+    const restMs = Math.max((performance.now() - startMs) * REST_PER_WORK, bytes / BYTES_PER_MS);
+    const leastMs = isLoading && bytes === 0 ? LOADING_INTERVAL_MS : MIN_INTERVAL_MS;
+    timer = setTimeout(send, Math.min(Math.max(leastMs, restMs), MAX_INTERVAL_MS));
+  };
+  const heartbeat = setInterval(() => {
+    if (performance.now() - wroteMs >= HEARTBEAT_MS / 2 && !response.writableNeedDrain) write('{}');
+  }, HEARTBEAT_MS);
+  response.on('close', () => {
+    clearTimeout(timer);
+    clearInterval(heartbeat);
+  });
+  send();
+}

@@ -1,0 +1,203 @@
+import { afterEach, describe, expect, it } from 'vitest';
+import { PODS, SECRETS } from '../../src/client/resources.ts';
+import { Monitor, type MonitorOptions, type OperationContext, type ViewQuery } from '../../src/operations/index.ts';
+import { readOnly } from '../../src/operations/monitor/read-only.ts';
+import { StatusError } from '../../src/schema/status.ts';
+import { DataWorld } from './support.ts';
+
+const DB = { namespace: 'default', name: 'db' } as const;
+const VIEWS = ['sets', 'timeline', 'members', 'member', 'rollout', 'topology', 'why', 'checks', 'backups'] as const;
+
+let db: DataWorld;
+let monitor: Monitor;
+/** `VERB RESOURCE[/SUBRESOURCE]` of each request of the monitor. */
+let requests: string[];
+/** Returns the error for a request, if it is to fail. */
+let refuse: (request: string) => Error | undefined;
+let breakWatches: (() => void)[];
+
+afterEach(() => {
+  monitor.stop();
+  db.stop();
+});
+
+const forbidden = (): Error => new StatusError(403, 'Forbidden', 'forbidden');
+
+/** The world's client, with the pod proxy leading to the simulated members. */
+function spyingClient(): OperationContext['client'] {
+  const { client } = db.world;
+  const call =
+    (verb: string) =>
+    (target, ...rest) => {
+      const subresource = verb === 'get' ? rest[1] : undefined;
+      const request = `${verb} ${target.resource}${subresource ? `/${subresource}` : ''}`;
+      requests.push(request);
+      const error = refuse(request);
+      if (verb === 'watch') breakWatches.push(() => rest[1].onEnd(new Error('connection reset')));
+      else if (error !== undefined) return Promise.reject(error);
+      if (request !== 'get pods/proxy/status') return client[verb](target, ...rest);
+      return client.get(target, rest[0].split(':')[0]).then((pod) => db.transport.http(pod, 8080, 'status'));
+    };
+  return new Proxy({} as never, { get: (_, verb: string) => (verb === 'logs' ? undefined : call(verb)) });
+}
+
+async function start(options: MonitorOptions = {}, refusals: typeof refuse = () => undefined, policy = {}) {
+  db = await DataWorld.start({ policy });
+  [requests, breakWatches, refuse] = [[], [], refusals];
+  await db.pass(20_000);
+  monitor = new Monitor(options, { client: spyingClient(), clock: db.world.clock });
+  await db.pass(3000);
+}
+
+/** Asks for a view twice a second, as a tab does. */
+async function watch(query: object, ms = 3000) {
+  for (let passed = 0; passed < ms; passed += 500) {
+    monitor.view(query as ViewQuery);
+    await db.pass(500);
+  }
+  const { data, error } = monitor.view(query as ViewQuery);
+  expect(error).toBeUndefined();
+  return data;
+}
+
+const row = () => monitor.view({ view: 'sets' }).data!.rows['default/db']!;
+const queries = (): number => requests.filter((request) => request.includes('pods/proxy')).length;
+const gates = async () =>
+  Object.fromEntries((await watch({ view: 'rollout', ...DB })).gates.map((gate) => [gate.kind, gate]));
+
+describe('safety', () => {
+  it('only reads in all views, and reads no Secret', async () => {
+    await start();
+    await db.setImage(2);
+    for (const view of VIEWS) await watch({ view, ...DB, kind: 'StatefulSet', member: 'db-0' });
+    await db.configure({ connection: { secret: { name: 'db' } } });
+    expect((await watch({ view: 'members', ...DB }, 8000)).querying).toBe('needs-secret');
+    const client = readOnly(spyingClient());
+    const [pods, secrets] = [PODS, SECRETS].map((resource) => ({ ...resource, namespace: 'default' }));
+    const attempts = [
+      client.get(secrets, 'db'),
+      client.list(secrets),
+      client.delete(pods, 'db-0'),
+      client.createSub(pods, 'db-0', 'eviction', {}),
+      client.exec({ namespace: 'default', pod: 'db-0', container: 'db', command: ['true'] }),
+    ];
+    for (const attempt of attempts) await expect(attempt).rejects.toThrow();
+    expect(requests.filter((request) => !/^(get|list|watch) /.test(request) || /secrets/.test(request))).toEqual([]);
+  });
+
+  it('queries members only while their set is open, and once for all tabs', async () => {
+    await start();
+    for (const view of ['sets', 'topology', 'checks']) await watch({ view });
+    expect(queries()).toBe(0);
+    await watch({ view: 'members', ...DB }, 30_000);
+    const alone = queries();
+    expect(alone).toBeGreaterThan(0);
+    await db.pass(60_000);
+    expect(queries()).toBe(alone);
+    for (let passed = 0; passed < 30_000; passed += 500) {
+      for (const view of ['members', 'timeline', 'rollout'] as const) monitor.view({ view, ...DB });
+      await db.pass(500);
+    }
+    expect(queries() - alone).toBeLessThan(1.5 * alone);
+  });
+});
+
+it('records a rollout by ordinal, and marks the time before it started as inferred', async () => {
+  await start();
+  await db.setImage(2);
+  await db.settled(2);
+  const { lanes, majority, notes } = (await watch({ view: 'timeline', ...DB, lastMs: 3_600_000 })).history;
+  expect(lanes.map(({ name }) => name)).toEqual(['db-0', 'db-1', 'db-2']);
+  const updated = lanes.map(({ intervals }) => intervals.find(({ revision }) => revision === 'rev 2').fromMs);
+  expect(updated).toEqual(updated.toSorted((a, b) => b - a));
+  for (const { intervals } of lanes) {
+    expect(intervals[0]).toMatchObject({ inferred: true, revision: 'rev 1' });
+    expect(intervals.filter(({ inferred, revision }) => inferred && revision === 'rev 2')).toEqual([]);
+    expect(intervals.at(-1)).toMatchObject({ state: 'ready', revision: 'rev 2' });
+  }
+  expect(majority.map(({ held }) => held)).toEqual([true]);
+  expect(notes.map(({ reason }) => reason)).toEqual(expect.arrayContaining(['RolloutComplete', 'RevisionCreated']));
+});
+
+describe('the gates of a rollout', () => {
+  async function hold(): Promise<void> {
+    db.dataOf('db-1').lag = 5000;
+    await db.setImage(2);
+    await db.phase('Held');
+  }
+
+  it('have their numbers, and follow the policy from the lag to the soak time', async () => {
+    await start({}, undefined, { rollout: { maxLag: 100, soakSeconds: 60 } });
+    await hold();
+    const { lag, ...others } = await gates();
+    expect(lag).toMatchObject({ state: 'waiting', reason: 'MemberLagging', limit: 100, unit: 'entries' });
+    expect(lag.value).toBeGreaterThan(4000);
+    expect(Object.values(others).filter(({ state }) => state !== 'passed')).toEqual([]);
+    db.dataOf('db-1').lag = 0;
+    await db.until('db-2 soaks', async () => (await db.policy()).status?.reason === 'Soaking');
+    expect((await gates()).turn).toMatchObject({ state: 'waiting', reason: 'Soaking', limit: 60 });
+    const { steps } = await watch({ view: 'rollout', ...DB });
+    expect(steps.map(({ name, step }) => `${name} ${step}`)).toEqual(['db-2 done', 'db-1 next', 'db-0 waiting']);
+  });
+
+  it('do not pass the lag of a member that is not available either', async () => {
+    await start();
+    await hold();
+    await db.change({ minReadySeconds: 3600 });
+    const { health, lag } = await gates();
+    expect([health.reason, lag.reason]).toEqual(['MemberNotReady', 'MemberLagging']);
+  });
+
+  it('are unknown without queries, except the one that the policy reports', async () => {
+    await start({ queryMembers: false });
+    await hold();
+    const { lag, health, quorum, leader } = await gates();
+    expect(lag).toMatchObject({ state: 'waiting', reason: 'MemberLagging', unit: 'entries' });
+    expect([health.state, quorum.state, leader.state, queries()]).toEqual(['unknown', 'unknown', 'unknown', 0]);
+  });
+});
+
+it('shows a failover that only the policy saw, for an hour', async () => {
+  await start({}, undefined, { labelRoles: true });
+  expect(row()).toMatchObject({ health: 'fine', leaders: ['db-0'] });
+  db.leader = 'db-2';
+  await db.until('the row shows it', async () => row().failover !== undefined);
+  expect(row()).toMatchObject({ leaders: ['db-2'], failover: { from: 'db-0', to: 'db-2' } });
+  await db.pass(3_700_000);
+  expect(row().failover).toBeUndefined();
+});
+
+it('does not take the role that a policy recorded for that of a newer pod', async () => {
+  await start({ queryMembers: false });
+  db.stopController();
+  await db.deletePod('db-0');
+  await db.pass(60_000);
+  expect([row().ready, row().leaders]).toEqual([3, undefined]);
+});
+
+it.each([
+  ['nodes', 'unconfirmed', 'ready'],
+  ['pods', 'unknown', 'unknown'],
+])('calls nothing healthy if %s are forbidden, until they are allowed', async (resource, health, state) => {
+  await start({}, (request) => (request === `list ${resource}` ? forbidden() : undefined));
+  await watch({ view: 'sets' });
+  expect(monitor.view({ view: 'sets' }).status.unreadable).toEqual([{ what: resource, why: 'forbidden' }]);
+  expect([row().health, row().cells[0].state]).toEqual([health, state]);
+  refuse = () => undefined;
+  await db.until('it is healthy', async () => row().health === 'fine');
+});
+
+it('reports a lost connection, leaves that time unobserved, and recovers within 5 s', async () => {
+  await start();
+  refuse = () => new Error('connection refused');
+  for (const end of breakWatches) end();
+  await db.deletePod('db-2');
+  await db.pass(120_000);
+  expect(monitor.view({ view: 'sets' }).status).toMatchObject({ connection: 'disconnected' });
+  refuse = () => undefined;
+  await db.pass(5000);
+  expect(monitor.view({ view: 'sets' }).status).toMatchObject({ connection: 'live', unreadable: [] });
+  const { majority, lanes } = (await watch({ view: 'timeline', ...DB })).history;
+  expect(majority[1].fromMs - majority[0].toMs).toBeGreaterThanOrEqual(120_000);
+  expect(lanes[2].intervals.at(-1).pod).toBe((await db.pod('db-2')).metadata.uid);
+});
