@@ -75,7 +75,10 @@ describe('a schedule that backs up Redis every minute and keeps one backup', () 
         retention: { count: 1 },
         objectives: { rpo: '150s' },
       },
-      ...{ backup: { schedule: '* * * * *', withSecrets: true }, test: { schedule: '0 0 1 1 *', namespace: 'restore-tests' } },
+      ...{
+        backup: { schedule: '* * * * *', withSecrets: true },
+        test: { schedule: '0 0 1 1 *', namespace: 'restore-tests' },
+      },
     };
     await watch(BACKUPS, ({ metadata }) => taken.add(metadata.name));
     await watch(BACKUP_SCHEDULES, ({ status }) => {

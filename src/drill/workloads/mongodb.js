@@ -10,7 +10,12 @@ function direct(address) {
 
 // Finds the primary as an application's driver does. Writes use the cluster's default write concern.
 function throughSeeds() {
-  const options = { serverSelectionTimeoutMS: 2000, connectTimeoutMS: 2000, socketTimeoutMS: 2500, heartbeatFrequencyMS: 1000 };
+  const options = {
+    serverSelectionTimeoutMS: 2000,
+    connectTimeoutMS: 2000,
+    socketTimeoutMS: 2500,
+    heartbeatFrequencyMS: 1000,
+  };
   if (env.PERDURE_REPLICA_SET) options.replicaSet = env.PERDURE_REPLICA_SET;
   if (env.PERDURE_TLS === 'true') Object.assign(options, { tls: true, tlsInsecure: true });
   if (env.PERDURE_TLS === 'true' && env.PERDURE_TLS_CERT) options.tlsCertificateKeyFile = env.PERDURE_TLS_CERT;
@@ -22,7 +27,9 @@ function throughSeeds() {
 
 async function serve() {
   let server;
-  for await (const word of require('node:readline').createInterface({ input: require('node:fs').createReadStream('', { fd: 3 }) })) {
+  for await (const word of require('node:readline').createInterface({
+    input: require('node:fs').createReadStream('', { fd: 3 }),
+  })) {
     try {
       server ??= env.PERDURE_SEEDS ? throughSeeds() : direct(`${env.PERDURE_HOST}:${env.PERDURE_PORT}`);
       // A command is never retried by the driver, so an error is about the only attempt.
