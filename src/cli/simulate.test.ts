@@ -58,7 +58,7 @@ it('plays a scenario in words on manifests, and ends with 2 when something is st
   const { text, status } = await run('-f', manifest, '--scenario', 'roll web:2 never-ready=1', '--html', page);
   expect(text).toContain('is stuck: web-1 was updated');
   expect(status).toBe(2);
-  expect(readFileSync(page, 'utf8')).toContain('<svg');
+  expect(readFileSync(page, 'utf8')).toContain('data-lane="web-1"');
 });
 
 it('plays a file of steps, and ends with 0 when all is as wanted; -o json is the report', async () => {
