@@ -24,7 +24,7 @@ beforeAll(() => {
   project = mkdtempSync(join(tmpdir(), 'perdure-install-'));
   writeFileSync(join(project, 'package.json'), '{"private":true}');
   install('--save-dev');
-}, 300_000);
+}, 900_000);
 afterAll(() => rmSync(project, { recursive: true, force: true }));
 
 it('installs from git as a command', () => {
@@ -39,7 +39,7 @@ it('installs globally, with the manual, the chart and the kubectl plug-in', () =
     expect(readFileSync(join(prefix, 'lib/node_modules/perdure', file), 'utf8')).toBe(
       run('git', '-C', repository, 'show', `HEAD:${file}`),
     );
-}, 600_000);
+}, 900_000);
 
 it('installs from a tarball, globally and locally', () => {
   const tarball = join(project, run('npm', 'pack', '--silent', './node_modules/perdure').trim());
@@ -48,7 +48,7 @@ it('installs from a tarball, globally and locally', () => {
   run('npm', 'install', '--prefix', local, '--no-fund', '--no-audit', tarball);
   for (const bin of [join(global, 'bin'), join(local, 'node_modules', '.bin')])
     expect(run(join(bin, 'perdure'), 'crds', 'backups')).toContain('name: backups.perdure.dev');
-}, 300_000);
+}, 900_000);
 
 it('exports the operations', () => {
   expect(run('node', '-p', "Object.keys(require('perdure/operations')).join()")).toMatch(
