@@ -56,21 +56,23 @@ async function recover(
   };
   let atMs = healedMs;
   let look: Look | undefined;
+  let readyMs = healedMs;
+  // A write counts only if it began after the last pod became Ready; otherwise the end of a pause could be missed.
+  const whyNotServing = (): Reason | undefined => {
+    const unready = whyPodsAreWeak(database.sets, database.pods.list(), isRolling);
+    if (unready !== undefined) readyMs = now();
+    return unready ?? (servedSince(scene, readyMs).length > 0 ? undefined : noWrites(scene));
+  };
   const weakness = await waitOut(context, { isOver, everyMs: QUERY_EVERY_MS }, async () => {
-    const sinceMs = now();
-    const visible = await waitOut(
-      context,
-      { isOver },
-      () =>
-        whyPodsAreWeak(database.sets, database.pods.list(), isRolling) ??
-        (servedSince(scene, sinceMs).length > 0 ? undefined : noWrites(scene)),
-    );
+    const visible = await waitOut(context, { isOver }, whyNotServing);
     if (visible !== undefined) return visible;
     atMs = now();
     look = await database.look().catch(() => undefined);
     const weak = look === undefined ? WEAK.NoLeader({}) : whyMembersAreWeak(look.facts, singleLeader);
     if (weak !== undefined) context.report({ kind: 'waiting', reason: weak.message });
-    return weak ?? whyPodsAreWeak(database.sets, database.pods.list(), isRolling);
+    // Writes that a second leader took do not show that the final one can be reached.
+    if (weak !== undefined && !isOver()) readyMs = atMs;
+    return weak ?? whyNotServing();
   });
   return weakness === undefined ? { atMs, look } : { atMs: now(), weakness };
 }
@@ -79,16 +81,20 @@ async function recover(
 async function verify(scene: Scene, recovered: Look | undefined, before: Established) {
   const { context, database, history, writers, now } = scene;
   writers.suspend();
-  const isOver = after(
+  const isLate = after(
     context,
     recovered === undefined ? 0 : Math.min(CONVERGE_MS, scene.options.thresholds.maxRecoveryMs),
   );
+  let count = 0;
+  // The first reading may overlap the last writes, however long it takes.
+  const isOver = (): boolean => count >= 2 && isLate();
   let look = recovered;
   let result: ReturnType<typeof checkData> | undefined;
   await waitOut(context, { isOver, everyMs: QUERY_EVERY_MS }, async () => {
     if (look === undefined || result !== undefined) look = await database.look().catch(() => undefined);
     const readAtMs = now();
     const readings = await readMembers(scene, look);
+    count++;
     const previous = result?.check.lost.length;
     result = checkData(history.writes, readings, readAtMs, before);
     const { differences, unreadable, lost } = result.check;

@@ -98,6 +98,10 @@ export const CONFIGURATIONS = {
     setting: 'appendfsync',
   },
   'redis-snapshots': { objects: redis(), flags: ONE_CUT, safe: 'redis-always', setting: 'appendonly' },
+  'redis-no-fsync': {
+    ...{ objects: redis('--appendonly', 'yes', '--appendfsync', 'no'), flags: ONE_CUT },
+    ...{ safe: 'redis-always', setting: 'appendfsync' },
+  },
   'mariadb-default': { objects: mariadb(), flags: TWO_CUTS },
   ...Object.fromEntries(
     [0, 2].map((value) => [

@@ -120,7 +120,7 @@ function workload(flavor: Flavor): Workload {
     }),
     read: (session, member) =>
       session.exec(member, sql(`SELECT value FROM ${TABLE}`), SLOW).then(numbersIn, (error: Error) => {
-        if (/ERROR 1146\b/.test(error.message)) return [];
+        if (/ERROR (1146|1049)\b/.test(error.message)) return [];
         throw error;
       }),
     async settings(session, member) {

@@ -82,7 +82,7 @@ const rules: readonly SettingRule[] = [
     setting: 'min-replicas-max-lag',
     risk: 'failover',
     isUnsafe: (_, settings) => settings['min-replicas-to-write'] !== '0',
-    fix: 'an isolated leader accepts writes for this many seconds; lower it, or send WAIT after each write',
+    fix: 'an isolated leader accepts writes for this many seconds, and for longer if it still reaches a replica; send WAIT for a majority after each write',
   },
 ];
 
