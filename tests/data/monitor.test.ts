@@ -1,8 +1,10 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { PODS, SECRETS } from '../../src/client/resources.ts';
+import { BACKUP_CRD } from '../../src/operations/crds/records.ts';
 import { Monitor, type MonitorOptions, type OperationContext, type ViewQuery } from '../../src/operations/index.ts';
 import { readOnly } from '../../src/operations/monitor/read-only.ts';
 import { StatusError } from '../../src/schema/status.ts';
+import { statefulSet } from '../scenarios/support.ts';
 import { DataWorld } from './support.ts';
 
 const DB = { namespace: 'default', name: 'db' } as const;
@@ -14,6 +16,8 @@ let monitor: Monitor;
 let requests: string[];
 /** Returns the error for a request, if it is to fail. */
 let refuse: (request: string) => Error | undefined;
+/** Returns the response to a request, if the world is not to give it. */
+let answer: (request: string) => Promise<unknown> | undefined;
 let breakWatches: (() => void)[];
 
 afterEach(() => {
@@ -35,7 +39,7 @@ function spyingClient(): OperationContext['client'] {
       const error = refuse(request);
       if (verb === 'watch') breakWatches.push(() => rest[1].onEnd(new Error('connection reset')));
       else if (error !== undefined) return Promise.reject(error);
-      if (request !== 'get pods/proxy/status') return client[verb](target, ...rest);
+      if (request !== 'get pods/proxy/status') return answer(request) ?? client[verb](target, ...rest);
       return client.get(target, rest[0].split(':')[0]).then((pod) => db.transport.http(pod, 8080, 'status'));
     };
   return new Proxy({} as never, { get: (_, verb: string) => (verb === 'logs' ? undefined : call(verb)) });
@@ -43,7 +47,7 @@ function spyingClient(): OperationContext['client'] {
 
 async function start(options: MonitorOptions = {}, refusals: typeof refuse = () => undefined, policy = {}) {
   db = await DataWorld.start({ policy });
-  [requests, breakWatches, refuse] = [[], [], refusals];
+  [requests, breakWatches, refuse, answer] = [[], [], refusals, () => undefined];
   await db.pass(20_000);
   monitor = new Monitor(options, { client: spyingClient(), clock: db.world.clock });
   await db.pass(3000);
@@ -185,6 +189,43 @@ it.each([
   expect([row().health, row().cells[0].state]).toEqual([health, state]);
   refuse = () => undefined;
   await db.until('it is healthy', async () => row().health === 'fine');
+});
+
+it('calls a set healthy only once its volumes have been measured', async () => {
+  let failure: Error | undefined = new Error('no route to the kubelet');
+  await start();
+  answer = (request) =>
+    request.endsWith('stats/summary') ? (failure ? Promise.reject(failure) : Promise.resolve({})) : undefined;
+  await db.apply(statefulSet({ name: 'disk', replicas: 1, storage: null }));
+  const healths = new Set<string>();
+  const disk = () => monitor.view({ view: 'sets' }).data!.rows['default/disk'];
+  await db.until('it is ready', async () => disk()?.ready === 1);
+  for (let count = 0; count < 60; count++) healths.add(await db.pass(500).then(() => disk()!.health));
+  expect([healths.has('fine'), healths.has('unconfirmed')]).toEqual([false, true]);
+  failure = undefined;
+  await db.pass(12_000);
+  expect(disk()!.health).toBe('fine');
+});
+
+it('counts only the backups of this very set, whatever else a record holds', async () => {
+  await start();
+  const { uid } = (await db.settle(db.set())).metadata;
+  const status = { holdsUntil: new Date(db.world.clock.now()).toISOString().replace(/\.\d+/, '') };
+  const record = (name: string, spec: object, parts?: unknown) => ({
+    ...{ apiVersion: 'perdure.dev/v1alpha1', kind: 'Backup', metadata: { name } },
+    ...{ spec: { statefulSet: 'db', ...spec }, status: { ...status, parts } },
+  });
+  await db.apply(BACKUP_CRD);
+  await db.pass(5000);
+  await db.apply([
+    record('own', { uid }),
+    record('application', { statefulSet: 'shop' }, [{ workload: 'sts/db' }]),
+    record('predecessor', { uid: 'other' }),
+    record('text', {}, 'sts/db'),
+    record('junk', {}, [1, [], { workload: { toString: 1 } }]),
+  ]);
+  await db.until('they are listed', async () => Boolean(row().backups?.count));
+  expect(row().backups).toMatchObject({ count: 2, verifiedMs: undefined });
 });
 
 it('reports a lost connection, leaves that time unobserved, and recovers within 5 s', async () => {

@@ -6,11 +6,14 @@ import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import { readyCondition } from '../base/facts/node-facts.ts';
 import type { Node, StatefulSet } from '../base/observed.ts';
 import type { ClusterCache } from './cluster-cache.ts';
-import { kindOf, type ListName, stemOf } from './lists.ts';
+import { kindOf, LISTS, type ListName, stemOf } from './lists.ts';
 
 /** Both the template's name and the set's may contain hyphens, so each suffix is a candidate. */
 export const setsOfClaim = (namespace: string | undefined, claim: string): string[] =>
   [...stemOf(claim).matchAll(/-(?=(.+))/g)].map(([, name]) => objectKey(namespace, name!));
+
+export const setsOnNode = (cache: ClusterCache, node: string): string[] =>
+  cache.lists.pods.under('node', node).flatMap(LISTS.pods.indexes.set);
 
 const gistOf = (node: KubeObject) => [node.spec, readyCondition(node as Node)?.status];
 
@@ -38,7 +41,7 @@ export function affectedSets(
     }
     case 'nodes':
       if (previous !== undefined && deepEqual(gistOf(object), gistOf(previous))) return [];
-      return cache.lists.pods.under('node', name).flatMap((pod) => affectedSets(cache, 'pods', pod, undefined));
+      return setsOnNode(cache, name);
     case 'budgets': {
       if (previous?.metadata.generation === object.metadata.generation) return [];
       const selector = labelSelectorMatcher(object.spec.selector);

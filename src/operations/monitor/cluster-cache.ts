@@ -64,6 +64,13 @@ export class ClusterCache {
     this.#probeLater();
   }
 
+  /** Starts the lists that the first rows do not need. */
+  startRest(): void {
+    if (this.#hasStartedAll) return;
+    this.#hasStartedAll = true;
+    for (const name of LIST_NAMES) this.lists[name].start();
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#probe?.cancel();
@@ -151,9 +158,8 @@ export class ClusterCache {
     const connection = error !== undefined ? 'disconnected' : isLoading ? 'connecting' : 'live';
     const { connection: before, sinceMs } = this.#connection;
     this.#connection = { connection, error, sinceMs: connection === before ? sinceMs : this.#clock.now() };
-    if (connection !== 'live' || this.#isStopped || (before === 'live' && this.#hasStartedAll)) return;
-    this.#hasStartedAll = true;
-    for (const name of LIST_NAMES) this.lists[name].start();
+    const hasRecovered = connection === 'live' && before !== 'live' && this.#hasStartedAll && !this.#isStopped;
+    if (hasRecovered) for (const name of LIST_NAMES) this.lists[name].start();
   }
 
   #probeLater(): void {

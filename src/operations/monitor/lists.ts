@@ -5,6 +5,7 @@ import { BACKUP_SCHEDULES, BACKUPS } from '../base/backup-schedule.ts';
 import { DATA_POLICIES, setsOf } from '../base/data-policy.ts';
 import { OPERATOR_LEASE } from '../base/facts/operator.ts';
 import { DATA_PROFILES } from '../databases/profile.ts';
+import { setsInParts } from '../policy/backup-gate.ts';
 import { PRIORITY_CLASSES, VOLUME_ATTACHMENTS } from '../why/observe.ts';
 import type { ListSpec } from './watched-list.ts';
 
@@ -17,13 +18,8 @@ const byOwner = (object: KubeObject): string[] =>
   (object.metadata.ownerReferences ?? []).map(({ name }) => keyIn(object, name));
 
 /** The StatefulSets in a Backup or Restore record: the one that it names, and those of its application. */
-const byRecord = (record: KubeObject): string[] => {
-  const parts: readonly { readonly workload?: unknown }[] = Array.isArray(record.status?.parts)
-    ? record.status.parts
-    : [];
-  const workloads = parts.flatMap(({ workload }) => /^sts\/(.+)$/.exec(String(workload))?.[1] ?? []);
-  return [...new Set([String(record.spec?.statefulSet), ...workloads])].map((name) => keyIn(record, name));
-};
+const byRecord = (record: KubeObject): string[] =>
+  [...new Set([record.spec?.statefulSet ?? '', ...setsInParts(record)])].map((name) => keyIn(record, name));
 
 /** `Pod/shop/db` for events about the pods of shop/db. */
 const bySubject = ({ involvedObject: { kind, namespace = '', name = '' } }: KubeObject): string[] => {

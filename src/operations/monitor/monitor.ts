@@ -2,7 +2,7 @@ import type { Timer } from '../../base/clock.ts';
 import { objectKey } from '../../client/meta.ts';
 import type { ClusterFlags } from '../base/commands.ts';
 import { contextOf, type OperationContext } from '../base/context.ts';
-import { affectedSets, setsOfClaim } from './affected.ts';
+import { affectedSets } from './affected.ts';
 import { ClusterCache } from './cluster-cache.ts';
 import { Polled } from './polled.ts';
 import { readOnly } from './read-only.ts';
@@ -58,9 +58,7 @@ export class Monitor {
         if (cache.isComplete || !table.hasRows) table.touchAll();
       },
     });
-    const fill = new VolumeFill(client, clock, cache, (usage) => {
-      for (const key of setsOfClaim(usage.namespace, usage.claim)) table.touch(key);
-    });
+    const fill = new VolumeFill(client, clock, cache, (key) => table.touch(key));
     const sources: Sources = { cache, fill, answers: new Polled(clock, (key) => table.touch(key)) };
     const recording = new Recording(clock.now(), history);
     const table: SetTable = new SetTable(sources, recording, clock);
@@ -112,6 +110,7 @@ export class Monitor {
     const { isLive } = cache;
     const startMs = clock.monotonic();
     if (isLive) table.work(WORK_BUDGET_MS);
+    if (table.hasRows) cache.startRest();
     if (!isLive) recording.interrupt();
     else if (table.isCurrent && cache.isComplete) recording.cover(clock.now());
     if (clock.monotonic() - this.#choresMs >= CHORES_EVERY_MS) {

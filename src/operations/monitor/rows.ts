@@ -66,7 +66,7 @@ export function rowOf(state: SetState, sources: Sources): Omit<SetRow, keyof Dia
     ready: members.filter((member) => member.state === 'ready').length,
     cells: cellsOf(state),
     leaders: leaders.length > 0 || allFollow ? leaders : undefined,
-    isDatabase: profileOfSet(state, sources) !== undefined,
+    isDatabase: cache.isComplete && profileOfSet(state, sources) !== undefined,
     splitBrain: isSplitBrain(reports),
     failover: failoverOf(state),
     claims: Math.max(claims.length, facts.set.spec.volumeClaimTemplates?.length ?? 0),

@@ -50,6 +50,7 @@ export class SetTable {
   readonly #clock: Clock;
   readonly #entries = new Map<string, Entry>();
   readonly #changed = new Set<string>();
+  readonly #onScreen = new Set<string>();
   readonly #urgent = new Set<string>();
   readonly #routine = new Set<string>();
 
@@ -71,7 +72,7 @@ export class SetTable {
   /** A row that is on screen. */
   shown(key: string): SetRow | undefined {
     const entry = this.#entries.get(key);
-    if (entry !== undefined && entry.dueMs <= this.#clock.monotonic()) this.#urgent.add(key);
+    if (entry !== undefined && entry.dueMs <= this.#clock.monotonic()) this.#onScreen.add(key);
     return entry?.row;
   }
 
@@ -92,13 +93,15 @@ export class SetTable {
       if (dueMs <= now) (isSettled(row) ? this.#routine : this.#urgent).add(key);
   }
 
-  /** Works for about `budgetMs`, and for a fifth of that on diagnoses that are not urgent. */
+  /** Works on each queue for about `budgetMs`, and for a fifth of that on diagnoses that are not urgent. */
   work(budgetMs: number): void {
-    const startMs = this.#clock.monotonic();
     const drain = (queue: Set<string>, limitMs: number, handle: (key: string) => void): void => {
+      let startMs: number | undefined;
       for (const key of queue) {
         queue.delete(key);
         handle(key);
+        // The first diagnosis indexes its namespace, which in a large one would use up the budget.
+        startMs ??= this.#clock.monotonic();
         if (this.#clock.monotonic() - startMs > limitMs) return;
       }
     };
@@ -106,6 +109,7 @@ export class SetTable {
     this.hasRows ||= this.isCurrent;
     if (!this.#sources.cache.isComplete || !this.isCurrent) return;
     const worlds = new Map<string, World>();
+    drain(this.#onScreen, budgetMs, (key) => this.#diagnose(key, worlds));
     drain(this.#urgent, budgetMs, (key) => this.#diagnose(key, worlds));
     drain(this.#routine, budgetMs / 5, (key) => this.#diagnose(key, worlds));
   }
@@ -116,7 +120,7 @@ export class SetTable {
     const now = this.#clock.now();
     const set = cache.set(namespace, name);
     const state = set && setState(set, this.#sources, now);
-    recordSet(this.#recording, key, state, cache, now);
+    if (cache.isComplete) recordSet(this.#recording, key, state, cache, now);
     if (state === undefined) {
       this.#entries.delete(key);
       return;
@@ -137,8 +141,7 @@ export class SetTable {
     const set = this.#sources.cache.set(namespace, name);
     // Recent failovers and lags expire without any change of an object.
     if (this.#entries.get(key)?.dueMs !== 0) this.#rebuild(key);
-    this.#urgent.delete(key);
-    this.#routine.delete(key);
+    for (const queue of [this.#onScreen, this.#urgent, this.#routine]) queue.delete(key);
     const entry = this.#entries.get(key);
     if (set === undefined || entry === undefined) return;
     const world = worlds.get(namespace) ?? new World(observedIn([namespace], this.#sources), this.#clock.now());

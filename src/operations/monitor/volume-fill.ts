@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
+import { deepEqual } from '../../base/json.ts';
 import type { Client } from '../../client/client.ts';
 import { objectKey } from '../../client/meta.ts';
 import { isStatus } from '../../schema/status.ts';
@@ -7,6 +8,7 @@ import { claimNames } from '../base/facts/pod-facts.ts';
 import { isShared } from '../base/facts/volume-usage.ts';
 import type { PersistentVolumeClaim, Pod } from '../base/observed.ts';
 import { readErrorText, readNodeUsage } from '../why/inspect.ts';
+import { setsOfClaim, setsOnNode } from './affected.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 import type { Fill } from './types.ts';
 
@@ -17,18 +19,24 @@ const MAX_PENDING = 8;
 const AFTER_REFUSAL_MS = 300_000;
 
 interface NodeUsage {
+  /** The UIDs of the pods that mounted claims when the kubelet was asked. */
+  readonly pods: readonly string[];
   readonly usage: readonly VolumeUsage[];
   readonly error?: string;
 }
 
-/** Asks the kubelets in turn how full their mounted claims are. */
+const NOT_ASKED: NodeUsage = { pods: [], usage: [], error: 'not measured yet' };
+
+const isMounting = (pod: Pod): boolean => pod.status.phase === 'Running' && claimNames(pod).length > 0;
+
+/** Asks the kubelets in turn how full their mounted claims are. `onChange` gets the keys of the sets that an answer concerns. */
 export class VolumeFill {
   /** Set while the user may not ask kubelets. */
   refusal: string | undefined;
   readonly #client: Client;
   readonly #clock: Clock;
   readonly #cache: ClusterCache;
-  readonly #onChange: (usage: VolumeUsage) => void;
+  readonly #onChange: (set: string) => void;
   readonly #nodes = new Map<string, NodeUsage>();
   readonly #claims = new Map<string, VolumeUsage>();
   /** The nodes that are still to be asked in this round. */
@@ -36,7 +44,7 @@ export class VolumeFill {
   #nextRoundMs = 0;
   #pending = 0;
 
-  constructor(client: Client, clock: Clock, cache: ClusterCache, onChange: (usage: VolumeUsage) => void) {
+  constructor(client: Client, clock: Clock, cache: ClusterCache, onChange: (set: string) => void) {
     this.#client = client;
     this.#clock = clock;
     this.#cache = cache;
@@ -56,9 +64,13 @@ export class VolumeFill {
 
   /** Why the claims of these pods could not be measured. */
   problemOf(pods: readonly Pod[]): string | undefined {
-    const mounting = pods.filter((pod) => claimNames(pod).length > 0);
+    const mounting = pods.filter(isMounting);
     if (mounting.length === 0) return undefined;
-    return this.refusal ?? mounting.map(({ spec }) => this.#nodes.get(spec.nodeName ?? '')?.error).find(Boolean);
+    const answers = mounting.map(({ metadata, spec }) => {
+      const answer = this.#nodes.get(spec.nodeName ?? '');
+      return answer?.pods.includes(metadata.uid ?? '') ? answer : NOT_ASKED;
+    });
+    return this.refusal ?? answers.find(({ error }) => error !== undefined)?.error;
   }
 
   /** To be called once a second. */
@@ -69,8 +81,7 @@ export class VolumeFill {
   }
 
   #beginRound(): void {
-    const pods = this.#cache.lists.pods.all<Pod>();
-    const mounting = pods.filter((pod) => pod.status.phase === 'Running' && claimNames(pod).length > 0);
+    const mounting = this.#cache.lists.pods.all<Pod>().filter(isMounting);
     const nodes = new Set(mounting.map(({ spec }) => spec.nodeName ?? ''));
     for (const node of this.#nodes.keys()) if (!nodes.has(node)) this.#store(node, undefined);
     this.#round = [...nodes];
@@ -79,14 +90,16 @@ export class VolumeFill {
 
   async #ask(node: string): Promise<void> {
     const askedMs = this.#clock.monotonic();
+    const mounting = this.#cache.lists.pods.under<Pod>('node', node).filter(isMounting);
+    const pods = mounting.map(({ metadata }) => metadata.uid ?? '');
     this.#pending++;
     try {
-      this.#store(node, { usage: await readNodeUsage(this.#client, this.#clock, node) });
+      this.#store(node, { pods, usage: await readNodeUsage(this.#client, this.#clock, node) });
       this.refusal = undefined;
     } catch (failure) {
       const error = readErrorText(failure, 'nodes/proxy');
       const wasAllowed = this.#claims.size > 0;
-      this.#store(node, { usage: [], error });
+      this.#store(node, { pods, usage: [], error });
       if (!isStatus(failure, 'Forbidden')) return;
       this.refusal = error;
       this.#round = [];
@@ -99,15 +112,17 @@ export class VolumeFill {
 
   #store(node: string, next: NodeUsage | undefined): void {
     const keyOf = ({ namespace, claim }: VolumeUsage): string => objectKey(namespace, claim);
-    const before = this.#nodes.get(node)?.usage ?? [];
+    const changed = ({ namespace, claim }: VolumeUsage): void => setsOfClaim(namespace, claim).forEach(this.#onChange);
+    const { usage: before, pods, error } = this.#nodes.get(node) ?? NOT_ASKED;
+    if (error !== next?.error || !deepEqual(pods, next?.pods)) setsOnNode(this.#cache, node).forEach(this.#onChange);
     const available = new Map(before.map((each) => [keyOf(each), `${each.availableBytes} ${each.inodesFree}`]));
     // A claim that has moved belongs to its new node by now.
     for (const each of before) if (this.#claims.get(keyOf(each)) === each) this.#claims.delete(keyOf(each));
     for (const each of next?.usage ?? []) {
       this.#claims.set(keyOf(each), each);
-      if (available.get(keyOf(each)) !== `${each.availableBytes} ${each.inodesFree}`) this.#onChange(each);
+      if (available.get(keyOf(each)) !== `${each.availableBytes} ${each.inodesFree}`) changed(each);
     }
-    for (const each of before) if (!this.#claims.has(keyOf(each))) this.#onChange(each);
+    for (const each of before) if (!this.#claims.has(keyOf(each))) changed(each);
     if (next === undefined) this.#nodes.delete(node);
     else this.#nodes.set(node, next);
   }

@@ -1,4 +1,5 @@
 // `rollout.requireBackupSeconds`: a rollout starts only after a recent backup has passed a restore test.
+import { isRecord } from '../../base/json.ts';
 import { parseTime } from '../../base/time.ts';
 import type { Client } from '../../client/client.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -11,11 +12,18 @@ import { outdatedOf } from './fence.ts';
 import { gate } from './reasons.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 
+/** The StatefulSets in the record of an application's backup. The CRD does not validate `status.parts`. */
+export function setsInParts({ status }: KubeObject): readonly string[] {
+  const parts: readonly unknown[] = Array.isArray(status?.parts) ? status.parts : [];
+  const workloads = parts.map((part) => (isRecord(part) && typeof part.workload === 'string' ? part.workload : ''));
+  return workloads.filter((workload) => workload.startsWith('sts/')).map((workload) => workload.slice('sts/'.length));
+}
+
 /** Whether a Backup record is of this StatefulSet, alone or in an application, and not of an earlier one with its name. */
-export const isRecordOf = ({ spec, status }: KubeObject, { metadata }: StatefulSet): boolean =>
-  spec.uid === metadata.uid ||
-  (parseTime(status.holdsUntil) >= parseTime(metadata.creationTimestamp) &&
-    status.parts?.some(({ workload }: { workload: string }) => workload === `sts/${metadata.name}`));
+export const isRecordOf = (record: KubeObject, { metadata }: StatefulSet): boolean =>
+  record.spec.uid === metadata.uid ||
+  (parseTime(record.status.holdsUntil) >= parseTime(metadata.creationTimestamp) &&
+    setsInParts(record).includes(metadata.name ?? ''));
 
 /** The time of the newest verified backup of these sets, by the records in the cluster. */
 export function verifiedUntil(records: readonly KubeObject[], sets: readonly StatefulSet[]): number | undefined {

@@ -1,0 +1,210 @@
+// The views of one StatefulSet, under the conventions of types.ts.
+import type { MemberStatus, Phase } from '../base/data-policy.ts';
+import type { MemberState } from '../base/facts/member-state.ts';
+import type { CheckFinding } from '../check/survey.ts';
+import type { Gate } from '../policy/gate-list.ts';
+import type { BackupSummary, Fill, NodeAlert, Period, SetName } from './types.ts';
+
+/** An event, a step of a DataPolicy, a new revision or a backup. */
+export interface Note {
+  readonly atMs: number;
+  readonly source: 'event' | 'policy' | 'revision' | 'backup';
+  readonly warning: boolean;
+  readonly reason: string;
+  /** The name of the object that it is about. */
+  readonly subject: string;
+  readonly message: string;
+  readonly count?: number | undefined;
+}
+
+export interface MemberInterval extends Period {
+  readonly state: MemberState | 'unknown';
+  readonly node?: string | undefined;
+  readonly pod?: string | undefined;
+  readonly revision?: string | undefined;
+  readonly inferred?: boolean | undefined;
+}
+
+export interface History extends Period {
+  readonly lanes: readonly {
+    readonly name: string;
+    readonly intervals: readonly MemberInterval[];
+    readonly leader: readonly Period[];
+    readonly lag: readonly (Period & { readonly value: number })[];
+  }[];
+  readonly lagUnit?: string | undefined;
+  /** Whether a majority of the replicas was ready. Observed time only. */
+  readonly majority: readonly (Period & { readonly held: boolean })[];
+  /** The newest first. */
+  readonly notes: readonly Note[];
+  readonly moreNotes: number;
+}
+
+export interface MemberReport extends Omit<MemberStatus, 'observedAt'> {
+  readonly observedMs: number;
+  readonly whyNotStop?: string | undefined;
+  readonly whyUnhealthy?: string | undefined;
+}
+
+export interface ClaimInfo {
+  readonly name: string;
+  readonly phase: string;
+  readonly size?: string | undefined;
+  readonly fill?: Fill | undefined;
+  /** `in zone a`, `on node n1`. */
+  readonly tiedTo?: string | undefined;
+}
+
+export interface MemberInfo {
+  readonly name: string;
+  readonly state: MemberState | 'unknown';
+  readonly node?: string | undefined;
+  readonly revision?: string | undefined;
+  readonly restarts: number;
+  readonly claims: readonly ClaimInfo[];
+  readonly report?: MemberReport | undefined;
+}
+
+export interface Members {
+  readonly members: readonly MemberInfo[];
+  readonly more: number;
+  /** Where the reports are from. Absent if there are none. */
+  readonly source?: 'members' | 'policy' | undefined;
+  /** Whether this process runs commands in the pods while the set is open, or why not. */
+  readonly querying: 'yes' | 'disabled' | 'no-profile' | 'needs-secret';
+  /** Why the members did not answer this process, if the reports are the policy's. */
+  readonly queryError?: string | undefined;
+  readonly profile?: string | undefined;
+  readonly unit?: string | undefined;
+}
+
+export interface Logs {
+  readonly containers: readonly string[];
+  readonly container: string;
+  readonly lines?: readonly { readonly atMs?: number | undefined; readonly text: string }[] | undefined;
+  readonly error?: string | undefined;
+}
+
+export interface Revision {
+  readonly name: string;
+  readonly number: number;
+  readonly createdMs: number;
+  readonly images: readonly string[];
+  readonly pods: number;
+  readonly isTarget: boolean;
+  /** From the revision before it. Values of environment variables are masked. */
+  readonly changes: readonly { readonly path: string; readonly before?: string; readonly after?: string }[];
+}
+
+export interface Rollout {
+  readonly strategy: 'RollingUpdate' | 'OnDelete';
+  readonly policy?: { readonly name: string; readonly phase?: Phase | undefined; readonly message: string } | undefined;
+  /** The command that overrides the policy's hold once. */
+  readonly override?: string | undefined;
+  /** In the order of the update. `partitioned`: below a partition that the user set. `manual`: waits for its deletion. */
+  readonly steps: readonly {
+    readonly name: string;
+    readonly step: 'done' | 'updating' | 'next' | 'waiting' | 'partitioned' | 'manual';
+    readonly state: MemberState | 'unknown';
+    readonly revision?: string | undefined;
+  }[];
+  readonly partition?: number | undefined;
+  /** Of the member whose step is `next`. */
+  readonly gates: readonly Gate[];
+  /** The newest first. */
+  readonly revisions: readonly Revision[];
+  readonly image: string;
+}
+
+export interface PlacedMember extends Omit<MemberInfo, 'report' | 'restarts' | 'revision'> {
+  readonly set: SetName;
+  readonly leader: boolean;
+  /** A claim whose ordinal is beyond the replicas. */
+  readonly leftover: boolean;
+}
+
+export interface TopologyNode {
+  readonly name: string;
+  readonly condition: NodeAlert['condition'] | 'ready' | 'unknown';
+  readonly members: readonly PlacedMember[];
+  readonly more: number;
+}
+
+/** What a set would be left with. `onlyCopy`: all of its members are there. */
+export interface Impact extends SetName {
+  readonly members: readonly string[];
+  readonly leaders: readonly string[];
+  readonly replicas: number;
+  readonly readyAfter: number;
+  readonly losesMajority: boolean;
+  readonly onlyCopy: boolean;
+  /** Claims that no node elsewhere can mount. Absent if volumes or nodes cannot be read. */
+  readonly stranded?: number | undefined;
+}
+
+export interface Topology {
+  /** The zone of nodes without the label is ''. `waiting`: members without a node whose volumes are tied to the zone. */
+  readonly zones: readonly {
+    readonly name: string;
+    readonly nodes: readonly TopologyNode[];
+    readonly waiting: readonly PlacedMember[];
+  }[];
+  readonly unplaced: readonly PlacedMember[];
+  readonly moreNodes: number;
+  readonly moreSets: number;
+  /** Of losing the selected node or zone, worst first. */
+  readonly impact?: readonly Impact[] | undefined;
+}
+
+export interface Checks {
+  readonly findings: readonly CheckFinding[];
+  readonly checked: number;
+  /** Sets beyond the limit, which were not checked. */
+  readonly unchecked: number;
+  readonly ignored: number;
+  readonly unreadable: readonly string[];
+}
+
+export interface BackupRecord {
+  readonly name: string;
+  readonly path: string;
+  readonly holdsUntilMs: number;
+  readonly logUntilMs?: number | undefined;
+  readonly state: 'verified' | 'untested' | 'failed';
+  readonly testedMs?: number | undefined;
+  readonly bytes?: number | undefined;
+  readonly consistency?: string | undefined;
+}
+
+export interface RestoreRecord {
+  readonly atMs: number;
+  readonly backup: string;
+  readonly test: boolean;
+  /** `started`: the database came up, but its contents were not checked. */
+  readonly result: 'verified' | 'started' | 'failed';
+  readonly rpoSeconds?: number | undefined;
+  readonly rtoSeconds?: number | undefined;
+  readonly message?: string | undefined;
+}
+
+export interface SetBackups extends SetName {
+  readonly summary: BackupSummary;
+  /** Both the newest first. */
+  readonly backups: readonly BackupRecord[];
+  readonly restores: readonly RestoreRecord[];
+  readonly schedules: readonly {
+    readonly name: string;
+    readonly schedule: string;
+    readonly suspended: boolean;
+    readonly errors: readonly string[];
+  }[];
+  /** Takes a backup, and tests the newest one. */
+  readonly commands: { readonly backup: string; readonly test?: string | undefined };
+}
+
+export interface Backups {
+  /** Why the records cannot be read. Nothing is known about backups then. */
+  readonly unreadable?: string | undefined;
+  readonly sets: readonly SetBackups[];
+  readonly more: number;
+}
