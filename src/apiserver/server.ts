@@ -136,7 +136,7 @@ export class ApiServer {
       random,
       gates: options.gates ?? {},
       admission: new AdmissionChain(pluginsWithout(options.withoutPlugins ?? [])),
-      webhooks: new Webhooks(options.webhookPost ?? httpsPost(clock)),
+      webhooks: new Webhooks(options.webhookPost ?? httpsPost(clock), options.withoutPlugins),
       allocations: new Allocations(ranges),
       rbac: this.#rbac,
       managedFields: options.managedFields ?? true,

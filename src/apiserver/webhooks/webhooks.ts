@@ -24,9 +24,14 @@ export class Webhooks {
   /** Of this process; asked when all webhooks have agreed. */
   judge: Judge | null = null;
   readonly #post: Post;
+  readonly #mutates: boolean;
+  readonly #validates: boolean;
 
-  constructor(post: Post) {
+  /** `withoutPlugins` may name the two admission plugins that call webhooks upstream. */
+  constructor(post: Post, withoutPlugins: readonly string[] = []) {
     this.#post = post;
+    this.#mutates = !withoutPlugins.includes('MutatingAdmissionWebhook');
+    this.#validates = !withoutPlugins.includes('ValidatingAdmissionWebhook');
   }
 
   /** Sends a body to a webhook that is none of admission, and answers what it said. */
@@ -45,7 +50,7 @@ export class Webhooks {
 
   /** One after the other; each sees what those before it changed. */
   #mutating(attributes: Attributes, again: () => void): Promise<void> | null {
-    if (!anyHooks(attributes.core, 'mutating')) return null;
+    if (!this.#mutates || !anyHooks(attributes.core, 'mutating')) return null;
     const seen = withScale(attributes);
     const matches = hooksFor('mutating', seen);
     if (matches.length === 0) return null;
@@ -85,7 +90,7 @@ export class Webhooks {
 
   /** All at once; of those that refuse the first in line is told. */
   #validating(attributes: Attributes): Promise<void> | null {
-    if (!anyHooks(attributes.core, 'validating')) return null;
+    if (!this.#validates || !anyHooks(attributes.core, 'validating')) return null;
     const { kind, object, old, as } = attributes;
     if (as !== undefined || attributes.subresource === 'scale') {
       const seen = withScale(attributes);
