@@ -37,11 +37,21 @@ Take = fun Next(Channel, Count) ->
     {_, {amqp_msg, _, Payload}} -> io:format("~s~n", [Payload]), Next(Channel, Count + 1)
   end
 end,
+% Each basic.get costs a Raft commit, so it only takes what a consumer's prefetch has left.
+Consume = fun
+  (_, 0) -> 0;
+  (Channel, Count) ->
+    amqp_channel:call(Channel, {'basic.qos', 0, Count, false}),
+    amqp_channel:subscribe(Channel, {'basic.consume', 0, Queue, <<>>, false, false, false, false, []}, self()),
+    [receive {{'basic.deliver', _, _, _, _, _}, {amqp_msg, _, Payload}} -> io:format("~s~n", [Payload]) end || _ <- lists:seq(1, Count)],
+    Count
+end,
 % The next reader must find every message in the queue again.
 Read = fun(Channel) ->
-  Count = Take(Channel, 0),
-  ok = amqp_channel:call(Channel, {'basic.nack', 0, true, true}),
-  Await = fun Again() -> Declare(Channel, true) >= Count orelse (timer:sleep(100) == ok andalso Again()) end,
+  Count = Take(Channel, Consume(Channel, min(Declare(Channel, true), 65535))),
+  ok = amqp_channel:close(Channel),
+  Other = Connect(),
+  Await = fun Again() -> Declare(Other, true) >= Count orelse (timer:sleep(100) == ok andalso Again()) end,
   Await()
 end,
 try
