@@ -1,4 +1,4 @@
-import { labelSelectorMatcher } from '../../schema/selectors.ts';
+import { selects } from '../base/facts/selects.ts';
 import type { Pod, PodDisruptionBudget } from '../base/observed.ts';
 
 /** A number, or a percentage of `total` rounded up (pkg/controller/disruption, getExpectedScale). */
@@ -12,9 +12,8 @@ export function budgetStatus(
   { metadata, spec }: PodDisruptionBudget,
   pods: readonly Pod[],
 ): PodDisruptionBudget['status'] {
-  const matcher = labelSelectorMatcher(spec.selector);
   const expected = pods.filter(
-    (pod) => pod.metadata.namespace === metadata.namespace && matcher.matches(pod.metadata.labels),
+    (pod) => pod.metadata.namespace === metadata.namespace && selects(spec.selector, pod.metadata.labels),
   ).length;
   const desired =
     spec.maxUnavailable === undefined

@@ -2,8 +2,8 @@
 import { deepEqual } from '../../base/json.ts';
 import { objectKey } from '../../client/meta.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import { readyCondition } from '../base/facts/node-facts.ts';
+import { selects } from '../base/facts/selects.ts';
 import type { Node, StatefulSet } from '../base/observed.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 import { kindOf, LISTS, type ListName, stemOf } from './lists.ts';
@@ -44,10 +44,9 @@ export function affectedSets(
       return setsOnNode(cache, name);
     case 'budgets': {
       if (previous?.metadata.generation === object.metadata.generation) return [];
-      const selector = labelSelectorMatcher(object.spec.selector);
       return cache.lists.statefulSets
         .all<StatefulSet>(namespace)
-        .filter(({ spec }) => selector.matches(spec.template.metadata?.labels))
+        .filter(({ spec }) => selects(object.spec.selector, spec.template.metadata?.labels))
         .map(({ metadata }) => objectKey(namespace, metadata.name ?? ''));
     }
     default:

@@ -1,14 +1,11 @@
-import { labelSelectorMatcher } from '../../../schema/selectors.ts';
 import type { Pod, PodDisruptionBudget } from '../observed.ts';
 import type { World } from '../world.ts';
 import { isDone, isReady, isTerminating } from './pod-facts.ts';
+import { selects } from './selects.ts';
 
 /** policy/v1: a budget without a selector matches no pod; an empty selector matches the whole namespace. */
 export function isForPod(budget: PodDisruptionBudget, pod: Pod): boolean {
-  return (
-    budget.metadata.namespace === pod.metadata.namespace &&
-    labelSelectorMatcher(budget.spec.selector).matches(pod.metadata.labels)
-  );
+  return budget.metadata.namespace === pod.metadata.namespace && selects(budget.spec.selector, pod.metadata.labels);
 }
 
 export const budgetsOf = (pod: Pod, world: World): readonly PodDisruptionBudget[] =>

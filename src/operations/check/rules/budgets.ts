@@ -1,7 +1,7 @@
-import { labelSelectorMatcher } from '../../../schema/selectors.ts';
 import { kubectl } from '../../base/commands.ts';
 import { budgetsOf } from '../../base/facts/budget-facts.ts';
 import { majorityOf } from '../../base/facts/quorum.ts';
+import { selects } from '../../base/facts/selects.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
 import { fix, risk } from '../../base/finding.ts';
 import type { PodDisruptionBudget, StatefulSet } from '../../base/observed.ts';
@@ -70,12 +70,13 @@ export const budgetShared = check({
   find({ set, world, namespace, name }) {
     const budget = budgetOf(set, world);
     if (budget === undefined) return null;
-    const matcher = labelSelectorMatcher(budget.spec.selector);
     // The StatefulSets of one database cluster should share a budget.
     const partners = partnersOf(set, world);
     const others = world.observed.statefulSets
       .filter((other) => other !== set && !partners.includes(other) && other.metadata.namespace === namespace)
-      .filter((other) => other.spec.replicas !== 0 && matcher.matches(other.spec.template.metadata?.labels))
+      .filter(
+        (other) => other.spec.replicas !== 0 && selects(budget.spec.selector, other.spec.template.metadata?.labels),
+      )
       .map(({ metadata }) => metadata.name ?? '');
     if (others.length === 0) return null;
     return {

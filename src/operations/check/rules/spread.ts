@@ -1,5 +1,6 @@
-import { type LabelSelector, labelSelectorMatcher } from '../../../schema/selectors.ts';
+import type { LabelSelector } from '../../../schema/selectors.ts';
 import { ZONE_LABEL } from '../../base/facts/node-facts.ts';
+import { selects } from '../../base/facts/selects.ts';
 import { reason } from '../../base/reason.ts';
 import { editSet, patchPodSpec } from '../fixes.ts';
 import { check } from '../rule.ts';
@@ -58,9 +59,7 @@ export const spreadOfOthers = check({
         ({ podAffinityTerm }) => podAffinityTerm,
       ),
     ];
-    const selectsOwn = terms.some(({ labelSelector }) =>
-      labelSelectorMatcher(labelSelector).matches(set.spec.template.metadata?.labels),
-    );
+    const selectsOwn = terms.some(({ labelSelector }) => selects(labelSelector, set.spec.template.metadata?.labels));
     if (replicas < 2 || terms.length === 0 || selectsOwn) return null;
     return {
       ...(constraints.length > 0

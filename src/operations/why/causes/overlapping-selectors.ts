@@ -1,6 +1,6 @@
-import { labelSelectorMatcher } from '../../../schema/selectors.ts';
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
+import { selects } from '../../base/facts/selects.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
 import { fix, losesData, risk } from '../../base/finding.ts';
 import type { StatefulSet } from '../../base/observed.ts';
@@ -19,8 +19,7 @@ export const overlappingSelectors = cause({
       (other) =>
         other.metadata.uid !== set.metadata.uid &&
         other.metadata.namespace === namespace &&
-        (labelSelectorMatcher(other.spec.selector).matches(labelsOf(set)) ||
-          labelSelectorMatcher(set.spec.selector).matches(labelsOf(other))),
+        (selects(other.spec.selector, labelsOf(set)) || selects(set.spec.selector, labelsOf(other))),
     );
     if (others.length === 0) return null;
     return {

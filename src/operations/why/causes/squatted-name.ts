@@ -1,9 +1,9 @@
 import { controllerOf } from '../../../client/meta.ts';
-import { labelSelectorMatcher } from '../../../schema/selectors.ts';
 import { cause } from '../../base/cause.ts';
 import { deletePod, kubectl } from '../../base/commands.ts';
 import { missingMember } from '../../base/facts/creation.ts';
 import { claimNames, isTerminating } from '../../base/facts/pod-facts.ts';
+import { selects } from '../../base/facts/selects.ts';
 import { type SetFacts, setFacts } from '../../base/facts/set-facts.ts';
 import { fix, keepsData, risk } from '../../base/finding.ts';
 import type { Pod } from '../../base/observed.ts';
@@ -20,7 +20,7 @@ export const squattedName = cause({
     const pod = name === undefined ? undefined : world.pod(facts.namespace, name);
     if (name === undefined || pod === undefined) return null;
     const owner = controllerOf(pod);
-    const isAdoptable = labelSelectorMatcher(set.spec.selector).matches(pod.metadata.labels) && !isTerminating(pod);
+    const isAdoptable = selects(set.spec.selector, pod.metadata.labels) && !isTerminating(pod);
     if (owner === undefined && isAdoptable) return null;
     return {
       severity: isTerminating(pod) ? 'follows' : 'blocks',
