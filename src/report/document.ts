@@ -1,11 +1,19 @@
+import { isRecord } from '../base/json.ts';
 import { neutralised } from '../operations/base/quote.ts';
 
 /** A saved file runs no script and loads nothing. */
 const SAVED_FILE_POLICY = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'";
 
+function printable(_: string, value: unknown): unknown {
+  if (typeof value === 'string') return neutralised(value);
+  // A string elsewhere may refer to a key, so both change alike.
+  return isRecord(value) && Object.keys(value).some((key) => neutralised(key) !== key)
+    ? Object.fromEntries(Object.entries(value).map(([key, each]) => [neutralised(key), each]))
+    : value;
+}
+
 /** JSON in which control characters, and those that reorder text on screen, are replaced by a visible mark. */
-export const printableJson = (value: unknown): string =>
-  JSON.stringify(value, (_, each) => (typeof each === 'string' ? neutralised(each) : each));
+export const printableJson = (value: unknown): string => JSON.stringify(value, printable);
 
 /** A self-contained file. `title` and `main` are HTML elements. */
 export const htmlFile = (title: string, css: string, main: string): string => `<!doctype html>

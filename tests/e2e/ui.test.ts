@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import type { Browser, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { has, kubectls, WANTED } from './support/kubectl.ts';
 import { root } from './support/perdure.ts';
+import { rewritingApi } from './support/rewriting-api.ts';
 import { axeViolations, hasChromium, launchChromium, openTab, show, sidewaysScrollers, type Ui } from './support/ui.ts';
 import { CANARY, HOSTILE, Scene } from './support/ui-scene.ts';
 
@@ -33,11 +34,34 @@ describe.skipIf(kubectl === undefined || !hasChromium)('perdure ui in Chromium',
   const fix = (command: string) => page.locator('.fix code', { hasText: command }).first().innerText();
   const home = () => page.getByRole('link', { name: 'StatefulSets', exact: true }).click();
 
-  async function save(): Promise<string> {
-    const [download] = await Promise.all([page.waitForEvent('download'), page.getByText('Save page').click()]);
-    const path = join(scene.perdure.dataDir, download.suggestedFilename());
-    await download.saveAs(path);
-    return path;
+  /** Saves the view, and checks that it and the file show `text`. Resolves with the file's tab. */
+  async function expectAsText(tab: Page, text: string): Promise<Page> {
+    await tab.locator('main').getByText(text).filter({ visible: true }).first().waitFor();
+    const [download] = await Promise.all([tab.waitForEvent('download'), tab.getByText('Save page').click()]);
+    const file = join(scene.perdure.dataDir, download.suggestedFilename());
+    await download.saveAs(file);
+    const saved = await browser.newPage();
+    onTestFinished(() => saved.close());
+    await saved.goto(pathToFileURL(file).href);
+    for (const each of [tab, saved]) {
+      expect(await each.locator('main').innerText()).toContain(text);
+      expect(await each.locator('body :is(img, script, style, [onerror])').count()).toBe(0);
+    }
+    expect(readFileSync(file, 'utf8')).not.toMatch(/[^\P{Cc}\n]|\u202e|<script|href=/u);
+    return saved;
+  }
+
+  /** A second `perdure ui`, which sees the cluster's JSON with these replacements. */
+  async function tabOnMock(replacements: Readonly<Record<string, string>>) {
+    const rewrite = (line: string) =>
+      Object.entries(replacements).reduce((text, [from, to]) => text.replaceAll(from, to), line);
+    const other = scene.startUi('--kubeconfig', await rewritingApi(scene.perdure, rewrite), '--no-exec');
+    const tab = await openTab(browser, other);
+    onTestFinished(async () => {
+      await tab.page.close();
+      await other.stop();
+    });
+    return tab;
   }
 
   beforeAll(async () => {
@@ -172,22 +196,51 @@ describe.skipIf(kubectl === undefined || !hasChromium)('perdure ui in Chromium',
     '/backups',
   ])('shows what the cluster wrote as text in /sets/shop/odd%s, live and saved', async (path) => {
     await show(page, `/sets/shop/odd${path}`);
-    await page
-      .locator(path === '/members/odd-0' ? '.log' : 'main')
-      .getByText(SHOWN)
-      .filter({ visible: true })
-      .first()
-      .waitFor();
-    const file = await save();
-    const saved = await browser.newPage();
-    await saved.goto(pathToFileURL(file).href);
-    for (const each of [page, saved]) {
-      expect(await each.locator('main').innerText()).toContain(SHOWN);
-      expect(await each.locator('body :is(img, script, style)').count()).toBe(0);
-    }
-    expect(readFileSync(file, 'utf8')).not.toMatch(/[^\P{Cc}\n]|\u202e|<script|href=/u);
+    if (path === '/members/odd-0') await page.locator('.log').getByText(SHOWN).first().waitFor();
+    const saved = await expectAsText(page, SHOWN);
     if (path === '') expect(await axeViolations(saved)).toEqual([]);
-    await saved.close();
+  });
+
+  it('shows names and labels that an API server should have refused as text, live and saved', async () => {
+    const suffix = JSON.stringify(HOSTILE).slice(1, -1);
+    const mock = await tabOnMock({
+      '"queue': `"queue${suffix}`,
+      '"node-': `"node${suffix}-`,
+      '"data-orders': `"data${suffix}-orders`,
+      '"name":"data"': `"name":"data${suffix}"`,
+      '"name":"app"': `"name":"app${suffix}"`,
+      'kubernetes.io/zone":"': `kubernetes.io/zone":"zone${suffix}`,
+    });
+    for (const [address, name] of [
+      ['/', 'queue'],
+      ['/', 'node'],
+      ['/topology', 'zone'],
+      ['/topology', 'queue'],
+      ['/checks', 'queue'],
+      ['/sets/shop/orders', 'node'],
+      ['/sets/shop/orders/members', 'node'],
+      ['/sets/shop/orders/topology', 'data'],
+      ['/sets/shop/web/why', 'app'],
+    ]) {
+      await show(mock.page, address!);
+      for (const folded of await mock.page.locator('details').all())
+        await folded.evaluate((each) => (each.open = true));
+      await expectAsText(mock.page, name + SHOWN);
+    }
+    expect(mock.problems).toEqual([]);
+  });
+
+  it('never calls a set with two leaders healthy', async () => {
+    const { page: tab } = await tabOnMock({ '"role":"follower"': '"role":"leader"' });
+    await show(tab, '/sets/shop/orders');
+    await tab.locator('.notice', { hasText: 'each report being the leader' }).waitFor();
+    expect(await tab.locator('.heading', { has: tab.locator('h1') }).innerText()).toContain('blocked');
+  });
+
+  it.skipIf(!has('redis-server'))('shows the role that a member reports through exec', async () => {
+    await scene.addRedis();
+    await show(page, '/sets/shop/cache/members');
+    await page.locator('tr', { hasText: 'cache-0' }).getByText('leader').waitFor();
   });
 
   it('copies commands that a shell reads as they were meant', async () => {

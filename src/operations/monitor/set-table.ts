@@ -130,7 +130,7 @@ export class SetTable {
     // Until the next diagnosis the last one stands, but a set whose members have changed is not called fine.
     const stands = before !== undefined && (before.cause !== undefined || deepEqual(before.cells, row.cells));
     const diagnosis: Diagnosis = stands ? { health: before.health, cause: before.cause } : { health: 'unknown' };
-    const entry = { row: { ...row, ...diagnosis }, dueMs: 0 };
+    const entry = { row: diagnosed(row, diagnosis), dueMs: 0 };
     this.#entries.set(key, entry);
     const isUrgent = !isSettled(entry.row) || state.facts.outdated.length > 0 || (before !== undefined && !stands);
     (isUrgent ? this.#urgent : this.#routine).add(key);
@@ -147,10 +147,17 @@ export class SetTable {
     const world = worlds.get(namespace) ?? new World(observedIn([namespace], this.#sources), this.#clock.now());
     worlds.set(namespace, world);
     const unseen = unseenFor(this.#sources.cache.ofSet('pods', set), this.#sources);
-    entry.row = { ...entry.row, cause: undefined, ...diagnose(namespace, name, world, unseen) };
+    entry.row = diagnosed(entry.row, { cause: undefined, ...diagnose(namespace, name, world, unseen) });
     entry.dueMs = this.#clock.monotonic() + (isSettled(entry.row) ? HEALTHY_AGAIN_MS : UNHEALTHY_AGAIN_MS);
   }
 }
+
+/** Two leaders need intervention, even if only a query of the members has seen them. */
+const diagnosed = (row: Omit<SetRow, keyof Diagnosis>, diagnosis: Diagnosis): SetRow => ({
+  ...row,
+  ...diagnosis,
+  ...(row.splitBrain && { health: 'blocked' }),
+});
 
 /** A bug in one cause must not hide the other sets. */
 function diagnose(namespace: string, name: string, world: World, unseen: Observed['unseen']): Diagnosis {

@@ -99,6 +99,11 @@ export class Scene {
     );
   }
 
+  /** A database without a DataPolicy, whose profile needs exec. */
+  async addRedis(): Promise<void> {
+    await this.#apply(...statefulSet('cache', { image: 'redis:7', command: ['redis-server', '--save', ''] }));
+  }
+
   async breakRollout(): Promise<void> {
     const containers = [{ name: 'app', image: 'example/web:2.0', env: [{ name: 'MODE', value: CANARY }] }];
     await this.kube.ok(['patch', 'sts', 'web', '-p', JSON.stringify({ spec: { template: { spec: { containers } } } })]);

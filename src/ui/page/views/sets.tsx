@@ -132,7 +132,7 @@ export function SetsView({ data, cluster }: { readonly data: Sets; readonly clus
             keys={order}
             rows={rows.map((row) => [
               <SetLink set={row} />,
-              <HealthBadge health={row.splitBrain ? 'blocked' : row.health} />,
+              <HealthBadge health={row.health} />,
               <Cells row={row} />,
               <Cause row={row} />,
               <Leader row={row} />,
