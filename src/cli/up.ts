@@ -129,6 +129,7 @@ async function runInForeground(directory: DataDirectory, options: UpOptions, out
     onTakenOver: () => leave(1),
   });
   shrinkHeapInOnePass();
+  (await import('../cluster/release-memory.ts')).releaseMemoryWhenIdle(systemClock);
   let stopping: Promise<void> | null = null;
   const stop = (): void => {
     // A second signal exits at once. The pods keep running, and the next start adopts them.

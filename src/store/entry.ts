@@ -1,7 +1,7 @@
 import { deepFreeze } from '../base/json.ts';
 import type { BackendEntry, BackendEvent, Entry, StoreEvent } from './store.ts';
 
-/** An entry read back from a backend: its value is parsed when somebody first looks, so that start-up parses nothing. */
+/** An entry whose value is parsed on demand if it is not in memory, so that start-up parses nothing. */
 export class StoredEntry implements Entry {
   readonly key: string;
   readonly revision: number;
@@ -19,17 +19,21 @@ export class StoredEntry implements Entry {
     this.#value ??= deepFreeze(JSON.parse(this.bytes.toString('utf8')));
     return this.#value;
   }
+
+  dropValue(): void {
+    this.#value = undefined;
+  }
 }
 
 export class CommittedEvent implements StoreEvent {
   readonly type: 'put' | 'delete';
   readonly revision: number;
   readonly key: string;
-  readonly entry: Entry;
-  readonly previous: Entry | null;
+  readonly entry: StoredEntry;
+  readonly previous: StoredEntry | null;
   #frames: Map<string, Buffer> | null = null;
 
-  constructor(type: 'put' | 'delete', entry: Entry, previous: Entry | null) {
+  constructor(type: 'put' | 'delete', entry: StoredEntry, previous: StoredEntry | null) {
     this.type = type;
     this.revision = entry.revision;
     this.key = entry.key;
@@ -41,6 +45,13 @@ export class CommittedEvent implements StoreEvent {
   get frames(): Map<string, Buffer> {
     this.#frames ??= new Map();
     return this.#frames;
+  }
+
+  /** Keeps only the bytes of what is no longer current. */
+  shrink(): void {
+    this.#frames = null;
+    this.previous?.dropValue();
+    if (this.type === 'delete') this.entry.dropValue();
   }
 }
 

@@ -1,3 +1,4 @@
+import type { CommittedEvent } from './entry.ts';
 import type { StoreEvent } from './store.ts';
 
 /** What the history may hold; five minutes of ordinary use fit well within the defaults. */
@@ -8,10 +9,13 @@ export interface HistoryLimits {
 
 export const DEFAULT_HISTORY: HistoryLimits = { maxEvents: 100_000, maxBytes: 32 * 1024 * 1024 };
 
+/** Watches rarely start further back. Older events take only the memory that `maxBytes` counts. */
+const RECENT = 512;
+
 /** The last committed events in revision order, bounded by count and bytes. Everything after `oldest` is held. */
 export class History {
   readonly #limits: HistoryLimits;
-  #events: StoreEvent[] = [];
+  #events: CommittedEvent[] = [];
   #head = 0;
   #bytes = 0;
   /** Revision from which on (exclusive) every event is held. */
@@ -22,8 +26,9 @@ export class History {
     this.#limits = limits;
   }
 
-  push(event: StoreEvent): void {
+  push(event: CommittedEvent): void {
     this.#events.push(event);
+    this.#events[this.#events.length - RECENT]?.shrink();
     this.#bytes += event.entry.bytes.length;
     while (this.#events.length - this.#head > this.#limits.maxEvents || this.#bytes > this.#limits.maxBytes)
       this.#drop();

@@ -156,3 +156,13 @@ describe('MemoryStore', () => {
     expect(troubles).toEqual(['disk full', undefined]);
   });
 });
+
+it('frees the values of old revisions, and still replays them', async () => {
+  const store = await MemoryStore.open({ backend: new MemoryBackend() });
+  const first = (await store.put('g/k/a', ABSENT, encode('first'))).value;
+  for (let revision = 1; revision < 1000; revision++) await store.put('g/k/a', at(revision), encode('later'));
+  let replayed: readonly StoreEvent[] = [];
+  store.watch('g/k/', 0, (events) => (replayed = events));
+  expect(replayed[0].entry.value).not.toBe(first);
+  expect([replayed[0].entry.value, replayed[1].previous.value]).toEqual([first, first]);
+});

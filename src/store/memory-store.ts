@@ -142,14 +142,14 @@ export class MemoryStore implements Store {
   #write(type: 'put' | 'delete', key: string, expect: Expectation, encode: Encode<unknown>): Promise<Entry> {
     if (this.#failure !== null) return Promise.reject(this.#failure);
     if (this.#closed) return Promise.reject(new Error('the store is closed'));
-    const current = this.getPending(key);
+    const current = this.getPending(key) as StoredEntry | null;
     const met = expect.kind === 'absent' ? current === null : current?.revision === expect.revision;
     if (!met) return Promise.reject(new StoreConflict(key, current));
     const revision = this.#pendingRevision + 1;
-    let entry: Entry;
+    let entry: StoredEntry;
     try {
       const { value, bytes } = encode(revision);
-      entry = { key, revision, value, bytes };
+      entry = new StoredEntry({ key, revision, value, bytes });
     } catch (error) {
       return Promise.reject(error);
     }

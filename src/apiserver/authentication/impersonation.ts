@@ -31,8 +31,8 @@ function wantedOf(headers: IncomingHttpHeaders): Wanted | null {
   const groups = listOf(headers['impersonate-group']);
   const uid = headers['impersonate-uid'];
   const extra: Record<string, readonly string[]> = {};
-  for (const [name, value] of Object.entries(headers)) {
-    if (name.startsWith(EXTRA)) extra[extraKey(name.slice(EXTRA.length))] = listOf(value);
+  for (const name in headers) {
+    if (name.startsWith(EXTRA)) extra[extraKey(name.slice(EXTRA.length))] = listOf(headers[name]);
   }
   if (typeof user === 'string' && user !== '') {
     return { user, groups, uid: typeof uid === 'string' ? uid : '', extra };

@@ -19,3 +19,10 @@ it('tells a few watchers before the writer has his answer, and many after it', a
   const many = await commit(queue, clock, 100);
   expect([many.length, many[0]]).toEqual([101, 'writer']);
 });
+
+it('joins the same frames once, and other frames separately', () => {
+  const queue = new FlushQueue(new ManualClock());
+  const [a, b, c] = ['a', 'b', 'c'].map((text) => Buffer.from(text));
+  expect(queue.join([a, b])).toBe(queue.join([a, b]));
+  expect([queue.join([a, c]), queue.join([a, c, b])].map(String)).toEqual(['ac', 'acb']);
+});

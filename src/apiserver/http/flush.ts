@@ -25,6 +25,7 @@ export class FlushQueue {
   #dirty = new Set<Flushable>();
   #scheduled = false;
   #lastCostMs = 0;
+  #lastJoined: { readonly parts: readonly Buffer[]; readonly bytes: Buffer } | null = null;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -51,12 +52,22 @@ export class FlushQueue {
     this.#dirty.delete(stream);
   }
 
+  /** Concatenates frames. Neighbours in the queue usually have the same ones, and share the result. */
+  join(parts: readonly Buffer[]): Buffer {
+    if (parts.length === 1) return parts[0]!;
+    const last = this.#lastJoined;
+    if (last?.parts.length === parts.length && parts.every((part, i) => part === last.parts[i])) return last.bytes;
+    this.#lastJoined = { parts, bytes: Buffer.concat(parts) };
+    return this.#lastJoined.bytes;
+  }
+
   #run(): void {
     const started = this.#clock.monotonic();
     const dirty = this.#dirty;
     this.#dirty = new Set();
     this.#scheduled = false;
     for (const stream of dirty) stream.flush();
+    this.#lastJoined = null;
     // On a busy machine few take their time too, and for no fault of theirs.
     if (dirty.size <= FEW) return;
     // Sockets encrypt and write at the end of the turn.

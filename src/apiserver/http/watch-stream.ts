@@ -17,7 +17,7 @@ import type { Framer } from './watch-frames.ts';
 
 /** A watcher that does not read is dropped at this many bytes. */
 const MAX_BUFFERED_BYTES = 16 * 1024 * 1024;
-const STATE_CHUNK_BYTES = 128 * 1024;
+const CHUNK_BYTES = 128 * 1024;
 const BOOKMARK_EVERY_MS = 60_000;
 /** The last bookmark comes this long before the end. */
 const BOOKMARK_BEFORE_END_MS = 2_000;
@@ -214,20 +214,39 @@ export class WatchStream implements Flushable {
     this.#pending.push(bytes);
     this.#pendingBytes += bytes.length;
     if (this.#pendingBytes > MAX_BUFFERED_BYTES) this.#drop();
-    else this.#queue.add(this);
+    // Otherwise it is in the queue already, or waits for its client.
+    else if (this.#pending.length === 1) this.#queue.add(this);
   }
 
   flush(): void {
-    if (this.#closed || this.#waiting) return;
+    if (this.#closed || (this.#waiting && (!this.#ending || this.#state !== null))) return;
     if (this.#state !== null && !this.#writeState()) return;
-    const pending = this.#pending;
-    this.#pending = [];
-    this.#pendingBytes = 0;
-    if (pending.length > 0) this.#out.write(pending.length === 1 ? pending[0]! : Buffer.concat(pending));
+    while (this.#pending.length > 0) {
+      const isTaken = this.#out.write(this.#nextChunk());
+      if (isTaken || this.#ending) continue;
+      // What waits here is shared with other watchers; what waits in the connection is a copy.
+      this.#awaitDrain();
+      return;
+    }
     if (this.#ending) {
       this.close();
       this.#out.end();
     } else if (this.#out.buffered() > MAX_BUFFERED_BYTES) this.#drop();
+  }
+
+  #nextChunk(): Buffer {
+    let [count, bytes] = [0, 0];
+    while (count < this.#pending.length && bytes < CHUNK_BYTES) bytes += this.#pending[count++]!.length;
+    this.#pendingBytes -= bytes;
+    return this.#queue.join(this.#pending.splice(0, count));
+  }
+
+  #awaitDrain(): void {
+    this.#waiting = true;
+    this.#out.drained(() => {
+      this.#waiting = false;
+      if (this.#state !== null || this.#pending.length > 0 || this.#ending) this.#queue.add(this);
+    });
   }
 
   /** Writes the state as far as the client takes it; false while there is more. */
@@ -239,7 +258,7 @@ export class WatchStream implements Flushable {
       if (done !== true) {
         chunk.push(value);
         bytes += value.length;
-        if (bytes < STATE_CHUNK_BYTES) continue;
+        if (bytes < CHUNK_BYTES) continue;
       }
       const taken = chunk.length === 0 || this.#out.write(Buffer.concat(chunk, bytes));
       if (done === true) {
@@ -249,11 +268,7 @@ export class WatchStream implements Flushable {
       chunk = [];
       bytes = 0;
       if (taken) continue;
-      this.#waiting = true;
-      this.#out.drained(() => {
-        this.#waiting = false;
-        this.#queue.add(this);
-      });
+      this.#awaitDrain();
       return false;
     }
   }

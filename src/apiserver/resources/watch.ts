@@ -43,9 +43,20 @@ function changeOf(event: StoreEvent<KubeObject>, selection: Selection): WatchCha
   return before ? { type: 'DELETED', entry: departed(event), event: null } : null;
 }
 
+/** Watchers of one prefix get the same batch, so those without a selector share its changes. */
+const unselected = new WeakMap<readonly StoreEvent<KubeObject>[], readonly WatchChange[]>();
+
 /** What stored events mean under a selection. */
 export function changesUnder(events: readonly StoreEvent<KubeObject>[], selection: Selection): readonly WatchChange[] {
-  return events.flatMap((event) => changeOf(event, selection) ?? []);
+  const known = selection.everything ? unselected.get(events) : undefined;
+  if (known !== undefined) return known;
+  const changes: WatchChange[] = [];
+  for (const event of events) {
+    const change = changeOf(event, selection);
+    if (change !== null) changes.push(change);
+  }
+  if (selection.everything) unselected.set(events, changes);
+  return changes;
 }
 
 interface WatchPlace {

@@ -1,0 +1,50 @@
+// V8 keeps the heap that a burst of work has grown, and without further allocation it may not collect it for minutes.
+import { performance } from 'node:perf_hooks';
+import { getHeapStatistics } from 'node:v8';
+import type { Clock } from '../base/clock.ts';
+
+const MIB = 2 ** 20;
+const CHECK_EVERY_MS = 5000;
+const IDLE_UTILIZATION = 0.05;
+const WORTHWHILE_BYTES = 32 * MIB;
+/** The collection stops the process for about 3 ms per MiB. */
+const MAX_HEAP_BYTES = 400 * MIB;
+
+interface MemoryUse {
+  /** The share of the last interval in which the event loop was busy. */
+  readonly utilization: number;
+  readonly heapBytes: number;
+  /** The least since the last collection. */
+  readonly leastHeapBytes: number;
+}
+
+export const shouldCollect = ({ utilization, heapBytes, leastHeapBytes }: MemoryUse): boolean =>
+  utilization < IDLE_UTILIZATION && heapBytes - leastHeapBytes > WORTHWHILE_BYTES && heapBytes < MAX_HEAP_BYTES;
+
+/** Unlike `gc()`, this also compacts the heap and shrinks its young generation. The session opens no port. */
+async function collect(): Promise<void> {
+  const { Session } = await import('node:inspector');
+  const session = new Session();
+  session.connect();
+  await new Promise((resolve) => session.post('HeapProfiler.collectGarbage', resolve));
+  session.disconnect();
+}
+
+/** Returns unused heap to the system, once after each burst of work. */
+export function releaseMemoryWhenIdle(clock: Clock): void {
+  if (!process.features.inspector) return;
+  const heapNow = (): number => getHeapStatistics().total_physical_size;
+  let leastHeapBytes = heapNow();
+  let since = performance.eventLoopUtilization();
+  const check = async (): Promise<void> => {
+    const { utilization } = performance.eventLoopUtilization(since);
+    if (shouldCollect({ utilization, heapBytes: heapNow(), leastHeapBytes })) {
+      await collect();
+      leastHeapBytes = heapNow();
+    }
+    leastHeapBytes = Math.min(leastHeapBytes, heapNow());
+    since = performance.eventLoopUtilization();
+    clock.setTimer(CHECK_EVERY_MS, check);
+  };
+  clock.setTimer(CHECK_EVERY_MS, check);
+}
