@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import type { Figure, Scenario } from './scenario.ts';
-import { api, list, watch } from './scenarios/api.ts';
+import { api, list, memory } from './scenarios/api.ts';
 import { backup } from './scenarios/backup/index.ts';
 import { bringUps, hundred } from './scenarios/bring-up.ts';
 import { coldStart } from './scenarios/cold-start.ts';
@@ -14,14 +14,17 @@ import { latency } from './scenarios/latency.ts';
 import { replicas } from './scenarios/replicas.ts';
 import { scheduling } from './scenarios/scheduling.ts';
 import { ui } from './scenarios/ui.ts';
+import { watchScenarios } from './scenarios/watch.ts';
 import { type Server, startPerdure } from './server.ts';
+import { startUpstream } from './upstream.ts';
 
 const SCENARIOS: readonly Scenario[] = [
   coldStart,
   envtest,
   api,
   list,
-  watch,
+  memory,
+  ...watchScenarios,
   ...bringUps,
   ...replicas,
   latency,
@@ -34,9 +37,10 @@ const SCENARIOS: readonly Scenario[] = [
   backup,
   ui,
 ];
-const HELP = `usage: npm run bench -- [SCENARIO…] [--server URL --token T | --cert F --key F] [--keep] [--rounds N] [--json]
+const HELP = `usage: npm run bench -- [SCENARIO…] [--server URL --token T | --cert F --key F] [--keep] [--upstream DIR] [--rounds N] [--json]
 
 Each scenario gets a fresh Perdure of its own, or the server of the URL. Figures are medians over the rounds.
+--upstream also runs each on etcd, kube-apiserver, kube-controller-manager and kube-scheduler from DIR, and prints ratios.
 --keep leaves the namespaces of workloads on that server: deleting them can take longer than the scenario.
 ${SCENARIOS.map(({ name, what }) => `  ${name.padEnd(30)} ${what}`).join('\n')}
 `;
@@ -45,6 +49,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     server: { type: 'string' },
+    upstream: { type: 'string' },
     token: { type: 'string' },
     cert: { type: 'string' },
     key: { type: 'string' },
@@ -65,6 +70,7 @@ function given(url: string): Server {
   return {
     endpoint: { host: hostname, port: Number(port || 443), ...token, ...identity },
     pid: 0,
+    pids: [],
     tidy: !values.keep,
     startedAt: performance.now(),
     apiReadyMs: 0,
@@ -75,17 +81,43 @@ function given(url: string): Server {
 const median = (numbers: readonly number[]): number =>
   [...numbers].sort((a, b) => a - b)[Math.floor(numbers.length / 2)]!;
 
-async function measure(scenario: Scenario, rounds: number): Promise<Figure[]> {
-  const all: (readonly Figure[])[] = [];
-  for (let round = 0; round < rounds; round++) {
-    const server = values.server === undefined ? await startPerdure(scenario.args) : given(values.server);
-    try {
-      all.push(await scenario.run(server));
-    } finally {
-      server.stop();
-    }
+async function once(scenario: Scenario, start: () => Promise<Server> | Server): Promise<readonly Figure[]> {
+  const server = await start();
+  try {
+    return await scenario.run(server);
+  } finally {
+    await server.stop();
   }
-  return all[0]!.map((figure, i) => ({ ...figure, value: median(all.map((round) => round[i]!.value)) }));
+}
+
+interface Result extends Figure {
+  readonly upstream?: number;
+}
+
+/** With --upstream, the two servers take turns in each round. */
+async function measure(scenario: Scenario, rounds: number): Promise<Result[]> {
+  const { server: url, upstream: binaries } = values;
+  const nodes = Number(scenario.args[scenario.args.indexOf('--nodes') + 1]) || 0;
+  const [own, other]: [Figure[], Figure[]] = [[], []];
+  for (let round = 0; round < rounds; round++) {
+    own.push(...(await once(scenario, () => (url === undefined ? startPerdure(scenario.args) : given(url)))));
+    if (binaries !== undefined) other.push(...(await once(scenario, () => startUpstream(binaries, nodes))));
+  }
+  const medianOf = (figures: readonly Figure[], name: string): number =>
+    median(figures.filter((figure) => figure.name === name).map(({ value }) => value));
+  return own.slice(0, own.length / rounds).map(({ name, unit }) => ({
+    ...{ name, unit, value: medianOf(own, name) },
+    ...(other.some((figure) => figure.name === name) && { upstream: medianOf(other, name) }),
+  }));
+}
+
+/** The ratio is above 1 where Perdure is better. */
+function lineOf({ name, value, unit, upstream }: Result): string {
+  const column = (number: number): string => `${number.toFixed(unit === '/s' ? 0 : 2).padStart(12)} ${unit}`;
+  const line = `${name.padEnd(50)} ${column(value)}`;
+  if (upstream === undefined) return line;
+  const ratio = unit === '/s' ? value / upstream : upstream / value;
+  return `${line.padEnd(68)} upstream ${column(upstream).padEnd(17)} ${ratio.toFixed(1)}×`;
 }
 
 if (values.help) {
@@ -97,14 +129,11 @@ if (values.help) {
     process.exit(2);
   }
   const chosen = positionals.length === 0 ? SCENARIOS : SCENARIOS.filter(({ name }) => positionals.includes(name));
-  const results: Figure[] = [];
+  const results: Result[] = [];
   for (const scenario of chosen) {
     for (const figure of await measure(scenario, Number(values.rounds))) {
       results.push(figure);
-      if (!values.json)
-        process.stdout.write(
-          `${figure.name.padEnd(50)} ${figure.value.toFixed(figure.unit === '/s' ? 0 : 2).padStart(12)} ${figure.unit}\n`,
-        );
+      if (!values.json) process.stdout.write(`${lineOf(figure)}\n`);
     }
   }
   if (values.json)

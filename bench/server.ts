@@ -1,5 +1,5 @@
 import { execFileSync, spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -11,13 +11,15 @@ export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 /** A server under test: ours, started for one scenario, or another one given by URL. */
 export interface Server {
   readonly endpoint: Endpoint;
-  /** Process id whose CPU and memory count; 0 when the server is not ours. */
+  /** 0 when the server is not Perdure. */
   readonly pid: number;
+  /** The processes whose CPU and memory count; none for a server given by URL. */
+  readonly pids: readonly number[];
   /** Whether workloads are deleted after they are measured. */
   readonly tidy: boolean;
   readonly startedAt: number;
   readonly apiReadyMs: number;
-  stop(): void;
+  stop(): void | Promise<void>;
 }
 
 async function answering(endpoint: Endpoint): Promise<boolean> {
@@ -66,6 +68,7 @@ export async function startPerdure(
   return {
     endpoint,
     pid: child.pid!,
+    pids: [child.pid!],
     tidy: false,
     startedAt,
     apiReadyMs,
@@ -79,16 +82,23 @@ export async function startPerdure(
   };
 }
 
-/** Resident memory in MiB, and CPU seconds used, of a process. */
-export function usage(pid: number): { readonly rssMiB: number; readonly cpuSeconds: number } {
-  const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+
+const statusMiB = (field: string, pids: readonly number[]): number =>
+  sum(
+    pids.map((pid) => Number(new RegExp(`${field}:\\s+(\\d+)`).exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1])),
+  ) / 1024;
+
+function cpuTicks(pid: number): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  const ticks = Number(execFileSync('getconf', ['CLK_TCK'], { encoding: 'utf8' }));
-  return {
-    rssMiB: Number(/VmRSS:\s+(\d+)/.exec(status)![1]) / 1024,
-    cpuSeconds: (Number(fields[11]) + Number(fields[12])) / ticks,
-  };
+  return Number(fields[11]) + Number(fields[12]);
+}
+
+/** Resident memory in MiB, and CPU seconds used, of these processes together. */
+export function usage(...pids: readonly number[]): { readonly rssMiB: number; readonly cpuSeconds: number } {
+  const perSecond = Number(execFileSync('getconf', ['CLK_TCK'], { encoding: 'utf8' }));
+  return { rssMiB: statusMiB('VmRSS', pids), cpuSeconds: sum(pids.map(cpuTicks)) / perSecond };
 }
 
 /** Milliseconds for which the main thread of a process has had a core: what it cost, whoever else uses the machine. */
@@ -97,6 +107,8 @@ export function mainThreadMs(pid: number): number {
 }
 
 /** Highest resident memory so far, MiB. */
-export function peakMiB(pid: number): number {
-  return Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))![1]) / 1024;
+export const peakMiB = (...pids: readonly number[]): number => statusMiB('VmHWM', pids);
+
+export function resetPeak(...pids: readonly number[]): void {
+  for (const pid of pids) writeFileSync(`/proc/${pid}/clear_refs`, '5');
 }

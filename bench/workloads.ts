@@ -89,7 +89,7 @@ export function workloads({
     name,
     what: `${count} ${what}`,
     args: ['--runtime', 'simulated', '--nodes', String(nodes)],
-    async run({ endpoint, pid, tidy }) {
+    async run({ endpoint, pids, tidy }) {
       const clients = await open(endpoint, 8);
       const client = clients[0]!;
       const answers = (path: string, status: number) =>
@@ -103,10 +103,10 @@ export function workloads({
         const start = performance.now();
         for (const step of timed) await step(batch);
         const figures: Figure[] = [{ name: `${name}: ${end}`, value: (performance.now() - start) / 1000, unit: 's' }];
-        if (pid !== 0) {
+        if (pids.length > 0) {
           // Says more than wall time where others use the machine too.
-          figures.push({ name: `${name}: CPU of the server`, value: usage(pid).cpuSeconds, unit: 's' });
-          figures.push({ name: `${name}: peak memory`, value: peakMiB(pid), unit: 'MiB' });
+          figures.push({ name: `${name}: CPU of the server`, value: usage(...pids).cpuSeconds, unit: 's' });
+          figures.push({ name: `${name}: peak memory`, value: peakMiB(...pids), unit: 'MiB' });
         }
         return figures;
       } finally {

@@ -10,7 +10,7 @@ buildSync({
   entryPoints: [join(root, 'bench', 'main.ts')],
   outfile,
   bundle: true,
-  external: ['playwright-core'],
+  packages: 'external',
   platform: 'node',
   format: 'esm',
   target: 'node20',

@@ -1,12 +1,13 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { drive, open } from '../load.ts';
 import { bigPod, configMap } from '../objects.ts';
-import { RawClient } from '../raw-client.ts';
+import type { RawClient } from '../raw-client.ts';
 import type { Figure, Scenario } from '../scenario.ts';
-import type { Server } from '../server.ts';
+import { type Server, usage } from '../server.ts';
 
 const MAPS = '/api/v1/namespaces/default/configmaps';
 const PODS = '/api/v1/namespaces/default/pods';
-const CLIENTS = [1, 16, 64];
+const CLIENTS = (process.env.PERDURE_BENCH_CLIENTS ?? '1,16,64').split(',').map(Number);
 
 async function createsAndGets(server: Server): Promise<Figure[]> {
   const figures: Figure[] = [];
@@ -57,56 +58,32 @@ export const list: Scenario = {
   },
 };
 
-const WATCHERS = 1_000;
-const UPDATES = 1_000;
+const STORED = 15_000;
+const UPDATES = 16_000;
+const IDLE_MS = 30_000;
 
-export const watch: Scenario = {
-  name: 'watch',
-  what: `${WATCHERS} watches, ${UPDATES} updates, all delivered`,
+export const memory: Scenario = {
+  name: 'memory',
+  what: `${STORED} ConfigMaps (21 MB), ${UPDATES} updates, then ${IDLE_MS / 1000} s of rest`,
   args: ['--runtime', 'simulated', '--nodes', '0'],
-  async run(server) {
-    const writer = await RawClient.open(server.endpoint);
-    const made = await writer.request(
-      'POST',
-      MAPS,
-      JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'w' }, data: { n: '-' } }),
-    );
-    const version = JSON.parse(made.body.toString()).metadata.resourceVersion;
-    let delivered = 0;
-    const marker = Buffer.from('"type":"MODIFIED"');
-    const watchers = await open(server.endpoint, WATCHERS);
-    let done = (): void => {};
-    const all = new Promise<void>((resolve) => {
-      done = resolve;
-    });
-    for (const watcher of watchers) {
-      let rest: Buffer = Buffer.alloc(0);
-      watcher.watch(`${MAPS}?watch=1&resourceVersion=${version}`, (chunk) => {
-        const bytes = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
-        let at = bytes.indexOf(marker);
-        let end = 0;
-        while (at >= 0) {
-          delivered++;
-          end = at + marker.length;
-          at = bytes.indexOf(marker, end);
-        }
-        rest = bytes.subarray(Math.max(end, bytes.length - marker.length + 1));
-        if (delivered >= WATCHERS * UPDATES) done();
-      });
-    }
-    await new Promise((resolve) => setTimeout(resolve, 1000));
-    const start = performance.now();
-    for (let i = 0; i < UPDATES; i++) {
-      await writer.request(
+  async run({ endpoint, pids }) {
+    if (pids.length === 0) return [];
+    const clients = await open(endpoint, 64);
+    await drive(clients, STORED, (client, i) => client.request('POST', MAPS, configMap(`c${i}`)), [201]);
+    const update = (client: RawClient, i: number) =>
+      client.request(
         'PATCH',
-        `${MAPS}/w`,
-        JSON.stringify({ data: { n: String(i), payload: 'y'.repeat(512) } }),
+        `${MAPS}/c${i % STORED}`,
+        JSON.stringify({ data: { payload: String(i).padEnd(1024, 'y') } }),
         'application/merge-patch+json',
       );
-    }
-    await all;
-    const seconds = (performance.now() - start) / 1000;
-    for (const client of [...watchers, writer]) client.close();
-    return [{ name: `${WATCHERS} watches x ${UPDATES} updates`, value: seconds, unit: 's' }];
+    await drive(clients, UPDATES, update, [200]);
+    for (const client of clients) client.close();
+    const { rssMiB } = usage(...pids);
+    await sleep(IDLE_MS);
+    return [
+      { name: 'memory: after the updates', value: rssMiB, unit: 'MiB' },
+      { name: 'memory: after the rest', value: usage(...pids).rssMiB, unit: 'MiB' },
+    ];
   },
 };

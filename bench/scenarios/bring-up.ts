@@ -34,6 +34,7 @@ export const bringUps: readonly Scenario[] = [
   sets('1000x3', 1000, ordered(false)),
   sets('1000x3-parallel', 1000, { ...ordered(false), policy: 'Parallel' }),
   sets('100x3-claims', 100, ordered(true)),
+  sets('300x3-claims', 300, ordered(true)),
   sets('1000x3-claims', 1000, ordered(true)),
   large(1000),
   large(5000),
