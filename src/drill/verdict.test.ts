@@ -41,6 +41,7 @@ const STUCK = { recoveryMs: null, weakness: WEAK.NoLeader({}) };
 describe('the verdict', () => {
   it.each<[string, Partial<Measured>, Partial<Thresholds>, string, string[]]>([
     ['nothing wrong', {}, {}, 'passed', []],
+    ['a weakness without a fault', { ...STUCK, disruptions: [] }, {}, 'inconclusive', ['UnhealthyWithoutFault']],
     ['a lost write', LOST, {}, 'failed', ['WritesLost']],
     ['a loss within the limit', LOST, { maxLost: 1 }, 'passed', []],
     ['an unreadable member', { data: { ...DATA, unreadable: UNREADABLE } }, {}, 'inconclusive', ['MemberUnreadable']],

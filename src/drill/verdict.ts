@@ -39,6 +39,8 @@ const DOUBTS = reasons({
   MemberUnreadable: (p: { member: string; error: string }) => `cannot read ${p.member}: ${p.error}`,
   TooFewWrites: (p: { acknowledged: number; service: string; error: string }) =>
     `not run: only ${counted(p.acknowledged, 'write')} through Service ${p.service} succeeded; the last error was: ${p.error}`,
+  UnhealthyWithoutFault: (p: { weakness: string }) =>
+    `not at full strength, although no fault was injected: ${p.weakness}`,
   HostOverloaded: (p: { stalledMs: number; limit: string }) =>
     `${p.limit} was exceeded, but the drill itself got no CPU for ${seconds(p.stalledMs)} of that time; repeat it on a less busy host`,
   Skipped: (p: { after: string }) => `not run, because the database was not intact after "${p.after}"`,
@@ -68,7 +70,7 @@ function lossIn({ data, fromMs }: Measured, writes: readonly Write[]): Finding {
 }
 
 function timingFindings(
-  { pause, weakness, stalledMs }: Measured,
+  { pause, weakness, stalledMs, disruptions }: Measured,
   { maxPauseMs, maxRecoveryMs }: Thresholds,
 ): Finding[] {
   const findings: Finding[] = [];
@@ -79,7 +81,9 @@ function timingFindings(
         ? FINDINGS.PauseTooLong({ pauseMs, maxMs: maxPauseMs })
         : FINDINGS.HostOverloaded({ stalledMs: stalledMs.inPause, limit: '--max-pause' }),
     );
-  if (weakness !== undefined)
+  if (weakness !== undefined && disruptions.length === 0)
+    findings.push(FINDINGS.UnhealthyWithoutFault({ weakness: weakness.message }));
+  else if (weakness !== undefined)
     findings.push(
       stalledMs.inRecovery > OVERLOADED_SHARE * maxRecoveryMs
         ? FINDINGS.HostOverloaded({ stalledMs: stalledMs.inRecovery, limit: '--max-recovery' })
