@@ -45,6 +45,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['data-profile', 'StatefulSet', 'a profile name', 'Selects the profile, regardless of the image name.', 'profiles.md'],
     ['ignore-checks', 'StatefulSet', 'check IDs, comma-separated', '`perdure check` skips these checks.', 'reference/checks.md'],
     ['let-go', 'DataPolicy', 'a member or action name', 'Overrides the policy once for that member, or abandons that action.', 'data-policies.md#override-a-hold'],
+    ['volume-layout', 'PersistentVolumeClaim', '`disk`, `open`', 'The layout of its new volume, unless the StorageClass sets one.', 'volumes.md#layout-of-a-new-volume'],
     ['volume-expansion', 'StorageClass', '`offline`', 'Claim template expansion restarts pods to resize their file systems.', 'opt-ins.md#claim-template-expansion'],
     ['failure', 'Node', '`power-off`, `cut-off`', 'Injects a node failure.', 'node-failures.md'],
     ['shutdown', 'Node', '`30s,10s`', 'Shuts the node down gracefully.', 'pods.md#stopping-the-cluster-or-a-node'],

@@ -1,5 +1,6 @@
 import { Readable } from 'node:stream';
 import * as zlib from 'node:zlib';
+import { zstdFrames } from './zstd-frames.ts';
 
 export async function* through(
   source: AsyncIterable<Buffer>,
@@ -14,11 +15,11 @@ export async function* through(
   }
 }
 
-/** Newer releases of Node.js have it built in. */
+/** Newer releases of Node.js have a decoder, but that of 22 and 24 ends with the first frame: each frame gets its own. */
 export async function* unzstd(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const { createZstdDecompress } = zlib as { createZstdDecompress?: () => NodeJS.ReadWriteStream };
   if (createZstdDecompress !== undefined) {
-    yield* through(source, createZstdDecompress());
+    for await (const frame of zstdFrames(source)) yield* through(frame, createZstdDecompress());
     return;
   }
   const { Decompress } = await import('fzstd');

@@ -2,6 +2,7 @@ import type { EventEmitter } from 'node:events';
 import { homedir } from 'node:os';
 import { delimiter, join, relative, resolve } from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import { VOLUME_LAYOUTS } from '../api/shared/volume-layout.ts';
 import { DataDirectory, isAlive, type RunningState } from '../cluster/data-directory.ts';
 import { shellQuote } from '../operations/base/text.ts';
 import { type OutputFormat, UserError } from './output.ts';
@@ -47,6 +48,13 @@ export function withCommon(command: Command): Command {
     .hook('preAction', () => void named(command.getOptionValue('dataDir')))
     .addOption(new Option('-o, --output <format>', 'output format').choices(['text', 'json']).default('text'));
 }
+
+/** `applies` completes the sentence that says which volumes are meant. */
+export const volumeLayoutOption = (applies: string): Option =>
+  new Option(
+    '--volume-layout <layout>',
+    `how ${applies} start: as a real disk (owned by root, mode 755, lost+found), or open to all users and empty`,
+  ).choices(VOLUME_LAYOUTS);
 
 export function portOf(text: string): number {
   const port = Number(text);

@@ -2,7 +2,7 @@ import { accessSync, constants, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { DrillOptions, DrillReport } from '../drill/index.ts';
-import { type CommonOptions, withCommon } from './common.ts';
+import { type CommonOptions, volumeLayoutOption, withCommon } from './common.ts';
 import { readManifests } from './manifests.ts';
 import { withProgress } from './operation.ts';
 import { printable, screenOf, UserError } from './output.ts';
@@ -26,6 +26,7 @@ interface DrillFlags extends CommonOptions {
   readonly images?: string;
   readonly pull?: boolean;
   readonly selfFencing?: boolean;
+  readonly volumeLayout: string;
   readonly nodeMonitorGracePeriod?: number;
   readonly junit?: string;
   readonly html?: string;
@@ -87,6 +88,7 @@ export function registerDrill(program: Command): void {
       )
       .option('--images <file>', 'an images.yaml with additional images and registries')
       .option('--pull', 'allow pulling images from registries; default: as the local cluster in --data-dir does')
+      .addOption(volumeLayoutOption('volumes').default('disk'))
       .option('--self-fencing', 'make a node stop its StatefulSet pods when it cannot renew its Lease')
       .addOption(
         new Option(
@@ -164,7 +166,7 @@ async function run(flags: DrillFlags): Promise<void> {
       ...(graceMs !== undefined && {
         timings: { nodeMonitorGraceMs: graceMs, nodeLeaseMs: leaseFor(graceMs) },
       }),
-      flags: selfFencing ? ['--self-fencing'] : [],
+      flags: ['--volume-layout', flags.volumeLayout, ...(selfFencing ? ['--self-fencing'] : [])],
     });
     const context = contextOf({ ...progress, client: cluster.client });
     // A verdict stands even if cleaning up fails: the next drill removes what is left.

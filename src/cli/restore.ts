@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { RestoreOptions } from '../operations/index.ts';
 import { reporting, type SharedOptions, withSharedOptions } from './backup-options.ts';
-import { withCommon } from './common.ts';
+import { volumeLayoutOption, withCommon } from './common.ts';
 import { UserError } from './output.ts';
 import type { ReachOptions } from './reach.ts';
 
@@ -45,6 +45,7 @@ export function registerRestore(program: Command): void {
     .option('--database <name>', 'the database for --query; default: postgres, or 0 for Redis')
     .option('--no-verify', "skip the comparison with the source and the database's verifiers")
     .option('--storage-class <name>', 'the StorageClass of its volumes; default: the original class')
+    .addOption(volumeLayoutOption('new volumes on a Perdure cluster (disk by default in a test)'))
     .option(
       '--size <size>',
       'the size of its claims, such as 20Gi, or data=20Gi for one volume; may be repeated',

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
+import type { VolumeLayout } from '../api/shared/volume-layout.ts';
 import { parseGoDuration } from '../base/time.ts';
 import { CLOUD_PROVISIONERS } from '../cluster/cloud-provisioners.ts';
 import { type ClusterOptions, DEFAULT_OPTIONS, type NetworkMode, type RuntimeName } from '../cluster/options.ts';
@@ -29,6 +30,7 @@ export interface UpOptions extends CommonOptions {
   readonly loadBalancers?: boolean;
   readonly volumeSnapshots?: boolean;
   readonly loopVolumes?: boolean;
+  readonly volumeLayout?: VolumeLayout;
   readonly throwaway?: boolean;
   readonly selfFencing?: boolean;
   readonly evictionHard?: string;
@@ -140,6 +142,7 @@ export function clusterOptions(options: UpOptions): ClusterOptions {
     loadBalancers: options.loadBalancers === true,
     volumeSnapshots: options.volumeSnapshots === true,
     loopVolumes: options.loopVolumes === true,
+    volumeLayout: options.volumeLayout ?? DEFAULT_OPTIONS.volumeLayout,
     throwaway: options.throwaway === true,
     selfFencing: options.selfFencing === true,
     evictionHard: evictionHard(options.evictionHard),

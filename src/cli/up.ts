@@ -6,7 +6,7 @@ import type { DataDirectory } from '../cluster/data-directory.ts';
 import { shellQuote } from '../operations/base/text.ts';
 import type { KubeObject } from '../schema/object.ts';
 import { leave } from '../store/backends/leave.ts';
-import { dataDirectory, selfName, withCommon, withOldSpelling } from './common.ts';
+import { dataDirectory, selfName, volumeLayoutOption, withCommon, withOldSpelling } from './common.ts';
 import { startDetached } from './detach.ts';
 import { readManifests } from './manifests.ts';
 import { type Output, outputFor, UserError } from './output.ts';
@@ -225,6 +225,7 @@ export function registerUp(program: Command): void {
       '--loop-volumes',
       'give every new claim its own file system, as power cuts and disk faults need (root only)',
     )
+    .addOption(volumeLayoutOption('new volumes').default('open'))
     .addOption(new Option('--throwaway').hideHelp())
     .option('--self-fencing', 'make a node stop its StatefulSet pods when it cannot renew its Lease')
     .option(

@@ -5,6 +5,7 @@ import { ImageStore } from '../node/images/store/image-store.ts';
 import type { Helper } from '../node/images/store/unpack.ts';
 import { deleteTree } from '../node/images/store/unpack.ts';
 import type { ContainerFile } from '../node/runtimes/process/container.ts';
+import { isHostRoot } from '../node/runtimes/process/host-user.ts';
 import { runnableShim } from '../node/runtimes/process/shim.ts';
 import type { DataDirectory } from './data-directory.ts';
 
@@ -29,7 +30,7 @@ function* usedImages(directory: DataDirectory): Iterable<readonly string[]> {
 
 const helperFor = (directory: DataDirectory): Helper => ({
   shim: runnableShim(directory.path),
-  root: process.getuid?.() === 0,
+  root: isHostRoot(),
 });
 
 /** The images of a data directory; any process may open them, whether Perdure runs on it or not. */

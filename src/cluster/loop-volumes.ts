@@ -1,15 +1,15 @@
-import { chmod, lstat, mkdir, open, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
+import { lstat, mkdir, open, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { foregroundClock, sleep, systemClock } from '../base/clock.ts';
 import { VolumeFault } from '../controllers/framework/volume-backend.ts';
 import { type HostTool, hostTool, ToolFailed } from './host-tool.ts';
+import { LOST_AND_FOUND, layOut } from './volume-root.ts';
 
 const IMAGE = '.img';
 /** Beside an image that is larger than the file system in it. */
 const GROWS = '.grows';
 /** Room is made only for what is written; what is deleted gives its room back. A sparse file needs no zeroing. */
 const MOUNT_OPTIONS = 'loop,discard,noinit_itable,nosuid,nodev';
-const LOST = 'lost+found';
 /** Exit status of e2fsck when it has put something right. */
 const CORRECTED = 1;
 /** Pods that are being set up have everything mounted for a moment. */
@@ -17,7 +17,6 @@ const LOOKS = 20;
 const PAUSE_MS = 50;
 /** The kernel usually releases a loop device within a second of the unmount. */
 const RELEASE_LOOKS = 400;
-const PUBLIC_MODE = 0o777;
 
 /** File of the volume whose directory is given. */
 export const imageOf = (path: string): string => `${path}${IMAGE}`;
@@ -152,6 +151,8 @@ export class LoopVolumes {
 
   /** A pod may have it mounted where we do not see it; as long as one has, so has a loop device. */
   async #growUnused(path: string): Promise<void> {
+    await this.#mount(imageOf(path), path);
+    const hadLostAndFound = await exists(join(path, LOST_AND_FOUND));
     await this.#unmount(path);
     for (let look = 1; (await this.#deviceOf(path)) !== ''; look++) {
       if (look === LOOKS) return;
@@ -162,7 +163,7 @@ export class LoopVolumes {
     });
     await this.#tool('resize2fs', [imageOf(path)]);
     await this.#mount(imageOf(path), path);
-    await rmdir(join(path, LOST)).catch(() => undefined);
+    if (!hadLostAndFound) await rmdir(join(path, LOST_AND_FOUND)).catch(() => undefined);
     await rm(path + GROWS, { force: true });
   }
 
@@ -194,10 +195,10 @@ export class LoopVolumes {
       .finally(() => file.close());
     await this.#tool('mkfs.ext4', ['-q', '-F', '-m', '0', '-E', 'nodiscard,lazy_journal_init=1', imageOf(partial)]);
     await this.#mount(imageOf(partial), partial);
-    // Programs want the directory of their data empty; fsck makes it again when it needs it.
-    await rmdir(join(partial, LOST));
+    // Whether the volume has one is up to `fill`; fsck makes it again when it needs it.
+    await rmdir(join(partial, LOST_AND_FOUND));
     try {
-      await chmod(partial, PUBLIC_MODE);
+      await layOut(partial, 'open');
       await fill?.(partial);
     } finally {
       await this.#unmount(partial);

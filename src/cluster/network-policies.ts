@@ -23,6 +23,7 @@ export async function enforcePolicies(
   if (pods.withoutRules !== null) return null;
   const enforcer = new PolicyEnforcer({
     informers,
+    dns: pods.gateway,
     restrict: (uid, traffic) => pods.restrict(uid, traffic, [addresses.node]),
     isMachine: (client) => client === addresses.node || pods.isInside(client),
     failed: (uid, error) => onError?.('network-policies', uid, error),

@@ -41,6 +41,7 @@ export function makeNodePlane(parts: Omit<Parts, 'made'>, { client, informers, e
       ? volumeDirectories(directory.ensure('volumes'), {
           hold: (volume) => manager.pauseUsers(volume),
           loopByDefault: options.loopVolumes,
+          layout: options.volumeLayout,
         })
       : null;
   const volumes: VolumeBackend = directories ?? imaginaryVolumes;

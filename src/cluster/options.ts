@@ -1,3 +1,4 @@
+import type { VolumeLayout } from '../api/shared/volume-layout.ts';
 import { DEFAULT_EVICTION } from '../node/pressure/thresholds.ts';
 import type { FeatureGates } from '../schema/kind.ts';
 
@@ -36,6 +37,8 @@ export interface ClusterOptions {
   readonly volumeSnapshots: boolean;
   /** Give every claim its own file system, unless its StorageClass asks for a quota. */
   readonly loopVolumes: boolean;
+  /** Of new volumes, unless their StorageClass or claim names one. */
+  readonly volumeLayout: VolumeLayout;
   /** Belongs to the parent process, and leaves the usual port to the user's own cluster. */
   readonly throwaway: boolean;
   /** Our nodes end their members when they cannot renew their lease. */
@@ -65,6 +68,7 @@ export const DEFAULT_OPTIONS: Omit<ClusterOptions, 'dataDir'> = {
   loadBalancers: false,
   volumeSnapshots: false,
   loopVolumes: false,
+  volumeLayout: 'open',
   throwaway: false,
   selfFencing: false,
   evictionHard: DEFAULT_EVICTION,

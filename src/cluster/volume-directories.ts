@@ -1,13 +1,14 @@
-import { chmod, lstat, mkdir } from 'node:fs/promises';
+import { lstat, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { VolumeLayout } from '../api/shared/volume-layout.ts';
 import { type NewVolume, type VolumeBackend, VolumeFault } from '../controllers/framework/volume-backend.ts';
 import { removeTree } from '../node/runtimes/process/others-files.ts';
 import type { LoopVolumes } from './loop-volumes.ts';
 import type { ProjectQuota } from './project-quota.ts';
+import { layOut } from './volume-root.ts';
 
 /** Names come from claim uids; anything that could leave the directory is refused. */
 const NAME = /^[a-zA-Z0-9][a-zA-Z0-9._-]*$/;
-const PUBLIC_MODE = 0o777;
 
 interface VolumeDirectoriesOptions {
   /** Keeps the pods that use a volume still while it is copied; returns the function that lets them go on. */
@@ -15,6 +16,8 @@ interface VolumeDirectoriesOptions {
   readonly quota?: Quota;
   /** Treats a volume that asks for no enforcement as `enforce: loop`. */
   readonly loopByDefault?: boolean;
+  /** Of a volume that asks for none. Default: `open`. */
+  readonly layout?: VolumeLayout;
 }
 
 type Quota = Pick<ProjectQuota, 'limit' | 'forget'>;
@@ -36,10 +39,13 @@ class Directories implements VolumeDirectories {
   readonly #root: string;
   readonly #hold: (volume: string) => () => void;
   readonly #loopByDefault: boolean;
+  readonly #layout: VolumeLayout;
   #quota: Promise<Quota> | null;
   #loop: Promise<LoopVolumes> | null = null;
 
-  constructor(root: string, { hold = () => () => {}, quota, loopByDefault = false }: VolumeDirectoriesOptions) {
+  constructor(root: string, options: VolumeDirectoriesOptions) {
+    const { hold = () => () => {}, quota, loopByDefault = false, layout = 'open' } = options;
+    this.#layout = layout;
     this.#loopByDefault = loopByDefault;
     this.#root = root;
     this.#hold = hold;
@@ -51,8 +57,9 @@ class Directories implements VolumeDirectories {
     if (volume.block === true) throw new VolumeFault('infeasible', 'volumeMode Block is not supported');
     if (volume.copyOf !== null) await this.stage(volume.copyOf);
     if (volume.enforce === 'loop' || (volume.enforce === undefined && this.#loopByDefault)) {
-      const { copyOf, sizeBytes } = volume;
-      await (await this.loops()).create(path, sizeBytes, copyOf === null ? null : (to) => this.#fill(copyOf, to));
+      const { copyOf, sizeBytes, layout = this.#layout } = volume;
+      const fill = (to: string): Promise<void> => (copyOf === null ? layOut(to, layout) : this.#fill(copyOf, to));
+      await (await this.loops()).create(path, sizeBytes, fill);
       return { path, limit: 'file-system' };
     }
     await this.#makeDirectory(path, volume);
@@ -113,7 +120,7 @@ class Directories implements VolumeDirectories {
     return (await lstat(`${path}.img`).catch(() => null)) !== null;
   }
 
-  async #makeDirectory(path: string, { copyOf }: NewVolume): Promise<void> {
+  async #makeDirectory(path: string, { copyOf, layout = this.#layout }: NewVolume): Promise<void> {
     if (copyOf !== null) {
       const { copyTree } = await import('./copy-tree.ts');
       const there = await lstat(path).catch(() => null);
@@ -121,8 +128,7 @@ class Directories implements VolumeDirectories {
       return;
     }
     await mkdir(path, { recursive: true });
-    // The volume root itself stands in a 0700 directory; inside it, any user of the pod may write.
-    await chmod(path, PUBLIC_MODE);
+    await layOut(path, layout);
   }
 
   async #fill(copyOf: string, to: string): Promise<void> {

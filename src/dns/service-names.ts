@@ -82,6 +82,7 @@ export function serviceNames(service: KubeObject, slices: Iterable<KubeObject>):
     kind: 'cluster',
     addresses: ips.map((ip) => ({ ip, family: family(ip) })),
     members,
+    byLabel,
     ports: (spec.ports ?? [])
       .filter((port: { name?: string }) => Boolean(port.name))
       .map((port: { name: string; protocol?: string; port: number }) => ({

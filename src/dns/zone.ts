@@ -208,9 +208,11 @@ export class Zone {
       for (const { type, data } of this.resolve(names.target, 'ANY').answers)
         if (type === 'A' || type === 'AAAA') out.push({ ip: data, names: forms(service) });
     }
-    if (names.kind !== 'headless') return;
-    for (const { ip, label } of names.members)
-      out.push({ ip, names: [...forms(`${label}.${service}`), ...forms(service)] });
+    for (const member of names.members) {
+      const { ip, label } = member;
+      if (names.kind === 'headless') out.push({ ip, names: [...forms(`${label}.${service}`), ...forms(service)] });
+      else if (hasOwnName(member)) out.push({ ip, names: forms(`${label}.${service}`) });
+    }
   }
 
   #answers(name: string): boolean {
@@ -249,7 +251,8 @@ export class Zone {
       return this.#addresses(name, addresses, type);
     }
     if (rest.length === 1) {
-      const members = names.kind === 'headless' ? names.byLabel.get(rest[0]!) : undefined;
+      // CoreDNS answers this under any Service, although the specification asks it only of a headless one.
+      const members = names.byLabel.get(rest[0]!);
       return members === undefined ? NXDOMAIN : this.#addresses(name, members, type);
     }
     if (rest.length !== 2) return NXDOMAIN;
@@ -374,7 +377,7 @@ export class Zone {
       };
       if (names.kind === 'cluster') for (const address of names.addresses) add(address, full);
       // Only members with a name of their own point back; addresses alone say nothing.
-      else for (const member of names.members) if (hasOwnName(member)) add(member, `${member.label}.${full}`);
+      for (const member of names.members) if (hasOwnName(member)) add(member, `${member.label}.${full}`);
       for (const [ip, list] of byAddress) {
         const keys = this.#reverse.get(ip) ?? new Map<string, readonly string[]>();
         keys.set(key, list);

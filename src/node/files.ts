@@ -2,6 +2,8 @@
 export interface FileInfo {
   readonly kind: 'file' | 'directory' | 'symlink' | 'socket' | 'block' | 'character' | 'other';
   readonly size: number;
+  /** What it takes on disk, which is less than its size if it is sparse. Left out: its size. */
+  readonly diskBytes?: number;
   readonly mode: number;
   readonly uid: number;
   readonly gid: number;

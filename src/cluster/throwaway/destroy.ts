@@ -2,7 +2,7 @@ import { existsSync, readlinkSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { foregroundClock } from '../../base/clock.ts';
 import { parsedObject } from '../../base/json.ts';
-import { cgroupName } from '../../node/runtimes/process/cgroups.ts';
+import { CGROUP_ROOTS, cgroupName } from '../../node/runtimes/process/cgroups.ts';
 import { removeTree } from '../../node/runtimes/process/others-files.ts';
 import { processIds, processStat, readText, send, startTimeOf } from '../../node/runtimes/process/processes.ts';
 import { DataDirectory } from '../data-directory.ts';
@@ -15,8 +15,6 @@ import { mountPoints } from '../mounts.ts';
 import { nodesIn } from '../pod-network.ts';
 import { releaseNodes } from '../release-pods.ts';
 import { type Claim, claimDead, throwawayRoot } from './owners.ts';
-
-const CGROUPS = ['/sys/fs/cgroup', '/sys/fs/cgroup/memory', '/sys/fs/cgroup/cpu'];
 
 const isServer = (pid: number, dataDir: string): boolean =>
   readText(`/proc/${pid}/cmdline`)?.includes(['up', '--throwaway', '--data-dir', dataDir, ''].join('\0')) === true;
@@ -55,7 +53,7 @@ async function removeCgroups(directory: DataDirectory, nodes: readonly string[])
       return false;
     }
   };
-  for (const group of CGROUPS.flatMap((root) => names.map((name) => join(root, name))))
+  for (const group of CGROUP_ROOTS.flatMap((root) => names.map((name) => join(root, name))))
     await observe(foregroundClock, `cgroup ${group} is still in use`, () => isRemoved(group));
 }
 

@@ -3,6 +3,7 @@ import { closeSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { OBSERVER } from '../../api/shared/node-failure.ts';
 import type { HttpClient } from '../../client/http.ts';
+import { isHostRoot } from '../../node/runtimes/process/host-user.ts';
 import { readText } from '../../node/runtimes/process/processes.ts';
 import { connect } from '../connect.ts';
 import { DataDirectory } from '../data-directory.ts';
@@ -20,7 +21,7 @@ const TIMINGS: NodeTimings = { nodeLeaseMs: 8_000, nodeMonitorGraceMs: 14_000 };
 const ZONES = ['a', 'b', 'c'];
 
 const canMakeLoopVolumes = async (): Promise<boolean> =>
-  process.getuid?.() === 0 &&
+  isHostRoot() &&
   hasLoopDevices() &&
   hostTool('mkfs.ext4', ['-V']).then(
     () => true,

@@ -1,3 +1,5 @@
+import type { VolumeLayout } from '../../api/shared/volume-layout.ts';
+
 /**
  * Why a storage operation failed. `transient`: may work when tried again. `infeasible`: never will as asked.
  * `exhausted`: not on the chosen node, maybe on another. `in-use`: not while a pod uses the volume.
@@ -26,6 +28,8 @@ export interface NewVolume {
   readonly copyOf: string | null;
   /** How its size must be enforced; left out: as well as can be had. */
   readonly enforce?: Enforcement;
+  /** What its root directory starts as; left out: the cluster's default. A copy keeps that of its source. */
+  readonly layout?: VolumeLayout;
   /** A device without a file system is asked for. */
   readonly block?: boolean;
 }

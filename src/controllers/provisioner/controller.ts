@@ -32,7 +32,7 @@ const CLAIM = 'claim ';
 const VOLUME = 'volume ';
 const BY_VOLUME = 'volume';
 /** What we understand of a class. */
-const OUR_PARAMETERS = ['scope', 'enforce'];
+const OUR_PARAMETERS = ['scope', 'enforce', 'layout'];
 /** Between attempts, as external provisioners wait. */
 const BASE_DELAY_MS = 1_000;
 const MAX_DELAY_MS = 300_000;
@@ -140,7 +140,7 @@ class Provisioner {
 
   async #provision(
     claim: PersistentVolumeClaim,
-    { storageClass, placement, copyOf, enforce }: Extract<ProvisionDecision, { kind: 'provision' }>,
+    { storageClass, placement, copyOf, enforce, layout }: Extract<ProvisionDecision, { kind: 'provision' }>,
   ): Promise<void> {
     const name = volumeNameOf(claim);
     const key = keyOf(claim);
@@ -154,6 +154,7 @@ class Provisioner {
         sizeBytes: quantityValue(claim.spec.resources?.requests?.storage ?? '0'),
         copyOf,
         ...(enforce === undefined ? {} : { enforce }),
+        ...(layout === undefined ? {} : { layout }),
         ...(claim.spec.volumeMode === 'Block' ? { block: true } : {}),
       });
       asked.known = true;

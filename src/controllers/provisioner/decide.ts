@@ -1,4 +1,5 @@
 import { DRIVER } from '../../api/shared/attachment.ts';
+import { isVolumeLayout, VOLUME_LAYOUT, type VolumeLayout } from '../../api/shared/volume-layout.ts';
 import { compareQuantity } from '../../base/quantity.ts';
 import type { Node, PersistentVolumeClaim } from '../framework/objects.ts';
 import { SNAPSHOT_GROUP, type VolumeSnapshot, type VolumeSnapshotContent } from '../framework/snapshots.ts';
@@ -24,6 +25,7 @@ export type ProvisionDecision =
       /** Name in the backend of what the volume starts with. */
       readonly copyOf: string | null;
       readonly enforce?: Enforcement;
+      readonly layout?: VolumeLayout;
     }
   /** It starts with a snapshot: decide again with that at hand. */
   | { readonly kind: 'read-snapshot'; readonly name: string }
@@ -76,11 +78,12 @@ export function decideProvision(claim: PersistentVolumeClaim, world: ProvisionWo
     nodes: world.nodes(),
   });
   if (placement.kind === 'refused') return refuse(placement.why, delayed);
-  const { enforce } = storageClass.parameters ?? {};
+  const { enforce, layout = claim.metadata.annotations?.[VOLUME_LAYOUT] } = storageClass.parameters ?? {};
   if (enforce !== undefined && enforce !== 'quota' && enforce !== 'loop')
     return refuse(`parameter enforce must be quota or loop, not "${enforce}"`);
+  if (layout !== undefined && !isVolumeLayout(layout)) return refuse(`layout must be disk or open, not "${layout}"`);
   const base = { kind: 'provision', storageClass, placement, copyOf: source.of } as const;
-  return enforce === undefined ? base : { ...base, enforce };
+  return { ...base, ...(enforce && { enforce }), ...(layout && { layout }) };
 }
 
 type Source =

@@ -68,6 +68,7 @@ export const nodeFiles: FileSystem = {
       return {
         kind: kindOf(stats),
         size: stats.size,
+        diskBytes: stats.blocks * 512,
         mode: stats.mode & 0o7777,
         uid: stats.uid,
         gid: stats.gid,

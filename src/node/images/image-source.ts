@@ -20,6 +20,8 @@ export interface Registries {
   pull(reference: ImageReference, request: PullRequest | undefined): Promise<StoredImage>;
 }
 
+const uppermostFirst = (layers: readonly string[]): string[] => [...new Set(layers.toReversed())];
+
 /** Upstream's limit of a Node's list (`nodeStatusMaxImages`). */
 const MOST_SHOWN = 50;
 
@@ -84,18 +86,18 @@ export class ImageSource {
     };
   }
 
-  /** Folders of layers, the uppermost first. */
+  /** Folders of layers, the uppermost first. An overlay takes each only once, and the uppermost copy covers the others. */
   paths(layers: readonly string[]): string[] {
     const store = this.#store;
-    return store === null ? [] : layers.map((layer) => store.layerFiles(layer)).reverse();
+    return store === null ? [] : uppermostFirst(layers).map((layer) => store.layerFiles(layer));
   }
 
   /** The same for containers without root that may have other users: what is not root's is shown as its owner's. */
   async pathsWithOwners(layers: readonly string[], others: OtherUsers): Promise<string[]> {
     const paths: string[] = [];
-    for (const layer of layers) {
+    for (const layer of uppermostFirst(layers)) {
       const owned = await this.#store?.owned(layer, others);
-      paths.unshift(...(owned ? [owned] : []), ...this.paths([layer]));
+      paths.push(...(owned ? [owned] : []), ...this.paths([layer]));
     }
     return paths;
   }
@@ -118,12 +120,12 @@ export class ImageSource {
     let found = this.#owners.get(key);
     const store = this.#store;
     if (found === undefined && store !== null) {
-      const folders = layers.map((layer) => ({
+      const folders = uppermostFirst(layers).map((layer) => ({
         path: store.layerFiles(layer),
         implied: new Set(store.impliedIn(layer)),
         owners: store.ownersIn(layer),
       }));
-      found = ownersOfImplied(folders.reverse());
+      found = ownersOfImplied(folders);
       this.#owners.set(key, found);
     }
     return found ?? [];

@@ -43,6 +43,8 @@ class LogStream extends Readable {
   #fileId = '';
   #rest = '';
   #left: number;
+  /** Without `follow`, lines that are written while the tail is read are not part of it. */
+  #linesLeft: number;
   #started = false;
   #reading = false;
   #wanted = false;
@@ -55,6 +57,7 @@ class LogStream extends Readable {
     this.#source = source;
     this.#options = options;
     this.#left = options.limitBytes ?? Number.POSITIVE_INFINITY;
+    this.#linesLeft = (options.follow ? undefined : options.tailLines) ?? Number.POSITIVE_INFINITY;
     this.#over = source.onEnd === null || !options.follow;
     this.#since =
       options.sinceTime !== undefined
@@ -169,16 +172,18 @@ class LogStream extends Readable {
     const lines = (this.#rest + Buffer.from(chunk).toString('latin1')).split('\n');
     this.#rest = lines.pop() ?? '';
     let out = '';
-    for (const raw of lines) {
+    const wanted = lines.slice(0, this.#linesLeft);
+    this.#linesLeft -= wanted.length;
+    for (const raw of wanted) {
       const line = parseLine(raw);
       if (line !== null) out += renderLine(line, this.#options.timestamps, this.#since);
     }
-    if (out === '') return { more: true, ended: false };
+    if (out === '') return { more: true, ended: this.#linesLeft === 0 };
     let bytes = Buffer.from(out, 'latin1');
     if (bytes.length > this.#left) bytes = bytes.subarray(0, this.#left);
     this.#left -= bytes.length;
     this.#wanted = this.push(bytes);
-    return { more: true, ended: this.#left <= 0 };
+    return { more: true, ended: this.#left <= 0 || this.#linesLeft === 0 };
   }
 }
 

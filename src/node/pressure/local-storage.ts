@@ -12,7 +12,7 @@ interface LocalUsage {
 interface PodStorage {
   /** By the name of the volume. */
   readonly emptyDirs: ReadonlyMap<string, LocalUsage>;
-  /** Logs, by the name of the container. */
+  /** Logs and writable layer, by the name of the container. */
   readonly containers: ReadonlyMap<string, LocalUsage>;
   readonly total: LocalUsage;
 }
@@ -25,20 +25,32 @@ function emptyDirsOf(pod: KubeObject): [string, EmptyDir][] {
   );
 }
 
-const limitOf = (container: { resources?: { limits?: Record<string, unknown> } }): number =>
+interface Container {
+  readonly name: string;
+  readonly restartPolicy?: string;
+  readonly resources?: { readonly limits?: Record<string, unknown> };
+}
+
+/** Those that run side by side: sidecars and the application's. */
+const containersOf = ({ spec }: KubeObject): Container[] => [
+  ...(spec.initContainers ?? []).filter(({ restartPolicy }: Container) => restartPolicy === 'Always'),
+  ...(spec.containers ?? []),
+];
+
+const limitOf = (container: Container): number =>
   amountsOf(container.resources?.limits).ephemeral;
 
 /** Whether anything of a pod's local storage is limited: only then it is worth a look. */
 export function hasStorageLimits(pod: KubeObject): boolean {
   if (emptyDirsOf(pod).some(([, { sizeLimit }]) => sizeLimit !== undefined)) return true;
-  return (pod.spec.containers ?? []).some((container: object) => limitOf(container) > 0);
+  return containersOf(pod).some((container) => limitOf(container) > 0);
 }
 
 /** Adds up what is below a path. What disappears meanwhile is left out. */
 async function usageBelow(files: FileSystem, path: string): Promise<LocalUsage> {
   const info = await files.info(path).catch(() => null);
   if (info === null) return { bytes: 0, inodes: 0 };
-  let { size: bytes } = info;
+  let bytes = info.diskBytes ?? info.size;
   let inodes = 1;
   if (info.kind !== 'directory') return { bytes, inodes };
   for (const name of await files.list(path).catch(() => [])) {
@@ -49,39 +61,57 @@ async function usageBelow(files: FileSystem, path: string): Promise<LocalUsage> 
   return { bytes, inodes };
 }
 
-/** What a pod's logs and emptyDirs take; `directory` is the pod's, `logs` that of its logs. */
+/** Where a pod's local files are. */
+export interface PodDirectories {
+  readonly directory: string;
+  readonly logs: string;
+  /** Writable layers, by the name of the container. */
+  readonly layers: ReadonlyMap<string, string>;
+}
+
+const sumOf = (all: readonly LocalUsage[]): LocalUsage => ({
+  bytes: all.reduce((total, { bytes }) => total + bytes, 0),
+  inodes: all.reduce((total, { inodes }) => total + inodes, 0),
+});
+
+/** What a pod's logs, writable layers and emptyDirs take. An emptyDir in memory does not count towards the total. */
 export async function podStorage(
   files: FileSystem,
   pod: KubeObject,
-  { directory, logs }: { readonly directory: string; readonly logs: string },
+  { directory, logs, layers }: PodDirectories,
 ): Promise<PodStorage> {
   const emptyDirs = new Map<string, LocalUsage>();
   const containers = new Map<string, LocalUsage>();
-  for (const [name] of emptyDirsOf(pod)) emptyDirs.set(name, await usageBelow(files, `${directory}/volumes/${name}`));
-  for (const { name } of pod.spec.containers ?? []) containers.set(name, await usageBelow(files, `${logs}/${name}`));
-  const all = [...emptyDirs.values(), ...containers.values()];
-  const sum = (of: keyof LocalUsage): number => all.reduce((total, one) => total + one[of], 0);
-  return { emptyDirs, containers, total: { bytes: sum('bytes'), inodes: sum('inodes') } };
+  const onDisk: LocalUsage[] = [];
+  for (const [name, { medium }] of emptyDirsOf(pod)) {
+    const usage = await usageBelow(files, `${directory}/volumes/${name}`);
+    emptyDirs.set(name, usage);
+    if (medium !== 'Memory') onDisk.push(usage);
+  }
+  for (const { name } of containersOf(pod)) {
+    const paths = [`${logs}/${name}`, layers.get(name)].filter((path) => path !== undefined);
+    containers.set(name, sumOf(await Promise.all(paths.map((path) => usageBelow(files, path)))));
+  }
+  return { emptyDirs, containers, total: sumOf([...onDisk, ...containers.values()]) };
 }
 
-/** Why a pod has to go for what it wrote itself, in upstream's words; null when it is within its limits (pkg/kubelet/eviction). */
+/**
+ * Why a pod has to go for what it wrote itself, in upstream's words and order; null when it is within its limits
+ * (pkg/kubelet/eviction). The pod's limit is the sum of its containers' limits, even if only some of them have one.
+ */
 export function overLimit(pod: KubeObject, storage: PodStorage): string | null {
   for (const [name, { sizeLimit }] of emptyDirsOf(pod)) {
     const used = storage.emptyDirs.get(name)?.bytes ?? 0;
     if (sizeLimit !== undefined && used > quantityValue(sizeLimit))
       return `Usage of EmptyDir volume "${name}" exceeds the limit "${sizeLimit}". `;
   }
-  let limits = 0;
-  for (const container of pod.spec.containers ?? []) {
-    const limit = limitOf(container);
-    limits += limit;
-    if (limit > 0 && (storage.containers.get(container.name)?.bytes ?? 0) > limit)
-      return `Container ${container.name} exceeded its local ephemeral storage limit "${container.resources.limits['ephemeral-storage']}". `;
-  }
-  const allLimited = (pod.spec.containers ?? []).every((container: object) => limitOf(container) > 0);
-  if (allLimited && storage.total.bytes > limits)
+  const limited = containersOf(pod).filter((container) => limitOf(container) > 0);
+  const limits = limited.reduce((total, container) => total + limitOf(container), 0);
+  if (limits > 0 && storage.total.bytes > limits)
     return `Pod ephemeral local storage usage exceeds the total limit of containers ${textOf(limits)}. `;
-  return null;
+  const over = limited.find((container) => (storage.containers.get(container.name)?.bytes ?? 0) > limitOf(container));
+  if (over === undefined) return null;
+  return `Container ${over.name} exceeded its local ephemeral storage limit "${over.resources?.limits?.['ephemeral-storage']}". `;
 }
 
 function textOf(bytes: number): string {

@@ -5,7 +5,7 @@ import type { FileSystem } from '../files.ts';
 import type { PodVerdict } from '../pod/verdict.ts';
 import type { PodWorker } from '../pod/worker.ts';
 import type { Runtime } from '../runtimes/runtime.ts';
-import { hasStorageLimits, overLimit, podStorage } from './local-storage.ts';
+import { hasStorageLimits, overLimit, type PodDirectories, podStorage } from './local-storage.ts';
 import { type Candidate, evictionMessage, isCritical, victimOf } from './rank.ts';
 import { type Observation, type PressureType, type Shortage, shortages, type Threshold } from './thresholds.ts';
 
@@ -23,7 +23,7 @@ interface NodePressureOptions {
   readonly workers: () => Iterable<PodWorker>;
   /** Null: pods have no files to measure. */
   readonly files: FileSystem | null;
-  readonly directories: (pod: KubeObject) => { readonly directory: string; readonly logs: string };
+  readonly directories: (pod: KubeObject) => Omit<PodDirectories, 'layers'>;
   readonly podEvent: (pod: KubeObject, reason: string, message: string) => void;
   readonly nodeEvent: (type: 'Normal' | 'Warning', reason: string, message: string) => void;
   /** A condition began or ended. */
@@ -104,13 +104,13 @@ export class NodePressure {
 
   /** Pods that wrote more than they may; true when one was given up. */
   async #enforceLimits(): Promise<boolean> {
-    const { files, directories } = this.#options;
+    const { files } = this.#options;
     if (files === null) return false;
     let any = false;
     for (const worker of this.#running()) {
       const { pod } = worker;
       if (!hasStorageLimits(pod)) continue;
-      const message = overLimit(pod, await podStorage(files, pod, directories(pod)));
+      const message = overLimit(pod, await podStorage(files, pod, this.#directories(pod)));
       if (message === null) continue;
       this.#evict(worker, { reason: 'Evicted', message });
       any = true;
@@ -137,6 +137,11 @@ export class NodePressure {
     this.#evict(worker, { reason: 'Evicted', message, disruption: { reason: 'TerminationByKubelet', message } });
   }
 
+  #directories(pod: KubeObject): PodDirectories {
+    const { directories, runtime } = this.#options;
+    return { ...directories(pod), layers: runtime.writableLayers?.(pod.metadata.uid ?? '') ?? new Map() };
+  }
+
   #running(): PodWorker[] {
     return [...this.#options.workers()].filter(
       ({ stage, pod }) => stage === 'running' && pod.metadata.deletionTimestamp === undefined,
@@ -149,13 +154,13 @@ export class NodePressure {
   }
 
   async #candidate(pod: KubeObject, resource: Shortage['resource']): Promise<Candidate> {
-    const { runtime, files, directories } = this.#options;
+    const { runtime, files } = this.#options;
     const used = new Map<string, number>();
     let total: number | null = null;
     if (resource === 'memory') {
       for (const one of await runtime.stats(pod.metadata.uid ?? '')) used.set(one.name, one.memoryBytes);
     } else if (files !== null) {
-      const storage = await podStorage(files, pod, directories(pod));
+      const storage = await podStorage(files, pod, this.#directories(pod));
       const of = resource === 'inodes' ? 'inodes' : 'bytes';
       for (const [name, usage] of storage.containers) used.set(name, usage[of]);
       total = storage.total[of];

@@ -239,6 +239,8 @@ export interface Runtime {
   stats(
     podUid: string,
   ): Promise<readonly { readonly name: string; readonly memoryBytes: number; readonly cpuNanos: number }[]>;
+  /** The directories that hold what a pod's running containers wrote outside volumes, by container name. */
+  writableLayers?(podUid: string): ReadonlyMap<string, string>;
   /** Holds all processes of a pod where they are; returns the function that lets them go on. */
   pause?(podUid: string): () => void;
   /** As a loss of power: what runs is killed without a word; `list` of the next one knows of containers that have exited. Only `close` may follow. */

@@ -55,9 +55,6 @@ export const INFRASTRUCTURE_CAUSES: ReadonlySet<string> = new Set([
 /** Causes that an autoscaler or an operator may resolve, by scaling or by moving pods itself. */
 const MANAGED_CAUSES: ReadonlySet<string> = new Set(['budget-zero']);
 
-/** CoreDNS resolves pod names under any Service, although Kubernetes guarantees that only for a headless one. */
-const USUALLY_HARMLESS: ReadonlySet<string> = new Set(['GoverningServiceNotHeadless']);
-
 /** A wait resolves by itself, so it is not reported. */
 const AS_CHECK_SEVERITY: Readonly<Record<Severity, CheckSeverity | null>> = {
   blocks: 'warning',
@@ -98,7 +95,7 @@ function asCheckFinding(finding: Finding, set: StatefulSet, { observed }: World)
     ? (autoscalerCaveat(set, observed.beside) ?? operatorCaveat(set))
     : undefined;
   const { severity, says } = withCaveat(
-    found === 'warning' && USUALLY_HARMLESS.has(reason) ? 'risk' : found,
+    found,
     { reason, params, message },
     caveat,
   );

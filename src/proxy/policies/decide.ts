@@ -1,4 +1,4 @@
-import type { PodTraffic, TrafficPeer, TrafficPort, TrafficRule } from '../../api/shared/pod-traffic.ts';
+import { letsThrough, type PodTraffic, type TrafficPeer, type TrafficPort, type TrafficRule } from '../../api/shared/pod-traffic.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type Labels, labelSelectorMatcher } from '../../schema/selectors.ts';
 
@@ -18,6 +18,8 @@ interface PolicyWorld {
   readonly pods: readonly PolicyPod[];
   /** Labels by name of the namespace. */
   readonly namespaces: ReadonlyMap<string, Labels>;
+  /** The address of cluster DNS. */
+  readonly dns?: string | undefined;
 }
 
 // biome-ignore lint/suspicious/noExplicitAny: a policy's parts as stored
@@ -29,7 +31,7 @@ const ALL_PORTS = { first: 0, last: 65_535 };
  * What policies let through for each pod that one of them selects, by uid (networking.k8s.io/v1). A pod is isolated in a
  * direction as soon as a policy of that type selects it; what several allow adds up.
  */
-export function decideTraffic({ policies, pods, namespaces }: PolicyWorld): Map<string, PodTraffic> {
+export function decideTraffic({ policies, pods, namespaces, dns }: PolicyWorld): Map<string, PodTraffic> {
   const decided = new Map<string, { ingress: TrafficRule[] | null; egress: TrafficRule[] | null }>();
   for (const { metadata, spec } of policies) {
     const { namespace = '' } = metadata;
@@ -38,11 +40,12 @@ export function decideTraffic({ policies, pods, namespaces }: PolicyWorld): Map<
     if (selected.length === 0) continue;
     const types: readonly string[] = spec.policyTypes ?? ['Ingress', ...(spec.egress?.length > 0 ? ['Egress'] : [])];
     const peersOf = (peers: readonly Part[] = []): Peers => findPeers(peers, namespace, pods, namespaces);
+    const toDns = (rule: Part): TrafficRule[] => (dns === undefined ? [] : dnsRules(rule, namespace, dns, namespaces));
     const ingress = types.includes('Ingress')
       ? (spec.ingress ?? []).map((rule: Part) => ingressRule(rule, peersOf))
       : null;
     const egress = types.includes('Egress')
-      ? (spec.egress ?? []).flatMap((rule: Part) => egressRules(rule, peersOf, pods))
+      ? (spec.egress ?? []).flatMap((rule: Part) => [...egressRules(rule, peersOf, pods), ...toDns(rule)])
       : null;
     for (const pod of selected) {
       const before = decided.get(pod.uid) ?? { ingress: null, egress: null };
@@ -136,4 +139,21 @@ function egressRules(
     else same.peers.push(peerOf(pod));
   }
   return [...rules, ...bySameNumbers.values()];
+}
+
+/**
+ * Policies select cluster DNS as the CoreDNS pods of a usual cluster. Its address is also the host's, so a rule that selects
+ * it opens port 53 and nothing else.
+ */
+function dnsRules(rule: Part, namespace: string, address: string, namespaces: PolicyWorld['namespaces']): TrafficRule[] {
+  const ports = [
+    { name: 'dns', protocol: 'UDP', port: 53 },
+    { name: 'dns-tcp', protocol: 'TCP', port: 53 },
+  ];
+  const server: PolicyPod = { uid: '', namespace: 'kube-system', labels: { 'k8s-app': 'kube-dns' }, address, ports };
+  const rules = egressRules(rule, (peers = []) => findPeers(peers, namespace, [server], namespaces), [server]);
+  const open = ports
+    .filter((port) => letsThrough(rules, address, port))
+    .map(({ protocol, port }) => ({ protocol, first: port, last: port }));
+  return open.length === 0 ? [] : [{ peers: [peerOf(server)], ports: open }];
 }

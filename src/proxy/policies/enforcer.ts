@@ -12,6 +12,8 @@ const WRITERS = 4;
 
 interface PolicyEnforcerOptions {
   readonly informers: InformerFactory;
+  /** The address of cluster DNS. */
+  readonly dns?: string;
   /** Makes it so for new connections of a pod; null: it has no rules. Pods that are not here are none of its business. */
   restrict(uid: string, traffic: PodTraffic | null): Promise<void>;
   /** Whether a client that is no pod is on this machine: it reaches its pods always. */
@@ -142,6 +144,7 @@ export class PolicyEnforcer {
     const decided = decideTraffic({
       policies: informers.informer(NETWORK_POLICIES).list(),
       pods: [...pods.values()],
+      dns: this.#options.dns,
       namespaces: new Map(namespaces.map(({ metadata }) => [metadata.name ?? '', metadata.labels ?? {}])),
     });
     this.#decided = decided;

@@ -4,9 +4,10 @@ import type { PullRequest } from '../../runtimes/runtime.ts';
 import { RuntimeError } from '../../runtimes/runtime.ts';
 import type { Registries } from '../image-source.ts';
 import type { ImageReference } from '../reference.ts';
-import { ARCHITECTURE, DIGEST, readConfiguration, type StoredImage } from '../store/image.ts';
+import type { StoredImage } from '../store/image.ts';
 import { type ImageStore, nameOf } from '../store/image-store.ts';
-import { type Blob, RepositoryClient } from './client.ts';
+import { type Descriptor, imageForHost } from '../store/manifests.ts';
+import { RepositoryClient } from './client.ts';
 import { credentialsFor } from './credentials.ts';
 import { endpointsOf, isListed, type RegistrySettings } from './settings.ts';
 import { RegistryError } from './transport.ts';
@@ -24,15 +25,6 @@ interface PullerOptions {
 /** Layers of one image that are downloaded at once. */
 const AT_ONCE = 3;
 const TELL_MS = 5000;
-
-interface Descriptor extends Blob {
-  readonly platform?: { readonly os?: string; readonly architecture?: string; readonly variant?: string };
-}
-interface Manifest {
-  readonly manifests?: readonly Descriptor[];
-  readonly config?: Descriptor;
-  readonly layers?: readonly Descriptor[];
-}
 
 /** Gets images from registries into the store: one that several pods want is pulled once. */
 export class Puller implements Registries {
@@ -60,10 +52,10 @@ export class Puller implements Registries {
     return running;
   }
 
-  /** Every address with every credential, until one has the image. What is told in the end is what stopped the last address. */
+  /** Every address with every credential, until one has the image. The error names what stopped each address. */
   async #pull(reference: ImageReference, secrets: readonly string[]): Promise<StoredImage> {
     const { clock, settings } = this.#options;
-    let failure: unknown = null;
+    const failures = new Map<string, Error>();
     for (const endpoint of endpointsOf(settings, reference.registry)) {
       const { host } = new URL(endpoint);
       const registry = host === 'registry-1.docker.io' ? 'docker.io' : host;
@@ -75,13 +67,16 @@ export class Puller implements Registries {
             reference,
           );
         } catch (error) {
-          // Without credentials it is no clearer: the first refusal says more.
-          if (!(credential === null && credentials.length > 0)) failure = error;
-          if (!(error instanceof RegistryError) || error.kind !== 'unauthorized') break;
+          const isRefusal = error instanceof RegistryError && error.kind === 'unauthorized';
+          // A refusal without credentials says less than one with them.
+          if (!isRefusal || credential !== null || credentials.length === 0) failures.set(host, error as Error);
+          if (!isRefusal) break;
         }
       }
     }
-    throw new RuntimeError('ErrImagePull', explain(reference, failure as Error));
+    const all = [...failures];
+    const mirrors = all.slice(0, -1).map(([host, { message }]) => `; mirror ${host}: ${message}`);
+    throw new RuntimeError('ErrImagePull', explain(reference, all.at(-1)![1]) + mirrors.join(''));
   }
 
   async #pullFrom(client: RepositoryClient, reference: ImageReference): Promise<StoredImage> {
@@ -91,13 +86,8 @@ export class Puller implements Registries {
     const top = await client.manifest(wanted);
     const known = store.find(reference);
     if (known?.digest === top.digest) return known;
-    const manifest = await this.#forThisMachine(client, top.text, reference);
-    const { config, layers = [] } = manifest;
-    if (config === undefined || ![config, ...layers].every(({ digest }) => DIGEST.test(digest)))
-      throw new RegistryError('the media type of the manifest is not supported');
-    const configuration = readConfiguration(await client.config(config.digest), reference.normalised);
-    if (configuration.layers.length !== layers.length)
-      throw new RegistryError('the number of layers does not match the image configuration');
+    const source = { manifest: async (digest: string) => (await client.manifest(digest)).text, config: (digest: string) => client.config(digest) };
+    const { id, configuration, layers } = await imageForHost(top.text, source, reference.normalised);
     const progress = this.#progress(reference, layers);
     const [image] = await store.add(async ({ layer }) => {
       const left = configuration.layers.map((digest, index) => ({ digest, blob: layers[index]! }));
@@ -119,7 +109,7 @@ export class Puller implements Registries {
       return [
         {
           name: nameOf(reference),
-          id: config.digest,
+          id,
           digest: top.digest,
           layers: configuration.layers,
           config: configuration.config,
@@ -128,22 +118,6 @@ export class Puller implements Registries {
     });
     progress.done();
     return image!;
-  }
-
-  async #forThisMachine(client: RepositoryClient, text: string, { normalised }: ImageReference): Promise<Manifest> {
-    const manifest = parseManifest(text);
-    if (!Array.isArray(manifest.manifests)) return manifest;
-    const all = (manifest.manifests as readonly Descriptor[]).filter(({ platform }) => platform?.os === 'linux');
-    const fits = all.filter(({ platform }) => platform?.architecture === ARCHITECTURE);
-    // Programs for version 7 of 32-bit ARM are what most such machines run; other variants need not be told apart.
-    const best = fits.find(({ platform }) => (platform?.variant ?? 'v7') === 'v7') ?? fits[0];
-    if (best === undefined) {
-      const there = [...new Set(all.map(({ platform }) => `linux/${platform?.architecture}`))].join(', ');
-      throw new Error(
-        `no match for platform in manifest: ${normalised} is for ${there || 'other systems'}, and this host is linux/${ARCHITECTURE}`,
-      );
-    }
-    return parseManifest((await client.manifest(best.digest)).text);
   }
 
   #progress({ normalised }: ImageReference, layers: readonly Descriptor[]) {
@@ -166,14 +140,6 @@ export class Puller implements Registries {
         ),
     };
   }
-}
-
-function parseManifest(text: string): Manifest {
-  try {
-    const manifest: unknown = JSON.parse(text);
-    if (typeof manifest === 'object' && manifest !== null) return manifest;
-  } catch {}
-  throw new RegistryError('the manifest is not valid JSON');
 }
 
 /** In the words container engines have for it, which tools look for. */

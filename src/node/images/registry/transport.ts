@@ -28,7 +28,9 @@ function explainNetwork(error: unknown, url: string): RegistryError {
   const { host } = new URL(url);
   const cause = ((error as Error).cause ?? error) as NodeJS.ErrnoException;
   const code = cause.code ?? '';
-  const said = cause.message || String(cause);
+  // With several addresses, each has its own error, and the whole has no message.
+  const attempts: readonly Error[] = cause instanceof AggregateError ? cause.errors : [cause];
+  const said = attempts.map((one) => one.message || String(one)).join('; ');
   if (/WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|HTTP_REQUEST/.test(`${code} ${said}`))
     return new RegistryError(
       `${host} does not support TLS. To use plain HTTP, add this to images.yaml: registries: {"${host}": {http: true}}`,

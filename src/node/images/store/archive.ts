@@ -2,7 +2,7 @@ import { closeSync, createReadStream, createWriteStream, existsSync, openSync, r
 import { join, posix } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { TarReader } from '../tar/reader.ts';
-import { decompress } from './decompress.ts';
+import { compressionOf, decompress } from './decompress.ts';
 import { placeOf } from './layer-records.ts';
 
 /** Files by name, wherever they lie: in a folder, or in an archive. */
@@ -93,9 +93,9 @@ export async function openFiles(path: string | null, spool: string): Promise<Fil
 function isPlain(path: string): boolean {
   const file = openSync(path, 'r');
   try {
-    const head = Buffer.alloc(4);
-    readSync(file, head, 0, 4, 0);
-    return head.readUInt16BE(0) !== 0x1f8b && head.readUInt32LE(0) !== 0xfd2fb528;
+    const head = Buffer.alloc(16);
+    readSync(file, head, 0, head.length, 0);
+    return compressionOf(head) === null;
   } finally {
     closeSync(file);
   }

@@ -1,13 +1,26 @@
 import * as zlib from 'node:zlib';
 import { through, unzstd } from '../../../base/zlib-streams.ts';
+import { isZstdMagic } from '../../../base/zstd-frames.ts';
 
-const ZSTD = 0xfd2fb528;
+const MAGIC_BYTES = 6;
+const UNREADABLE = { xz: 'fd377a585a00', bzip2: '425a683[1-9]3141' };
+
+/** By the first bytes of a file; null if it is not compressed. Throws Error for a compression that cannot be read. */
+export function compressionOf(head: Buffer): 'gzip' | 'zstd' | null {
+  const hex = head.toString('hex', 0, MAGIC_BYTES);
+  if (hex.startsWith('1f8b')) return 'gzip';
+  if (head.length >= 4 && isZstdMagic(head.readUInt32LE(0))) return 'zstd';
+  const [name] = Object.entries(UNREADABLE).find(([, magic]) => new RegExp(`^${magic}`).test(hex)) ?? [];
+  if (name !== undefined)
+    throw new Error(`it is compressed with ${name}, and only gzip and zstd can be read. Decompress it with "${name} -d" first`);
+  return null;
+}
 
 /** What was compressed with gzip or zstd, or not at all, by its first bytes. */
 export async function* decompress(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const pieces = source[Symbol.asyncIterator]();
   let head: Buffer = Buffer.alloc(0);
-  while (head.length < 4) {
+  while (head.length < MAGIC_BYTES) {
     const next = await pieces.next();
     if (next.done === true) break;
     head = Buffer.concat([head, next.value]);
@@ -20,8 +33,8 @@ export async function* decompress(source: AsyncIterable<Buffer>): AsyncGenerator
       yield next.value;
     }
   })();
-  if (head.length >= 2 && head[0] === 0x1f && head[1] === 0x8b)
-    yield* through(all, zlib.createGunzip({ chunkSize: 1 << 20 }));
-  else if (head.length >= 4 && head.readUInt32LE(0) === ZSTD) yield* unzstd(all);
+  const compression = compressionOf(head);
+  if (compression === 'gzip') yield* through(all, zlib.createGunzip({ chunkSize: 1 << 20 }));
+  else if (compression === 'zstd') yield* unzstd(all);
   else yield* all;
 }

@@ -40,6 +40,16 @@ const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '3
 /** Of this machine, by the names of Go, which images use. */
 export const ARCHITECTURE = ARCHITECTURES[process.arch] ?? process.arch;
 
+/** The image may be sound, but is not for this host. */
+export class OtherPlatform extends Error {
+  readonly platform: string;
+
+  constructor(message: string, platform: string) {
+    super(message);
+    this.platform = platform;
+  }
+}
+
 const isList = (value: unknown): boolean =>
   value === undefined || value === null || (Array.isArray(value) && value.every((one) => typeof one === 'string'));
 const isText = (value: unknown): boolean => value === undefined || value === null || typeof value === 'string';
@@ -62,6 +72,6 @@ export function readConfiguration(text: string, name: string): Configuration {
     (Volumes === undefined || Volumes === null || typeof Volumes === 'object');
   if (!whole) throw new Error(`${name} has no readable configuration`);
   if (os !== 'linux' || architecture !== ARCHITECTURE)
-    throw new Error(`${name} is for ${os}/${architecture}, and this host is linux/${ARCHITECTURE}`);
+    throw new OtherPlatform(`${name} is for ${os}/${architecture}, and this host is linux/${ARCHITECTURE}`, `${os}/${architecture}`);
   return { os, architecture, layers, config: { Entrypoint, Cmd, Env, User, WorkingDir, StopSignal, Volumes } };
 }

@@ -1,15 +1,9 @@
 import { createHash } from 'node:crypto';
 import { type ImageReference, parseImageReference } from '../reference.ts';
 import { type Files, textOf } from './archive.ts';
-import { ARCHITECTURE, type Configuration, DIGEST, readConfiguration, type StoredImage } from './image.ts';
+import { type Configuration, DIGEST, readConfiguration, type StoredImage } from './image.ts';
 import { type ImageStore, nameOf, pinnedTo } from './image-store.ts';
-
-interface Descriptor {
-  readonly digest: string;
-  readonly mediaType?: string;
-  readonly platform?: { readonly os: string; readonly architecture: string };
-  readonly annotations?: Readonly<Record<string, string>>;
-}
+import { type Descriptor, imageForHost } from './manifests.ts';
 
 /** An image in an archive, before its layers are read. */
 interface Found {
@@ -58,33 +52,24 @@ async function ofDocker(files: Files, manifest: unknown): Promise<Found[]> {
   );
 }
 
-/** A folder or archive as the OCI image-spec has it ("Image Layout"). */
+/** A folder or archive as the OCI image-spec has it ("Image Layout"). Entries of one name are the platforms of one image. */
 async function ofLayout(files: Files, index: { readonly manifests?: unknown }): Promise<Found[]> {
-  const found: Found[] = [];
+  const byName = new Map<string | undefined, Descriptor[]>();
   for (const descriptor of Array.isArray(index.manifests) ? (index.manifests as Descriptor[]) : []) {
-    const notes = descriptor.annotations ?? {};
+    const notes = descriptor?.annotations ?? {};
     const name = notes['io.containerd.image.name'] ?? notes['org.opencontainers.image.ref.name'];
-    let manifest = JSON.parse((await contentOf(files, descriptor.digest)).toString('utf8'));
-    if (Array.isArray(manifest.manifests)) {
-      const fits = (manifest.manifests as Descriptor[]).find(
-        ({ platform }) => platform?.os === 'linux' && platform.architecture === ARCHITECTURE,
-      );
-      if (fits === undefined) throw new Error(`${name ?? 'the image'} is not built for linux/${ARCHITECTURE}`);
-      manifest = JSON.parse((await contentOf(files, fits.digest)).toString('utf8'));
+    byName.set(name, [...(byName.get(name) ?? []), descriptor]);
+  }
+  const read = async (digest: string): Promise<string> => (await contentOf(files, digest)).toString('utf8');
+  const found: Found[] = [];
+  for (const [name, all] of byName) {
+    const arePlatforms = all.length > 1 && all.some((one) => one?.platform !== undefined);
+    for (const manifests of arePlatforms ? [all] : all.map((one) => [one])) {
+      const text = JSON.stringify({ manifests });
+      const { id, configuration, layers, through } = await imageForHost(text, { manifest: read, config: read }, name ?? 'the image');
+      const sources = layers.map(({ digest }) => blob(digest));
+      found.push({ names: name === undefined ? [] : [name], id, digest: through[0]!, configuration, files: sources });
     }
-    const id = manifest.config?.digest;
-    const configuration = readConfiguration((await contentOf(files, id)).toString('utf8'), name ?? 'the image');
-    const layers = (manifest.layers as Descriptor[]).map(({ digest }) => {
-      if (!DIGEST.test(digest)) throw new Error(`the archive has an invalid digest "${digest}"`);
-      return blob(digest);
-    });
-    found.push({
-      names: name === undefined ? [] : [name],
-      id,
-      digest: descriptor.digest,
-      configuration,
-      files: layers,
-    });
   }
   return found;
 }

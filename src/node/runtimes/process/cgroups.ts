@@ -1,9 +1,15 @@
 import { createHash } from 'node:crypto';
-import { accessSync, constants, existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { accessSync, constants, existsSync, mkdirSync, readFileSync, realpathSync, rmdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { ContainerSpec } from '../runtime.ts';
 
 const ROOT = '/sys/fs/cgroup';
+
+/** Of version 1. No limit needs them, but a JVM ignores its limits unless it finds these as well. */
+const ALSO_JOINED = ['cpuacct', 'cpuset'];
+
+/** Where an instance can have a directory, on either version. */
+export const CGROUP_ROOTS: readonly string[] = ['', 'memory', 'cpu', ...ALSO_JOINED].map((name) => join(ROOT, name));
 
 /** The name of an instance's directory under the controllers. */
 export const cgroupName = (instance: string): string =>
@@ -23,16 +29,19 @@ function weightOf(shares: number): number {
 /** Memory and CPU of containers through control groups of either version. */
 export class Cgroups {
   readonly #version: 0 | 1 | 2;
-  readonly #prefix: string;
+  /** Our directories: with version 1, those of memory and CPU come first. */
+  readonly #bases: readonly string[] = [];
   readonly #leaving = new Set<string>();
 
   /** `prefix` is a directory name of our own under the controllers; `wanted` false: as on a machine without. */
   constructor(prefix: string, wanted = true) {
-    this.#prefix = prefix;
-    this.#version = wanted ? detect() : 0;
+    this.#version = wanted ? writableCgroups() : 0;
     if (this.#version === 0) return;
     try {
-      for (const directory of this.#bases()) mkdirSync(directory, { recursive: true });
+      const hierarchies = this.#version === 2 ? [''] : ['memory', 'cpu'];
+      const limiting = hierarchies.map((name) => makeBase(name, prefix));
+      const others = this.#version === 2 ? [] : ALSO_JOINED.flatMap((name) => tryBase(name, prefix) ?? []);
+      this.#bases = [...new Set([...limiting, ...others])];
       if (this.#version === 2) {
         writeFileSync(join(ROOT, 'cgroup.subtree_control'), '+memory +cpu');
         writeFileSync(join(ROOT, prefix, 'cgroup.subtree_control'), '+memory +cpu');
@@ -46,20 +55,14 @@ export class Cgroups {
     return this.#version !== 0;
   }
 
-  #bases(): string[] {
-    return this.#version === 2
-      ? [join(ROOT, this.#prefix)]
-      : [join(ROOT, 'memory', this.#prefix), join(ROOT, 'cpu', this.#prefix)];
-  }
-
   /** Directories the container's first process has to join; empty without control groups. */
   create(id: string, limits: Limits): string[] {
     if (this.#version === 0) return [];
     this.sweep();
-    const directories = this.directories(id);
-    for (const directory of directories) mkdirSync(directory, { recursive: true });
-    const [memory, cpu] = [directories[0]!, directories.at(-1)!];
-    this.#limit(memory, cpu, limits);
+    const directories = this.#bases.map((base) => join(base, id));
+    for (const directory of directories) makeGroup(directory);
+    const memory = directories[0]!;
+    this.update(id, limits);
     if (this.#version === 2) {
       // As a node does it: no swap, and a container goes as a whole.
       tryWrite(join(memory, 'memory.oom.group'), '1');
@@ -68,19 +71,15 @@ export class Cgroups {
     return directories;
   }
 
-  /** Where a container is; empty without control groups. */
+  /** Where a container is; empty without control groups. One from an earlier release is in fewer. */
   directories(id: string): string[] {
-    return this.#version === 0 ? [] : this.#bases().map((base) => join(base, id));
+    return this.#version === 0 ? [] : this.#bases.map((base) => join(base, id)).filter(existsSync);
   }
 
   /** Changes the limits of a container that runs. Throws what the kernel says, e.g. that it uses more already. */
   update(id: string, limits: Limits): void {
     if (this.#version === 0) return;
-    const directories = this.#bases().map((base) => join(base, id));
-    this.#limit(directories[0]!, directories.at(-1)!, limits);
-  }
-
-  #limit(memory: string, cpu: string, limits: Limits): void {
+    const [memory = '', cpu = memory] = this.#bases.map((base) => join(base, id));
     if (limits.memoryBytes !== undefined) {
       writeFileSync(
         join(memory, this.#version === 2 ? 'memory.max' : 'memory.limit_in_bytes'),
@@ -100,7 +99,7 @@ export class Cgroups {
   /** True when the kernel killed something of it for want of memory. */
   oomKilled(id: string): boolean {
     if (this.#version === 0) return false;
-    const file = join(this.#bases()[0]!, id, this.#version === 2 ? 'memory.events' : 'memory.oom_control');
+    const file = join(this.#bases[0]!, id, this.#version === 2 ? 'memory.events' : 'memory.oom_control');
     try {
       return /^oom_kill [1-9]/m.test(readFileSync(file, 'latin1'));
     } catch {
@@ -118,7 +117,7 @@ export class Cgroups {
   /** Tries again what was busy; true when nothing is left to do. */
   sweep(): boolean {
     for (const id of this.#leaving) {
-      if (this.#bases().every((base) => removed(join(base, id)))) this.#leaving.delete(id);
+      if (this.#bases.every((base) => removed(join(base, id)))) this.#leaving.delete(id);
     }
     return this.#leaving.size === 0;
   }
@@ -126,7 +125,32 @@ export class Cgroups {
   /** Takes our directories away; those of containers that live on stay. */
   close(): void {
     this.sweep();
-    for (const base of this.#version === 0 ? [] : this.#bases()) removed(base);
+    for (const base of this.#version === 0 ? [] : this.#bases) removed(base);
+  }
+}
+
+/** A cpuset takes no process until it has CPUs and memory nodes. */
+function makeGroup(directory: string): void {
+  if (!existsSync(dirname(directory))) makeGroup(dirname(directory));
+  mkdirSync(directory, { recursive: true });
+  if (!directory.startsWith(`${ROOT}/cpuset/`)) return;
+  for (const file of ['cpuset.cpus', 'cpuset.mems'])
+      writeFileSync(join(directory, file), readFileSync(join(dirname(directory), file)));
+}
+
+/** Our directory in a controller's hierarchy. Controllers that are mounted together have the same one. */
+function makeBase(controller: string, prefix: string): string {
+  const base = join(realpathSync(join(ROOT, controller)), prefix);
+  makeGroup(base);
+  return base;
+}
+
+function tryBase(controller: string, prefix: string): string | null {
+  try {
+    return makeBase(controller, prefix);
+  } catch {
+    removed(join(ROOT, controller, prefix));
+    return null;
   }
 }
 
@@ -149,7 +173,8 @@ function removed(directory: string): boolean {
   }
 }
 
-function detect(): 0 | 1 | 2 {
+/** The version of the control groups that this process can write to; 0 if there are none. */
+export function writableCgroups(): 0 | 1 | 2 {
   try {
     if (existsSync(join(ROOT, 'cgroup.controllers'))) {
       accessSync(join(ROOT, 'cgroup.subtree_control'), constants.W_OK);

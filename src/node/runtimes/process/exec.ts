@@ -10,20 +10,20 @@ import type { Support } from './support.ts';
 /** Runs a further command in the namespaces and control groups of a container, as its user. */
 export function execIn(
   container: ProcessContainer,
-  machine: { readonly support: Support; readonly shim: string; readonly cgroups: readonly string[] },
+  machine: { readonly support: Support; readonly shim: string; readonly cgroups: readonly string[]; readonly ownNetwork: boolean },
   command: readonly string[],
   options: { readonly tty: boolean; readonly stdin: boolean },
 ): ExecSession {
   const { file, identity } = container;
-  const { support, shim, cgroups } = machine;
+  const { support, shim, cgroups, ownNetwork } = machine;
   if (identity === null || container.state.phase !== 'running') throw new Error('the container is not running');
   const env = new Map(file.environment);
   if (options.tty) env.set('TERM', 'xterm');
   if (!env.has('PATH')) env.set('PATH', DEFAULT_PATH);
-  // Without root pods use the host network, which is ours already.
+  // The network comes first: the container's user namespace has no right to it.
   const namespaces = support.root
     ? ['net', 'uts', 'ipc', 'cgroup', 'pid', 'mnt']
-    : ['user', 'uts', 'ipc', 'pid', 'mnt'];
+    : [...(ownNetwork ? ['net'] : []), 'user', 'uts', 'ipc', 'pid', 'mnt'];
   const steps: Step[] = [
     ['control'],
     ...(options.tty ? [] : [['pipes', file.uid, file.gid, options.stdin ? 1 : 0] as const]),

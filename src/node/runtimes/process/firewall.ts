@@ -7,9 +7,9 @@ const TABLE = 'table inet perdure';
 /** Of the API server: Services have them on the machine's addresses. */
 const NODE_PORTS = '30000-32767';
 
-/** What of the machine pods reach whatever their policies say: the Service proxy judges for itself, and names are for all. */
+/** What of the machine pods reach whatever their policies say: the Service proxy judges for itself. */
 interface MachineSide {
-  /** The machine as pods see it; DNS is there. */
+  /** The machine as pods see it. */
   readonly gateway: string;
   /** Range of Services. */
   readonly services: string | null;
@@ -69,7 +69,6 @@ export function firewallOf(traffic: PodTraffic | null, { gateway, services, node
     egress === null
       ? ''
       : chains(egress, 'output', [
-          `ip daddr ${gateway} meta l4proto { tcp, udp } th dport 53 accept`,
           ...(services === null ? [] : [`ip daddr ${services} accept`]),
           `ip daddr { ${machine} } meta l4proto { tcp, udp } th dport ${NODE_PORTS} accept`,
         ]);

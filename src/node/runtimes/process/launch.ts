@@ -1,11 +1,11 @@
 import { chmodSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
-import { basename, dirname, normalize } from 'node:path';
+import { dirname, normalize } from 'node:path';
 import type { ImageEntry } from '../../images/entries.ts';
 import type { FolderOwner } from '../../images/store/implied-folders.ts';
 import { asText } from '../../images/store/owners.ts';
-import type { Sysctl } from '../../sysctls.ts';
-import { type ContainerSpec, type MountSpec, RuntimeError } from '../runtime.ts';
+import { type MountSpec, RuntimeError } from '../runtime.ts';
 import { filesOf } from './image-files.ts';
+import { imagePlace, insideSteps, type KernelView, kernelSteps, networkSysctlSteps } from './kernel-mounts.ts';
 import { LOG_BYTES, LOG_FILES } from './log-pump.ts';
 import { isUnder, machineMounts } from './machine-mounts.ts';
 import { rootOfImage, rootOfMachine, rootOfUser, upperSteps } from './machine-root.ts';
@@ -15,13 +15,12 @@ import { rightsOf, userSteps } from './privileges.ts';
 import { containerEnvironment, identityOf, programOf } from './program.ts';
 import { startShim } from './shim.ts';
 import type { Step } from './steps.ts';
-import type { Support } from './support.ts';
+import type { WritableLayer } from './writable-layers.ts';
 
-export interface Launch {
+export interface Launch extends KernelView {
   readonly directory: string;
   /** Path of the program beside the container. */
   readonly shim: string;
-  readonly spec: ContainerSpec;
   readonly entry: ImageEntry;
   /** Folders of the image's files, the uppermost first; null: it shows the machine's. */
   readonly layers: readonly string[] | null;
@@ -31,34 +30,19 @@ export interface Launch {
   readonly volumeOwners: readonly FolderOwner[];
   /** Whom its files can belong to beside root, where that is not everybody; null: nobody. */
   readonly others: OtherUsers | null;
-  readonly support: Support;
-  readonly hostname: string;
-  readonly netns: string | null;
+  readonly writable: WritableLayer;
   /** `none`: it has processes of its own. */
   readonly processes: SharedProcesses | 'none';
   /** Files of the pod, such as its hosts file. */
   readonly podMounts: readonly MountSpec[];
   /** Host directories hidden from containers. */
   readonly hidden: readonly string[];
-  readonly cgroups: readonly string[];
   readonly environment: readonly (readonly [string, string])[];
   /** Of the pod, where its network is the machine's. */
   readonly address?: string | undefined;
-  /** Kernel parameters of the container's own namespaces. */
-  readonly sysctls: readonly Sysctl[];
 }
 
-const DEVICES = ['null', 'zero', 'full', 'random', 'urandom', 'tty'];
-/** Of /proc, what concerns the whole machine. */
-const READ_ONLY = ['bus', 'fs', 'irq', 'sys', 'sysrq-trigger'].map((name) => `/proc/${name}`);
-const MASKED = [
-  ...['acpi', 'asound', 'scsi', 'kcore', 'keys', 'latency_stats', 'sched_debug', 'timer_list', 'timer_stats'].map(
-    (name) => `/proc/${name}`,
-  ),
-  '/sys/firmware',
-];
-/** Where a user namespace keeps the machine's /proc until it has its own: the kernel gives one only to who sees one. */
-const OUTER_PROC = '/dev/.proc';
+const TEMPORARY = ['/tmp', '/var/tmp'];
 
 /** Starts the shim, which outlives us. Throws RuntimeError for what no container can be. */
 export function launch(what: Launch): { onExit(callback: () => void): void } {
@@ -83,8 +67,11 @@ function containerSteps(what: Launch): Step[] {
     ...what.cgroups.map((directory): Step => ['cgroup', `${directory}/cgroup.procs`]),
     ['fork'],
     ...(what.netns === null ? [] : [['join', what.netns] as const]),
-    ...namespaceSteps(support, identity, what.processes),
-    ['stage'],
+    // In a user namespace of its own, the container has no say in the pod's network.
+    ...(support.root ? [] : networkSysctlSteps(what)),
+    ...(what.ipc === null ? [] : [['join', what.ipc.namespace] as const]),
+    ...namespaceSteps(support, identity, what.processes, what.ipc === null ? 'mui' : 'mu'),
+    what.writable.stage,
     ...rootSteps(what),
     ['label', `workingDir ${JSON.stringify(workingDir)}`],
     ['mkdir', workingDir, '755'],
@@ -112,7 +99,7 @@ function rootSteps(what: Launch): Step[] {
 /** Files of an image, and nothing of the machine's but what is the pod's own. */
 function imageRootSteps(what: Launch, layers: readonly string[]): Step[] {
   return [
-    ...rootOfImage(layers, what.support.root, what.spec.privileged),
+    ...rootOfImage(layers, what.spec.privileged, what.writable),
     ...what.owners.map((folder) => ownStep(what, { ...folder, path: asText(folder.path) })),
     ...kernelSteps(what),
     ...volumeSteps(what, []),
@@ -130,10 +117,10 @@ function volumeSteps(what: Launch, absent: readonly string[]): Step[] {
 }
 
 function machineRootSteps(what: Launch): Step[] {
-  const { spec, entry, support, hidden } = what;
+  const { spec, entry, support, hidden, writable } = what;
   const identity = identityOf(spec);
   const mounts = machineMounts();
-  const root = support.root ? rootOfMachine(mounts, hidden, spec.privileged) : rootOfUser(mounts, hidden);
+  const root = support.root ? rootOfMachine(mounts, hidden, spec.privileged, writable) : rootOfUser(mounts, hidden, writable);
   const files = filesOf(entry, identity);
   const volumes = allMounts(what, [...hidden, ...mounts.filter(({ files }) => !files).map(({ path }) => path)]);
   const directories = entry.directories ?? [];
@@ -151,26 +138,24 @@ function machineRootSteps(what: Launch): Step[] {
     ...root.steps,
     ...hidden
       .filter((path) => statSync(path, { throwIfNoEntry: false })?.isDirectory())
-      .map((path) => hide(path, spec.privileged)),
+      .map((path) => writable.emptyAt(path, TEMPORARY.includes(path) ? 0o1777 : 0o755, spec.privileged ? 'k' : 'sdk')),
     ['mkdir', '/run/lock', '755'],
     ...kernelSteps(what),
     ...files.map(({ path, mode, text }): Step => ['write', path, mode, text]),
-    ...directories.map((path): Step => ['mount', 'tmpfs', path, 'sdk', 'mode=1777']),
+    ...directories.map((path) => writable.emptyAt(path, 0o1777, 'sdk')),
     ...mountSteps(what, volumes),
   ];
 }
 
-/** Where files of images are put together before they are mounted; the container's first process takes it away. */
-const imagePlace = (index: number): string => `/dev/.image${index}`;
 
-function mountSteps({ spec: { privileged }, support }: Launch, mounts: readonly MountSpec[]): Step[] {
+function mountSteps({ spec: { privileged }, writable }: Launch, mounts: readonly MountSpec[]): Step[] {
   const images = mounts.filter(({ layers }) => layers !== undefined);
   const mountStep = (mount: MountSpec): Step[] => {
     const { layers, within, hostPath, containerPath, readOnly } = mount;
     if (layers !== undefined) {
       const place = imagePlace(images.indexOf(mount));
       return [
-        ['overlay', place.slice(place.lastIndexOf('.')), place, support.root ? '' : 'userxattr', 0, 'drx', layers],
+        ['overlay', place.slice(place.lastIndexOf('.')), place, writable.options, 0, 'drx', layers],
         // The shim works in the stage, where the root is `m`. A link in the image leads nowhere else.
         ['bind', `m${place}`, hostPath, containerPath, 'rd'],
       ];
@@ -184,65 +169,6 @@ function mountSteps({ spec: { privileged }, support }: Launch, mounts: readonly 
       ...mountStep(mount),
     ]),
     ['label', ''],
-  ];
-}
-
-const hide = (path: string, privileged: boolean): Step => [
-  'mount',
-  'tmpfs',
-  path,
-  privileged ? 'k' : 'sdk',
-  path === '/tmp' || path === '/var/tmp' ? 'mode=1777' : 'mode=755',
-];
-
-/** /dev and /sys; /proc has to wait for the container's first process, whose processes it shows. */
-function kernelSteps({ support, cgroups, spec }: Launch): Step[] {
-  const links = { fd: '/proc/self/fd', stdin: '/proc/self/fd/0', stdout: '/proc/self/fd/1', stderr: '/proc/self/fd/2' };
-  return [
-    ['mkdir', '/proc', '555'],
-    support.root ? ['mount', 'sysfs', '/sys', 'sdxr', ''] : ['bind', '/sys', '', '/sys', 'r'],
-    ...(support.root ? cgroupSteps(cgroups) : []),
-    ['mount', 'tmpfs', '/dev', 'sd', 'mode=755'],
-    ['mount', 'devpts', '/dev/pts', 'sx', `newinstance,ptmxmode=0666,mode=620${support.root ? ',gid=5' : ''}`],
-    ['mount', 'tmpfs', '/dev/shm', 'sd', 'mode=1777'],
-    ['mount', 'mqueue', '/dev/mqueue', 'sdxo', ''],
-    ...DEVICES.map((name): Step => ['bind', `/dev/${name}`, '', `/dev/${name}`, '']),
-    ['link', 'pts/ptmx', '/dev/ptmx'],
-    ...Object.entries(links).map(([name, target]): Step => ['link', target, `/dev/${name}`]),
-    ...(spec.procUnmasked === true || spec.privileged ? [['link', '/proc/kcore', '/dev/core'] as const] : []),
-    ...(support.root ? [] : [['bind', '/proc', '', OUTER_PROC, ''] as const]),
-  ];
-}
-
-/** The container's own control groups, where programs look for their limits. */
-function cgroupSteps(cgroups: readonly string[]): Step[] {
-  if (cgroups.length === 1) return [['bind', cgroups[0]!, '', '/sys/fs/cgroup', 'r']];
-  if (cgroups.length === 0) return [];
-  return [
-    ['mount', 'tmpfs', '/sys/fs/cgroup', 'sdx', 'mode=755'],
-    // /sys/fs/cgroup/<controller>/<ours>/<container>
-    ...cgroups.map((path): Step => ['bind', path, '', `/sys/fs/cgroup/${basename(dirname(dirname(path)))}`, 'r']),
-  ];
-}
-
-/** What only the first process of the container can do, with its root already around it. */
-function insideSteps({ support, spec, netns, hostname, sysctls, cgroups }: Launch): Step[] {
-  const masked = !spec.privileged && spec.procUnmasked !== true;
-  return [
-    ['mount', 'proc', '/proc', 'sdx', ''],
-    ...(support.root ? [] : [['unmount', OUTER_PROC] as const]),
-    ...spec.mounts.filter(({ layers }) => layers !== undefined).map((_, index): Step => ['unmount', imagePlace(index)]),
-    ...(hostname === '' ? [] : [['hostname', hostname] as const]),
-    // As container engines have it: any user may listen on any port of a network that is the pod's alone.
-    ...(netns === null ? [] : [['sysctl', 'net/ipv4/ip_unprivileged_port_start', '0'] as const]),
-    ...sysctls.flatMap(({ name, value }): Step[] => [
-      ['label', `sysctl ${JSON.stringify(name)}`],
-      ['sysctl', name.replace(/[./]/g, (one) => (one === '.' ? '/' : '.')), value],
-    ]),
-    ['label', ''],
-    ...(cgroups.length > 1 ? [['readonly', '/sys/fs/cgroup'] as const] : []),
-    ...(masked ? READ_ONLY.map((path): Step => ['readonly', path]) : []),
-    ...(masked ? MASKED.map((path): Step => ['mask', path]) : []),
   ];
 }
 

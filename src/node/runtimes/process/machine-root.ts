@@ -2,6 +2,7 @@ import { lstatSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { type MachineMount, mountsToShow } from './machine-mounts.ts';
 import type { Step } from './steps.ts';
+import type { WritableLayer } from './writable-layers.ts';
 
 /** Never the machine's: a container has its own. */
 const OWN = ['/proc', '/sys', '/dev'];
@@ -39,10 +40,11 @@ export function rootOfMachine(
   mounts: readonly MachineMount[],
   hidden: readonly string[],
   privileged: boolean,
+  { options }: WritableLayer,
 ): MachineRoot {
   const devices = privileged ? '' : 'd';
   const layers = new Map([['/', '0']]);
-  const steps: Step[] = [['overlay', '0', '/', '', 0, devices, ['/']]];
+  const steps: Step[] = [['overlay', '0', '/', options, 0, devices, ['/']]];
   for (const { path, files } of mountsToShow(mounts, [...OWN, BOOT, ...hidden])) {
     if (!files) continue;
     if (!isDirectory(path)) {
@@ -51,26 +53,26 @@ export function rootOfMachine(
     }
     const name = String(layers.size);
     layers.set(path, name);
-    steps.push(['overlay', name, path, '', 1, devices, [path]]);
+    steps.push(['overlay', name, path, options, 1, devices, [path]]);
   }
   if (!privileged) steps.push(...secrets().map((path): Step => ['remove', path]));
   return { steps, layers };
 }
 
 /** Of an image: its layers, the uppermost first, with an upper one of the container's own. */
-export function rootOfImage(layers: readonly string[], root: boolean, privileged: boolean): Step[] {
+export function rootOfImage(layers: readonly string[], privileged: boolean, writable: WritableLayer): Step[] {
   // An image may have no files at all.
-  if (layers.length === 0) return [['mount', 'tmpfs', '/', 'k', 'mode=755']];
-  return [['overlay', '0', '/', root ? '' : 'userxattr', 0, privileged ? '' : 'd', layers]];
+  if (layers.length === 0) return [writable.emptyAt('/', 0o755, 'k')];
+  return [['overlay', '0', '/', writable.options, 0, privileged ? '' : 'd', layers]];
 }
 
 /**
  * In a user namespace: the kernel takes no overlay on a directory with mounts below it, as that would uncover what is under
  * them. Such directories are made anew, and what is in them shown one by one.
  */
-export function rootOfUser(mounts: readonly MachineMount[], hidden: readonly string[]): MachineRoot {
+export function rootOfUser(mounts: readonly MachineMount[], hidden: readonly string[], writable: WritableLayer): MachineRoot {
   const layers = new Map<string, string>();
-  const steps: Step[] = [['mount', 'tmpfs', '/', 'k', 'mode=755']];
+  const steps: Step[] = [writable.emptyAt('/', 0o755, 'k')];
   const skipped = new Set([
     ...[...OWN, BOOT, '/lost+found', ...hidden],
     ...mounts.filter(({ files }) => !files).map(({ path }) => path),
@@ -89,7 +91,7 @@ export function rootOfUser(mounts: readonly MachineMount[], hidden: readonly str
     } else {
       const name = String(layers.size);
       layers.set(path, name);
-      steps.push(['overlay', name, path, 'userxattr', 1, 'd', [path]]);
+      steps.push(['overlay', name, path, writable.options, 1, 'd', [path]]);
     }
   };
   for (const name of namesIn('/')) if (isDirectory(join('/', name))) show(join('/', name));

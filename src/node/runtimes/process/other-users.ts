@@ -1,17 +1,12 @@
 import { existsSync, readFileSync } from 'node:fs';
+import { type IdRange, isHostRoot, mappedIds } from './host-user.ts';
 import type { Step } from './steps.ts';
 import { tryOut } from './tasks.ts';
 
-/** Numbers of users or groups one after the other. */
-interface Numbers {
-  readonly first: number;
-  readonly count: number;
-}
-
 /** Whom an ordinary user may have beside himself in a namespace (subuid(5)), and the programs that put them there. */
 export interface OtherUsers {
-  readonly users: readonly Numbers[];
-  readonly groups: readonly Numbers[];
+  readonly users: readonly IdRange[];
+  readonly groups: readonly IdRange[];
   readonly mappers: { readonly users: string; readonly groups: string };
 }
 
@@ -21,7 +16,7 @@ interface Ids {
 }
 
 /** What a file in the format of subuid(5) gives to a user, who is named there by name or number. */
-export function numbersOf(text: string, name: string | undefined, uid: number): Numbers[] {
+export function numbersOf(text: string, name: string | undefined, uid: number): IdRange[] {
   return text
     .split('\n')
     .map((line) => line.split(':'))
@@ -34,7 +29,7 @@ export function numbersOf(text: string, name: string | undefined, uid: number): 
  * Lines of a map (user_namespaces(7)): number `own` is whoever Perdure runs as, so that what is on volumes is its own whatever
  * number a container has. Any other number n is the n-th of those given, in all containers alike.
  */
-export function linesOf(own: number, self: number, given: readonly Numbers[]): number[][] {
+export function linesOf(own: number, self: number, given: readonly IdRange[]): number[][] {
   const lines = [[own, self, 1]];
   let at = 0;
   for (const { first, count } of given) {
@@ -50,11 +45,11 @@ export function linesOf(own: number, self: number, given: readonly Numbers[]): n
 }
 
 /** As root over all that containers may have left: number n of theirs is n + 1, as 0 is whoever Perdure runs as. */
-const linesOfAll = (self: number, given: readonly Numbers[]): number[][] =>
+const linesOfAll = (self: number, given: readonly IdRange[]): number[][] =>
   linesOf(0, self, [{ first: self, count: 1 }, ...given]);
 
 /** The number on this machine of user n of containers that run as somebody else; null: there are not so many. */
-export function outside(n: number, given: readonly Numbers[]): number | null {
+export function outside(n: number, given: readonly IdRange[]): number | null {
   let at = 0;
   for (const { first, count } of given) {
     if (n < at + count) return first + n - at;
@@ -103,10 +98,21 @@ export function otherUsers(): OtherUsers | null {
   return found;
 }
 
+/** Root of a user namespace hands on the other IDs of that namespace, and the shim writes the maps. */
+function ofOwnNamespace(): OtherUsers | null {
+  const [users, groups] = ['uid_map', 'gid_map'].map((file) =>
+    mappedIds(textOf(`/proc/self/${file}`))
+      .map((range) => (range.first === 0 ? { first: 1, count: range.count - 1 } : range))
+      .filter(({ count }) => count > 0),
+  );
+  return users?.length && groups?.length ? { users, groups, mappers: { users: 'uid_map', groups: 'gid_map' } } : null;
+}
+
 function given(): OtherUsers | null {
   const uid = process.getuid?.() ?? 0;
+  if (uid === 0) return isHostRoot() ? null : ofOwnNamespace();
   const [users, groups] = [programOf('newuidmap'), programOf('newgidmap')];
-  if (uid === 0 || users === undefined || groups === undefined) return null;
+  if (users === undefined || groups === undefined) return null;
   const accounts = textOf('/etc/passwd').split('\n');
   const name = accounts.map((line) => line.split(':')).find(([, , id]) => id === String(uid))?.[0];
   const numbers = {

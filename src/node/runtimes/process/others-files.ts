@@ -1,30 +1,44 @@
 import { rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { enterWithOthers, otherUsers } from './other-users.ts';
+import { installedShim } from './shim.ts';
 import type { Step } from './steps.ts';
 import { begin, borrowShim, carryOut } from './tasks.ts';
 
-/** Has the shim work on files of everybody that containers may have been. False: there is nobody but us. */
-export async function onFilesOfOthers(step: Step): Promise<boolean> {
-  const others = otherUsers();
-  if (others === null) return false;
+const hasShim = (): boolean => process.platform === 'linux' && installedShim() !== null;
+
+async function withShim(steps: readonly Step[]): Promise<void> {
   const { shim, giveBack } = borrowShim();
   try {
-    const { child, ended } = begin(shim, [...enterWithOthers(others, 'all'), step]);
+    const { child, ended } = begin(shim, steps);
     child.stdin.end();
     await ended;
-    return true;
   } finally {
     giveBack();
   }
 }
 
+/** Has the shim work on files of everybody that containers may have been. False: there is nobody but us. */
+export async function onFilesOfOthers(step: Step): Promise<boolean> {
+  const others = otherUsers();
+  if (others !== null) await withShim([...enterWithOthers(others, 'all'), step]);
+  return others !== null;
+}
+
 const ALL = { recursive: true, force: true } as const;
+
+/** The steps with which the shim deletes what this process cannot: closed directories, and files of other users. */
+function deleteSteps(path: string): Step[] {
+  const others = otherUsers();
+  const asOwner: Step[] = others === null ? [] : enterWithOthers(others, 'all');
+  return [...asOwner, ['delete', path]];
+}
 
 /** Deletes a folder with all that is in it, also what containers wrote there as other users. */
 export async function removeTree(path: string): Promise<void> {
   await rm(path, ALL).catch(async (error: unknown) => {
-    if (!(await onFilesOfOthers(['delete', path]))) throw error;
+    if (!hasShim()) throw error;
+    await withShim(deleteSteps(path));
   });
 }
 
@@ -33,11 +47,10 @@ export function removeTreeSync(path: string): void {
   try {
     rmSync(path, ALL);
   } catch (error) {
-    const others = otherUsers();
-    if (others === null) throw error;
+    if (!hasShim()) throw error;
     const { shim, giveBack } = borrowShim();
     try {
-      carryOut(shim, [...enterWithOthers(others, 'all'), ['delete', path]]);
+      carryOut(shim, deleteSteps(path));
     } finally {
       giveBack();
     }

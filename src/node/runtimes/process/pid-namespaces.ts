@@ -12,14 +12,15 @@ export type SharedProcesses = ProcessIdentity | null;
 
 /**
  * The namespaces of a container: its own, or with `shared` the PID namespace of others, which only its first process
- * enters: by then that has a root of its own. Throws RuntimeError where that needs root.
+ * enters: by then that has a root of its own. `own` are the letters of its other new namespaces.
+ * Throws RuntimeError where that needs root.
  */
 export function namespaceSteps(
   support: Support,
   user: { readonly uid: number; readonly gid: number },
   shared: SharedProcesses | 'none',
+  own = 'mui',
 ): Step[] {
-  const own = 'mui';
   if (shared === 'none')
     return support.root
       ? [['unshare', `${own}p`]]
@@ -56,7 +57,7 @@ export async function startPause(support: Support, shim: string, directory: stri
       ['files', 2],
       ['fork'],
       ...namespaceSteps(support, { uid: 0, gid: 0 }, 'none'),
-      ['stage'],
+      ['stage', ''],
       ['mount', 'tmpfs', '/', 'sdxk', 'mode=755'],
       ...(support.root ? [] : [['bind', '/proc', '', '/outer', ''] as const]),
       ['mkdir', '/proc', '555'],

@@ -48,6 +48,7 @@ import { type NetworkChoice, SharedNetwork } from './shared-network.ts';
 import { runnableShim } from './shim.ts';
 import { detectSupport, type Support } from './support.ts';
 import { takeVolumes } from './volume-owners.ts';
+import { WritableLayers } from './writable-layers.ts';
 
 interface ProcessRuntimeOptions {
   readonly clock: Clock;
@@ -77,6 +78,8 @@ const TABLE_MS = 200;
 /** As a pod's status shows an id; files are named by what follows. */
 const ID_SCHEME = 'perdure-process://';
 
+const keyOf = (id: string): string => id.slice(ID_SCHEME.length);
+
 /** Runs pods as real processes of this machine in namespaces of their own. */
 export class ProcessRuntime implements Runtime {
   readonly name = 'process';
@@ -87,6 +90,7 @@ export class ProcessRuntime implements Runtime {
   readonly #shim: string;
   readonly #network: SharedNetwork;
   readonly #cgroups: Cgroups;
+  readonly #writable: WritableLayers;
   readonly #memory: MemoryGuard;
   readonly #inner: InnerDialer;
   readonly #watchdog: Watchdog;
@@ -102,7 +106,7 @@ export class ProcessRuntime implements Runtime {
     this.#support = options.support ?? detectSupport();
     if (this.#support.missing.length > 0) {
       throw new Error(
-        `the process runtime is not available on this host. Missing: ${this.#support.missing.join(', ')}. Use --runtime simulated instead`,
+        `the process runtime is not available on this host. Missing: ${this.#support.missing.join(', ')}. Run "perdure doctor" to see how to fix that, or use --runtime simulated`,
       );
     }
     this.#images = new ImageSource(options.catalog, options.store ?? null, options.registries ?? null);
@@ -123,6 +127,7 @@ export class ProcessRuntime implements Runtime {
       support: this.#support,
       shim: this.#shim,
     });
+    this.#writable = new WritableLayers(this.#path('layers'), this.#support);
     this.#memory = new MemoryGuard(options.clock, () => this.#containers.values());
     this.#cgroups = new Cgroups(cgroupName(instance), options.controlGroups !== false);
   }
@@ -147,6 +152,8 @@ export class ProcessRuntime implements Runtime {
       // An earlier process of ours may have ended while it held this one.
       if (container.identity !== null && container.state.phase === 'running') resumeProcesses(container.identity.pid);
     }
+    const alive = [...this.#containers.values()].filter(({ state }) => state.phase !== 'exited');
+    this.#writable.open(alive.map(({ state }) => keyOf(state.id)));
     for (const { state, identity } of this.#containers.values())
       if (identity !== null && state.phase === 'running')
         await this.#sandboxes.restoreNetwork(state.podUid, identity.pid);
@@ -250,6 +257,8 @@ export class ProcessRuntime implements Runtime {
     saveRecord(join(directory, 'state.json'), file);
     const container = this.#track(key, file);
     try {
+      // The sandbox may have been released while the files were prepared.
+      this.#refuseWhenOff();
       container.follow();
       const volumes = layers === null ? null : this.#volumesOf(spec, layers, directory, others !== null);
       const shim = launch({
@@ -262,6 +271,8 @@ export class ProcessRuntime implements Runtime {
         others,
         owners: stored === undefined ? [] : this.#images.owners(stored.layers),
         support: this.#support,
+        writable: this.#writable.create(key),
+        ipc: this.#sandboxes.ipcOf(sandbox),
         hostname: sandbox.hostNetwork ? '' : sandbox.hostname,
         netns: sandbox.network.namespace,
         processes,
@@ -358,7 +369,7 @@ export class ProcessRuntime implements Runtime {
 
   async updateContainer(id: string, limits: ContainerSpec['limits']): Promise<void> {
     const container = this.#find(id);
-    const key = id.slice(ID_SCHEME.length);
+    const key = keyOf(id);
     this.#cgroups.update(key, limits);
     const { memoryBytes: _, ...file } = container.file;
     container.file = { ...file, ...(limits.memoryBytes === undefined ? {} : { memoryBytes: limits.memoryBytes }) };
@@ -380,8 +391,10 @@ export class ProcessRuntime implements Runtime {
     command: readonly string[],
     options: { readonly tty: boolean; readonly stdin: boolean },
   ): Promise<ExecSession> {
-    const cgroups = this.#cgroups.directories(id.slice(ID_SCHEME.length));
-    return execIn(this.#find(id), { support: this.#support, shim: this.#shim, cgroups }, command, options);
+    const cgroups = this.#cgroups.directories(keyOf(id));
+    const container = this.#find(id);
+    const ownNetwork = typeof this.#sandboxes.get(container.state.podUid)?.network.namespace === 'string';
+    return execIn(container, { support: this.#support, shim: this.#shim, cgroups, ownNetwork }, command, options);
   }
 
   async attach(id: string, options: { readonly stdin: boolean; readonly tty: boolean }): Promise<ExecSession> {
@@ -409,6 +422,13 @@ export class ProcessRuntime implements Runtime {
     );
   }
 
+  writableLayers(podUid: string): ReadonlyMap<string, string> {
+    const running = [...this.#containers.values()].filter(
+      ({ state }) => state.podUid === podUid && state.phase === 'running',
+    );
+    return new Map(running.map(({ state }) => [state.name, this.#writable.pathOf(keyOf(state.id))]));
+  }
+
   /** All pods are asked for at once: one look serves them. */
   #processTable(): ProcessTable {
     const now = this.#options.clock.monotonic();
@@ -434,7 +454,7 @@ export class ProcessRuntime implements Runtime {
     this.#inner.close();
     for (const container of this.#containers.values()) container.release();
     this.#sandboxes.close();
-    await this.#network.close();
+    await Promise.all([this.#network.close(), this.#writable.close()]);
     for (let tries = 0; tries < 20 && !this.#cgroups.sweep(); tries++) await sleep(this.#options.clock, 5);
     this.#cgroups.close();
   }
@@ -447,6 +467,7 @@ export class ProcessRuntime implements Runtime {
       clock: this.#options.clock,
       oomKilled: () => this.#cgroups.oomKilled(key) || this.#memory.killed(file.state.id),
       onExit: (exited) => {
+        this.#writable.discard(key);
         if (exited.state.reason !== 'StartError' || exited.state.message === undefined) this.#onExit(exited.state);
       },
     });
@@ -462,10 +483,11 @@ export class ProcessRuntime implements Runtime {
   }
 
   #forget(id: string): void {
-    const key = id.slice(ID_SCHEME.length);
+    const key = keyOf(id);
     this.#containers.delete(id);
     this.#memory.forget(id);
     this.#cgroups.remove(key);
+    this.#writable.discard(key);
     removeTreeSync(this.#path('containers', key));
     rmSync(this.#path('positions', key), { force: true });
   }

@@ -8,6 +8,7 @@ import type { HostsFiles, PodHosts } from './hosts-files.ts';
 import type { PodNetwork } from './network.ts';
 import { type SharedProcesses, startPause } from './pid-namespaces.ts';
 import { writePodFiles } from './pod-files.ts';
+import { closePodIpc, openPodIpc, type PodIpc } from './pod-ipc.ts';
 import { bootId, isAlive, type ProcessIdentity, signal } from './processes.ts';
 import { loadRecord, saveRecord } from './record-files.ts';
 import type { SharedNetwork } from './shared-network.ts';
@@ -41,7 +42,7 @@ interface SandboxesOptions {
   readonly shim: string;
 }
 
-/** What the containers of a pod share: its network, its names and, where asked for, its processes. */
+/** What the containers of a pod share: its network, its names, /dev/shm and, where asked for, its processes. */
 export class Sandboxes {
   readonly #options: SandboxesOptions;
   readonly #records = new Map<string, SandboxRecord>();
@@ -131,6 +132,7 @@ export class Sandboxes {
     if (record.pause !== undefined && record.boot === bootId()) signal(record.pause, 'SIGKILL');
     if (record.network.namespace !== null) inner.forget(record.network.namespace);
     if (!record.hostNetwork) await network.remove(uid, record.network);
+    await closePodIpc(this.#options.shim, join(directory, `${uid}.ipc`));
     for (const name of [`${uid}.pause`, `${uid}.json`]) rmSync(join(directory, name), { recursive: true, force: true });
     this.#records.delete(uid);
   }
@@ -144,6 +146,12 @@ export class Sandboxes {
       this.#save(record);
     }
     return record.pause;
+  }
+
+  /** Null without root, which can mount nothing that outlives a container. */
+  ipcOf({ uid }: SandboxRecord): PodIpc | null {
+    const { support, shim, directory } = this.#options;
+    return support.root ? openPodIpc(shim, join(directory, `${uid}.ipc`)) : null;
   }
 
   close(): void {

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { isHostRoot } from './host-user.ts';
 import { type OtherUsers, otherUsers } from './other-users.ts';
 import { installedShim } from './shim.ts';
 import type { Step } from './steps.ts';
@@ -6,6 +7,7 @@ import { tryOut } from './tasks.ts';
 
 /** What this machine lets us do. */
 export interface Support {
+  /** Root of the host, not only of a user namespace. */
   readonly root: boolean;
   readonly missing: readonly string[];
   /** Whom containers can have beside the user they start as, without root. */
@@ -17,20 +19,23 @@ const SAFE_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 /** Environment of our helpers: nothing of ours, nothing of the container's. */
 export const HELPER_ENVIRONMENT: Readonly<Record<string, string>> = { PATH: SAFE_PATH, LC_ALL: 'C' };
 
-/** Tries once what containers need, and makes a mount as they do; names everything that is missing. */
-export function detectSupport(): Support {
-  const root = process.getuid?.() === 0;
-  if (process.platform !== 'linux') return { root, missing: [`Linux namespaces (this is ${process.platform})`] };
-  if (installedShim() === null) return { root, missing: [`a build for this processor (${process.arch})`] };
-  if (!/\boverlay$/m.test(readFileSync('/proc/filesystems', 'latin1')))
-    return { root, missing: ['overlayfs (modprobe overlay)'] };
-  const namespaces: Step[] = root
+/** The namespaces in which a trial can mount what a container does. */
+export const namespacesFor = ({ root }: Pick<Support, 'root'>): Step[] =>
+  root
     ? [['unshare', 'muip']]
     : [
         ['unshare', 'Umuip'],
         ['map', 0, 0],
       ];
-  const why = tryOut([...namespaces, ['mount', 'tmpfs', '/tmp', '', '']]);
+
+/** Tries once what containers need, and makes a mount as they do; names everything that is missing. */
+export function detectSupport(): Support {
+  const root = isHostRoot();
+  if (process.platform !== 'linux') return { root, missing: [`Linux namespaces (this is ${process.platform})`] };
+  if (installedShim() === null) return { root, missing: [`a build for this processor (${process.arch})`] };
+  if (!/\boverlay$/m.test(readFileSync('/proc/filesystems', 'latin1')))
+    return { root, missing: ['overlayfs (modprobe overlay)'] };
+  const why = tryOut([...namespacesFor({ root }), ['mount', 'tmpfs', '/tmp', '', '']]);
   if (why !== null)
     return {
       root,

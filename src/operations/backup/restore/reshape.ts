@@ -1,4 +1,5 @@
 // Changes to a backup's manifests that the user asks for.
+import { VOLUME_LAYOUT, type VolumeLayout } from '../../../api/shared/volume-layout.ts';
 import { parseQuantity } from '../../../base/quantity.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
@@ -34,6 +35,13 @@ export const inClass = (objects: readonly KubeObject[], storageClass: KubeObject
     (claim) => ({ ...claim, spec: { ...claim.spec, storageClassName: storageClass.metadata.name } }),
   ),
 ];
+
+/** Asks Perdure's provisioner for a layout of the new volumes. Other provisioners ignore the annotation. */
+export const withLayout = (objects: readonly KubeObject[], layout: VolumeLayout): readonly KubeObject[] =>
+  withClaims(objects, ({ metadata, ...claim }) => ({
+    ...claim,
+    metadata: { ...metadata, annotations: { ...metadata.annotations, [VOLUME_LAYOUT]: layout } },
+  }));
 
 /** By the name of a volume; `*` is for all others. */
 export type Sizes = Readonly<Record<string, string>>;

@@ -1,3 +1,4 @@
+import type { VolumeLayout } from '../../../api/shared/volume-layout.ts';
 import { dns1123Label } from '../../../base/names.ts';
 import { NAMESPACES, STORAGE_CLASSES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -16,7 +17,7 @@ import type { StoredBackup } from '../stored.ts';
 import { isWorkload } from '../workload.ts';
 import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
 import { renamed } from './rename.ts';
-import { ISOLATION, inClass, resized, type Sizes, sizeFor } from './reshape.ts';
+import { ISOLATION, inClass, resized, type Sizes, sizeFor, withLayout } from './reshape.ts';
 import { loadedMembers, type Storage, storageOf } from './storage.ts';
 
 /** Marks a namespace in which a test may overwrite and delete. */
@@ -25,6 +26,8 @@ export const TEST_LABEL = 'perdure.dev/restore-test';
 export interface TargetOptions {
   readonly sourceIsGone?: boolean | undefined;
   readonly storageClass?: string | undefined;
+  /** How new volumes start on a Perdure cluster. Default: `disk` in a test, so that it fails where a real disk would. */
+  readonly volumeLayout?: VolumeLayout | undefined;
   /** Another name for the workload. Its Services, ConfigMaps, Secrets, claims and labels change with it. */
   readonly name?: string | undefined;
   /** Restores only this member, by its name at the source. */
@@ -126,6 +129,8 @@ export async function targetOf(
     const found = context.client.get<KubeObject>(STORAGE_CLASSES, storageClass);
     saved = inClass(saved, await found.catch(failedTo(context, '--storage-class')));
   }
+  const { volumeLayout = test ? 'disk' : undefined } = choices;
+  if (volumeLayout !== undefined && !inPlace) saved = withLayout(saved, volumeLayout);
   const profile = await profileIn(context, saved, spec.profile);
   const commands = spec.method === undefined ? profile?.backup : undefined;
   const canRestore = commands !== undefined && (!withLog || (commands.log && commands.recover));

@@ -7,7 +7,6 @@ import type { Container } from '../../base/observed.ts';
 import { reason } from '../../base/reason.ts';
 import { subjectOf } from '../../base/subject.ts';
 import { shellQuote } from '../../base/text.ts';
-import { runsPatroni } from '../../databases/patroni/index.ts';
 import { describeFix } from '../fixes.ts';
 
 const RULE = {
@@ -54,30 +53,17 @@ export const governingService = cause({
       return { severity: 'warning', says, rule: RULE, ways };
     }
     const { clusterIP, selector } = found.spec;
-    if (clusterIP !== 'None') {
-      // Patroni members exchange IP addresses, and a single member is reachable under the Service's name.
-      const isHarmless = runsPatroni(set) || set.spec.replicas === 1;
-      return {
-        severity: isHarmless ? 'note' : 'warning',
-        says: reason(
-          'GoverningServiceNotHeadless',
-          { ...names, clusterIP },
-          (p) =>
-            `Service ${p.service} is not headless (clusterIP ${p.clusterIP ?? 'unset'}), so member names such as ${p.hostname} are not guaranteed to resolve`,
-        ),
-        rule: RULE,
-        ways: isHarmless
-          ? []
-          : [
-              fix('recreate the Service with clusterIP: None, because the field is immutable', [
-                kubectl(namespace, 'delete', 'svc', service),
-                kubectl(namespace, 'apply', '-f', 'service.yaml'),
-              ]),
-            ],
-      };
-    }
     // Without a selector, the endpoints are managed manually.
-    if (selector === undefined || labelSetMatcher(selector).matches(set.spec.template.metadata?.labels)) return null;
+    if (selector === undefined || labelSetMatcher(selector).matches(set.spec.template.metadata?.labels)) {
+      if (clusterIP === 'None') return null;
+      const says = reason(
+        'GoverningServiceNotHeadless',
+        { ...names, clusterIP },
+        (p) =>
+          `Service ${p.service} is not headless (clusterIP ${p.clusterIP ?? 'unset'}). CoreDNS resolves member names such as ${p.hostname} anyway, but other DNS servers need not`,
+      );
+      return { severity: 'note', says, rule: RULE, ways: [] };
+    }
     return {
       severity: 'warning',
       says: reason(

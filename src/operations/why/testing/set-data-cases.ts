@@ -67,9 +67,9 @@ export const SET_DATA_CASES: readonly Case[] = [
     subject: web,
     world: changed(healthy(), { services: [service({ spec: { clusterIP: '10.96.0.7' } })] }),
     path: ['governing-service'],
-    state: 'warned',
+    state: 'fine',
     reason: 'GoverningServiceNotHeadless',
-    says: 'Service web is not headless (clusterIP 10.96.0.7), so member names such as web-0.web.shop.svc are not guaranteed to resolve',
+    says: 'Service web is not headless (clusterIP 10.96.0.7). CoreDNS resolves member names such as web-0.web.shop.svc anyway, but other DNS servers need not',
   },
   {
     name: 'a leader whose newest data no follower has',

@@ -29,7 +29,7 @@ static const struct {
     {"map", 2, 0},
     {"mapper", 1, 1},
     {"mapped", 0, 0},
-    {"stage", 0, 0},
+    {"stage", 1, 0},
     {"upper", 2, 0},
     {"overlay", 5, 1},
     {"mkdir", 2, 0},
@@ -57,6 +57,8 @@ static const struct {
     {"exec", 0, 1},
     {"wait", 0, 0},
     {"done", 0, 0},
+    /* For pods: on the machine itself. */
+    {"keep", 2, 0},
     /* For images: folders on the machine itself. */
     {"unpack", 2, 0},
     {"sync", 1, 0},

@@ -69,6 +69,10 @@ int main(int argc, char **argv) {
   if (argc == 2 && strcmp(argv[1], "check") == 0) return check();
   if (argc > 2) {
     close_inherited(STDERR_FILENO);
+    if (argc == 5 && strcmp(argv[1], "egress") == 0) {
+      signal(SIGPIPE, SIG_IGN);
+      return relay_egress(argv[2], atoi(argv[3]), argv[4]);
+    }
     return run_fault(argc - 1, argv + 1);
   }
   /* `try` has its steps from standard input, and says there what went wrong. */

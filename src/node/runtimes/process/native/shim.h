@@ -109,6 +109,10 @@ void say(const char *line);
 void hold_until_input_ends(void);
 int64_t monotonic_us(void);
 
+/* egress.c */
+/* Relays what the hub in `namespace` delivers to `port`, until standard input ends; never to a link whose name begins with `links`. */
+int relay_egress(const char *namespace, int port, const char *links);
+
 /* disk-faults.c */
 int disk_fault(const char *action, const char *directory, const char *image);
 

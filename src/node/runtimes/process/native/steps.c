@@ -289,7 +289,17 @@ static int gate[2] = {-1, -1};
 static pid_t mappers[MOST_MAPPERS];
 static int mapper_count;
 
-/* It is called as `program PID lines…`. */
+/* Root of a user namespace needs no program to hand its own IDs on. */
+static int write_map(const char *pid, const char *file, char **list, size_t count) {
+  char path[64], text[4096];
+  size_t used = 0;
+  for (size_t i = 0; i < count && used < sizeof text; i++)
+    used += (size_t)snprintf(text + used, sizeof text - used, "%s%c", list[i], i % 3 == 2 ? '\n' : ' ');
+  snprintf(path, sizeof path, "/proc/%s/%.16s", pid, file);
+  return used < sizeof text && write(open(path, O_WRONLY), text, used) == (ssize_t)used;
+}
+
+/* It is called as `program PID lines…`. A name that is no path is that of the map in /proc/PID, which we write ourselves. */
 static void step_mapper(char **word, char **list, size_t count) {
   char go, pid[16];
   char **arguments = calloc(count + 3, sizeof *arguments);
@@ -303,7 +313,9 @@ static void step_mapper(char **word, char **list, size_t count) {
   if (child < 0) give_up("fork");
   if (child == 0) {
     close(gate[1]);
-    if (read(gate[0], &go, 1) == 1) execv(word[0], arguments);
+    if (read(gate[0], &go, 1) != 1) _exit(127);
+    if (word[0][0] != '/') _exit(!write_map(pid, word[0], list, count));
+    execv(word[0], arguments);
     _exit(127);
   }
   free(arguments);
@@ -323,12 +335,17 @@ static void step_mapped(void) {
   close(gate[1]);
 }
 
-static void step_stage(void) {
+/* The upper layers of overlays go into `u` and `w` of a directory, or with an empty word into memory. */
+static void step_stage(char **word) {
   if (mkdir("root", 0700) < 0 && errno != EEXIST) give_up("root");
   if (mount("tmpfs", "root", "tmpfs", 0, "mode=755") < 0) give_up("root");
   if (chdir("root") < 0) give_up("root");
-  for (const char *name = "mdulw"; *name != 0; name++)
-    if (mkdir((char[]){*name, 0}, 0755) < 0) give_up("root");
+  for (const char *name = "mdulw"; *name != 0; name++) {
+    char own[] = {*name, 0}, outside[PATH_MAX];
+    snprintf(outside, sizeof outside, "%s/%s", word[0], own);
+    int made = word[0][0] != 0 && strchr("uw", *name) != NULL ? symlink(outside, own) : mkdir(own, 0755);
+    if (made < 0) give_up("root");
+  }
   int file = open("f", O_CREAT | O_WRONLY | O_CLOEXEC, 0644);
   stage = open(".", O_PATH | O_DIRECTORY | O_CLOEXEC);
   if (file < 0 || stage < 0) give_up("root");
@@ -357,11 +374,11 @@ static void step_overlay(char **word, char **lower, size_t count) {
   int links = open(name, O_PATH | O_DIRECTORY | O_CLOEXEC);
   size_t used = (size_t)snprintf(options, sizeof options, "upperdir=../../u/%.32s,workdir=../../w/%.32s%s%.64s,lowerdir=", id,
                                  id, word[2][0] == 0 ? "" : ",", word[2]);
+  if (count > 500) fail("the image has %zu layers, and overlayfs takes at most 500", count);
   for (size_t i = 0; i < count; i++) {
     char number[16];
     snprintf(number, sizeof number, "%zx", i);
     if (symlinkat(lower[i], links, number) < 0) give_up(lower[i]);
-    if (used + sizeof number >= sizeof options) fail("the image has too many layers");
     used += (size_t)snprintf(options + used, sizeof options - used, "%s%s", i == 0 ? "" : ":", number);
   }
   snprintf(name, sizeof name, "w/%.32s", id);
@@ -376,7 +393,7 @@ static void step_overlay(char **word, char **lower, size_t count) {
   int mounted = mount("overlay", "../../d", "overlay", mount_flags(word[4]), options);
   if (mounted < 0 && word[3][0] == '1' && mount(lower[0], "../../d", NULL, MS_BIND | MS_REC, NULL) == 0)
     mounted = restrict_tree("../../d", MS_RDONLY | MS_NODEV);
-  if (mounted < 0) give_up(word[1]);
+  if (mounted < 0) fail("cannot mount an overlay of %zu layers at %s: %s", count, word[1], reason(errno));
   if (fchdir(stage) < 0) give_up("layers");
   close(links);
   put_in_place("d", target, "k");
@@ -397,7 +414,7 @@ static void step_mount(char **word) {
   put_in_place("d", target, word[2]);
 }
 
-/* Source, a path below it that must not lead out, where to, and letters: r read-only, d without devices, k read-only with `seal`, o may be missing. */
+/* Source, a path below it that must not lead out, where to, and letters: r read-only, d without devices, s without setuid, k read-only with `seal`, o may be missing. */
 static void step_bind(char **word) {
   struct stat info;
   int source = open(word[0], O_PATH | O_CLOEXEC);
@@ -415,6 +432,7 @@ static void step_bind(char **word) {
   int target = inside(word[2], directory ? MAKE_DIRECTORY : MAKE_FILE, directory ? 0755 : 0644);
   if (mount(by_number(source), at, NULL, MS_BIND | MS_REC, NULL) < 0) give_up(word[0]);
   if (strchr(word[3], 'd') && restrict_tree(at, MS_NODEV) < 0) give_up(word[2]);
+  if (strchr(word[3], 's') && restrict_mount(at, MS_NOSUID) < 0) give_up(word[2]);
   if (strchr(word[3], 'r') && make_read_only(at) < 0) give_up(word[2]);
   close(source);
   put_in_place(at, target, word[3]);
@@ -463,6 +481,14 @@ static void step_remove(char **word) {
   if (directory < 0) return;
   if (unlinkat(directory, slash + 1, 0) < 0 && errno != ENOENT) give_up(word[0]);
   close(directory);
+}
+
+/* Makes one of our namespaces outlive us, as a mount on a new file. */
+static void step_keep(char **word) {
+  char path[64];
+  snprintf(path, sizeof path, "/proc/self/ns/%.16s", word[0]);
+  close(open(word[1], O_CREAT | O_WRONLY | O_CLOEXEC, 0600));
+  if (mount(path, word[1], NULL, MS_BIND, NULL) < 0) give_up(word[1]);
 }
 
 static void step_seal(void) {
@@ -627,6 +653,8 @@ static void __attribute__((noreturn)) step_exec(char **list, size_t count) {
   umask(022);
   tell('x', "", 0, NULL, 0);
   execve(path, list, environ);
+  if (errno == ENOENT && access(path, F_OK) == 0)
+    fail("exec: \"%s\": no such file or directory: its interpreter or dynamic loader is missing", name);
   fail("exec: \"%s\": %s", name, reason(errno));
 }
 
@@ -676,7 +704,7 @@ void run_steps(struct words *steps) {
     else if (IS("map")) step_map(word, outer_uid, outer_gid);
     else if (IS("mapper")) step_mapper(word, list, count);
     else if (IS("mapped")) step_mapped();
-    else if (IS("stage")) step_stage();
+    else if (IS("stage")) step_stage(word);
     else if (IS("upper")) step_upper(word);
     else if (IS("overlay")) step_overlay(word, list, count);
     else if (IS("mkdir")) close(inside(word[0], MAKE_DIRECTORY, (mode_t)number(word[1], 8)));
@@ -686,6 +714,7 @@ void run_steps(struct words *steps) {
     else if (IS("write")) step_write(word);
     else if (IS("link")) step_link(word);
     else if (IS("remove")) step_remove(word);
+    else if (IS("keep")) step_keep(word);
     else if (IS("seal")) step_seal();
     else if (IS("pivot")) step_pivot();
     else if (IS("init")) step_init();

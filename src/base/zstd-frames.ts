@@ -1,0 +1,81 @@
+// The framing of zstd (RFC 8878, section 3.1), without decoding.
+
+const FRAME = 0xfd2fb528;
+const isSkippable = (magic: number): boolean => magic >>> 4 === 0x184d2a5;
+
+export const isZstdMagic = (magic: number): boolean => magic === FRAME || isSkippable(magic);
+
+/** Takes exact numbers of bytes from a stream. */
+class Bytes {
+  readonly #source: AsyncIterator<Buffer>;
+  #rest: Buffer = Buffer.alloc(0);
+
+  constructor(source: AsyncIterator<Buffer>) {
+    this.#source = source;
+  }
+
+  async hasMore(): Promise<boolean> {
+    while (this.#rest.length === 0) {
+      const next = await this.#source.next();
+      if (next.done === true) return false;
+      this.#rest = next.value;
+    }
+    return true;
+  }
+
+  async *pieces(count: number): AsyncGenerator<Buffer> {
+    for (let left = count; left > 0; ) {
+      if (!(await this.hasMore())) throw new Error('the zstd stream is truncated');
+      const piece = this.#rest.subarray(0, left);
+      this.#rest = this.#rest.subarray(piece.length);
+      left -= piece.length;
+      yield piece;
+    }
+  }
+
+  async take(count: number): Promise<Buffer> {
+    const pieces: Buffer[] = [];
+    for await (const piece of this.pieces(count)) pieces.push(piece);
+    return Buffer.concat(pieces);
+  }
+}
+
+const RUN_LENGTH_BLOCK = 1;
+
+/** A frame from its magic number on. The checksum comes in one piece with the last block, since a decoder may end with it. */
+async function* frame(magic: Buffer, bytes: Bytes): AsyncGenerator<Buffer> {
+  const descriptor = await bytes.take(1);
+  const flags = descriptor.readUInt8(0);
+  const isSingleSegment = (flags & 0x20) !== 0;
+  const sizeBytes = [isSingleSegment ? 1 : 0, 2, 4, 8][flags >> 6]!;
+  const dictionaryBytes = [0, 1, 2, 4][flags & 3]!;
+  const checksumBytes = flags & 4;
+  yield Buffer.concat([magic, descriptor, await bytes.take((isSingleSegment ? 0 : 1) + dictionaryBytes + sizeBytes)]);
+  for (let isLast = false; !isLast; ) {
+    const head = await bytes.take(3);
+    const block = head.readUIntLE(0, 3);
+    isLast = (block & 1) === 1;
+    const size = ((block >> 1) & 3) === RUN_LENGTH_BLOCK ? 1 : block >> 3;
+    yield Buffer.concat([head, await bytes.take(size + (isLast ? checksumBytes : 0))]);
+  }
+}
+
+/**
+ * The frames of a stream, without the skippable ones. Each must be read to its end before the next is asked for.
+ * Throws Error if the stream ends within a frame, or continues with something else.
+ */
+export async function* zstdFrames(source: AsyncIterable<Buffer>): AsyncGenerator<AsyncIterable<Buffer>> {
+  const iterator = source[Symbol.asyncIterator]();
+  const bytes = new Bytes(iterator);
+  try {
+    while (await bytes.hasMore()) {
+      const magic = await bytes.take(4);
+      if (!isZstdMagic(magic.readUInt32LE(0))) throw new Error('the zstd stream is corrupt: a frame has no magic number');
+      if (magic.readUInt32LE(0) === FRAME) yield frame(magic, bytes);
+      else for await (const _ of bytes.pieces((await bytes.take(4)).readUInt32LE(0)));
+    }
+  } finally {
+    // Not awaited: a read that is under way would hold it up.
+    void iterator.return?.().catch(() => undefined);
+  }
+}

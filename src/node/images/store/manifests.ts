@@ -1,0 +1,104 @@
+// Finds this host's image below a manifest or an index (OCI image-spec), in a registry or an archive.
+import { parsedObject } from '../../../base/json.ts';
+import { ARCHITECTURE, type Configuration, DIGEST, OtherPlatform, readConfiguration } from './image.ts';
+
+export interface Descriptor {
+  readonly digest: string;
+  readonly size?: number;
+  readonly mediaType?: string;
+  readonly platform?: { readonly os?: string; readonly architecture?: string; readonly variant?: string };
+  readonly annotations?: Readonly<Record<string, string>>;
+}
+
+interface Manifest {
+  readonly schemaVersion: number;
+  readonly mediaType: string;
+  readonly manifests: readonly Descriptor[];
+  readonly config: Descriptor;
+  readonly layers: readonly Descriptor[];
+}
+
+/** Reads documents by their digest, and checks it. */
+interface Documents {
+  manifest(digest: string): Promise<string>;
+  config(digest: string): Promise<string>;
+}
+
+interface HostImage {
+  /** The digest of its configuration. */
+  readonly id: string;
+  readonly configuration: Configuration;
+  readonly layers: readonly Descriptor[];
+  /** The digests of the index entries that lead to it, outermost first. */
+  readonly through: readonly string[];
+}
+
+/** Of one image: nested indexes, and entries without a platform, have to be read one by one. */
+const MOST_MANIFESTS = 64;
+const IMAGE_CONFIG = /image\.config|container\.image/;
+
+const platformOf = ({ platform }: Descriptor): string => `${platform?.os}/${platform?.architecture}`;
+
+/** The entries that may be for this host, best first. One without a platform may be for any. */
+function candidates(entries: readonly Descriptor[]): Descriptor[] {
+  const fitting = entries.filter((entry) => platformOf(entry) === `linux/${ARCHITECTURE}`);
+  // Version 7 is what most 32-bit ARM hosts run; on other architectures the plain variant runs everywhere.
+  const isUsual = ({ platform }: Descriptor): boolean => (platform?.variant ?? 'v7') === 'v7';
+  return [...new Set([...fitting.filter(isUsual), ...fitting, ...entries.filter(({ platform }) => !platform)])];
+}
+
+function checked(descriptors: readonly Descriptor[], name: string): readonly Descriptor[] {
+  const invalid = descriptors.findIndex((one) => typeof one?.digest !== 'string' || !DIGEST.test(one.digest));
+  if (invalid >= 0) throw new Error(`${name} has the digest "${descriptors[invalid]?.digest}", which is not SHA-256`);
+  return descriptors;
+}
+
+async function imageOf({ config, layers, ...manifest }: Partial<Manifest>, documents: Documents, name: string) {
+  if (manifest.schemaVersion === 1)
+    throw new Error(`${name} has a Docker schema 1 manifest, which is not supported. Push it again with a current tool`);
+  if (!config || !Array.isArray(layers ?? []))
+    throw new Error(`${name} is not a container image: its manifest has the media type ${manifest.mediaType ?? '""'}`);
+  const blobs = checked([config, ...(layers ?? [])], name).slice(1);
+  if (config.mediaType !== undefined && !IMAGE_CONFIG.test(config.mediaType))
+    throw new OtherPlatform(`${name} is not a container image, but ${config.mediaType}`, config.mediaType);
+  const configuration = readConfiguration(await documents.config(config.digest), name);
+  if (blobs.some(({ mediaType }) => mediaType?.endsWith('+encrypted')))
+    throw new Error(`${name} has encrypted layers, which are not supported`);
+  if (configuration.layers.length !== blobs.length)
+    throw new Error('the number of layers does not match the image configuration');
+  return { id: config.digest, configuration, layers: blobs };
+}
+
+/** `text` is the manifest or index that `name` stands for. Throws Error that says why there is no such image. */
+export async function imageForHost(text: string, documents: Documents, name: string): Promise<HostImage> {
+  const others = new Set<string>();
+  let reads = 0;
+  const search = async (document: string, through: readonly string[]): Promise<HostImage | null> => {
+    const manifest = parsedObject<Manifest>(document);
+    if (manifest === null) throw new Error(`the manifest of ${name} is not valid JSON`);
+    if (!Array.isArray(manifest.manifests)) {
+      try {
+        return { ...(await imageOf(manifest, documents, name)), through };
+      } catch (error) {
+        if (!(error instanceof OtherPlatform) || through.length === 0) throw error;
+        others.add(error.platform);
+        return null;
+      }
+    }
+    const entries = manifest.manifests.filter((entry: Descriptor | null) => typeof entry === 'object' && entry !== null);
+    const wanted = checked(candidates(entries), name);
+    // Attestations have the platform unknown/unknown.
+    for (const entry of entries) if (!wanted.includes(entry) && entry.platform?.os !== 'unknown') others.add(platformOf(entry));
+    for (const { digest } of wanted) {
+      if (++reads > MOST_MANIFESTS) throw new Error(`${name} has more than ${MOST_MANIFESTS} manifests to search`);
+      const found = await search(await documents.manifest(digest), [...through, digest]);
+      if (found !== null) return found;
+    }
+    return null;
+  };
+  const found = await search(text, []);
+  if (found !== null) return found;
+  throw new Error(
+    `no match for platform in manifest: ${name} is for ${[...others].join(', ') || 'no platform'}, and this host is linux/${ARCHITECTURE}`,
+  );
+}

@@ -1,0 +1,27 @@
+import { readText } from './processes.ts';
+
+/** IDs that follow each other. */
+export interface IdRange {
+  readonly first: number;
+  readonly count: number;
+}
+
+/** The IDs that exist in a user namespace, from its uid_map or gid_map (user_namespaces(7)). */
+export function mappedIds(map: string): IdRange[] {
+  return [...map.matchAll(/^\s*(\d+)\s+\d+\s+(\d+)\s*$/gm)].map(([, first, count]) => ({
+    first: Number(first),
+    count: Number(count),
+  }));
+}
+
+const ALL_IDS = 2 ** 32 - 1;
+
+/**
+ * Whether this process is root of the host. Root of a user namespace (`unshare -r`, LXC, rootless Docker) is not: the kernel
+ * restricts its mounts as it does an ordinary user's, so its containers are set up in the rootless way.
+ */
+export function isHostRoot(): boolean {
+  if (process.getuid?.() !== 0) return false;
+  const map = readText('/proc/self/uid_map');
+  return map === null || mappedIds(map)[0]?.count === ALL_IDS;
+}

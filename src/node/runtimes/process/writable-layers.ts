@@ -1,0 +1,107 @@
+import { randomUUID } from 'node:crypto';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { removeTree, removeTreeSync } from './others-files.ts';
+import type { Step } from './steps.ts';
+import { namespacesFor, type Support } from './support.ts';
+import { tryOut } from './tasks.ts';
+
+/** Where a container's writes outside volumes go. */
+export interface WritableLayer {
+  /** The step that puts the upper layers of its overlays there. */
+  readonly stage: Step;
+  /** Mount options of its overlays. */
+  readonly options: string;
+  /** Mounts an empty directory of the layer. `flags` are letters of the `bind` and `mount` steps. */
+  emptyAt(path: string, mode: number, flags: string): Step;
+}
+
+const withUserXattr = ({ root }: Support, ...options: string[]): string =>
+  [...(root ? [] : ['userxattr']), ...options].join();
+
+/**
+ * The mount options with which a directory can hold upper layers; null if it cannot, as on NFS or on another overlay.
+ * A layer ends with its container, so `volatile` (Linux 5.10) loses nothing. Without it, each exit syncs the whole file system.
+ */
+export function overlayOptionsIn(directory: string, support: Support): string | null {
+  const works = (options: string): boolean => {
+    const trial = mkdtempSync(join(directory, 'trial-'));
+    for (const name of ['u', 'w']) mkdirSync(join(trial, name));
+    // The lower layer contains the upper one, as the host's root does.
+    const overlay: Step = ['overlay', '0', '/', options, 0, '', [trial]];
+    const failure = tryOut([...namespacesFor(support), ['chdir', trial], ['stage', trial], overlay]);
+    removeTreeSync(trial);
+    return failure === null;
+  };
+  return [withUserXattr(support, 'volatile'), withUserXattr(support)].find(works) ?? null;
+}
+
+const inMemory = (support: Support): WritableLayer => ({
+  stage: ['stage', ''],
+  options: withUserXattr(support),
+  emptyAt: (path, mode, flags) => ['mount', 'tmpfs', path, flags, `mode=${mode.toString(8)}`],
+});
+
+function onDisk(directory: string, options: string): WritableLayer {
+  for (const name of ['u', 'w']) mkdirSync(join(directory, name), { recursive: true });
+  let count = 0;
+  return {
+    stage: ['stage', directory],
+    options,
+    emptyAt(path, mode, flags) {
+      const empty = join(directory, String(count++));
+      mkdirSync(empty);
+      chmodSync(empty, mode);
+      return ['bind', empty, '', path, flags];
+    },
+  };
+}
+
+/** The writable layers of a node's containers: on disk, or in memory where the file system cannot hold them. */
+export class WritableLayers {
+  readonly #directory: string;
+  readonly #support: Support;
+  readonly #removing = new Set<Promise<void>>();
+  #options: string | null | undefined;
+
+  constructor(directory: string, support: Support) {
+    this.#directory = directory;
+    this.#support = support;
+  }
+
+  /** Removes what an earlier process left, except the layers of these containers. */
+  open(keys: readonly string[]): void {
+    mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
+    for (const name of readdirSync(this.#directory)) if (!keys.includes(name)) this.discard(name);
+  }
+
+  create(key: string): WritableLayer {
+    if (this.#options === undefined) this.#options = overlayOptionsIn(this.#directory, this.#support);
+    return this.#options === null ? inMemory(this.#support) : onDisk(this.pathOf(key), this.#options);
+  }
+
+  pathOf(key: string): string {
+    return join(this.#directory, key);
+  }
+
+  /** The key is free at once. A large layer takes long to delete, so that happens in the background. */
+  discard(key: string): void {
+    if (!existsSync(this.pathOf(key))) return;
+    let path = this.pathOf(randomUUID());
+    try {
+      renameSync(this.pathOf(key), path);
+    } catch {
+      // The disk is full.
+      path = this.pathOf(key);
+    }
+    // What cannot be removed now is tried again at the next start.
+    const removing = removeTree(path)
+      .catch(() => undefined)
+      .finally(() => this.#removing.delete(removing));
+    this.#removing.add(removing);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#removing);
+  }
+}
