@@ -1,3 +1,4 @@
+import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { VolumeLayout } from '../api/shared/volume-layout.ts';
@@ -15,6 +16,8 @@ export interface UpOptions extends CommonOptions {
   readonly zones?: string;
   readonly runtime: RuntimeName;
   readonly network: NetworkMode;
+  readonly egress?: boolean;
+  readonly resolvConf?: string;
   readonly host: string;
   readonly port: string;
   readonly ephemeral?: boolean;
@@ -123,6 +126,10 @@ export function startOptionsGiven(command: Command): string[] {
 export function clusterOptions(options: UpOptions): ClusterOptions {
   if (options.loopVolumes === true && process.getuid?.() !== 0)
     throw new UserError('--loop-volumes needs root. Run Perdure as root, or omit the flag.');
+  if (options.egress === true && options.runtime !== 'process')
+    throw new UserError('--egress needs real pods. Use --runtime process, or omit the flag.');
+  if (options.resolvConf !== undefined && statSync(options.resolvConf, { throwIfNoEntry: false })?.isFile() !== true)
+    throw new UserError(`--resolv-conf: ${options.resolvConf} is not a file.`);
   return {
     ...DEFAULT_OPTIONS,
     dataDir: resolve(options.dataDir),
@@ -131,6 +138,8 @@ export function clusterOptions(options: UpOptions): ClusterOptions {
     port: wholeNumber('port', options.port, 0, 65535),
     runtime: options.runtime,
     network: options.network,
+    egress: options.egress === true,
+    resolvConf: options.resolvConf === undefined ? DEFAULT_OPTIONS.resolvConf : resolve(options.resolvConf),
     nodes: wholeNumber('nodes', options.nodes, 0, 5000),
     zones: (options.zones ?? '').split(',').filter((zone) => zone !== ''),
     simulateNodes: options.simulateNodes ?? null,

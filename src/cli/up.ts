@@ -197,6 +197,8 @@ export function registerUp(program: Command): void {
         .choices(['auto', 'namespace', 'loopback'])
         .default('auto'),
     )
+    .option('--egress', 'let pods reach outside networks over TCP and UDP, and resolve outside names')
+    .option('--resolv-conf <file>', "the nodes' nameservers and search domains; default: /etc/resolv.conf")
     .option('--host <address>', 'address to listen on', '127.0.0.1')
     .option('--port <n>', "the API server's port; 0 picks the previous port, 6443, or a free one", '0')
     .option('--ephemeral', 'keep API objects in memory only')

@@ -222,6 +222,10 @@ export async function startCluster(
     step(
       `Controllers, scheduler and ${options.nodes === 1 ? '1 node' : `${options.nodes} nodes`} (${options.runtime})`,
     );
+    if (options.egress && network?.pods.mode === 'loopback')
+      warn(
+        "--egress changes nothing here: pods share the host's network, so they already reach all that it does, including loopback and link-local addresses, and NetworkPolicies are not enforced",
+      );
     const left = fresh ? null : tellOfLeftNodes((await client.list(NODES)).items, options.nodes);
     if (left !== null) warn(left);
     writeState(directory, options, server, port, clock);

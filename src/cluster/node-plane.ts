@@ -67,6 +67,12 @@ export function makeNodePlane(parts: Omit<Parts, 'made'>, { client, informers, e
     async run(port) {
       const address = addresses.node;
       const policies = network === null ? null : await enforcePolicies(network, informers, parts);
+      const egress =
+        options.egress && network?.pods.mode === 'namespaces'
+          ? await (await import('./egress/egress.ts')).openEgress(network, directory.path, (error) =>
+              parts.onError?.('egress', 'relay', error),
+            )
+          : null;
       if (network !== null) tellOfFirewall(network.pods, { address, port }, { clock, informers, events });
       const real = network &&
         directories && { network: network.pods, volumes: directories, relays, api: { address, port } };
@@ -87,7 +93,7 @@ export function makeNodePlane(parts: Omit<Parts, 'made'>, { client, informers, e
         await faults.close();
         failures?.stop();
         await manager.haltPods(longestGraceMs);
-        await proxy?.stop();
+        await Promise.all([proxy?.stop(), egress?.stop()]);
         policies?.stop();
         await manager.stop();
         if (options.runtime === 'process') await (await import('./release-volumes.ts')).releaseVolumes(directory);

@@ -17,6 +17,10 @@ export interface ClusterOptions {
   readonly host: string;
   readonly runtime: RuntimeName;
   readonly network: NetworkMode;
+  /** Pods with their own network reach the outside, and cluster DNS forwards outside names. */
+  readonly egress: boolean;
+  /** The nodes' resolver configuration. */
+  readonly resolvConf: string;
   /** Number of virtual nodes of our own, `node-1` … */
   readonly nodes: number;
   /** Zone labels given to the nodes in turn. */
@@ -57,6 +61,8 @@ export const DEFAULT_OPTIONS: Omit<ClusterOptions, 'dataDir'> = {
   host: '127.0.0.1',
   runtime: 'process',
   network: 'auto',
+  egress: false,
+  resolvConf: '/etc/resolv.conf',
   nodes: 1,
   zones: [],
   simulateNodes: null,

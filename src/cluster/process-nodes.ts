@@ -1,14 +1,13 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock } from '../base/clock.ts';
 import type { Random } from '../base/random.ts';
 import type { Client } from '../client/client.ts';
 import type { InformerFactory } from '../client/informer-factory.ts';
-import { podsByAddress } from '../client/pod-addresses.ts';
 import type { Dns } from '../dns/dns.ts';
 import { nodeDialers } from '../node/adapters/dialers.ts';
 import { nodeFiles } from '../node/adapters/node-files.ts';
-import type { AgentManager, OwnNode } from '../node/agent-manager.ts';
+import type { AgentManager } from '../node/agent-manager.ts';
 import { builtInImages, thisMachine } from '../node/images/built-in.ts';
 import { ImageCatalog } from '../node/images/catalog.ts';
 import type { RegistrySettings } from '../node/images/registry/settings.ts';
@@ -19,13 +18,13 @@ import { parseThresholds } from '../node/pressure/thresholds.ts';
 import { ProcessRuntime } from '../node/runtimes/process/process-runtime.ts';
 import type { SharedNetwork } from '../node/runtimes/process/shared-network.ts';
 import { detectSupport } from '../node/runtimes/process/support.ts';
-import { parseResolvConf, type ResolvConf } from '../node/sandbox-spec.ts';
 import { hostVolumes } from '../node/volumes/host-volumes.ts';
 import type { DataDirectory } from './data-directory.ts';
 import { imageStoreOf } from './image-store.ts';
 import { machineInfo } from './machine-info.ts';
 import type { ClusterOptions } from './options.ts';
 import { packageDirectory } from './package-directory.ts';
+import { podDns } from './pod-dns.ts';
 import { openRegistries } from './registries.ts';
 
 /** What nodes of real processes are made of. */
@@ -53,34 +52,6 @@ function imageCatalog(file: string | null): { readonly catalog: ImageCatalog; re
   return { catalog: new ImageCatalog([...images, ...own], file), settings: registries };
 }
 
-function hostResolver(): ResolvConf {
-  return parseResolvConf(existsSync('/etc/resolv.conf') ? readFileSync('/etc/resolv.conf', 'utf8') : '');
-}
-
-/** How pods resolve names: a server of ours where port 53 can be had, hosts files in any other case. */
-async function podDns(
-  dns: Dns,
-  network: SharedNetwork,
-  informers: InformerFactory,
-): Promise<{ served: boolean; dns: NonNullable<OwnNode['dns']> }> {
-  const podAt = podsByAddress(informers);
-  const clients = {
-    admits: (client: string) => network.isInside(client),
-    // A pod with a network of its own asks nobody else, unless its dnsConfig says so.
-    isAlone: (client: string) =>
-      network.mode === 'namespaces' &&
-      client !== network.gateway &&
-      !(podAt(client)?.spec.dnsConfig?.nameservers?.length > 0),
-  };
-  const server = await dns.serve(network.gateway, 53, clients).catch(() => null);
-  const own = server === null ? [] : [server.address];
-  // A pod with a network of its own has no way to the machine's nameservers.
-  const host = hostResolver();
-  const outer = network.mode === 'namespaces' ? [] : host.nameservers;
-  const options = outer.length === 0 ? [] : ['timeout:1', 'attempts:1'];
-  return { served: server !== null, dns: { nameservers: [...own, ...outer], domain: dns.zone.domain, options, host } };
-}
-
 /** How to start nodes that run real processes. Each has a directory of its own; pod network and volumes are shared by all. */
 export async function processNodes(
   parts: ProcessNodesOptions,
@@ -94,7 +65,7 @@ export async function processNodes(
   const lookup = informerLookup(informers);
   const support = detectSupport();
   const machine = machineInfo();
-  const { served, dns } = await podDns(parts.dns, network, informers);
+  const { served, dns } = await podDns(parts.dns, network, informers, options);
   return (index) => {
     const profile = { ...profileOf(index), machine, addresses: [parts.address] };
     const home = directory.ensure('nodes', profile.name);

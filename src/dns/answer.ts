@@ -1,11 +1,12 @@
-import type { Answer, DecodedPacket, Packet } from 'dns-packet';
+import type { Answer, DecodedPacket, Packet, Question } from 'dns-packet';
 import type { RecordType, Zone, ZoneRecord } from './zone.ts';
 
 /** Seconds an answer may be kept; denials may not be kept at all (SOA minimum 0). */
 const TTL = 5;
 const AUTHORITATIVE = 1 << 10;
 const RECURSION_DESIRED = 1 << 8;
-const CODES = { NOERROR: 0, NXDOMAIN: 3, NOTIMP: 4, REFUSED: 5 } as const;
+const RECURSION_AVAILABLE = 1 << 7;
+const CODES = { NOERROR: 0, SERVFAIL: 2, NXDOMAIN: 3, NOTIMP: 4, REFUSED: 5 } as const;
 
 function record(from: ZoneRecord): Answer {
   const base = { name: from.name, ttl: TTL, class: 'IN' as const };
@@ -76,6 +77,34 @@ export function reply(request: DecodedPacket, zone: Zone, alone = false): Packet
     additionals: [...found.additionals.map(record), ...opt],
     authorities: denial ? [startOfAuthority(zone)] : [],
   };
+}
+
+const codeOf = ({ flags = 0 }: Packet): number => flags & 15;
+const withCode = (packet: Packet, code: number): Packet => ({
+  ...packet,
+  flags: ((packet.flags ?? 0) & ~15) | RECURSION_AVAILABLE | code,
+});
+
+/** Whether a reply leaves the question to other nameservers. */
+export const isRefusal = (packet: Packet): boolean => codeOf(packet) === CODES.REFUSED;
+
+export const serverFailure = (packet: Packet): Packet => withCode({ ...packet, answers: [] }, CODES.SERVFAIL);
+
+/** Some resolvers skip a nameserver that does not offer recursion. */
+export const withRecursion = (packet: Packet): Packet => withCode(packet, codeOf(packet));
+
+/** The question that completes a reply which ends in an ExternalName outside the cluster. Stub resolvers do not follow it. */
+export function aliasQuestion({ questions = [], answers = [] }: Packet, zone: Zone): Question | null {
+  const last = answers.at(-1);
+  const type = questions[0]?.type;
+  if (last?.type !== 'CNAME' || (type !== 'A' && type !== 'AAAA')) return null;
+  return zone.resolve(last.data, type).code === 'REFUSED' ? { type, name: last.data } : null;
+}
+
+/** A reply with what the outside answered to its `aliasQuestion`. */
+export function withAliasTarget(packet: Packet, outside: Packet): Packet {
+  const found = (outside.answers ?? []).filter(({ type }) => ['A', 'AAAA', 'CNAME'].includes(type));
+  return withCode({ ...packet, answers: [...(packet.answers ?? []), ...found] }, codeOf(outside));
 }
 
 const OPT = {

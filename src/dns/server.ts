@@ -1,6 +1,8 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { createServer, type Server } from 'node:net';
-import { reply } from './answer.ts';
+import type { Packet } from 'dns-packet';
+import { type Forwarder, framed, type Transport } from './adapters/forwarder.ts';
+import { aliasQuestion, isRefusal, reply, serverFailure, withAliasTarget, withRecursion } from './answer.ts';
 import { encodeReply, type Parts } from './encode.ts';
 import type { DnsExchange } from './metrics.ts';
 import type { Zone } from './zone.ts';
@@ -8,7 +10,7 @@ import type { Zone } from './zone.ts';
 const UDP_LIMIT = 512;
 /** As much as resolvers ask for; the way from here to them is within the machine. */
 const UDP_LIMIT_EDNS = 4096;
-const CODES: Readonly<Record<number, string>> = { 0: 'NOERROR', 3: 'NXDOMAIN', 4: 'NOTIMP', 5: 'REFUSED' };
+const CODES: Readonly<Record<number, string>> = { 0: 'NOERROR', 2: 'SERVFAIL', 3: 'NXDOMAIN', 4: 'NOTIMP', 5: 'REFUSED' };
 const TCP_IDLE_MS = 10_000;
 
 export interface DnsServer {
@@ -23,6 +25,8 @@ export interface DnsClients {
   admits(client: string): boolean;
   /** Whether the client has no other nameserver to ask. */
   isAlone(client: string): boolean;
+  /** Answers for names outside the cluster. Left out: nothing is forwarded. */
+  readonly forward?: Forwarder;
 }
 
 interface DnsAddress {
@@ -40,7 +44,18 @@ export async function serveDns(
   observe: (exchange: DnsExchange) => void = () => {},
 ): Promise<DnsServer> {
   const { default: codec } = await import('dns-packet');
-  const answer: Respond = (message, client, over) => {
+  const { forward } = clients;
+  /** What the zone cannot answer comes from outside: as it is, or as the end of an alias. */
+  const completed = async (own: Packet, message: Buffer, over: Transport, outside: Forwarder): Promise<Packet | Buffer> => {
+    if (isRefusal(own)) return (await outside(message, over)) ?? serverFailure(own);
+    const question = aliasQuestion(own, zone);
+    if (question === null) return withRecursion(own);
+    const query = codec.encode({ type: 'query', id: own.id, flags: codec.RECURSION_DESIRED, questions: [question] });
+    let response = await outside(query, 'udp');
+    if (response !== null && codec.decode(response).flag_tc) response = await outside(query, 'tcp');
+    return response === null ? serverFailure(own) : withAliasTarget(own, codec.decode(response));
+  };
+  const answer: Respond = async (message, client, over) => {
     if (!clients.admits(client)) return null;
     const beganMs = performance.now();
     try {
@@ -50,13 +65,15 @@ export async function serveDns(
         | { udpPayloadSize?: number }
         | undefined;
       const udp = Math.min(UDP_LIMIT_EDNS, Math.max(UDP_LIMIT, edns?.udpPayloadSize ?? 0));
-      const packet = reply(request, zone, clients.isAlone(client));
-      const bytes = encodeReply(codec as unknown as Parts, packet, over === 'udp' ? udp : Number.POSITIVE_INFINITY);
+      const own = reply(request, zone, forward === undefined && clients.isAlone(client));
+      const packet = forward === undefined ? own : await completed(own, message, over, forward);
+      const limit = over === 'udp' ? udp : Number.POSITIVE_INFINITY;
+      const bytes = Buffer.isBuffer(packet) ? packet : encodeReply(codec as unknown as Parts, packet, limit);
       observe({
         over,
         family: client.includes(':') ? 2 : 1,
         type: request.questions?.[0]?.type ?? '',
-        code: CODES[(packet.flags ?? 0) & 15] ?? '',
+        code: CODES[bytes.readUInt8(3) & 15] ?? '',
         requestBytes: message.length,
         responseBytes: bytes.length,
         seconds: (performance.now() - beganMs) / 1000,
@@ -84,13 +101,17 @@ export async function serveDns(
 }
 
 /** Null: there is nobody to answer. */
-type Respond = (message: Buffer, client: string, over: 'udp' | 'tcp') => Buffer | null;
+type Respond = (message: Buffer, client: string, over: Transport) => Promise<Buffer | null>;
 
 function listenUdp(at: DnsAddress, answer: Respond): Promise<Socket> {
   const socket = createSocket(at.address.includes(':') ? 'udp6' : 'udp4');
-  socket.on('message', (message, from) => {
-    const bytes = answer(message, from.address, 'udp');
-    if (bytes !== null) socket.send(bytes, from.port, from.address);
+  socket.on('message', async (message, from) => {
+    const bytes = await answer(message, from.address, 'udp');
+    try {
+      if (bytes !== null) socket.send(bytes, from.port, from.address);
+    } catch {
+      // The server was closed while the query was forwarded.
+    }
   });
   return new Promise((resolve, reject) => {
     socket.once('error', reject);
@@ -113,12 +134,10 @@ function listenTcp(at: DnsAddress, answer: Respond): Promise<Server> {
       pending = Buffer.concat([pending, chunk]);
       while (pending.length >= 2 && pending.length >= 2 + pending.readUInt16BE(0)) {
         const length = pending.readUInt16BE(0);
-        const bytes = answer(pending.subarray(2, 2 + length), client, 'tcp');
+        void answer(pending.subarray(2, 2 + length), client, 'tcp').then((bytes) =>
+          bytes === null ? socket.destroy() : socket.write(framed(bytes)),
+        );
         pending = pending.subarray(2 + length);
-        if (bytes === null) return void socket.destroy();
-        const head = Buffer.alloc(2);
-        head.writeUInt16BE(bytes.length);
-        socket.write(Buffer.concat([head, bytes]));
       }
     });
   });

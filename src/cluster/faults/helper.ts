@@ -1,14 +1,14 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 
-/** A running fault command of the shim (`native/faults.c`). It ends its fault when its input closes. */
+/** A running command of the shim: a fault (`native/faults.c`) or the egress relay. It ends when its input closes. */
 export class Helper {
   readonly #child;
   readonly #lines: AsyncIterator<string>;
   readonly #ended: Promise<void>;
 
   constructor(shim: string, args: readonly (string | number)[]) {
-    const child = spawn(shim, args.map(String), { argv0: 'perdure-fault', env: {}, stdio: 'pipe' });
+    const child = spawn(shim, args.map(String), { argv0: args[0] === 'egress' ? 'perdure-relay' : 'perdure-fault', env: {}, stdio: 'pipe' });
     let complaint = '';
     child.stderr.on('data', (text) => {
       complaint += text;
@@ -35,7 +35,7 @@ export class Helper {
     const { done, value } = await this.#lines.next();
     if (!done) return value;
     await this.#ended;
-    throw new Error('the fault helper exited without a result');
+    throw new Error('the helper exited without a result');
   }
 
   async numbers(): Promise<number[]> {

@@ -13,6 +13,8 @@ export interface Sides {
 }
 
 const tableOf = (id: string): string => `bridge ${TABLE_PREFIX}${id}`;
+/** Traffic through the egress relay ends and begins in the hub, and is not forwarded. */
+const HOOKS = ['forward', 'input', 'output'];
 const DROP = 'counter name dropped drop';
 
 const byDirection = (direction: Direction, rules: (near: string, far: string, port: string) => string[]): string[] => [
@@ -57,16 +59,14 @@ const addElements = (id: string, set: string, elements: readonly string[]): stri
 /** Tables with a higher `order` see packets first, so that a new fault's counter shows its own probes. */
 export function createTable(id: string, order: number, rules: readonly string[], flows: readonly Flow[] = []): string {
   const elements = flows.map(({ from, to }) => `${from.address} . ${from.port} . ${to.address} . ${to.port}`);
+  const chain = (hook: string): string =>
+    `chain ${hook} {\ntype filter hook ${hook} priority ${-order}; policy accept;\n${rules.join('\n')}\n}\n`;
   return `table ${tableOf(id)} {
 counter dropped {}
 set inside { type ipv4_addr; }
 set outside { type ipv4_addr; }
 set flows { type ipv4_addr . inet_service . ipv4_addr . inet_service; }
-chain forward {
-type filter hook forward priority ${-order}; policy accept;
-${rules.join('\n')}
-}
-}
+${HOOKS.map(chain).join('')}}
 ${addElements(id, 'flows', elements)}`;
 }
 

@@ -2,6 +2,8 @@ import { existsSync, rmSync } from 'node:fs';
 import { ipBatch, ipEnsure, runIp } from './ip-command.ts';
 
 export const BRIDGE = 'pods';
+/** The host's link to any cluster's hub is named with this. */
+export const LINK_PREFIX = 'perdure-';
 const UPLINK = 'machine';
 /** Before whatever rules VPNs and the like have. */
 const [OURS, OTHERS] = [200, 201];
@@ -23,7 +25,7 @@ export class Hub {
   #found: readonly string[] = [];
 
   constructor(tag: string) {
-    this.name = `perdure-${tag}`;
+    this.name = `${LINK_PREFIX}${tag}`;
     this.#hardware = `02:50:${tag.slice(0, 2)}:${tag.slice(2, 4)}:${tag.slice(4, 6)}:01`;
   }
 

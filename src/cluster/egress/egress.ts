@@ -1,0 +1,63 @@
+import { existsSync } from 'node:fs';
+import { isIPv4 } from 'node:net';
+import { runNft } from '../../node/runtimes/process/firewall.ts';
+import { ipBatch } from '../../node/runtimes/process/ip-command.ts';
+import { BRIDGE, LINK_PREFIX, namespaceFile } from '../../node/runtimes/process/network-hub.ts';
+import { runnableShim } from '../../node/runtimes/process/shim.ts';
+import { tryOut } from '../../node/runtimes/process/tasks.ts';
+import { outerAddresses } from '../addresses.ts';
+import { Helper } from '../faults/helper.ts';
+import type { ClusterNetwork } from '../pod-network.ts';
+import { egressRules, hubCommands, RELAY_PORT } from './rules.ts';
+
+const BRIDGE_FILTER = 'net/bridge/bridge-nf-call-iptables';
+
+export interface Egress {
+  stop(): Promise<void>;
+}
+
+async function prepareHub(hub: string, { pods, serviceRange }: ClusterNetwork): Promise<void> {
+  const network = { gateway: pods.gateway, serviceRange, hostAddresses: outerAddresses().filter((one) => isIPv4(one)) };
+  // br_netfilter would show the relay's rules the traffic between pods. Since Linux 5.3 each namespace has this switch.
+  if (existsSync(`/proc/sys/${BRIDGE_FILTER}`)) {
+    const failure = tryOut([
+      ['join', namespaceFile(hub)],
+      ['sysctl', BRIDGE_FILTER, '0'],
+    ]);
+    if (failure !== null) throw new Error(failure);
+  }
+  // The rules come first, or the hub would answer for every address.
+  await runNft(namespaceFile(hub), egressRules(network));
+  await ipBatch(hubCommands(BRIDGE, network), ['-n', hub]);
+}
+
+/**
+ * Lets pods with their own network reach what the host reaches. All that this sets up is inside the hub, and goes with it.
+ * The relay ends with this process. Throws Error if the host cannot do it.
+ */
+export async function openEgress(
+  network: ClusterNetwork,
+  directory: string,
+  onFailure: (error: unknown) => void,
+): Promise<Egress> {
+  const hub = network.pods.link!;
+  try {
+    await prepareHub(hub, network);
+    const relay = new Helper(runnableShim(directory), ['egress', namespaceFile(hub), RELAY_PORT, LINK_PREFIX]);
+    await relay.line();
+    let isStopping = false;
+    // It prints nothing more, so this settles when it exits.
+    relay.line().catch((error: unknown) => isStopping || onFailure(error));
+    return {
+      stop() {
+        isStopping = true;
+        return relay.stop();
+      },
+    };
+  } catch (error) {
+    throw new Error(
+      `cannot set up --egress: ${(error as Error).message}. It needs nft and the kernel's nft_tproxy module. Run "perdure doctor", or omit the flag.`,
+      { cause: error },
+    );
+  }
+}

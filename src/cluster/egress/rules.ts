@@ -1,0 +1,73 @@
+import { cidrContains, parseCidr, parseIp } from '../../api/shared/cidr.ts';
+
+/** Where the relay listens, on the hub's own loopback. */
+export const RELAY_PORT = 15_001;
+const BRIDGE_MAC = '02:52:00:00:00:02';
+const TABLE = 'egress';
+
+/** Never relayed. They would be the host's own, or hand the host's cloud credentials to any pod. */
+const BLOCKED = [
+  '0.0.0.0/8',
+  '127.0.0.0/8',
+  '169.254.0.0/16',
+  // The metadata services of Alibaba Cloud, Azure and Oracle Cloud that are not link-local.
+  '100.100.100.200/32',
+  '168.63.129.16/32',
+  '192.0.0.192/32',
+];
+
+/** Whether a pod can send to an address outside the cluster through the relay. */
+export function isRelayed(text: string): boolean {
+  const address = text.includes(':') ? null : parseIp(text);
+  return address !== null && !BLOCKED.some((range) => cidrContains(parseCidr(range)!, address));
+}
+
+export interface EgressNetwork {
+  /** The host's address among the pods, 10.x.0.1. */
+  readonly gateway: string;
+  readonly serviceRange: string;
+  /** Pods reach these directly, so that the Service proxy sees who they are. */
+  readonly hostAddresses: readonly string[];
+}
+
+const prefixOf = (gateway: string): string => gateway.split('.').slice(0, 2).join('.');
+
+/** Commands of ip(8) that make the hub take any destination as its own. Pods never have an address in 10.x.0.0/24. */
+export const hubCommands = (bridge: string, { gateway }: EgressNetwork): string[] => [
+  'link set lo up',
+  `link set ${bridge} address ${BRIDGE_MAC}`,
+  `addr replace ${prefixOf(gateway)}.0.2/16 dev ${bridge}`,
+  'route replace local default dev lo table main',
+];
+
+/**
+ * The hub's nftables rules. The bridge takes packets for the outside off their way to the host, and the relay gets those that
+ * are TCP or UDP. Without a relay they are rejected, so rules that outlive a crash let nothing out.
+ */
+export function egressRules({ gateway, serviceRange, hostAddresses }: EgressNetwork): string {
+  const pods = `${prefixOf(gateway)}.0.0/16`;
+  const direct = [pods, serviceRange, '224.0.0.0/3', ...hostAddresses];
+  const replace = (family: string): string =>
+    `table ${family} ${TABLE} {}\ndelete table ${family} ${TABLE}\ntable ${family} ${TABLE}`;
+  return `${replace('bridge')} {
+chain divert {
+type filter hook prerouting priority filter;
+${direct.map((range) => `ip daddr ${range} accept`).join('\n')}
+meta protocol ip meta pkttype set host ether daddr set ${BRIDGE_MAC}
+}
+}
+${replace('ip')} {
+chain relay {
+type filter hook prerouting priority mangle;
+ip daddr { ${BLOCKED.join(', ')} } accept
+ip saddr ${pods} meta l4proto { tcp, udp } tproxy to 127.0.0.1:${RELAY_PORT} meta mark set 1
+}
+chain refuse {
+type filter hook input priority filter;
+meta mark 1 accept
+meta l4proto tcp reject with tcp reset
+reject with icmp type admin-prohibited
+}
+}
+`;
+}
