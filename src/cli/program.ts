@@ -3,6 +3,7 @@ import { registerBackup } from './backup.ts';
 import { registerCheck } from './check.ts';
 import { registerCompletion } from './completion.ts';
 import { registerCrds } from './crds.ts';
+import { registerDoctor } from './doctor.ts';
 import { registerDown } from './down.ts';
 import { registerDrill } from './drill.ts';
 import { registerEnv } from './env.ts';
@@ -25,6 +26,7 @@ const COMMANDS = [
   registerDown,
   registerReset,
   registerStatus,
+  registerDoctor,
   registerEnv,
   registerEnvtest,
   registerLogs,

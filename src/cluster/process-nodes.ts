@@ -52,6 +52,14 @@ function imageCatalog(file: string | null): { readonly catalog: ImageCatalog; re
   return { catalog: new ImageCatalog([...images, ...own], file), settings: registries };
 }
 
+async function whyNoPods({ path }: DataDirectory): Promise<string> {
+  const [{ observeHost }, { cannotStartMessage, checkHost }] = await Promise.all([
+    import('./doctor/observe.ts'),
+    import('./doctor/checks.ts'),
+  ]);
+  return cannotStartMessage(checkHost(await observeHost(path)));
+}
+
 /** How to start nodes that run real processes. Each has a directory of its own; pod network and volumes are shared by all. */
 export async function processNodes(
   parts: ProcessNodesOptions,
@@ -59,11 +67,12 @@ export async function processNodes(
   profileOf: (index: number) => Omit<NodeProfile, 'addresses'>,
 ): Promise<(index: number) => Promise<unknown>> {
   const { options, directory, manager, client, informers, clock, random } = parts;
+  const support = detectSupport();
+  if (support.missing.length > 0) throw new Error(await whyNoPods(directory));
   const { catalog, settings } = imageCatalog(options.images);
   const store = imageStoreOf(directory, clock);
   const registries = await openRegistries({ directory, store, settings, said: options.pull, clock, tell: parts.tell });
   const lookup = informerLookup(informers);
-  const support = detectSupport();
   const machine = machineInfo();
   const { served, dns } = await podDns(parts.dns, network, informers, options);
   return (index) => {

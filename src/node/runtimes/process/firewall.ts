@@ -90,12 +90,13 @@ const SAMPLE: PodTraffic = {
   egress: [],
 };
 
-/** Runs nft(8) in a network namespace; `check`: without any effect. Throws RuntimeError with what it complains of. */
-export function runNft(namespace: string, rules: string, check = false): Promise<void> {
+/** Runs nft(8) in a network namespace, or with null in a new one; `check`: without any effect. Throws RuntimeError with what it complains of. */
+export function runNft(namespace: string | null, rules: string, check = false): Promise<void> {
   return new Promise((resolve, reject) => {
     const options = { env: { ...HELPER_ENVIRONMENT } };
-    const args = [`--net=${namespace}`, 'nft', ...(check ? ['-c'] : []), '-f', '-'];
-    const child = execFile('nsenter', args, options, (error, _, stderr) => {
+    const [program, where] = namespace === null ? ['unshare', '--net'] : ['nsenter', `--net=${namespace}`];
+    const args = [where, 'nft', ...(check ? ['-c'] : []), '-f', '-'];
+    const child = execFile(program, args, options, (error, _, stderr) => {
       const why = stderr.trim().split('\n')[0] || error?.message;
       if (error === null) resolve();
       else reject(new RuntimeError('CreatePodSandboxError', `nft: ${why}`));
@@ -106,7 +107,7 @@ export function runNft(namespace: string, rules: string, check = false): Promise
 }
 
 /** Whether rules of pods can be had on this machine; else what is missing. */
-export async function missingForRules(namespace: string): Promise<string | null> {
+export async function missingForRules(namespace: string | null): Promise<string | null> {
   const machine = { gateway: '192.0.2.1', services: '192.0.2.0/24', nodes: [] };
   try {
     await runNft(namespace, firewallOf(SAMPLE, machine), true);

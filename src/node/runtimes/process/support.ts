@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { isHostRoot } from './host-user.ts';
 import { type OtherUsers, otherUsers } from './other-users.ts';
+import { readText } from './processes.ts';
 import { installedShim } from './shim.ts';
 import type { Step } from './steps.ts';
 import { tryOut } from './tasks.ts';
@@ -28,14 +28,20 @@ export const namespacesFor = ({ root }: Pick<Support, 'root'>): Step[] =>
         ['map', 0, 0],
       ];
 
+export const hasOverlay = (): boolean => /\boverlay$/m.test(readText('/proc/filesystems') ?? '');
+
+/** Why this process cannot create a container's namespaces and mount in them; null if it can. */
+export const namespaceFailure = (root: boolean): string | null =>
+  tryOut([...namespacesFor({ root }), ['mount', 'tmpfs', '/tmp', '', '']]);
+
 /** Tries once what containers need, and makes a mount as they do; names everything that is missing. */
 export function detectSupport(): Support {
   const root = isHostRoot();
   if (process.platform !== 'linux') return { root, missing: [`Linux namespaces (this is ${process.platform})`] };
   if (installedShim() === null) return { root, missing: [`a build for this processor (${process.arch})`] };
-  if (!/\boverlay$/m.test(readFileSync('/proc/filesystems', 'latin1')))
+  if (!hasOverlay())
     return { root, missing: ['overlayfs (modprobe overlay)'] };
-  const why = tryOut([...namespacesFor({ root }), ['mount', 'tmpfs', '/tmp', '', '']]);
+  const why = namespaceFailure(root);
   if (why !== null)
     return {
       root,

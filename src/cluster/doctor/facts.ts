@@ -1,0 +1,46 @@
+import type { PackageManager } from './packages.ts';
+
+/** What `perdure doctor` observes. A failure is the message of a trial that failed, or null if it passed or was not needed. */
+export interface HostFacts {
+  readonly platform: string;
+  readonly architecture: string;
+  readonly hasShim: boolean;
+  readonly user: string;
+  /** `namespace-root` is root of a user namespace only. */
+  readonly privilege: 'root' | 'namespace-root' | 'user';
+  readonly inContainer: boolean;
+  readonly packageManager: PackageManager | null;
+  /** Of the programs that Perdure runs, those that are not installed. */
+  readonly missingPrograms: readonly string[];
+  /** By name. One that the kernel does not have is left out. */
+  readonly sysctls: Readonly<Record<string, number>>;
+  readonly hasOverlay: boolean;
+  readonly namespaceFailure: string | null;
+  readonly networkFailure: string | null;
+  readonly policyFailure: string | null;
+  readonly egressFailure: string | null;
+  readonly cgroups: { readonly version: 1 | 2 | null; readonly isWritable: boolean };
+  readonly hasSubordinateIds: boolean;
+  /** The first ID after all ranges in /etc/subuid and /etc/subgid. */
+  readonly firstFreeId: number;
+  /** Whether both files have a range for the user. */
+  readonly isListedInSubIds: boolean;
+  readonly hasLoopDevices: boolean;
+  /** Whether the data directory's file system can hold writable layers; null if that could not be tried. */
+  readonly holdsLayers: boolean | null;
+  /** Ports on which another process listens on all addresses. */
+  readonly wildcardPorts: readonly number[];
+}
+
+const LISTENING = { tcp: '0A', udp: '07' };
+
+/** The ports that are bound to all addresses, from a file such as /proc/net/tcp (proc_net(5)). */
+export function wildcardPortsIn(table: string, protocol: 'tcp' | 'udp'): number[] {
+  return [...table.matchAll(/^\s*\d+: 0+:([0-9A-F]{4}) \S+ ([0-9A-F]{2})/gm)]
+    .filter(([, , state]) => state === LISTENING[protocol])
+    .map(([, port]) => Number.parseInt(port!, 16));
+}
+
+/** The first ID after all ranges in text of the format of subuid(5). */
+export const firstFreeIdIn = (text: string): number =>
+  Math.max(100_000, ...[...text.matchAll(/^[^:\n]+:(\d+):(\d+)$/gm)].map(([, first, count]) => Number(first) + Number(count)));
