@@ -130,6 +130,30 @@ it('backs up, tests and restores in virtual time', async () => {
   expect([await cluster.pod('db-0', 'copy').rows(), await objectsIn('copy')]).toEqual([ROWS, RESTORED]);
 });
 
+it('asks for volumes like real disks in a test, and only there', async () => {
+  await source();
+  await save();
+  const layouts = async (options) => {
+    const seen = new Set();
+    const spy = (context) => ({
+      ...context,
+      client: {
+        ...context.client,
+        create: (target, object, ...rest) => {
+          if (object.kind === 'PersistentVolumeClaim')
+            seen.add(object.metadata.annotations?.['perdure.dev/volume-layout']);
+          return context.client.create(target, object, ...rest);
+        },
+      },
+    });
+    await load(options, spy);
+    return [...seen];
+  };
+  expect(await layouts({ test: true })).toEqual(['disk']);
+  expect(await layouts({ test: true, volumeLayout: 'open' })).toEqual(['open']);
+  expect(await layouts({ namespace: 'copy' })).toEqual([undefined]);
+});
+
 it('names a volume that it does not save, at backup and at restore', async () => {
   await source({ pod: { volumes: [{ name: 'uploads', emptyDir: {} }] } });
   const { notSaved } = (await save()).status.inventory!;

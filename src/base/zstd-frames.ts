@@ -70,7 +70,8 @@ export async function* zstdFrames(source: AsyncIterable<Buffer>): AsyncGenerator
   try {
     while (await bytes.hasMore()) {
       const magic = await bytes.take(4);
-      if (!isZstdMagic(magic.readUInt32LE(0))) throw new Error('the zstd stream is corrupt: a frame has no magic number');
+      if (!isZstdMagic(magic.readUInt32LE(0)))
+        throw new Error('the zstd stream is corrupt: a frame has no magic number');
       if (magic.readUInt32LE(0) === FRAME) yield frame(magic, bytes);
       else for await (const _ of bytes.pieces((await bytes.take(4)).readUInt32LE(0)));
     }

@@ -8,7 +8,8 @@ const [STATUS_WIDTH, ID_WIDTH] = [8, 16];
 
 function linesOf({ id, status, message, cost, fix = [] }: HostCheck, paint: Paint): string[] {
   const colour = { ok: paint.good, limited: paint.warn, blocked: paint.bad, unknown: paint.dim }[status];
-  const detail = (label: string, text: string): string => `${' '.repeat(STATUS_WIDTH + 1)}${paint.dim(label.padEnd(ID_WIDTH))} ${text}`;
+  const detail = (label: string, text: string): string =>
+    `${' '.repeat(STATUS_WIDTH + 1)}${paint.dim(label.padEnd(ID_WIDTH))} ${text}`;
   return [
     `${colour(status.padEnd(STATUS_WIDTH))} ${id.padEnd(ID_WIDTH)} ${message}`,
     ...(cost === undefined ? [] : [detail('  cost', cost)]),
@@ -31,7 +32,11 @@ async function run(options: CommonOptions): Promise<void> {
 }
 
 export function registerDoctor(program: Command): void {
-  withCommon(program.command('doctor').description('check what this host allows real pods, and show how to fix what it does not'))
+  withCommon(
+    program
+      .command('doctor')
+      .description('check what this host allows real pods, and show how to fix what it does not'),
+  )
     .addHelpText('after', '\nExit status: 0 if real pods can run, 2 if they cannot, 1 on errors.')
     .action(run);
 }

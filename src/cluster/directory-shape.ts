@@ -13,7 +13,7 @@ type Names = readonly (readonly [name: RegExp, shape: Shape])[];
 export const MARK = 'perdure.json';
 const STORE: Shape = [[/^(data|lock)\.mdb$/, 'file']];
 const VOLUMES: Shape = [[/^(pvc|snapshot)-[0-9a-f-]{36}(\.partial)?(\.img|\.grows)?$/, 'tree']];
-const NODE: Shape = [[/^(containers|logs|pods|positions|sandboxes|volumes)$/, 'tree']];
+const NODE: Shape = [[/^(containers|layers|logs|pods|positions|sandboxes|volumes)$/, 'tree']];
 const DIRECTORY: Names = [
   [/^(credentials|network|state)\.json(\.tmp)?$/, 'file'],
   [/^((kubeconfig|faults)(\.tmp)?|lock|perdure\.log)$/, 'file'],

@@ -57,3 +57,16 @@ it('starts a volume with the content of another one', async () => {
   expect(readFileSync(join(copy.path, 'sub', 'data'), 'utf8')).toBe('x');
   rmSync(root, { recursive: true });
 });
+
+it('lays out a new volume as asked or by default, and a copy as its source', async () => {
+  const root = mkdtempSync(join(tmpdir(), 'perdure-volumes-'));
+  const backend = volumeDirectories(root, { layout: 'disk' });
+  const layoutOf = async (volume: Parameters<typeof backend.create>[0]) => {
+    const { path } = await backend.create(volume);
+    return [lstatSync(path).mode & 0o777, existsSync(join(path, 'lost+found'))];
+  };
+  expect(await layoutOf(named('disk'))).toEqual([0o755, true]);
+  expect(await layoutOf({ ...named('open'), layout: 'open' })).toEqual([0o777, false]);
+  expect(await layoutOf(named('copy', 'open'))).toEqual([0o777, false]);
+  rmSync(root, { recursive: true });
+});

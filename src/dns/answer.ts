@@ -3,13 +3,15 @@ import type { RecordType, Zone, ZoneRecord } from './zone.ts';
 
 /** Seconds an answer may be kept; denials may not be kept at all (SOA minimum 0). */
 const TTL = 5;
+/** Of `dns-version`, as the specification has it. */
+const VERSION_TTL = 28_800;
 const AUTHORITATIVE = 1 << 10;
 const RECURSION_DESIRED = 1 << 8;
 const RECURSION_AVAILABLE = 1 << 7;
 const CODES = { NOERROR: 0, SERVFAIL: 2, NXDOMAIN: 3, NOTIMP: 4, REFUSED: 5 } as const;
 
 function record(from: ZoneRecord): Answer {
-  const base = { name: from.name, ttl: TTL, class: 'IN' as const };
+  const base = { name: from.name, ttl: from.type === 'TXT' ? VERSION_TTL : TTL, class: 'IN' as const };
   if (from.type === 'SRV') {
     return { ...base, type: 'SRV', data: { priority: 0, weight: 100, port: from.data.port, target: from.data.target } };
   }

@@ -3,6 +3,7 @@ import { connect } from 'node:net';
 import codec from 'dns-packet';
 import { afterEach, describe, expect, it } from 'vitest';
 import { MetricsText } from '../base/prometheus.ts';
+import { forwarder } from './adapters/forwarder.ts';
 import { DnsMetrics } from './metrics.ts';
 import { type DnsServer, serveDns } from './server.ts';
 import { Zone } from './zone.ts';
@@ -139,5 +140,45 @@ describe('the DNS server', () => {
     expect(await askUdp(server.port, question('example.com'))).toMatchObject({ rcode: 'NXDOMAIN', flag_aa: false });
     admitted = false;
     await expect(askTcp(server.port, question('db.ns.svc.cluster.local'))).rejects.toThrow('no answer');
+  });
+});
+
+describe('with a forwarder', () => {
+  const at = { address: '127.0.0.1', port: 0 };
+  let outer: DnsServer;
+  afterEach(() => outer.close());
+
+  /** The outside has the zone `example.test`. The first nameserver refuses connections. */
+  async function start(): Promise<number> {
+    const outside = new Zone('example.test');
+    const metadata = { name: 's3', namespace: 'eu' };
+    outside.setService({ apiVersion: 'v1', kind: 'Service', metadata, spec: { clusterIP: '192.0.2.7' } });
+    const closed = await serveDns(outside, at);
+    outer = await serveDns(outside, at);
+    await closed.close();
+    const zone = new Zone();
+    const spec = { type: 'ExternalName', externalName: 's3.eu.svc.example.test' };
+    zone.setService({ apiVersion: 'v1', kind: 'Service', metadata, spec });
+    server = await serveDns(zone, at, {
+      admits: () => true,
+      isAlone: () => true,
+      forward: forwarder(() => [closed, outer]),
+    });
+    return server.port;
+  }
+  const summary = ({ flags = 0, answers = [] }: codec.DecodedPacket) => [
+    flags & 15,
+    ...answers.map((one) => (one as { data: string }).data),
+  ];
+
+  it.each([askUdp, askTcp])('answers outside names through the first nameserver that responds', async (ask) => {
+    const port = await start();
+    const answer = async (name: string) => summary(await ask(port, question(name)));
+    expect(await answer('s3.eu.svc.example.test')).toEqual([0, '192.0.2.7']);
+    expect(await answer('s3.eu.svc.cluster.local')).toEqual([0, 's3.eu.svc.example.test', '192.0.2.7']);
+    expect(await answer('none.eu.svc.example.test')).toEqual([3]);
+    expect(await answer('none.eu.svc.cluster.local')).toEqual([3]);
+    // The outer server refuses this one.
+    expect(await answer('elsewhere.test')).toEqual([2]);
   });
 });

@@ -10,7 +10,13 @@ import type { Zone } from './zone.ts';
 const UDP_LIMIT = 512;
 /** As much as resolvers ask for; the way from here to them is within the machine. */
 const UDP_LIMIT_EDNS = 4096;
-const CODES: Readonly<Record<number, string>> = { 0: 'NOERROR', 2: 'SERVFAIL', 3: 'NXDOMAIN', 4: 'NOTIMP', 5: 'REFUSED' };
+const CODES: Readonly<Record<number, string>> = {
+  0: 'NOERROR',
+  2: 'SERVFAIL',
+  3: 'NXDOMAIN',
+  4: 'NOTIMP',
+  5: 'REFUSED',
+};
 const TCP_IDLE_MS = 10_000;
 
 export interface DnsServer {
@@ -46,7 +52,12 @@ export async function serveDns(
   const { default: codec } = await import('dns-packet');
   const { forward } = clients;
   /** What the zone cannot answer comes from outside: as it is, or as the end of an alias. */
-  const completed = async (own: Packet, message: Buffer, over: Transport, outside: Forwarder): Promise<Packet | Buffer> => {
+  const completed = async (
+    own: Packet,
+    message: Buffer,
+    over: Transport,
+    outside: Forwarder,
+  ): Promise<Packet | Buffer> => {
     if (isRefusal(own)) return (await outside(message, over)) ?? serverFailure(own);
     const question = aliasQuestion(own, zone);
     if (question === null) return withRecursion(own);

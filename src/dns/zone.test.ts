@@ -138,3 +138,13 @@ describe('the zone', () => {
     ]);
   });
 });
+
+it('names the members of a Service with a ClusterIP, as CoreDNS does', () => {
+  const zone = zoneWith(member(0), member(1, false));
+  zone.setService(service('db', { clusterIP: '10.96.0.9' }));
+  expect(data(zone, 'db.ns.svc.cluster.local')).toEqual(['10.96.0.9']);
+  expect(data(zone, 'db-0.db.ns.svc.cluster.local')).toEqual(['10.0.0.0']);
+  expect(zone.resolve('db-1.db.ns.svc.cluster.local', 'A').code).toBe('NXDOMAIN');
+  const hosts = (name: string) => zone.hostsFor('ns').flatMap(({ ip, names }) => (names.includes(name) ? ip : []));
+  expect([hosts('db'), hosts('db-0.db')]).toEqual([['10.96.0.9'], ['10.0.0.0']]);
+});

@@ -316,7 +316,10 @@ export class Zone {
     const found = this.#reverse.get(address);
     if (found === undefined) return REFUSED;
     if (type !== 'PTR' && type !== 'ANY') return EMPTY;
-    return this.#of([...found.values()].flat().map((data) => ({ name, type: 'PTR' as const, data })));
+    // A resolver takes the first. CoreDNS gives no order, so a hostname comes before a name made of the address.
+    const isUnnamed = (data: string): number => Number(podAddress(data.split('.')[0]!) !== null);
+    const names = [...found.values()].flat().sort((a, b) => isUnnamed(a) - isUnnamed(b));
+    return this.#of(names.map((data) => ({ name, type: 'PTR' as const, data })));
   }
 
   #of(answers: readonly ZoneRecord[]): ZoneAnswer {
@@ -376,8 +379,7 @@ export class Zone {
         byAddress.set(ip, [...(byAddress.get(ip) ?? []), name]);
       };
       if (names.kind === 'cluster') for (const address of names.addresses) add(address, full);
-      // Only members with a name of their own point back; addresses alone say nothing.
-      for (const member of names.members) if (hasOwnName(member)) add(member, `${member.label}.${full}`);
+      for (const member of names.members) add(member, `${member.label}.${full}`);
       for (const [ip, list] of byAddress) {
         const keys = this.#reverse.get(ip) ?? new Map<string, readonly string[]>();
         keys.set(key, list);

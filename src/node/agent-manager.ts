@@ -49,7 +49,7 @@ interface AgentManagerOptions {
 }
 
 /** A node with a runtime of its own: everything else the manager shares among its agents. */
-export type OwnNode = Pick<
+type OwnNode = Pick<
   NodeAgentOptions,
   | 'runtime'
   | 'profile'

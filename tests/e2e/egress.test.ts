@@ -95,10 +95,13 @@ describe.skipIf(!canMakeMachines)('perdure up --egress (needs root, nft and kube
 
   beforeAll(async () => {
     [host, outside] = [new Machine('egress-host'), new Machine('egress-outside')];
-    ip(`-n ${host.name} link add lan type veth peer name lan netns ${outside.name}`);
-    for (const [index, { name }] of [host, outside].entries()) {
-      for (const network of ['198.51.100', '169.254.77']) ip(`-n ${name} addr add ${network}.${index + 1}/24 dev lan`);
-      ip(`-n ${name} link set lan up`);
+    // The second link has a name like that of another cluster.
+    for (const [link, networks] of Object.entries({ lan: ['198.51.100', '169.254.77'], 'perdure-other': ['203.0.113'] })) {
+      ip(`-n ${host.name} link add ${link} type veth peer name ${link} netns ${outside.name}`);
+      for (const [index, { name }] of [host, outside].entries()) {
+        for (const network of networks) ip(`-n ${name} addr add ${network}.${index + 1}/24 dev ${link}`);
+        ip(`-n ${name} link set ${link} up`);
+      }
     }
     await host.run('sysctl', '-qw', 'net.ipv4.ip_forward=0');
     writeFileSync(resolvConf, 'nameserver 127.0.0.53\n');
@@ -123,12 +126,18 @@ describe.skipIf(!canMakeMachines)('perdure up --egress (needs root, nft and kube
 
   it('resolves outside names, also behind an ExternalName and with dnsPolicy Default', async () => {
     const answers = [lookUp('s3.example.test'), lookUp('store'), lookUp('s3.example.test', 'default-dns')];
-    expect(await Promise.all([...answers, lookUp('none.example.test')])).toEqual([OUTSIDE, OUTSIDE, OUTSIDE, 'ENOTFOUND']);
+    expect(await Promise.all([...answers, lookUp('none.example.test')])).toEqual([
+      OUTSIDE,
+      OUTSIDE,
+      OUTSIDE,
+      'ENOTFOUND',
+    ]);
   });
 
-  it('keeps pods from link-local addresses that the host reaches', async () => {
-    expect(await host.run('node', '-e', ASK, `tcp:${LINK_LOCAL}`)).toBe('169.254.77.1');
-    expect(await ask(`tcp:${LINK_LOCAL}`, `udp:${LINK_LOCAL}`)).toBe('no no');
+  it('keeps pods from link-local addresses and other clusters, which the host reaches', async () => {
+    const targets = [`tcp:${LINK_LOCAL}`, `udp:${LINK_LOCAL}`, 'tcp:203.0.113.2'];
+    expect(await host.run('node', '-e', ASK, ...targets)).toBe('169.254.77.1 169.254.77.1 203.0.113.1');
+    expect(await ask(...targets)).toBe('no no no');
   });
 
   it('never lets a pod pass for the host', async () => {
@@ -167,7 +176,10 @@ describe.skipIf(!canMakeMachines)('perdure up --egress (needs root, nft and kube
     await perdure.command(['down']);
     expect(await hostState()).toBe(before);
     const own = servers.slice(1).map(({ pid }) => String(pid));
-    const others = () => ip(`netns pids ${host.name}`).split('\n').filter((pid) => pid !== '' && !own.includes(pid));
+    const others = () =>
+      ip(`netns pids ${host.name}`)
+        .split('\n')
+        .filter((pid) => pid !== '' && !own.includes(pid));
     await until('only our servers are left', () => others().length === 0);
   });
 });

@@ -73,7 +73,13 @@ describe.skipIf(skipped !== null).each(USERS)('images, as %s', (_user, enter) =>
     registry = await new TestRegistry().listen();
     const base = busybox();
     const server: TestImage = {
-      layers: [base, tar([{ name: 'etc/.wh.old' }, { name: 'srv/index.html', data: 'hello', mode: 0o644 }])],
+      // Each build step that changes nothing adds the same empty layer.
+      layers: [
+        base,
+        tar([]),
+        tar([{ name: 'etc/.wh.old' }, { name: 'srv/index.html', data: 'hello', mode: 0o644 }]),
+        tar([]),
+      ],
       config: {
         Entrypoint: ['sh', '-c', 'id > /tmp/id; env > /tmp/env; exec httpd -f -p 8080 -h "$0"'],
         Cmd: ['/srv'],

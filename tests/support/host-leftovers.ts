@@ -24,7 +24,9 @@ export function hostLeftovers(dataDir: string): Record<string, string[]> {
   const hub = `perdure-${hash(dataDir, 6)}`;
   const instances = [dataDir, ...[1, 2, 3].map((index) => join(dataDir, 'nodes', `node-${index}`))];
   const groups = instances.map((instance) => `perdure-${hash(instance, 8)}`);
-  const hierarchies = ['', 'memory', 'cpu', 'cpuacct', 'cpuset', 'blkio'].map((name) => join('/sys/fs/cgroup', name)).filter(existsSync);
+  const hierarchies = ['', 'memory', 'cpu', 'cpuacct', 'cpuset', 'blkio']
+    .map((name) => join('/sys/fs/cgroup', name))
+    .filter(existsSync);
   const found = {
     files: readdirSync(dirname(dataDir)).filter((name) => name.startsWith(basename(dataDir))),
     mounts: (readText('/proc/self/mountinfo') ?? '').split('\n').filter((line) => line.includes(dataDir)),

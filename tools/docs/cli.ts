@@ -8,6 +8,7 @@ const EXIT_CODES = [
   ['1', '`up --wait`', 'The workloads did not become Ready within `--timeout`.'],
   ['2', '`check`', 'There is a finding at or above the severity of `--fail-on`.'],
   ['2', '`simulate`', 'Something is stuck or accepts no writes, a step was denied, or writes were lost.'],
+  ['2', '`doctor`', 'Real pods cannot run on this host.'],
   ['2', '`drill`', 'The database failed the drill.'],
   ['3', '`drill`', 'The drill was inconclusive.'],
 ];

@@ -25,12 +25,26 @@ export interface HostCheck extends Outcome {
 }
 
 const ok = (message: string): Outcome => ({ status: 'ok', reason: 'Available', message });
-const limited = (reason: string, message: string, cost: string, fix: readonly string[]): Outcome => ({ status: 'limited', reason, message, cost, fix });
-const blocked = (reason: string, message: string, fix: readonly string[]): Outcome => ({ status: 'blocked', reason, message, cost: 'only simulated pods can run', fix });
+const limited = (reason: string, message: string, cost: string, fix: readonly string[]): Outcome => ({
+  status: 'limited',
+  reason,
+  message,
+  cost,
+  fix,
+});
+const blocked = (reason: string, message: string, fix: readonly string[]): Outcome => ({
+  status: 'blocked',
+  reason,
+  message,
+  cost: 'only simulated pods can run',
+  fix,
+});
 
 /** sudo resets the PATH, where Node.js and Perdure often are. */
 const AS_ROOT = ['sudo env "PATH=$PATH" perdure up'];
-const IN_PRIVILEGED_CONTAINER = ['docker run --privileged --volume /var/lib/perdure --env PERDURE_DATA_DIR=/var/lib/perdure IMAGE'];
+const IN_PRIVILEGED_CONTAINER = [
+  'docker run --privileged --volume /var/lib/perdure --env PERDURE_DATA_DIR=/var/lib/perdure IMAGE',
+];
 const needsRoot = (cost: string): Outcome => limited('NeedsRoot', 'needs root of the host', cost, AS_ROOT);
 const setSysctl = (name: string, value: number): string[] => [
   `echo ${name}=${value} | sudo tee -a /etc/sysctl.d/60-perdure.conf`,
@@ -40,7 +54,12 @@ const setSysctl = (name: string, value: number): string[] => [
 function lacking(facts: HostFacts, programs: readonly string[], cost: string): Outcome | null {
   const missing = programs.filter((program) => facts.missingPrograms.includes(program));
   if (missing.length === 0) return null;
-  return limited('ProgramMissing', `not installed: ${missing.join(', ')}`, cost, installCommands(missing, facts.packageManager));
+  return limited(
+    'ProgramMissing',
+    `not installed: ${missing.join(', ')}`,
+    cost,
+    installCommands(missing, facts.packageManager),
+  );
 }
 
 function platform({ platform, architecture, hasShim }: HostFacts): Outcome {
@@ -57,10 +76,18 @@ function namespaces({ namespaceFailure: failure, privilege, sysctls, inContainer
     if (sysctls[SYSCTLS.clone] === 0)
       return blocked('UserNamespacesDisabled', `${SYSCTLS.clone} is 0`, setSysctl(SYSCTLS.clone, 1));
     if (sysctls[SYSCTLS.apparmor] === 1)
-      return blocked('AppArmorRestricted', `AppArmor restricts user namespaces: ${SYSCTLS.apparmor} is 1`, setSysctl(SYSCTLS.apparmor, 0));
+      return blocked(
+        'AppArmorRestricted',
+        `AppArmor restricts user namespaces: ${SYSCTLS.apparmor} is 1`,
+        setSysctl(SYSCTLS.apparmor, 0),
+      );
   }
   if (inContainer)
-    return blocked('ContainerRestricted', `this container may not create namespaces (${failure})`, IN_PRIVILEGED_CONTAINER);
+    return blocked(
+      'ContainerRestricted',
+      `this container may not create namespaces (${failure})`,
+      IN_PRIVILEGED_CONTAINER,
+    );
   return privilege === 'root'
     ? blocked('NamespacesDenied', `root may not create namespaces; it needs CAP_SYS_ADMIN (${failure})`, [])
     : blocked('NamespacesDenied', `the kernel refuses a user namespace (${failure})`, AS_ROOT);
@@ -85,7 +112,12 @@ function cgroups({ cgroups: { version, isWritable }, privilege, inContainer }: H
   const cost = 'CPU limits are not enforced, memory limits are polled once a second, and a JVM does not see its limits';
   if (version === null)
     return limited('CgroupsMissing', 'not mounted', cost, ['sudo mount -t cgroup2 none /sys/fs/cgroup']);
-  const fix = privilege !== 'root' ? AS_ROOT : inContainer ? IN_PRIVILEGED_CONTAINER : ['sudo mount -o remount,rw /sys/fs/cgroup'];
+  const fix =
+    privilege !== 'root'
+      ? AS_ROOT
+      : inContainer
+        ? IN_PRIVILEGED_CONTAINER
+        : ['sudo mount -o remount,rw /sys/fs/cgroup'];
   return limited('CgroupsReadOnly', `version ${version}, not writable`, cost, fix);
 }
 
@@ -95,7 +127,9 @@ function subordinateIds(facts: HostFacts): Outcome {
   if (hasSubordinateIds) return ok('containers can switch users');
   const cost = 'images that switch user or call chown fail, as most database images do, unless the pod sets runAsUser';
   if (privilege === 'namespace-root')
-    return limited('SingleIdMapped', 'this user namespace has only one ID', cost, ['unshare --map-root-user --map-auto --net --mount']);
+    return limited('SingleIdMapped', 'this user namespace has only one ID', cost, [
+      'unshare --map-root-user --map-auto --net --mount',
+    ]);
   const range = `${firstFreeId}-${firstFreeId + 65_535}`;
   const missing = facts.missingPrograms.filter((program) => program === 'newuidmap');
   const fix = [
@@ -103,7 +137,8 @@ function subordinateIds(facts: HostFacts): Outcome {
     ...(isListedInSubIds ? [] : [`sudo usermod --add-subuids ${range} --add-subgids ${range} ${shellQuote(user)}`]),
   ];
   if (missing.length > 0) return limited('ProgramMissing', 'not installed: newuidmap', cost, fix);
-  if (!isListedInSubIds) return limited('NoSubordinateIds', `/etc/subuid or /etc/subgid has no range for ${user}`, cost, fix);
+  if (!isListedInSubIds)
+    return limited('NoSubordinateIds', `/etc/subuid or /etc/subgid has no range for ${user}`, cost, fix);
   return facts.namespaceFailure === null
     ? limited('MappingRefused', 'newuidmap refuses the ranges; it may lack its setuid bit', cost, AS_ROOT)
     : { status: 'unknown', reason: 'NotTried', message: 'could not be tried' };
@@ -151,7 +186,12 @@ function ports({ privilege, sysctls, wildcardPorts }: HostFacts): Outcome {
   const first = privilege === 'user' ? (sysctls[SYSCTLS.ports] ?? 1024) : 0;
   const privileged = needed.filter(({ port }) => port < first);
   if (privileged.length > 0)
-    return limited('PortsPrivileged', `ports below ${first} need root`, `${cost(privileged)}, nor can pods on such ports`, setSysctl(SYSCTLS.ports, 0));
+    return limited(
+      'PortsPrivileged',
+      `ports below ${first} need root`,
+      `${cost(privileged)}, nor can pods on such ports`,
+      setSysctl(SYSCTLS.ports, 0),
+    );
   const taken = needed.filter(({ port }) => wildcardPorts.includes(port));
   if (taken.length === 0) return ok('53 and 443 can be used');
   return limited(
@@ -182,10 +222,18 @@ export function checkHost(facts: HostFacts): HostCheck[] {
   return [first, ...Object.entries(ON_LINUX).map(([id, check]) => ({ id, ...check(facts) }))];
 }
 
-export const blockersOf = (checks: readonly HostCheck[]): HostCheck[] => checks.filter(({ status }) => status === 'blocked');
+export const blockersOf = (checks: readonly HostCheck[]): HostCheck[] =>
+  checks.filter(({ status }) => status === 'blocked');
 
 /** What `perdure up` fails with when real pods cannot start. */
 export function cannotStartMessage(checks: readonly HostCheck[]): string {
-  const causes = blockersOf(checks).flatMap(({ message, fix = [] }) => [`  ${message}`, ...fix.map((command) => `    ${command}`)]);
-  return ['real pods cannot start on this host:', ...causes, 'Run "perdure doctor" for all checks, or use --runtime simulated.'].join('\n');
+  const causes = blockersOf(checks).flatMap(({ message, fix = [] }) => [
+    `  ${message}`,
+    ...fix.map((command) => `    ${command}`),
+  ]);
+  return [
+    'real pods cannot start on this host:',
+    ...causes,
+    'Run "perdure doctor" for all checks, or use --runtime simulated.',
+  ].join('\n');
 }

@@ -43,4 +43,7 @@ export function wildcardPortsIn(table: string, protocol: 'tcp' | 'udp'): number[
 
 /** The first ID after all ranges in text of the format of subuid(5). */
 export const firstFreeIdIn = (text: string): number =>
-  Math.max(100_000, ...[...text.matchAll(/^[^:\n]+:(\d+):(\d+)$/gm)].map(([, first, count]) => Number(first) + Number(count)));
+  Math.max(
+    100_000,
+    ...[...text.matchAll(/^[^:\n]+:(\d+):(\d+)$/gm)].map(([, first, count]) => Number(first) + Number(count)),
+  );

@@ -88,7 +88,9 @@ export async function observeHost(dataDir: string): Promise<HostFacts> {
     sysctls: Object.fromEntries(sysctls),
     hasOverlay: hasOverlay(),
     namespaceFailure: failure,
-    ...(canTry && uid === 0 ? await networkTrials() : { networkFailure: null, policyFailure: null, egressFailure: null }),
+    ...(canTry && uid === 0
+      ? await networkTrials()
+      : { networkFailure: null, policyFailure: null, egressFailure: null }),
     cgroups: { version, isWritable: writableCgroups() !== 0 },
     hasSubordinateIds: canTry && otherUsers() !== null,
     firstFreeId: firstFreeIdIn(subIds.join('\n')),

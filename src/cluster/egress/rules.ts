@@ -22,7 +22,7 @@ export function isRelayed(text: string): boolean {
   return address !== null && !BLOCKED.some((range) => cidrContains(parseCidr(range)!, address));
 }
 
-export interface EgressNetwork {
+interface EgressNetwork {
   /** The host's address among the pods, 10.x.0.1. */
   readonly gateway: string;
   readonly serviceRange: string;

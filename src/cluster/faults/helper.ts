@@ -8,7 +8,11 @@ export class Helper {
   readonly #ended: Promise<void>;
 
   constructor(shim: string, args: readonly (string | number)[]) {
-    const child = spawn(shim, args.map(String), { argv0: args[0] === 'egress' ? 'perdure-relay' : 'perdure-fault', env: {}, stdio: 'pipe' });
+    const child = spawn(shim, args.map(String), {
+      argv0: args[0] === 'egress' ? 'perdure-relay' : 'perdure-fault',
+      env: {},
+      stdio: 'pipe',
+    });
     let complaint = '';
     child.stderr.on('data', (text) => {
       complaint += text;

@@ -209,6 +209,35 @@ async function world(aliases: readonly string[] = []) {
 }
 
 const SELECTED = 'volume.kubernetes.io/selected-node';
+it('takes the layout from the class, then from the claim, and refuses an unknown one', () => {
+  const layoutOf = (ofClass?: string, ofClaim?: string) => {
+    const annotations = {
+      'volume.kubernetes.io/storage-provisioner': 'perdure.dev/local',
+      'perdure.dev/volume-layout': ofClaim,
+    };
+    const decision = decideProvision(
+      { metadata: { name: 'c', uid: 'u', annotations }, spec: { storageClassName: 'x' } },
+      {
+        ...{
+          aliases: new Set(),
+          volume: () => undefined,
+          claim: () => undefined,
+          node: () => undefined,
+          nodes: () => [],
+        },
+        storageClass: () => storageClass({ parameters: { scope: 'cluster', layout: ofClass } }),
+      },
+    );
+    return decision.kind === 'provision' ? decision.layout : decision.kind;
+  };
+  expect([layoutOf(), layoutOf('open', 'disk'), layoutOf(undefined, 'disk'), layoutOf('xfs')]).toEqual([
+    undefined,
+    'open',
+    'disk',
+    'refuse',
+  ]);
+});
+
 const delayed = storageClass({ volumeBindingMode: 'WaitForFirstConsumer' });
 
 describe('making a volume', () => {

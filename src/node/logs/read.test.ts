@@ -27,6 +27,15 @@ describe('reading logs', () => {
   it('joins what was split', async () => {
     expect(await read({})).toBe('one\ntwo ä\npartial\nfour\n');
   });
+  it('returns no more than the tail while the container writes', async () => {
+    const readRange: typeof nodeFiles.readRange = async (...range) => {
+      await appendFile(path, line(5, 'later'));
+      return nodeFiles.readRange(...range);
+    };
+    const source = { files: { ...nodeFiles, readRange }, path, now: 0, onEnd: null };
+    const stream = readLog(source, { follow: false, previous: false, timestamps: false, tailLines: 1 });
+    expect(String(Buffer.concat(await stream.toArray()))).toBe('four\n');
+  });
   it('takes the last lines of the file, then those young enough', async () => {
     expect(await read({ tailLines: 1 })).toBe('four\n');
     expect(await read({ tailLines: 4, sinceSeconds: 2 })).toBe('partial\nfour\n');

@@ -6,13 +6,15 @@ import type { PodHost } from './host.ts';
 import type { PodState } from './pod-state.ts';
 import { stopRecord } from './stop-containers.ts';
 
-/** Resources as the runtime takes them. */
-export function limitsOf(resources: ContainerTemplate): ContainerSpec['limits'] {
+/** Resources as the runtime takes them. A container without a limit has the pod's (`spec.resources`). */
+export function limitsOf(resources: ContainerTemplate, ofPod: ContainerTemplate): ContainerSpec['limits'] {
   const { memory, milliCpu } = amountsOf(resources?.limits);
   const requested = resources?.requests?.cpu === undefined ? milliCpu : amountsOf(resources.requests).milliCpu;
+  const pod = amountsOf(ofPod?.limits);
+  const [memoryBytes, cpuMillis] = [memory || pod.memory, milliCpu || pod.milliCpu];
   return {
-    ...(memory > 0 ? { memoryBytes: memory } : {}),
-    ...(milliCpu > 0 ? { cpuMillis: milliCpu } : {}),
+    ...(memoryBytes > 0 ? { memoryBytes } : {}),
+    ...(cpuMillis > 0 ? { cpuMillis } : {}),
     ...(requested > 0 ? { cpuRequestMillis: requested } : {}),
   };
 }
@@ -77,7 +79,7 @@ async function resize(host: PodHost, worker: PodState, record: ContainerRecord):
     await stopRecord(host, worker, record, deadline, `Container ${record.name} resize requires restart`);
     record.backoff.reset();
   } else if (isRunning(record) && record.state !== null) {
-    await host.runtime.updateContainer?.(record.state.id, limitsOf(template.resources));
+    await host.runtime.updateContainer?.(record.state.id, limitsOf(template.resources, worker.pod.spec.resources));
   }
   record.resources = template.resources;
 }

@@ -200,7 +200,7 @@ export async function containerSpec(
       tty: template.tty === true,
       stdin: template.stdin === true,
       ...(template.stdinOnce === true ? { stdinOnce: true } : {}),
-      limits: limitsOf(record.resources),
+      limits: limitsOf(record.resources, pod.spec.resources),
       logPath: `${directory}/${record.name}/${record.attempt + 1}.log`,
       terminationLogPath: `${directory}/${record.name}/${record.attempt + 1}.termination`,
       terminationMessagePath: template.terminationMessagePath ?? '/dev/termination-log',

@@ -33,10 +33,10 @@ describe('what a container leaves behind', () => {
   it('is the end of its log, if it asks for that, failed, and wrote nothing itself', async () => {
     const policy = 'FallbackToLogsOnError';
     const log = lines(100);
-    expect((await read({ log, policy }))?.split('\n')).toEqual(Array.from({ length: 80 }, (_, i) => `line ${i + 20}`));
+    expect(await read({ log, policy })).toBe(Array.from({ length: 80 }, (_, i) => `line ${i + 20}\n`).join(''));
     expect(await read({ log, policy, exitCode: 0 })).toBeUndefined();
     expect(await read({ log })).toBeUndefined();
-    expect(await read({ log: `t stdout F ${'z'.repeat(3000)}\n`, policy })).toBe('z'.repeat(2048));
+    expect(await read({ log: `t stdout F ${'z'.repeat(3000)}\n`, policy })).toBe(`${'z'.repeat(2047)}\n`);
     expect(await read({ log, policy, file: 'own words' })).toBe('own words');
   });
 });

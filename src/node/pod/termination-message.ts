@@ -1,4 +1,5 @@
 import type { FileSystem } from '../files.ts';
+import { parseLine, renderLine } from '../logs/lines.ts';
 import type { ContainerState } from '../runtimes/runtime.ts';
 import type { ContainerTemplate } from './container-record.ts';
 
@@ -26,6 +27,7 @@ export async function terminationMessage(
     .split('\n')
     .filter((line) => line !== '')
     .slice(-LOG_LINES)
-    .map((line) => line.split(' ').slice(3).join(' '));
-  return lines.join('\n').slice(-Math.min(LOG_BYTES, limit)) || state.message;
+    .flatMap((line) => parseLine(line) ?? [])
+    .map((line) => renderLine(line, false, null));
+  return lines.join('').slice(-Math.min(LOG_BYTES, limit)) || state.message;
 }

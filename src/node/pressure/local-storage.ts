@@ -37,8 +37,7 @@ const containersOf = ({ spec }: KubeObject): Container[] => [
   ...(spec.containers ?? []),
 ];
 
-const limitOf = (container: Container): number =>
-  amountsOf(container.resources?.limits).ephemeral;
+const limitOf = (container: Container): number => amountsOf(container.resources?.limits).ephemeral;
 
 /** Whether anything of a pod's local storage is limited: only then it is worth a look. */
 export function hasStorageLimits(pod: KubeObject): boolean {

@@ -19,7 +19,7 @@ async function unchanged(files: FileSystem, root: string, payload: Payload): Pro
 
 /**
  * Writes the files of a volume so that readers see all of the old or all of the new (pkg/volume/util/atomic_writer.go): a fresh directory,
- * `..data` swung over to it, names linked through `..data`. Returns false when nothing had to change.
+ * `..data` swung over to it, names linked through `..data`. `root` must exist. Returns false when nothing had to change.
  */
 export async function writeAtomically(
   files: FileSystem,
@@ -28,7 +28,6 @@ export async function writeAtomically(
   version: string,
   owner: { readonly gid: number } | null,
 ): Promise<boolean> {
-  await files.makeDirectory(root, 0o755);
   if (await unchanged(files, root, payload)) return false;
   const directory = `..${version}`;
   await files.makeDirectory(`${root}/${directory}`, 0o755);

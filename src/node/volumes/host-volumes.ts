@@ -200,6 +200,11 @@ class HostVolumes implements VolumeManager {
     const stamp = new Date(clock.now()).toISOString().slice(0, 19).replace(/[-:T]/g, '_');
     const gid: number | undefined = pod.spec.securityContext?.fsGroup;
     const owner = gid === undefined || gid === null || !this.#options.canChangeOwner ? null : { gid };
+    if ((await files.info(root)) === null) {
+      // The modes of a kubelet's directory and tmpfs. Programs that check them, such as ssh, refuse both.
+      await files.makeDirectory(root, (volume.configMap ? 0o777 : 0o1777) | (owner === null ? 0 : 0o2000));
+      if (owner !== null) await files.setOwner(root, -1, owner.gid);
+    }
     await writeAtomically(files, root, payload, `${stamp}.${nameSuffix(random, 9)}`, owner);
   }
 

@@ -94,11 +94,7 @@ function asCheckFinding(finding: Finding, set: StatefulSet, { observed }: World)
   const caveat = MANAGED_CAUSES.has(cause)
     ? (autoscalerCaveat(set, observed.beside) ?? operatorCaveat(set))
     : undefined;
-  const { severity, says } = withCaveat(
-    found,
-    { reason, params, message },
-    caveat,
-  );
+  const { severity, says } = withCaveat(found, { reason, params, message }, caveat);
   return {
     check: cause,
     severity,

@@ -114,3 +114,36 @@ describe('network policies', () => {
     });
   });
 });
+
+describe('cluster DNS under an egress policy', () => {
+  const dns = '10.100.0.1';
+  const system = { namespaceSelector: { matchLabels: { name: 'kube-system' } } };
+  const TARGETS = [
+    ['UDP', 53],
+    ['TCP', 53],
+    ['TCP', 6443],
+  ];
+
+  it.each([
+    [[], ''],
+    [[{ to: [{ podSelector: {} }] }], ''],
+    [[{ to: [{ ...system, podSelector: DB }] }], ''],
+    [[{ to: [system] }], 'UDP/53 TCP/53'],
+    [
+      [
+        {
+          to: [{ namespaceSelector: {}, podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } } }],
+          ports: [{ port: 53 }],
+        },
+      ],
+      'TCP/53',
+    ],
+    [[{ ports: [{ protocol: 'UDP', port: 'dns' }] }], 'UDP/53'],
+  ])('%j opens "%s"', (egress, expected) => {
+    const policies = [{ metadata: { namespace: 'shop' }, spec: { podSelector: DB, policyTypes: ['Egress'], egress } }];
+    const namespaces = new Map([...NAMESPACES, ['kube-system', { name: 'kube-system' }]]);
+    const rules = decideTraffic({ policies, pods: PODS, namespaces, dns }).get('db').egress;
+    const open = TARGETS.filter(([protocol, port]) => letsThrough(rules, dns, { protocol, port }));
+    expect(open.map((target) => target.join('/')).join(' ')).toBe(expected);
+  });
+});

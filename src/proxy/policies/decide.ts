@@ -1,4 +1,10 @@
-import { letsThrough, type PodTraffic, type TrafficPeer, type TrafficPort, type TrafficRule } from '../../api/shared/pod-traffic.ts';
+import {
+  letsThrough,
+  type PodTraffic,
+  type TrafficPeer,
+  type TrafficPort,
+  type TrafficRule,
+} from '../../api/shared/pod-traffic.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type Labels, labelSelectorMatcher } from '../../schema/selectors.ts';
 
@@ -145,7 +151,12 @@ function egressRules(
  * Policies select cluster DNS as the CoreDNS pods of a usual cluster. Its address is also the host's, so a rule that selects
  * it opens port 53 and nothing else.
  */
-function dnsRules(rule: Part, namespace: string, address: string, namespaces: PolicyWorld['namespaces']): TrafficRule[] {
+function dnsRules(
+  rule: Part,
+  namespace: string,
+  address: string,
+  namespaces: PolicyWorld['namespaces'],
+): TrafficRule[] {
   const ports = [
     { name: 'dns', protocol: 'UDP', port: 53 },
     { name: 'dns-tcp', protocol: 'TCP', port: 53 },

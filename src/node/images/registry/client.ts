@@ -88,7 +88,9 @@ export class RepositoryClient {
       if (broken === null && (size === undefined || at >= size)) break;
       vain = at > before ? 0 : vain + 1;
       if (vain >= VAIN_ATTEMPTS)
-        throw new RegistryError(`the download of ${digest} from ${this.host} was interrupted at ${at} bytes${broken instanceof Error ? `: ${((broken.cause ?? broken) as Error).message}` : ''}`);
+        throw new RegistryError(
+          `the download of ${digest} from ${this.host} was interrupted at ${at} bytes${broken instanceof Error ? `: ${((broken.cause ?? broken) as Error).message}` : ''}`,
+        );
       await sleep(this.#clock, 200 * 2 ** vain);
     }
     const found = `sha256:${hash.digest('hex')}`;

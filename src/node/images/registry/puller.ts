@@ -86,7 +86,10 @@ export class Puller implements Registries {
     const top = await client.manifest(wanted);
     const known = store.find(reference);
     if (known?.digest === top.digest) return known;
-    const source = { manifest: async (digest: string) => (await client.manifest(digest)).text, config: (digest: string) => client.config(digest) };
+    const source = {
+      manifest: async (digest: string) => (await client.manifest(digest)).text,
+      config: (digest: string) => client.config(digest),
+    };
     const { id, configuration, layers } = await imageForHost(top.text, source, reference.normalised);
     const progress = this.#progress(reference, layers);
     const [image] = await store.add(async ({ layer }) => {

@@ -12,7 +12,9 @@ export function compressionOf(head: Buffer): 'gzip' | 'zstd' | null {
   if (head.length >= 4 && isZstdMagic(head.readUInt32LE(0))) return 'zstd';
   const [name] = Object.entries(UNREADABLE).find(([, magic]) => new RegExp(`^${magic}`).test(hex)) ?? [];
   if (name !== undefined)
-    throw new Error(`it is compressed with ${name}, and only gzip and zstd can be read. Decompress it with "${name} -d" first`);
+    throw new Error(
+      `it is compressed with ${name}, and only gzip and zstd can be read. Decompress it with "${name} -d" first`,
+    );
   return null;
 }
 

@@ -72,6 +72,9 @@ export function readConfiguration(text: string, name: string): Configuration {
     (Volumes === undefined || Volumes === null || typeof Volumes === 'object');
   if (!whole) throw new Error(`${name} has no readable configuration`);
   if (os !== 'linux' || architecture !== ARCHITECTURE)
-    throw new OtherPlatform(`${name} is for ${os}/${architecture}, and this host is linux/${ARCHITECTURE}`, `${os}/${architecture}`);
+    throw new OtherPlatform(
+      `${name} is for ${os}/${architecture}, and this host is linux/${ARCHITECTURE}`,
+      `${os}/${architecture}`,
+    );
   return { os, architecture, layers, config: { Entrypoint, Cmd, Env, User, WorkingDir, StopSignal, Volumes } };
 }

@@ -66,7 +66,11 @@ async function ofLayout(files: Files, index: { readonly manifests?: unknown }): 
     const arePlatforms = all.length > 1 && all.some((one) => one?.platform !== undefined);
     for (const manifests of arePlatforms ? [all] : all.map((one) => [one])) {
       const text = JSON.stringify({ manifests });
-      const { id, configuration, layers, through } = await imageForHost(text, { manifest: read, config: read }, name ?? 'the image');
+      const { id, configuration, layers, through } = await imageForHost(
+        text,
+        { manifest: read, config: read },
+        name ?? 'the image',
+      );
       const sources = layers.map(({ digest }) => blob(digest));
       found.push({ names: name === undefined ? [] : [name], id, digest: through[0]!, configuration, files: sources });
     }

@@ -55,7 +55,9 @@ function checked(descriptors: readonly Descriptor[], name: string): readonly Des
 
 async function imageOf({ config, layers, ...manifest }: Partial<Manifest>, documents: Documents, name: string) {
   if (manifest.schemaVersion === 1)
-    throw new Error(`${name} has a Docker schema 1 manifest, which is not supported. Push it again with a current tool`);
+    throw new Error(
+      `${name} has a Docker schema 1 manifest, which is not supported. Push it again with a current tool`,
+    );
   if (!config || !Array.isArray(layers ?? []))
     throw new Error(`${name} is not a container image: its manifest has the media type ${manifest.mediaType ?? '""'}`);
   const blobs = checked([config, ...(layers ?? [])], name).slice(1);
@@ -85,10 +87,13 @@ export async function imageForHost(text: string, documents: Documents, name: str
         return null;
       }
     }
-    const entries = manifest.manifests.filter((entry: Descriptor | null) => typeof entry === 'object' && entry !== null);
+    const entries = manifest.manifests.filter(
+      (entry: Descriptor | null) => typeof entry === 'object' && entry !== null,
+    );
     const wanted = checked(candidates(entries), name);
     // Attestations have the platform unknown/unknown.
-    for (const entry of entries) if (!wanted.includes(entry) && entry.platform?.os !== 'unknown') others.add(platformOf(entry));
+    for (const entry of entries)
+      if (!wanted.includes(entry) && entry.platform?.os !== 'unknown') others.add(platformOf(entry));
     for (const { digest } of wanted) {
       if (++reads > MOST_MANIFESTS) throw new Error(`${name} has more than ${MOST_MANIFESTS} manifests to search`);
       const found = await search(await documents.manifest(digest), [...through, digest]);

@@ -1,5 +1,14 @@
 import { createHash } from 'node:crypto';
-import { accessSync, constants, existsSync, mkdirSync, readFileSync, realpathSync, rmdirSync, writeFileSync } from 'node:fs';
+import {
+  accessSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  rmdirSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { ContainerSpec } from '../runtime.ts';
 
@@ -81,10 +90,12 @@ export class Cgroups {
     if (this.#version === 0) return;
     const [memory = '', cpu = memory] = this.#bases.map((base) => join(base, id));
     if (limits.memoryBytes !== undefined) {
-      writeFileSync(
-        join(memory, this.#version === 2 ? 'memory.max' : 'memory.limit_in_bytes'),
-        String(limits.memoryBytes),
-      );
+      const bytes = String(limits.memoryBytes);
+      // Version 1 forbids swap by a second limit, which may never be below the first: it rises before, and falls after.
+      const limitSwap = (): void => tryWrite(join(memory, 'memory.memsw.limit_in_bytes'), bytes);
+      if (this.#version === 1) limitSwap();
+      writeFileSync(join(memory, this.#version === 2 ? 'memory.max' : 'memory.limit_in_bytes'), bytes);
+      if (this.#version === 1) limitSwap();
     }
     if (limits.cpuMillis !== undefined) {
       const quota = String(Math.max(1000, limits.cpuMillis * 100));
@@ -135,7 +146,7 @@ function makeGroup(directory: string): void {
   mkdirSync(directory, { recursive: true });
   if (!directory.startsWith(`${ROOT}/cpuset/`)) return;
   for (const file of ['cpuset.cpus', 'cpuset.mems'])
-      writeFileSync(join(directory, file), readFileSync(join(dirname(directory), file)));
+    writeFileSync(join(directory, file), readFileSync(join(dirname(directory), file)));
 }
 
 /** Our directory in a controller's hierarchy. Controllers that are mounted together have the same one. */

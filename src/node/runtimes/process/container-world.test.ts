@@ -6,12 +6,13 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  readlinkSync,
   rmSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../base/clock.ts';
 import { ImageCatalog } from '../../images/catalog.ts';
@@ -20,6 +21,7 @@ import { parseMounts } from './machine-mounts.ts';
 import { ProcessRuntime } from './process-runtime.ts';
 import { installedShim } from './shim.ts';
 import { detectSupport } from './support.ts';
+import { overlayOptionsIn } from './writable-layers.ts';
 
 const { missing, root } = detectSupport();
 
@@ -100,6 +102,31 @@ describe.skipIf(missing.length > 0)('the world of a container', () => {
     // Half a core: in version 2, and in version 1 of control groups.
     const part = expect.stringMatching(/^(59|512)$/);
     expect(await output(script, { limits })).toEqual([String(64 << 20), '1', part, 'read-only']);
+  });
+
+  it.runIf(root)('shares /dev/shm and IPC within its pod, also with later containers', async () => {
+    const script = 'ls /dev/shm; echo $(($(stat -f -c "%b*%S" /dev/shm) >> 20)); readlink /proc/self/ns/ipc';
+    const first = await output(`: > /dev/shm/kept; ${script}`);
+    expect(first.slice(0, 2)).toEqual(['kept', '64']);
+    expect(await output(script)).toEqual(first);
+    expect(first[2]).not.toBe(readlinkSync('/proc/self/ns/ipc'));
+    await runtime.removeSandbox('uid-1');
+    expect(readFileSync('/proc/self/mountinfo', 'utf8')).not.toContain(directory);
+  });
+
+  it('writes to a layer on disk, which goes when it exits', async ({ skip }) => {
+    skip(overlayOptionsIn(directory, detectSupport()) === null, 'the file system cannot hold an overlay');
+    await runtime.createSandbox(sandboxSpec(directory));
+    const command = ['/bin/sh', '-c', 'mkdir /tmp/in-tmp /at-root; exec sleep 1000'];
+    const { id, name } = await runtime.startContainer(await containerSpec({ runtime, directory }, { command }));
+    const layer = runtime.writableLayers('uid-1').get(name)!;
+    const written = () =>
+      execFileSync('find', [layer, '-name', 'w', '-prune', '-o', '-name', '*-[tr]*', '-printf', '%f\n'], {
+        encoding: 'utf8',
+      });
+    await expect.poll(() => written().split('\n')).toEqual(expect.arrayContaining(['in-tmp', 'at-root']));
+    await runtime.stopContainer(id, 0);
+    await expect.poll(() => readdirSync(dirname(layer))).toEqual([]);
   });
 
   it('has a message file, devices and queues that any user can use', async () => {

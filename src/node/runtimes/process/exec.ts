@@ -10,7 +10,12 @@ import type { Support } from './support.ts';
 /** Runs a further command in the namespaces and control groups of a container, as its user. */
 export function execIn(
   container: ProcessContainer,
-  machine: { readonly support: Support; readonly shim: string; readonly cgroups: readonly string[]; readonly ownNetwork: boolean },
+  machine: {
+    readonly support: Support;
+    readonly shim: string;
+    readonly cgroups: readonly string[];
+    readonly ownNetwork: boolean;
+  },
   command: readonly string[],
   options: { readonly tty: boolean; readonly stdin: boolean },
 ): ExecSession {

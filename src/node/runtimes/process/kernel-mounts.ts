@@ -22,9 +22,18 @@ const DEVICES = ['null', 'zero', 'full', 'random', 'urandom', 'tty'];
 /** Of /proc, what concerns the whole machine. */
 const READ_ONLY = ['bus', 'fs', 'irq', 'sys', 'sysrq-trigger'].map((name) => `/proc/${name}`);
 const MASKED = [
-  ...['acpi', 'asound', 'scsi', 'kcore', 'keys', 'latency_stats', 'sched_debug', 'timer_list', 'timer_stats'].map(
-    (name) => `/proc/${name}`,
-  ),
+  ...[
+    'acpi',
+    'asound',
+    'interrupts',
+    'scsi',
+    'kcore',
+    'keys',
+    'latency_stats',
+    'sched_debug',
+    'timer_list',
+    'timer_stats',
+  ].map((name) => `/proc/${name}`),
   '/sys/firmware',
 ];
 /** Where a user namespace keeps the machine's /proc until it has its own: the kernel gives one only to who sees one. */
@@ -65,7 +74,7 @@ function cgroupSteps(cgroups: readonly string[]): Step[] {
       const hierarchy = basename(dirname(dirname(path)));
       const aliases = hierarchy.includes(',') ? hierarchy.split(',') : [];
       return [
-        ['bind', path, '', `/sys/fs/cgroup/${hierarchy}`, 'r'],
+        ['bind', path, '', `/sys/fs/cgroup/${hierarchy}`, 'sdr'],
         ...aliases.map((name): Step => ['link', hierarchy, `/sys/fs/cgroup/${name}`]),
       ];
     }),

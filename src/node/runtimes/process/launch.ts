@@ -120,7 +120,9 @@ function machineRootSteps(what: Launch): Step[] {
   const { spec, entry, support, hidden, writable } = what;
   const identity = identityOf(spec);
   const mounts = machineMounts();
-  const root = support.root ? rootOfMachine(mounts, hidden, spec.privileged, writable) : rootOfUser(mounts, hidden, writable);
+  const root = support.root
+    ? rootOfMachine(mounts, hidden, spec.privileged, writable)
+    : rootOfUser(mounts, hidden, writable);
   const files = filesOf(entry, identity);
   const volumes = allMounts(what, [...hidden, ...mounts.filter(({ files }) => !files).map(({ path }) => path)]);
   const directories = entry.directories ?? [];
@@ -146,7 +148,6 @@ function machineRootSteps(what: Launch): Step[] {
     ...mountSteps(what, volumes),
   ];
 }
-
 
 function mountSteps({ spec: { privileged }, writable }: Launch, mounts: readonly MountSpec[]): Step[] {
   const images = mounts.filter(({ layers }) => layers !== undefined);
@@ -183,7 +184,10 @@ function allMounts(what: Launch, absent: readonly string[]): MountSpec[] {
     .filter((path) => isUnder(path, absent))
     .map((path) => ({ hostPath: path, containerPath: path, readOnly: true }));
   const own = new Set(spec.mounts.map((mount) => mount.containerPath));
-  const pod = what.podMounts.filter((mount) => !own.has(mount.containerPath));
+  // The kubelet mounts /etc/hosts, and the runtime the others.
+  const pod = what.podMounts
+    .filter((mount) => !own.has(mount.containerPath))
+    .map((mount) => ({ ...mount, readOnly: spec.readOnlyRoot && mount.containerPath !== '/etc/hosts' }));
   for (const path of [spec.logPath, spec.terminationLogPath]) mkdirSync(dirname(path), { recursive: true });
   writeFileSync(spec.terminationLogPath, '', { flag: 'a' });
   // Whoever the container runs as writes to it.

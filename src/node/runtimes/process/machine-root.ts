@@ -70,7 +70,11 @@ export function rootOfImage(layers: readonly string[], privileged: boolean, writ
  * In a user namespace: the kernel takes no overlay on a directory with mounts below it, as that would uncover what is under
  * them. Such directories are made anew, and what is in them shown one by one.
  */
-export function rootOfUser(mounts: readonly MachineMount[], hidden: readonly string[], writable: WritableLayer): MachineRoot {
+export function rootOfUser(
+  mounts: readonly MachineMount[],
+  hidden: readonly string[],
+  writable: WritableLayer,
+): MachineRoot {
   const layers = new Map<string, string>();
   const steps: Step[] = [writable.emptyAt('/', 0o755, 'k')];
   const skipped = new Set([

@@ -12,7 +12,7 @@ export function memoryVolumes(shim: string): MemoryVolumes {
       // There from before a restart of ours.
       if (lstatSync(path).dev !== lstatSync(dirname(path)).dev) return;
       const size = bytes === null ? '' : `,size=${Math.max(4096, bytes)}`;
-      carryOut(shim, [['mount', 'tmpfs', path, 'sd', `mode=777${size}`]]);
+      carryOut(shim, [['mount', 'tmpfs', path, 'sd', `mode=1777${size}`]]);
     },
     unmount: (path) => carryOut(shim, [['unmount', path]]),
     unmountBelow(directory) {

@@ -247,7 +247,7 @@ describe.skipIf(missing.length > 0)('process runtime', () => {
         'tty; read -r x; while [ "$(stty size)" = "0 0" ]; do sleep 0.02; done; stty size; echo "got $x"; exit 6',
         { tty: true, stdin: true },
       );
-      await expect.poll(() => log(world), WAIT).toEqual(['stdout F /dev/console']);
+      await expect.poll(() => log(world), WAIT).toEqual(['stdout F /dev/pts/0']);
       const session = await world.runtime.attach(state.id, { tty: true, stdin: true });
       expect(session.stderr).toBeNull();
       session.resize(91, 33);

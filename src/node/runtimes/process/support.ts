@@ -39,8 +39,7 @@ export function detectSupport(): Support {
   const root = isHostRoot();
   if (process.platform !== 'linux') return { root, missing: [`Linux namespaces (this is ${process.platform})`] };
   if (installedShim() === null) return { root, missing: [`a build for this processor (${process.arch})`] };
-  if (!hasOverlay())
-    return { root, missing: ['overlayfs (modprobe overlay)'] };
+  if (!hasOverlay()) return { root, missing: ['overlayfs (modprobe overlay)'] };
   const why = namespaceFailure(root);
   if (why !== null)
     return {

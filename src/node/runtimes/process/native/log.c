@@ -103,6 +103,8 @@ void log_output(int stream, const char *bytes, size_t length) {
     bytes += part;
     length -= part;
     if (end == NULL) break;
+    /* As containerd reads lines. */
+    if (line_length[stream] > 0 && line[stream][line_length[stream] - 1] == '\r') line_length[stream]--;
     write_line(stream, 'F', time_stamp);
     bytes++;
     length--;

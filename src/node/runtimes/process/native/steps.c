@@ -556,8 +556,6 @@ static void step_terminal(char **word) {
   if (word[1][0] == '1') {
     close(open("/dev/console", O_CREAT | O_WRONLY | O_CLOEXEC | O_NOCTTY, 0600));
     if (mount(path, "/dev/console", NULL, MS_BIND, NULL) < 0) give_up("/dev/console");
-    close(inner);
-    inner = open("/dev/console", O_RDWR | O_NOCTTY | O_CLOEXEC);
   }
   close(master);
   for (int i = 0; i < 3; i++) supervisor.inner[i] = inner;
@@ -653,8 +651,11 @@ static void __attribute__((noreturn)) step_exec(char **list, size_t count) {
   umask(022);
   tell('x', "", 0, NULL, 0);
   execve(path, list, environ);
-  if (errno == ENOENT && access(path, F_OK) == 0)
-    fail("exec: \"%s\": no such file or directory: its interpreter or dynamic loader is missing", name);
+  /* A missing interpreter or a foreign format. With runc the container has started by now, and this is its log. */
+  if (errno == ENOENT || errno == ENOEXEC) {
+    dprintf(STDERR_FILENO, "exec %s: %s\n", path, reason(errno));
+    _exit(1);
+  }
   fail("exec: \"%s\": %s", name, reason(errno));
 }
 
