@@ -96,7 +96,10 @@ describe.skipIf(!canMakeMachines)('perdure up --egress (needs root, nft and kube
   beforeAll(async () => {
     [host, outside] = [new Machine('egress-host'), new Machine('egress-outside')];
     // The second link has a name like that of another cluster.
-    for (const [link, networks] of Object.entries({ lan: ['198.51.100', '169.254.77'], 'perdure-other': ['203.0.113'] })) {
+    for (const [link, networks] of Object.entries({
+      lan: ['198.51.100', '169.254.77'],
+      'perdure-other': ['203.0.113'],
+    })) {
       ip(`-n ${host.name} link add ${link} type veth peer name ${link} netns ${outside.name}`);
       for (const [index, { name }] of [host, outside].entries()) {
         for (const network of networks) ip(`-n ${name} addr add ${network}.${index + 1}/24 dev ${link}`);

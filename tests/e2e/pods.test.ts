@@ -191,7 +191,7 @@ describe.skipIf(kubectl === undefined)('pods', () => {
     expect(file).toMatchObject({ reason: 'Error', exitCode: 3 });
     expect(file!.message).toHaveLength(4096);
     expect(file!.message).toMatch(/^ +end$/);
-    expect(logs).toMatchObject({ reason: 'Error', exitCode: 4, message: 'last words' });
+    expect(logs).toMatchObject({ reason: 'Error', exitCode: 4, message: 'last words\n' });
     expect(path).toMatchObject({ reason: 'Completed', exitCode: 0, message: 'elsewhere\n' });
     expect(condition(status.conditions, 'Ready')).toMatchObject({ status: 'False', reason: 'PodFailed' });
     const done = await inPhase('done', 'Succeeded');

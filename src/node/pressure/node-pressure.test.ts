@@ -138,7 +138,8 @@ describe('what pods may write to the disk of their node', () => {
             ],
           },
         }) as unknown as KubeObject;
-      const why = async (one: KubeObject) => overLimit(one, await podStorage(nodeFiles, one, { directory, logs, layers: new Map() }));
+      const why = async (one: KubeObject) =>
+        overLimit(one, await podStorage(nodeFiles, one, { directory, logs, layers: new Map() }));
       expect(hasStorageLimits(of(undefined, undefined))).toBe(false);
       expect(await why(of(undefined, undefined))).toBeNull();
       expect(hasStorageLimits(of('1Mi', undefined))).toBe(true);
