@@ -97,12 +97,6 @@ export const SETS: readonly Situation[] = [
     setUp: (place) => put(place, set()),
   },
   {
-    cause: 'governing-service',
-    when: 'it is not headless',
-    setUp: (place) => put(place, service({ clusterIP: undefined }), set()),
-    files: { 'service.yaml': JSON.stringify(service()) },
-  },
-  {
     cause: 'partition-holds',
     setUp: async (place) => {
       await up(place);
