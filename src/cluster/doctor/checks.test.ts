@@ -25,6 +25,7 @@ describe('checkHost', () => {
     ['namespaces', 'blocked', 'UserNamespacesDisabled', { ...USER, ...DENIED, sysctls: { [SYSCTLS.clone]: 0 } }, 'kernel.unprivileged_userns_clone=1'],
     ['namespaces', 'blocked', 'UserNamespacesDisabled', { ...USER, ...DENIED, sysctls: { [SYSCTLS.maximum]: 0 } }, 'user.max_user_namespaces=15000'],
     ['namespaces', 'blocked', 'ContainerRestricted', { ...ROOT, ...DENIED, inContainer: true, sysctls: { [SYSCTLS.apparmor]: 1 } }, '--privileged'],
+    ['namespaces', 'blocked', 'UserNamespacesExhausted', { ...USER, inContainer: true, namespaceFailure: 'no space left on device' }, 'user.max_user_namespaces='],
     ['namespaces', 'blocked', 'NamespacesDenied', { ...USER, ...DENIED }, 'sudo env'],
     ['overlayfs', 'blocked', 'OverlayMissing', { ...ROOT, hasOverlay: false }, 'modprobe overlay'],
     ['writable-layers', 'limited', 'LayersInMemory', { ...ROOT, holdsLayers: false }, '--data-dir'],

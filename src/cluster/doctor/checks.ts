@@ -73,6 +73,13 @@ function namespaces({ namespaceFailure: failure, privilege, sysctls, inContainer
   if (privilege !== 'root') {
     if (sysctls[SYSCTLS.maximum] === 0)
       return blocked('UserNamespacesDisabled', `${SYSCTLS.maximum} is 0`, setSysctl(SYSCTLS.maximum, 15_000));
+    // ENOSPC. The limit may be that of an outer user namespace, which cannot be read from here.
+    if (failure.includes('no space left'))
+      return blocked(
+        'UserNamespacesExhausted',
+        `the limit ${SYSCTLS.maximum} is reached`,
+        setSysctl(SYSCTLS.maximum, 100_000),
+      );
     if (sysctls[SYSCTLS.clone] === 0)
       return blocked('UserNamespacesDisabled', `${SYSCTLS.clone} is 0`, setSysctl(SYSCTLS.clone, 1));
     if (sysctls[SYSCTLS.apparmor] === 1)
