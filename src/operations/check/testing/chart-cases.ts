@@ -165,7 +165,7 @@ export const CHART_FALSE_ALARMS: typeof FALSE_ALARMS = [
 export const CHART_CASES: readonly CheckCase[] = [
   {
     check: 'governing-service',
-    severity: 'risk',
+    severity: 'note',
     others: [object('v1', 'Service', 'db', { spec: { selector: { app: 'db' }, ports: [{ port: 5432 }] } })],
   },
   { check: 'liveness-of-cluster', severity: 'warning', reason: 'LivenessNeedsQuorum', set: running(3, etcdHealth) },
