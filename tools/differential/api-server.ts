@@ -41,7 +41,8 @@ export interface RunningApiServer {
 export function upstreamPrograms(directory: string): Programs {
   const [etcd, apiServer] = [join(directory, 'etcd'), join(directory, 'kube-apiserver')];
   const missing = [etcd, apiServer].find((path) => !existsSync(path));
-  if (missing !== undefined) throw new Error(`${missing} does not exist; name a directory with etcd and kube-apiserver`);
+  if (missing !== undefined)
+    throw new Error(`${missing} does not exist; name a directory with etcd and kube-apiserver`);
   return { etcd: [etcd], apiServer: [apiServer] };
 }
 
