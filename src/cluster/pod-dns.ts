@@ -37,7 +37,7 @@ export async function podDns(
   const podAt = podsByAddress(informers);
   const clients: DnsClients = {
     admits: (client) => network.isInside(client),
-    // A pod with a network of its own asks nobody else, unless its dnsConfig says so.
+    // A pod with a network of its own uses no other nameserver, unless its dnsConfig adds one.
     isAlone: (client) =>
       hasOwnNetworks && client !== network.gateway && !(podAt(client)?.spec.dnsConfig?.nameservers?.length > 0),
     ...(outside && { forward: outside.forward }),

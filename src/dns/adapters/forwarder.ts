@@ -27,7 +27,7 @@ export function framed(message: Buffer): Buffer {
 const answers = (response: Buffer, query: Buffer): boolean =>
   response.length >= HEADER_BYTES && response.readUInt16BE(0) === query.readUInt16BE(0);
 
-/** Each query has a new socket, and so a source port that nobody can guess. */
+/** Each query has a new socket, and so an unpredictable source port. */
 function ask({ address, port }: Nameserver, query: Buffer, over: Transport): Promise<Buffer | null> {
   return new Promise((resolve) => {
     const deadline = AbortSignal.timeout(TIMEOUT_MS);
@@ -58,7 +58,7 @@ function ask({ address, port }: Nameserver, query: Buffer, over: Transport): Pro
   });
 }
 
-/** Asks the nameservers in turn, as a resolver does. They are listed anew for each query, since a VPN may change them. */
+/** Queries the nameservers in turn, as a resolver does. The list is read for each query, since a VPN may change them. */
 export function forwarder(nameservers: () => readonly Nameserver[]): Forwarder {
   let running = 0;
   return async (query, over) => {

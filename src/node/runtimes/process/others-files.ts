@@ -18,7 +18,7 @@ async function withShim(steps: readonly Step[]): Promise<void> {
   }
 }
 
-/** Has the shim work on files of everybody that containers may have been. False: there is nobody but us. */
+/** Runs the shim with access to the files of all container users. False if there are no other users. */
 export async function onFilesOfOthers(step: Step): Promise<boolean> {
   const others = otherUsers();
   if (others !== null) await withShim([...enterWithOthers(others, 'all'), step]);
