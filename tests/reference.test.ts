@@ -6,6 +6,7 @@ import { PERDURE_KEYS } from '../src/api/perdure-keys.ts';
 import { simulatedLeft } from '../src/node/pressure/simulated.ts';
 import { behaviourOf, SIMULATE } from '../src/node/runtimes/simulated.ts';
 import { annotationsPage } from '../tools/docs/annotations.ts';
+import { apiDifferencesPage } from '../tools/docs/api-differences.ts';
 import { checksPage } from '../tools/docs/checks.ts';
 import { cliPage } from '../tools/docs/cli.ts';
 import { crdsPage } from '../tools/docs/crds.ts';
@@ -14,6 +15,7 @@ import { policyReasonsPage } from '../tools/docs/policy-reasons.ts';
 
 it.for([
   ['annotations', annotationsPage],
+  ['api-differences', apiDifferencesPage],
   ['checks', checksPage],
   ['cli', cliPage],
   ['crds', crdsPage],

@@ -1,0 +1,203 @@
+// The one list of known differences. docs/reference/api-differences.md is generated from it.
+import { isFailure, messageOf } from './compare.ts';
+import { CUSTOM_GROUP } from './fixtures.ts';
+import type { Finding } from './runner.ts';
+
+interface KnownDifference {
+  readonly id: string;
+  readonly request: string;
+  readonly upstream: string;
+  readonly perdure: string;
+  matches(finding: Finding): boolean;
+}
+
+const sent = ({ request }: Finding): string => String(request.body ?? '');
+const isCustom = ({ resource }: Finding): boolean => resource.apiVersion.startsWith(CUSTOM_GROUP);
+const isRefused = ({ perdure }: Finding): boolean => perdure.code >= 400 && perdure.code < 500;
+
+export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
+  {
+    id: 'type-key-case',
+    request: 'A body with `KIND` or `APIVERSION` in capitals.',
+    upstream: 'Takes the type of the object from that key.',
+    perdure: 'Treats it as an unknown field.',
+    matches: (finding) => /\b(KIND|APIVERSION)\b/.test(sent(finding)),
+  },
+  {
+    id: 'yaml-trailing-text',
+    request: 'A YAML body with stray text after a complete `{…}` document.',
+    upstream: 'Ignores the text.',
+    perdure: '400.',
+    matches: ({ step, perdure }) =>
+      step.body?.damage === 'trailing' && perdure.code === 400 && /yaml/i.test(messageOf(perdure)),
+  },
+  {
+    id: 'bytes-as-array',
+    request: 'A JSON array in a field that holds base64 text.',
+    upstream: 'Reads it as a list of bytes.',
+    perdure: 'Refuses the body.',
+    matches: ({ perdure }) =>
+      /cannot unmarshal array into Go struct field \S+ of type \[\]uint8/.test(messageOf(perdure)),
+  },
+  {
+    id: 'lookup-of-invalid-name',
+    request: 'A pod that names a RuntimeClass or ServiceAccount with `/` or `%`, or as `.`, `..` or the empty string.',
+    upstream: '500 `invalid resource name`.',
+    perdure: '403, or 422 for the empty string.',
+    matches: ({ resource, upstream, perdure }) =>
+      resource.kind === 'Pod' &&
+      /^(invalid resource name|resource name may not be empty)/.test(messageOf(upstream)) &&
+      perdure.code < 500 &&
+      isFailure(perdure),
+  },
+  {
+    id: 'crd-panic',
+    request: 'A CRD with `selectableFields` and a schema keyword that is not supported.',
+    upstream: 'Panics and closes the connection.',
+    perdure: '422.',
+    matches: (finding) =>
+      finding.resource.kind === 'CustomResourceDefinition' && finding.upstream.code === 0 && isRefused(finding),
+  },
+  {
+    id: 'status-of-missing-object',
+    request: 'A write to `status` of a Service or ValidatingAdmissionPolicy that does not exist.',
+    upstream: 'Tries to create the object; a Service gets no cluster IP.',
+    perdure: 'Creates the Service for a PUT; otherwise 404.',
+    matches: ({ resource, request, perdure }) =>
+      /^(Service|ValidatingAdmissionPolicy)$/.test(resource.kind) &&
+      /\/status\b/.test(request.path) &&
+      request.method !== 'GET' &&
+      (perdure.code === 201 || perdure.code === 404),
+  },
+  {
+    id: 'resize-admission',
+    request: 'A resize of a pod whose node does not exist or is too small.',
+    upstream: '403.',
+    perdure: 'Accepts it. A node that is too small reports it as `Infeasible`.',
+    matches: ({ request, upstream }) =>
+      /\/resize\b/.test(request.path) && upstream.code === 403 && /: node ("|didn't have)/.test(messageOf(upstream)),
+  },
+  {
+    id: 'eviction-options',
+    request: 'An eviction with invalid `deleteOptions`.',
+    upstream: 'Looks for the pod and adds the `DisruptionTarget` condition before it refuses.',
+    perdure: '422 at once, and changes nothing.',
+    matches: ({ request, upstream, perdure }) =>
+      /\/eviction\b/.test(request.path) &&
+      isFailure(upstream) &&
+      /^DeleteOptions\S* "" is invalid/.test(messageOf(perdure)),
+  },
+  {
+    id: 'write-without-change',
+    request: 'A write that changes only what the endpoint ignores, such as `status` on the main resource.',
+    upstream: 'May store a new time in `managedFields`, which raises the resource version.',
+    perdure: 'Stores nothing.',
+    matches: ({ difference }) => difference.where === 'written' && difference.upstream === true,
+  },
+  {
+    id: 'apply-deletion-time',
+    request: 'A PUT or an apply that creates an object and sets `deletionTimestamp` or `deletionGracePeriodSeconds`.',
+    upstream: 'Stores the field.',
+    perdure: 'Drops it, as for a POST.',
+    matches: ({ request, upstream, difference }) =>
+      request.method !== 'POST' && upstream.code === 201 && /^\.metadata\.deletion/.test(difference.where),
+  },
+  {
+    id: 'status-manager',
+    request: 'An apply to `status` of a CRD or APIService, on fields that the API server wrote.',
+    upstream: '409: a conflict with the manager `kube-apiserver`.',
+    perdure: 'Has no such manager, and applies it.',
+    matches: ({ upstream }) =>
+      upstream.code === 409 && /conflicts? with "kube-apiserver" with subresource "status"/.test(messageOf(upstream)),
+  },
+  {
+    id: 'merge-patch-not-object',
+    request: 'A merge patch that is an array or `null`, with `fieldValidation=Ignore`.',
+    upstream: 'Takes it for the whole new object, and fails with 422.',
+    perdure: '400, as both do with other settings.',
+    matches: ({ request, upstream, perdure }) =>
+      /^(\[|null$)/.test(String(request.body)) &&
+      /\/merge-patch/.test(request.headers?.['content-type'] ?? '') &&
+      request.path.includes('fieldValidation=Ignore') &&
+      isFailure(upstream) &&
+      /^error decoding patch/.test(messageOf(perdure)),
+  },
+  {
+    id: 'custom-collection-update',
+    request: 'A PUT or PATCH of a collection of custom resources.',
+    upstream: '400 `name must be provided`.',
+    perdure: '405, as both do for built-in kinds.',
+    matches: (finding) =>
+      isCustom(finding) && messageOf(finding.upstream) === 'name must be provided' && finding.perdure.code === 405,
+  },
+  {
+    id: 'custom-scale-apply',
+    request: 'An apply to `scale` of a custom resource without `managedFields`.',
+    upstream: '500 `failed to create manager for existing fields`.',
+    perdure: 'Applies it, or reports a conflict.',
+    matches: (finding) =>
+      isCustom(finding) &&
+      /^failed to create manager for existing fields.*Kind=Scale/.test(messageOf(finding.upstream)),
+  },
+  {
+    id: 'custom-empty-status',
+    request: 'An apply of `status: {}` to a custom resource.',
+    upstream: 'Makes it `null`, and fails with 422.',
+    perdure: 'Accepts it.',
+    matches: (finding) =>
+      isCustom(finding) &&
+      finding.perdure.code === 200 &&
+      /\[status: Invalid value: "null"/.test(messageOf(finding.upstream)),
+  },
+  {
+    id: 'custom-without-version',
+    request: 'A patch that removes `apiVersion` from a custom resource.',
+    upstream: '500.',
+    perdure: '422.',
+    matches: (finding) =>
+      isCustom(finding) && isRefused(finding) && /Object 'apiVersion' is missing/.test(messageOf(finding.upstream)),
+  },
+  {
+    id: 'custom-object-as-list',
+    request: 'A request for one custom resource as a `PartialObjectMetadataList`.',
+    upstream: '500 `content is not a list`.',
+    perdure: '406, as both do for built-in kinds.',
+    matches: (finding) =>
+      isCustom(finding) && /^content is not a list/.test(messageOf(finding.upstream)) && finding.perdure.code === 406,
+  },
+  {
+    id: 'accept-of-fixed-pages',
+    request: 'A request for `/version` or an OpenID page whose `Accept` header excludes its format.',
+    upstream: '406.',
+    perdure: 'Sends the page.',
+    matches: ({ request, upstream, perdure }) =>
+      /^\/(version|openid|\.well-known)\b/.test(request.path) && upstream.code === 406 && perdure.code === 200,
+  },
+  {
+    id: 'api-service-condition',
+    request: 'An apply of an APIService condition without a `type`.',
+    upstream: 'Takes the type to be empty.',
+    perdure: '500, as both do for other kinds.',
+    matches: ({ resource, perdure }) =>
+      resource.kind === 'APIService' && /omits all key fields \["type"\]/.test(messageOf(perdure)),
+  },
+  {
+    id: 'dry-run-addresses',
+    request: 'A dry run that allocates a cluster IP or a node port.',
+    upstream: 'Shows the first address of the range, and ports above the range.',
+    perdure: 'Shows a free address and free ports.',
+    matches: ({ resource, request, upstream, difference }) =>
+      resource.kind === 'Service' &&
+      request.path.includes('dryRun=All') &&
+      !isFailure(upstream) &&
+      /<clusterIP>|<nodePort>/.test(String(difference.perdure)),
+  },
+  {
+    id: 'rules-of-administrator',
+    request: 'A SelfSubjectRulesReview by a member of `system:masters`.',
+    upstream: 'Lists the wildcard rules and those of all other bindings.',
+    perdure: 'Lists only the wildcard rules.',
+    matches: ({ resource, difference }) =>
+      resource.kind === 'SelfSubjectRulesReview' && /^\.status\.(nonR|r)esourceRules/.test(difference.where),
+  },
+];

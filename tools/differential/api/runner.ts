@@ -1,0 +1,78 @@
+import { setTimeout as pause } from 'node:timers/promises';
+import { deepEqual } from '../../../src/base/json.ts';
+import type { Case, Step } from './case.ts';
+import type { Resource } from './catalog.ts';
+import { compare, type Difference, type Outcome } from './compare.ts';
+import type { Connection, HttpRequest } from './connection.ts';
+import { Subject } from './subject.ts';
+import { variablesOf } from './variables.ts';
+
+export interface Servers {
+  readonly upstream: Connection;
+  readonly perdure: Connection;
+}
+
+export interface Finding {
+  readonly resource: Resource;
+  readonly step: Step;
+  /** Of the step in its case. */
+  readonly index: number;
+  /** As sent to upstream. */
+  readonly request: HttpRequest;
+  readonly difference: Difference;
+  readonly upstream: Outcome;
+  readonly perdure: Outcome;
+}
+
+export interface CaseResult {
+  /** Upstream's status code for each request that was compared. */
+  readonly codes: readonly number[];
+  readonly findings: readonly Finding[];
+  /** The requests that were sent to upstream. */
+  readonly requests: readonly HttpRequest[];
+}
+
+/** How much longer a second attempt waits for caches, watches and controllers. */
+export const PATIENT = 10;
+
+/** Runs cases on both servers, one at a time, in a namespace of its own. */
+export class Lane {
+  readonly #servers: Servers;
+  readonly #number: number;
+  readonly #nextSerial: () => number;
+
+  constructor(servers: Servers, number: number, nextSerial: () => number) {
+    this.#servers = servers;
+    this.#number = number;
+    this.#nextSerial = nextSerial;
+  }
+
+  /** Stops at the first request after which the servers hold different objects. */
+  async run({ resource, steps }: Case, patience = 1): Promise<CaseResult> {
+    const serial = this.#nextSerial();
+    const subject = (server: Connection) => new Subject(server, resource, variablesOf(resource, serial, this.#number));
+    const subjects = [subject(this.#servers.upstream), subject(this.#servers.perdure)] as const;
+    const perform = (step: Step, wait: number) =>
+      Promise.all([subjects[0].perform(step, wait), subjects[1].perform(step, wait)]);
+    const result = { codes: [] as number[], findings: [] as Finding[], requests: [] as HttpRequest[] };
+    for (const [index, step] of steps.entries()) {
+      if (step.ifAbsent && subjects[0].exists) continue;
+      const request = subjects[0].request(step);
+      let [upstream, perdure] = await perform(step, patience);
+      let difference = compare(upstream, perdure);
+      if (difference?.level === 'response' && step.method === 'GET' && /resourceVersion=|watch/.test(request.path)) {
+        // Upstream may have served it from a cache that was behind.
+        await pause(100);
+        [upstream, perdure] = await perform(step, PATIENT);
+        difference = compare(upstream, perdure);
+      }
+      result.codes.push(upstream.code);
+      result.requests.push(request);
+      if (difference === null) continue;
+      result.findings.push({ resource, step, index, request, difference, upstream, perdure });
+      if (!deepEqual(upstream.stored, perdure.stored) || upstream.written !== perdure.written) break;
+    }
+    await Promise.all(subjects.map((each) => each.remove()));
+    return result;
+  }
+}
