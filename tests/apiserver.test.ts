@@ -5,6 +5,7 @@ import type { ApiServer } from '../src/apiserver/server.ts';
 import { systemRandom } from '../src/base/random.ts';
 import type { WatchEvent } from '../src/client/client.ts';
 import type { LocalClient } from '../src/client/local.ts';
+import { clusterKinds } from '../src/cluster/ignored.ts';
 import { issue } from '../src/cluster/pki/certificate.ts';
 import type { KubeObject } from '../src/schema/object.ts';
 import { readEnvelope, readProtobuf } from '../src/schema/protobuf.ts';
@@ -32,7 +33,10 @@ const node = {
 };
 
 beforeAll(async () => {
-  ({ server, client } = await testServer({ nodes: (name) => (name === 'n1' ? (node as never) : null) }));
+  ({ server, client } = await testServer({
+    kinds: clusterKinds(null),
+    nodes: (name) => (name === 'n1' ? (node as never) : null),
+  }));
   const around = { nowMs: 1_750_000_000_000, serial: systemRandom.bytes(16) };
   const pair = issue({ commonName: 'localhost', names: ['127.0.0.1'], use: 'server', days: 36_500 }, null, around);
   port = await server.listen({

@@ -58,7 +58,7 @@ function decoded(segment: string): string {
 
 /** `metadata.name=x` alone in a field selector names the object for the authorizer. */
 function nameOfSelector(query: URLSearchParams): string {
-  const match = /^metadata\.name==?([^,=!]+)$/.exec(query.get('fieldSelector') ?? '');
+  const match = /^metadata\.name==?([^,=!/%]+)$/.exec(query.get('fieldSelector') ?? '');
   return match?.[1] ?? '';
 }
 

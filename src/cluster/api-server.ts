@@ -11,7 +11,7 @@ import type { ControllersOptions } from './controllers.ts';
 import type { Credentials } from './credentials.ts';
 import type { DataDirectory } from './data-directory.ts';
 import { frontProxy } from './front-proxy.ts';
-import { heededKinds } from './network-policies.ts';
+import { clusterKinds } from './ignored.ts';
 import type { ClusterOptions } from './options.ts';
 import { certify } from './pki/certificate.ts';
 import type { ClusterNetwork } from './pod-network.ts';
@@ -79,7 +79,7 @@ export function makeServer(
   return new ApiServer({
     defaultCrds: CRDS,
     store,
-    kinds: heededKinds(network),
+    kinds: clusterKinds(network === null ? 'pods are simulated' : network.pods.withoutRules),
     clock,
     random,
     gates: options.gates,

@@ -1,18 +1,8 @@
-import { defineKind } from '../api/generic.ts';
-import { KINDS } from '../api/index.ts';
 import type { InformerFactory } from '../client/informer-factory.ts';
 import { PolicyEnforcer } from '../proxy/policies/enforcer.ts';
-import type { KindDefinition } from '../schema/kind.ts';
+
 import type { Parts } from './api-server.ts';
 import type { ClusterNetwork } from './pod-network.ts';
-
-/** All kinds; whoever makes a NetworkPolicy is told where it has no effect. */
-export function heededKinds(network: ClusterNetwork | null): readonly KindDefinition[] {
-  const why = network === null ? 'pods are simulated' : network.pods.withoutRules;
-  if (why === null) return KINDS;
-  const unheeded = `all connections are allowed, because ${why}`;
-  return KINDS.map((each) => (each.kind === 'NetworkPolicy' ? defineKind({ ...each, unheeded }) : each));
-}
 
 /** Starts to enforce network policies on real pods, before there are any; null where that can't be done. */
 export async function enforcePolicies(

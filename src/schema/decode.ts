@@ -1,4 +1,5 @@
 import { compareText, isRecord, type JsonRecord, setOwn } from '../base/json.ts';
+import { formatQuantity, parseQuantity, quantityMilli, quantityOfMilli } from '../base/quantity.ts';
 import { DecodeError, explain } from './decode-errors.ts';
 import { decodeScalar, jsonTypeName, Mismatch, zeroScalar } from './decode-scalars.ts';
 import { isUnion, unionDecoder } from './decode-unions.ts';
@@ -64,9 +65,18 @@ function listDecoder(type: Extract<TypeRef, { kind: 'list' }>): Decoder {
   };
 }
 
+/** Amounts of resources have a precision of one thousandth. */
+const roundedUp =
+  (decode: Decoder): Decoder =>
+  (value) => {
+    const amount = decode(value) as string;
+    if (!/[un]$|e-/.test(amount)) return amount;
+    return formatQuantity(quantityOfMilli(quantityMilli(amount), parseQuantity(amount).format));
+  };
+
 /** Keys come out in byte order, as Go writes maps. */
 function mapDecoder(type: Extract<TypeRef, { kind: 'map' }>): Decoder {
-  const element = decoderOf(type.value);
+  const element = type.go === 'v1.ResourceList' ? roundedUp(decoderOf(type.value)) : decoderOf(type.value);
   // Storage gives empty bytes back for a null in a map, so that the data of a Secret holds texts only.
   const bytes = type.value.kind === 'scalar' && type.value.scalar === 'bytes';
   return (value) => {

@@ -1,6 +1,7 @@
 import type { Clock } from '../base/clock.ts';
 import type { Random } from '../base/random.ts';
 import type { FieldErrors } from './field-errors.ts';
+import type { GatedFields } from './gated-fields.ts';
 import type { KubeObject } from './object.ts';
 import type { StructInfo } from './types.ts';
 
@@ -121,6 +122,8 @@ export interface KindDefinition {
    * both, as kinds do whose validation of an update includes that of a create.
    */
   readonly metadataOnUpdate?: readonly ('change' | 'itself')[];
+  /** Finalizers without a domain are accepted, as they are on custom resources. */
+  readonly anyFinalizers?: boolean;
   /** DELETE answers the object instead of a Status. */
   readonly returnsDeleted?: boolean;
   /** Create keeps the status sent (Node); otherwise it is dropped before `create.prepare`. */
@@ -128,7 +131,8 @@ export interface KindDefinition {
   readonly defaultPropagation?: 'Background' | 'Orphan';
   /** Fills defaults of this version in place; runs after every decode, also of patches. */
   readonly defaults?: (draft: Draft) => void;
-  /** Field drops after gates and the like belong in `prepare`. */
+  /** Fields of features that are off by default. They are dropped before `prepare`. */
+  readonly gatedFields?: readonly GatedFields[];
   readonly create?: CreateStrategy;
   readonly update?: UpdateStrategy;
   /** Present: the kind has `/status`. `{}` takes only status from the request, and keeps spec. */
@@ -147,8 +151,11 @@ export interface KindDefinition {
   readonly secondVersion?: SecondVersion;
   /** Graceful deletion (Pod): seconds of grace for this request, or null to remove at once. */
   readonly graceSeconds?: (object: KubeObject, requested: number | undefined) => number;
-  /** Objects are kept, and nothing in Perdure acts on them: what therefore does not happen. People are told when they make one. */
-  readonly unheeded?: string;
+  /** The warning for a person who creates an object that nothing acts on, as a whole or in part; null if all of it has an effect. */
+  readonly ignored?: (
+    object: KubeObject,
+    list: (resource: string, group: string) => readonly KubeObject[],
+  ) => string | null;
   /** `Warning` header of every request of a deprecated kind. */
   readonly deprecation?: string;
 }

@@ -13,7 +13,7 @@ type Texts = Readonly<Record<string, string>>;
 
 /** A prefix that names will be generated from may end in a dash: the end is masked as upstream masks it. */
 function maskTrailingDash(name: string): string {
-  return name.endsWith('-') ? `${name.slice(0, Math.max(0, name.length - 2))}a` : name;
+  return name.length > 1 && name.endsWith('-') ? `${name.slice(0, Math.max(0, name.length - 2))}a` : name;
 }
 
 /** Messages of a name (or generateName prefix) by a kind's rule. */
@@ -109,9 +109,21 @@ function validateCommon(object: KubeObject, errors: FieldErrors): void {
   validateOwners(metadata.ownerReferences, 'metadata.ownerReferences', errors);
 }
 
-function validateAllFinalizers(object: KubeObject, errors: FieldErrors): void {
+type MetadataRules = Pick<KindDefinition, 'nameRule' | 'anyFinalizers' | 'metadataOnUpdate'>;
+
+const needsQualifiedFinalizers = (object: KubeObject, kind: MetadataRules): boolean =>
+  kind.anyFinalizers !== true && isBuiltIn(object.apiVersion);
+
+function validateGenerateName({ metadata }: KubeObject, rule: NameRule, errors: FieldErrors): void {
+  const { generateName = '' } = metadata;
+  if (generateName === '') return;
+  for (const message of nameMessages(rule, generateName, true))
+    errors.invalid('metadata.generateName', generateName, message);
+}
+
+function validateAllFinalizers(object: KubeObject, kind: MetadataRules, errors: FieldErrors): void {
   validateFinalizers(object.metadata.finalizers, 'metadata.finalizers', errors);
-  if (isBuiltIn(object.apiVersion)) validateUnqualifiedFinalizers(object, errors);
+  if (needsQualifiedFinalizers(object, kind)) validateUnqualifiedFinalizers(object, errors);
 }
 
 /**
@@ -119,16 +131,12 @@ function validateAllFinalizers(object: KubeObject, errors: FieldErrors): void {
  */
 export function validateMetadata(
   object: KubeObject,
-  kind: Pick<KindDefinition, 'namespaced' | 'nameRule'>,
+  kind: MetadataRules & Pick<KindDefinition, 'namespaced'>,
   errors: FieldErrors,
 ): void {
-  const { name = '', generateName = '', namespace = '', generation = 0 } = object.metadata;
+  const { name = '', namespace = '', generation = 0 } = object.metadata;
   const rule = kind.nameRule ?? 'subdomain';
-  if (generateName !== '') {
-    for (const message of nameMessages(rule, generateName, true)) {
-      errors.invalid('metadata.generateName', generateName, message);
-    }
-  }
+  validateGenerateName(object, rule, errors);
   if (name === '') errors.required('metadata.name', 'name or generateName is required');
   else for (const message of nameMessages(rule, name, false)) errors.invalid('metadata.name', name, message);
   if (!kind.namespaced) {
@@ -137,7 +145,7 @@ export function validateMetadata(
   else for (const message of dns1123Label(namespace)) errors.invalid('metadata.namespace', namespace, message);
   if (generation < 0) errors.invalid('metadata.generation', generation, 'must be greater than or equal to 0');
   validateCommon(object, errors);
-  validateAllFinalizers(object, errors);
+  validateAllFinalizers(object, kind, errors);
 }
 
 const FIXED = [
@@ -171,7 +179,7 @@ function validateFixed(object: KubeObject, old: KubeObject, errors: FieldErrors)
 }
 
 /** Whether anything could be wrong: what is as it was, was right. */
-function suspicious(object: KubeObject, old: KubeObject): boolean {
+function suspicious(object: KubeObject, old: KubeObject, kind: MetadataRules): boolean {
   const { metadata } = object;
   const before = old.metadata;
   const found = new FieldErrors();
@@ -179,7 +187,8 @@ function suspicious(object: KubeObject, old: KubeObject): boolean {
   if (metadata.labels !== before.labels) validateLabels(metadata.labels, '', found);
   if (metadata.annotations !== before.annotations) validateAnnotations(metadata.annotations, '', found);
   validateOwners(metadata.ownerReferences, '', found);
-  if (!deepEqual(metadata.finalizers, before.finalizers)) validateAllFinalizers(object, found);
+  if (!deepEqual(metadata.finalizers, before.finalizers)) validateAllFinalizers(object, kind, found);
+  if (metadata.generateName !== before.generateName) validateGenerateName(object, kind.nameRule ?? 'subdomain', found);
   return found.list.length > 0;
 }
 
@@ -191,11 +200,12 @@ function suspicious(object: KubeObject, old: KubeObject): boolean {
 export function validateMetadataUpdate(
   object: KubeObject,
   old: KubeObject,
-  kind: Pick<KindDefinition, 'metadataOnUpdate'>,
+  kind: MetadataRules,
   errors: FieldErrors,
 ): void {
-  if (object.metadata === old.metadata || !suspicious(object, old)) return;
+  if (object.metadata === old.metadata || !suspicious(object, old, kind)) return;
   const rules = kind.metadataOnUpdate ?? (isBuiltIn(object.apiVersion) ? ['change', 'itself'] : ['change']);
+  validateGenerateName(object, 'path', errors);
   validateCommon(object, errors);
   validateFinalizers(object.metadata.finalizers, 'metadata.finalizers', errors);
   validateFixed(object, old, errors);
@@ -203,7 +213,9 @@ export function validateMetadataUpdate(
   for (const rule of rules) {
     if (rule === 'change') validateFixed(object, old, errors);
     validateCommon(object, errors);
-    if (rule === 'itself') validateAllFinalizers(object, errors);
-    else if (isBuiltIn(object.apiVersion)) validateUnqualifiedFinalizers(object, errors);
+    if (rule === 'itself') {
+      validateGenerateName(object, kind.nameRule ?? 'subdomain', errors);
+      validateAllFinalizers(object, kind, errors);
+    } else if (needsQualifiedFinalizers(object, kind)) validateUnqualifiedFinalizers(object, errors);
   }
 }

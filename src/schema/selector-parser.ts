@@ -64,7 +64,7 @@ function readList(reader: Reader): Set<string> {
   const first = reader.peek();
   if (first.kind === ')') {
     reader.next();
-    return values;
+    return values.add('');
   }
   if (first.kind !== 'word' && first.kind !== ',') throw unexpected(first, "expected: ',', ')' or identifier");
   for (;;) {

@@ -36,10 +36,6 @@ describe('label selectors as text', () => {
     ['a=b,', "found '', expected: identifier after ','"],
     ['a b', "unable to parse requirement: found 'b', expected: in, notin, =, ==, !=, gt, lt"],
     ['a in b', "unable to parse requirement: found 'b' expected: '('"],
-    [
-      'a in ()',
-      "unable to parse requirement: values: Invalid value: []: for 'in', 'notin' operators, values set can't be empty",
-    ],
     ['a in (b', "unable to parse requirement: found '', expected: ',' or ')'"],
     ['a=b c', "found 'c', expected: ',' or 'end of string'"],
     ['!', "unable to parse requirement: found '', expected: identifier"],

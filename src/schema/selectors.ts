@@ -214,7 +214,7 @@ const escaped = (text: string): string => text.replace(/[\\,=]/g, '\\$&');
 export function parseFieldSelector(text: string): FieldMatcher {
   const requirements: FieldRequirement[] = [];
   for (const term of splitTerms(text).sort(compareText)) {
-    if (term === '') continue;
+    if (term === '' || term === '=' || term === '==') continue;
     const match = /^(.*?)(!=|==|=)(.*)$/s.exec(term);
     if (match === null) throw badRequest(`invalid selector: '${text}'; can't understand '${term}'`);
     requirements.push({ key: match[1]!, operator: match[2] === '!=' ? '!=' : '=', value: unescaped(match[3]!) });

@@ -33,6 +33,8 @@ const UPSTREAM_TOO: readonly RegExp[] = [
   /^resourceVersion should not be set on objects to be created$/,
   /^failed to create typed patch object/,
   /^invalid key: /,
+  /^strconv\.ParseUint: parsing /,
+  /^failed to convert new object /,
   /^Timeout: Too large resource version/,
   /^no endpoints available for service/,
   /^error trying to reach service/,

@@ -1,5 +1,6 @@
-import { dns1123Subdomain } from '../../base/names.ts';
+import { dns1035Label, dns1123Subdomain } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
+import { eachItem, invalidEach } from '../shared/checks.ts';
 import type { Json } from '../shared/json.ts';
 
 /** Where a webhook is: a URL, or a Service (KEP-492). */
@@ -11,26 +12,31 @@ export function validateClientConfig(config: Json, field: string, errors: FieldE
   else validateService(service, `${field}.service`, errors);
 }
 
+/** The parts of a URL reference as in RFC 3986, appendix B. `new URL` would repair what the API refuses. */
+const URL_PARTS = /^(?:([A-Za-z][A-Za-z0-9+.-]*):)?(?:\/\/(?:([^/?#]*)@)?([^/?#]*))?([^?#]*)(?:\?([^#]*))?(?:#(.*))?$/s;
+const HOST = /^(\[[^\]]*\]|[^\s:\\^`{|}]*)(:\d*)?$/;
+
 function validateUrl(text: string, field: string, errors: FieldErrors): void {
-  const refuse = (why: string): void => errors.invalid(field, text, why);
-  let url: URL;
-  try {
-    url = new URL(text);
-  } catch {
-    errors.required(field, 'url must be a valid URL; desired format: https://host[/path]');
+  const [, scheme = '', user, host = '', path = '', query = '', fragment = ''] = URL_PARTS.exec(text)!;
+  const form = '; desired format: https://host[/path]';
+  const colonFirst = scheme === '' && /^[^/]*:/.test(path);
+  const opaque = scheme !== '' && path !== '' && !path.startsWith('/');
+  if (colonFirst || /\p{Cc}/u.test(text) || !HOST.test(host) || (!opaque && /%(?![0-9A-Fa-f]{2})/.test(host + path))) {
+    errors.required(field, `url must be a valid URL${form}`);
     return;
   }
-  const form = '; desired format: https://host[/path]';
-  if (url.protocol !== 'https:') refuse(`'https' is the only allowed URL scheme${form}`);
-  if (url.host === '') refuse(`host must be specified${form}`);
-  if (url.username !== '') refuse('user information is not permitted in the URL');
-  if (url.hash !== '') refuse('fragments are not permitted in the URL');
-  if (url.search !== '') refuse('query parameters are not permitted in the URL');
+  if (scheme.toLowerCase() !== 'https')
+    errors.invalid(field, scheme.toLowerCase(), `'https' is the only allowed URL scheme${form}`);
+  if (host === '') errors.invalid(field, host, `host must be specified${form}`);
+  if (user !== undefined) errors.invalid(field, user, 'user information is not permitted in the URL');
+  if (fragment !== '') errors.invalid(field, fragment, 'fragments are not permitted in the URL');
+  if (query !== '') errors.invalid(field, query, 'query parameters are not permitted in the URL');
 }
 
 function validateService(service: Json, field: string, errors: FieldErrors): void {
-  if ((service.name ?? '') === '') errors.required(`${field}.name`, 'service name is required');
-  if ((service.namespace ?? '') === '') errors.required(`${field}.namespace`, 'service namespace is required');
+  // kube-apiserver reports each of the two under the name of the other.
+  if (!service.namespace) errors.required(`${field}.name`);
+  if (!service.name) errors.required(`${field}.namespace`);
   const port: number = service.port ?? 443;
   if (port < 1 || port > 65535) {
     errors.invalid(`${field}.port`, port, 'port is not valid: must be between 1 and 65535, inclusive');
@@ -45,4 +51,15 @@ function validateService(service: Json, field: string, errors: FieldErrors): voi
         errors.invalid(`${field}.path`, path, `segment[${i}]: ${message}`);
     }
   }
+}
+
+/** The versions of the review objects that a webhook understands. */
+export function validateReviewVersions(versions: readonly string[], field: string, errors: FieldErrors): void {
+  eachItem(versions, field, (version, at, i) => {
+    if (versions.indexOf(version) < i) errors.invalid(at, version, 'duplicate version');
+    else invalidEach(dns1035Label(version), at, version, errors);
+  });
+  if (versions.length === 0) errors.required(field, 'must specify one of v1, v1beta1');
+  else if (!versions.includes('v1') && !versions.includes('v1beta1'))
+    errors.invalid(field, versions, 'must include at least one of v1, v1beta1');
 }

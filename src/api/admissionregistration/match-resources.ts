@@ -1,4 +1,7 @@
+import { pathSegment, qualifiedName } from '../../base/names.ts';
+import { celProblem } from '../../schema/cel-check.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
+import { eachItem, invalidEach, repeats, requiredName } from '../shared/checks.ts';
 import type { Json } from '../shared/json.ts';
 import { validateLabelSelector } from '../shared/label-selector.ts';
 
@@ -30,9 +33,51 @@ function validateAlone(
   return (values ?? []).length > 0;
 }
 
+/** Resources and subresources, none of which a wildcard beside it covers already. */
+function validateResourceList(resources: readonly string[], field: string, errors: FieldErrors): void {
+  if (resources.length === 0) errors.required(field);
+  eachItem(resources, field, (entry: string, at, i) => {
+    const slash = entry.indexOf('/');
+    if (entry === '') errors.required(at);
+    if (slash < 0) return;
+    for (const wildcard of [`${entry.slice(0, slash)}/*`, `*${entry.slice(slash)}`]) {
+      if (resources.slice(0, i).includes(wildcard))
+        errors.invalid(at, entry, `if '${wildcard}' is present, must not specify ${entry}`);
+    }
+  });
+  if (resources.length > 1 && resources.includes('*/*'))
+    errors.invalid(field, resources, "if '*/*' is present, must not specify other resources");
+  // Only the last plain entry counts, so `['pods', '*']` passes.
+  const plain = resources.filter((entry) => entry !== '' && !entry.includes('/'));
+  if (plain.includes('*') && plain.at(-1) !== '*')
+    errors.invalid(field, resources, "if '*' is present, must not specify other resources without subresources");
+}
+
+/** The conditions under which a webhook or a policy applies. */
+export function validateMatchConditions(
+  conditions: readonly Json[] | undefined,
+  field: string,
+  errors: FieldErrors,
+): void {
+  const repeated = repeats();
+  if (conditions && conditions.length > 64) errors.tooMany(field, conditions.length, 64);
+  eachItem(conditions, field, ({ name, expression = '' }, at) => {
+    const problem = expression.trim() === '' ? null : celProblem(expression.trim(), 'bool');
+    if (expression.trim() === '') errors.required(`${at}.expression`);
+    else if (problem !== null) errors.invalid(`${at}.expression`, expression.trim(), problem);
+    requiredName(name, qualifiedName, `${at}.name`, errors);
+    if (name && repeated(name)) errors.duplicate(`${at}.name`, name);
+  });
+}
+
 export function validateRules(rules: readonly Json[] | undefined, field: string, errors: FieldErrors): void {
   for (const [i, rule] of (rules ?? []).entries()) {
     const at = `${field}[${i}]`;
+    const repeated = repeats();
+    eachItem(rule.resourceNames, `${at}.resourceNames`, (name, place) => {
+      invalidEach(pathSegment(name), place, name, errors);
+      if (repeated(name)) errors.duplicate(place, name);
+    });
     validateAlone(rule.operations, 'operations', `${at}.operations`, errors);
     for (const [j, operation] of (rule.operations ?? []).entries()) {
       if (!OPERATIONS.includes(operation)) errors.notSupported(`${at}.operations[${j}]`, operation, OPERATIONS);
@@ -42,10 +87,7 @@ export function validateRules(rules: readonly Json[] | undefined, field: string,
     for (const [j, version] of (rule.apiVersions ?? []).entries()) {
       if (version === '') errors.required(`${at}.apiVersions[${j}]`);
     }
-    if ((rule.resources ?? []).length === 0) errors.required(`${at}.resources`);
-    for (const [j, resource] of (rule.resources ?? []).entries()) {
-      if (resource === '') errors.required(`${at}.resources[${j}]`);
-    }
+    validateResourceList(rule.resources ?? [], `${at}.resources`, errors);
     if (rule.scope !== undefined && !SCOPES.includes(rule.scope))
       errors.notSupported(`${at}.scope`, rule.scope, SCOPES);
   }

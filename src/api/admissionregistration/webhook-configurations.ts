@@ -1,16 +1,21 @@
-import { dns1123Subdomain, qualifiedName } from '../../base/names.ts';
-import { celProblem } from '../../schema/cel-check.ts';
+import { dns1123Subdomain } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KindDefinition } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
-import { invalidEach } from '../shared/checks.ts';
+import { optionalOneOf } from '../shared/checks.ts';
 import { AGE, integer, NAME } from '../shared/columns.ts';
 import type { Json } from '../shared/json.ts';
 import { carryGeneration } from '../shared/transitions.ts';
 import { contentChanged } from '../shared/validation.ts';
-import { validateClientConfig } from './client-config.ts';
-import { defaultMatch, defaultRules, validateMatch, validateRules } from './match-resources.ts';
+import { validateClientConfig, validateReviewVersions } from './client-config.ts';
+import {
+  defaultMatch,
+  defaultRules,
+  validateMatch,
+  validateMatchConditions,
+  validateRules,
+} from './match-resources.ts';
 
 const FAILURE_POLICIES = ['Fail', 'Ignore'];
 const SIDE_EFFECTS = ['None', 'NoneOnDryRun'];
@@ -33,26 +38,6 @@ function validateName(name: string, field: string, errors: FieldErrors): void {
   }
 }
 
-function validateReviewVersions(versions: readonly string[] | undefined, field: string, errors: FieldErrors): void {
-  if ((versions ?? []).length === 0) errors.required(field, 'must specify one of v1, v1beta1');
-  else if (!versions!.some((version) => version === 'v1' || version === 'v1beta1')) {
-    errors.invalid(field, versions, 'must include at least one of v1, v1beta1');
-  }
-}
-
-function validateConditions(webhook: Json, field: string, errors: FieldErrors): void {
-  const conditions: readonly Json[] = webhook.matchConditions ?? [];
-  for (const [i, { name = '', expression = '' }] of conditions.entries()) {
-    const at = `${field}.matchConditions[${i}]`;
-    const problem = expression.trim() === '' ? null : celProblem(expression.trim(), 'bool');
-    if (expression.trim() === '') errors.required(`${at}.expression`);
-    else if (problem !== null) errors.invalid(`${at}.expression`, expression, problem);
-    if (name === '') errors.required(`${at}.name`);
-    else invalidEach(qualifiedName(name), `${at}.name`, name, errors);
-    if (conditions.findIndex((other) => other.name === name) < i) errors.duplicate(`${at}.name`, name);
-  }
-}
-
 function validateWebhook(webhook: Json, field: string, errors: FieldErrors): void {
   validateName(webhook.name ?? '', `${field}.name`, errors);
   validateMatch(webhook, field, errors);
@@ -68,15 +53,16 @@ function validateWebhook(webhook: Json, field: string, errors: FieldErrors): voi
     errors.invalid(`${field}.timeoutSeconds`, timeoutSeconds, 'the timeout value must be between 1 and 30 seconds');
   }
   validateClientConfig(clientConfig, `${field}.clientConfig`, errors);
-  validateReviewVersions(webhook.admissionReviewVersions, `${field}.admissionReviewVersions`, errors);
-  validateConditions(webhook, field, errors);
+  optionalOneOf(webhook.reinvocationPolicy, ['IfNeeded', 'Never'], `${field}.reinvocationPolicy`, errors);
+  validateMatchConditions(webhook.matchConditions, `${field}.matchConditions`, errors);
+  validateReviewVersions(webhook.admissionReviewVersions ?? [], `${field}.admissionReviewVersions`, errors);
 }
 
 function validate(object: KubeObject, errors: FieldErrors): void {
   const seen = new Set<string>();
   for (const [i, webhook] of (object.webhooks ?? []).entries()) {
     validateWebhook(webhook, `webhooks[${i}]`, errors);
-    if (seen.has(webhook.name)) errors.duplicate(`webhooks[${i}].name`, webhook.name);
+    if (webhook.name && seen.has(webhook.name)) errors.duplicate(`webhooks[${i}].name`, webhook.name);
     seen.add(webhook.name);
   }
 }
@@ -90,6 +76,8 @@ function configuration(kind: string, plural: string, mutating: boolean): KindDef
     categories: ['api-extensions'],
     namespaced: false,
     generation: true,
+    anyFinalizers: true,
+    metadataOnUpdate: ['itself'],
     unconditionalUpdate: false,
     defaults(draft) {
       for (const webhook of draft.webhooks ?? []) defaultWebhook(webhook, mutating);

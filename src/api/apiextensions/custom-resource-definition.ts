@@ -4,10 +4,12 @@ import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
 import { CREATED_AT, NAME } from '../shared/columns.ts';
 import type { Json } from '../shared/json.ts';
-import { takeAllButStatus, takeStatusAlone, validateImmutable } from '../shared/transitions.ts';
+import { keepOld, takeAllButStatus, validateImmutable } from '../shared/transitions.ts';
+import { validateNameForms } from './names.ts';
 import { validateDefinition } from './validation.ts';
 
 const HTTPS_PORT = 443;
+const NAME_RULE = 'must be spec.names.plural+"."+spec.group';
 
 function defaults(draft: Draft): void {
   draft.spec ??= {};
@@ -18,6 +20,8 @@ function defaults(draft: Draft): void {
   if ((names.singular ?? '') === '' && kind !== '') names.singular = kind.toLowerCase();
   if ((names.listKind ?? '') === '' && kind !== '') names.listKind = `${kind}List`;
   spec.conversion ??= { strategy: 'None' };
+  const { webhook } = spec.conversion;
+  if (webhook && !webhook.clientConfig && !webhook.conversionReviewVersions?.length) delete spec.conversion.webhook;
   const service = spec.conversion.webhook?.clientConfig?.service;
   if (service !== undefined && service !== null) service.port ??= HTTPS_PORT;
 }
@@ -25,9 +29,8 @@ function defaults(draft: Draft): void {
 /** The storage version counts as stored from the moment it is one. */
 function rememberStored(draft: Draft): void {
   const stored: string[] = draft.status.storedVersions ?? [];
-  for (const version of draft.spec.versions ?? []) {
-    if (version.storage === true && !stored.includes(version.name)) stored.push(version.name);
-  }
+  const version = draft.spec.versions?.find((each: Json) => each.storage === true);
+  if (version !== undefined && !stored.includes(version.name)) stored.push(version.name);
   if (stored.length > 0) draft.status = { ...draft.status, storedVersions: stored };
 }
 
@@ -52,6 +55,9 @@ export const customResourceDefinition = defineKind({
   shortNames: ['crd', 'crds'],
   categories: ['api-extensions'],
   namespaced: false,
+  anyFinalizers: true,
+  returnsDeleted: true,
+  metadataOnUpdate: ['change'],
   generation: true,
   unconditionalUpdate: false,
   defaults,
@@ -60,7 +66,17 @@ export const customResourceDefinition = defineKind({
       draft.status = { conditions: null, acceptedNames: { plural: '', kind: '' }, storedVersions: null };
       rememberStored(draft);
     },
-    validate: validateDefinition,
+    validate(object, errors) {
+      const {
+        metadata: { name = '' },
+        spec,
+      } = object;
+      if (name !== '' && name !== `${spec.names.plural ?? ''}.${spec.group ?? ''}`)
+        errors.invalid('metadata.name', name, NAME_RULE);
+      if (object.metadata.generateName)
+        errors.invalid('metadata.generateName', object.metadata.generateName, NAME_RULE);
+      validateDefinition(object, errors);
+    },
   },
   update: {
     prepare(draft, old) {
@@ -70,6 +86,10 @@ export const customResourceDefinition = defineKind({
     },
     validate: validateUpdate,
   },
-  status: { prepare: takeStatusAlone },
+  status: {
+    prepare: (draft, old) => keepOld(draft, old, 'spec'),
+    validate: ({ status }, _old, errors) =>
+      validateNameForms(status?.acceptedNames ?? {}, 'status.acceptedNames', errors),
+  },
   columns: [NAME, CREATED_AT],
 });

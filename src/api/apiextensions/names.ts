@@ -8,8 +8,14 @@ export function validateNames(names: Json, errors: FieldErrors): void {
   for (const name of ['plural', 'singular', 'kind', 'listKind']) {
     if ((names[name] ?? '') === '') errors.required(`${field}.${name}`);
   }
+  validateNameForms(names, field, errors);
+}
+
+/** The form of each name that is given. */
+export function validateNameForms(names: Json, field: string, errors: FieldErrors): void {
   const label = (name: string, value: string, prefix = ''): void => {
-    const messages = value === '' ? [] : dns1035Label(prefix === '' ? value : value.toLowerCase());
+    const messages =
+      value === '' && !name.endsWith(']') ? [] : dns1035Label(prefix === '' ? value : value.toLowerCase());
     if (messages.length > 0) errors.invalid(`${field}.${name}`, value, prefix + messages.join(','));
   };
   const mixed = 'may have mixed case, but should otherwise match: ';

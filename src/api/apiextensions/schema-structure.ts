@@ -142,10 +142,32 @@ function validateNode(schema: Json, field: string, level: Level, errors: FieldEr
   if (root || schema['x-kubernetes-embedded-resource'] === true) validateMetadata(schema, field, root, errors);
 }
 
+/** What a junctor constrains must be in the structure too. Upstream checks that for the junctors of the root only. */
+function validateDeclared(constraint: Json, declared: Json, from: string, field: string, errors: FieldErrors): void {
+  if (!isSchema(declared)) {
+    errors.required(field, `because it is defined in ${from}`);
+    return;
+  }
+  for (const [sub, at] of junctors(constraint, from)) validateDeclared(sub, declared, at, field, errors);
+  if (isSchema(constraint.items))
+    validateDeclared(constraint.items, declared.items, `${from}.items`, `${field}.items`, errors);
+  for (const [name, property] of Object.entries<Json>(constraint.properties ?? {})) {
+    const at = `.properties[${name}]`;
+    validateDeclared(
+      property,
+      declared.properties?.[name] ?? declared.additionalProperties,
+      from + at,
+      field + at,
+      errors,
+    );
+  }
+}
+
 /** Every node says its type, so that pruning and defaulting know what is where. Errors come sorted, as upstream's. */
 export function validateStructure(schema: Json, field: string, errors: FieldErrors): void {
   const found = new FieldErrors();
   validateNode(schema, field, 'root', found);
+  for (const [sub, at] of junctors(schema, field)) validateDeclared(sub, schema, at, field, found);
   const order = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
   errors.list.push(...found.list.sort((a, b) => order(fieldErrorText(a), fieldErrorText(b))));
 }

@@ -55,6 +55,35 @@ function validateNode(schema: Json, field: string, meta: string, errors: FieldEr
   validateRuleTexts(schema, field, errors);
 }
 
+/** A keyword anywhere in the schema that rules out judging its structure. */
+function foreignKeyword(schema: Json): string | undefined {
+  if (Array.isArray(schema.items)) return 'items';
+  const below = [
+    schema.items,
+    schema.additionalProperties,
+    ...Object.values(schema.properties ?? {}),
+    ...junctors(schema, '').map(([sub]) => sub),
+  ];
+  return (
+    [...UNSUPPORTED, '$schema'].find((keyword) => schema[keyword] !== undefined) ??
+    below.filter(isSchema).map(foreignKeyword).find(Boolean)
+  );
+}
+
+const NOT_AT_ROOT =
+  /^(\$ref|\$schema|id|nullable|default|enum|(max|min)Properties|(all|one|any)Of|not|additional\w+|patternProperties|dependencies|definitions|x-kubernetes-(embedded|int|list|map).*)$/;
+
+/** With a status subresource, spec and status are validated apart, so the root cannot constrain the object as a whole. */
+export function validateRootWithStatus(schema: Json, field: string, errors: FieldErrors): void {
+  const when = 'at the root of the schema if the status subresource is enabled';
+  if (schema.type && schema.type !== 'object')
+    errors.invalid(`${field}.type`, schema.type, `only "object" is allowed as the type ${when}`);
+  else {
+    const keyword = Object.keys(schema).find((each) => NOT_AT_ROOT.test(each));
+    if (keyword !== undefined) errors.invalid(field, schema, `${keyword} is not allowed ${when}`);
+  }
+}
+
 /**
  * The schema of one version of a custom resource: its structure (KEP-1693), defaults, keywords, and rules when the
  * structure and the defaults are in order.
@@ -62,9 +91,12 @@ function validateNode(schema: Json, field: string, meta: string, errors: FieldEr
 export function validateSchema(schema: Json, field: string, errors: FieldErrors): void {
   if (schema.nullable === true) errors.forbidden(`${field}.nullable`, 'nullable cannot be true at the root');
   const before = errors.list.length;
-  validateStructure(schema, field, errors);
-  if (errors.list.length === before) validateDefaults(schema as Schema, field, errors);
-  const sound = errors.list.length === before;
+  const foreign = foreignKeyword(schema);
+  if (foreign === undefined) validateStructure(schema, field, errors);
+  if (foreign === undefined && errors.list.length === before) validateDefaults(schema as Schema, field, errors);
+  const sound = foreign === undefined && errors.list.length === before;
   validateNode(schema, field, '', errors);
   if (sound) validateRules(schema, field, errors);
+  if (foreign !== undefined && errors.list.length === before)
+    errors.invalid(field, '', `OpenAPIV3Schema '${foreign.replace('$', '')}' is not supported`);
 }

@@ -1,15 +1,16 @@
 import { deepEqual } from '../../base/json.ts';
-import { dns1035Label, dns1123Subdomain } from '../../base/names.ts';
+import { byteLength, dns1035Label, dns1123Subdomain } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { followPath } from '../../schema/structural/field-path.ts';
 import type { Schema } from '../../schema/structural/schema.ts';
-import { validateClientConfig } from '../admissionregistration/client-config.ts';
-import { notOneOf } from '../shared/checks.ts';
+import { validateClientConfig, validateReviewVersions } from '../admissionregistration/client-config.ts';
+import { oneOf } from '../shared/checks.ts';
 import type { Json } from '../shared/json.ts';
 import { validateNames } from './names.ts';
-import { validateSchema } from './schema-validation.ts';
+import { validateRootWithStatus, validateSchema } from './schema-validation.ts';
 
+const NO_SIMPLE_PATH = 'must be a simple json path starting with .';
 const SCOPES = ['Cluster', 'Namespaced'];
 const STRATEGIES = ['None', 'Webhook'];
 const COLUMN_TYPES = ['integer', 'number', 'string', 'boolean', 'date'];
@@ -21,11 +22,6 @@ function validateGroup(group: string, errors: FieldErrors): void {
   if (group === '') errors.required(field);
   else if (messages.length > 0) errors.invalid(field, group, messages.join(','));
   else if (!group.includes('.')) errors.invalid(field, group, 'should be a domain with at least one dot');
-}
-
-function oneOf(value: string, choices: readonly string[], field: string, errors: FieldErrors): void {
-  if (value === '') errors.required(field);
-  else if (!choices.includes(value)) notOneOf(field, value, choices, errors);
 }
 
 function validateColumns(columns: readonly Json[], field: string, errors: FieldErrors): void {
@@ -40,32 +36,49 @@ function validateColumns(columns: readonly Json[], field: string, errors: FieldE
       errors.invalid(`${at}.format`, format, `must be one of ${[...COLUMN_FORMATS].sort().join(',')}`);
     }
     if (jsonPath === '') errors.required(`${at}.JSONPath`);
+    else if (!jsonPath.startsWith('.')) errors.invalid(`${at}.JSONPath`, jsonPath, NO_SIMPLE_PATH);
   }
 }
 
-/** `.status.x` and the like: a path below `root`, without lists. */
+/** `.status.x` and the like: a path below one of the `roots`. */
 function validateScalePath(
   path: string | undefined,
-  root: string,
-  required: boolean,
+  roots: readonly string[],
   field: string,
   errors: FieldErrors,
-) {
-  if ((path ?? '') === '') {
-    if (required) errors.required(field);
-  } else if (!new RegExp(`^\\.${root}(\\.[A-Za-z_][\\w-]*)+$`).test(path!)) {
-    errors.invalid(field, path, `should be a json path under .${root}`);
-  }
+): void {
+  if (!path) errors.required(field);
+  else if (!path.startsWith('.')) errors.invalid(field, path, NO_SIMPLE_PATH);
+  else if (!roots.some((root) => path.startsWith(`${root}.`)))
+    errors.invalid(
+      field,
+      path,
+      `should be a json path under ${roots.length > 1 ? 'either ' : ''}${roots.join(' or ')}`,
+    );
+}
+
+function validateDeprecation({ deprecated, deprecationWarning: text }: Json, field: string, errors: FieldErrors): void {
+  if (text === undefined) return;
+  const at = text.search(/[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u);
+  if (deprecated !== true) errors.invalid(field, text, 'can only be set for deprecated versions');
+  else if (text === '') errors.invalid(field, text, 'must not be an empty string');
+  else if (byteLength(text) > 256) errors.invalid(field, text, 'must be <= 256 characters long');
+  else if (at >= 0)
+    errors.invalid(
+      field,
+      text,
+      `must only contain printable UTF-8 characters; non-printable character found at index ${at}`,
+    );
 }
 
 function validateSubresources(subresources: Json, field: string, errors: FieldErrors): void {
   const scale = subresources?.scale;
   if (scale === undefined) return;
   const at = `${field}.subresources.scale`;
-  validateScalePath(scale.specReplicasPath, 'spec', true, `${at}.specReplicasPath`, errors);
-  validateScalePath(scale.statusReplicasPath, 'status', true, `${at}.statusReplicasPath`, errors);
-  if (scale.labelSelectorPath !== undefined) {
-    validateScalePath(scale.labelSelectorPath, '(spec|status)', false, `${at}.labelSelectorPath`, errors);
+  validateScalePath(scale.specReplicasPath, ['.spec'], `${at}.specReplicasPath`, errors);
+  validateScalePath(scale.statusReplicasPath, ['.status'], `${at}.statusReplicasPath`, errors);
+  if (scale.labelSelectorPath) {
+    validateScalePath(scale.labelSelectorPath, ['.spec', '.status'], `${at}.labelSelectorPath`, errors);
   }
 }
 
@@ -109,10 +122,14 @@ function validateVersion(versions: readonly Json[], i: number, errors: FieldErro
     const field = fieldOf(versions, part, i);
     return field === 'spec' && i > 0 ? null : field;
   };
+  validateDeprecation(version, `spec.versions[${i}].deprecationWarning`, errors);
   const schemaField = once('schema');
   if (schema === undefined) errors.required(`spec.versions[${i}].schema.openAPIV3Schema`);
   else if (schemaField !== null) {
     const at = schemaField === 'spec' ? 'spec.validation' : `${schemaField}.schema`;
+    const sharing = schemaField === 'spec' ? versions : [version];
+    if (sharing.some(({ subresources }) => subresources?.status !== undefined))
+      validateRootWithStatus(schema, `${at}.openAPIV3Schema`, errors);
     validateSchema(schema, `${at}.openAPIV3Schema`, errors);
   }
   const selectable = schema === undefined ? null : once('selectableFields');
@@ -149,6 +166,8 @@ function validateConversion(conversion: Json, errors: FieldErrors): void {
     if (webhook?.clientConfig !== undefined) {
       errors.forbidden(`${field}.webhookClientConfig`, 'should not be set when strategy is not set to Webhook');
     }
+    if (webhook?.conversionReviewVersions?.length > 0)
+      errors.forbidden(`${field}.conversionReviewVersions`, 'should not be set when strategy is not set to Webhook');
     return;
   }
   const config = webhook?.clientConfig;
@@ -156,11 +175,8 @@ function validateConversion(conversion: Json, errors: FieldErrors): void {
     errors.required(`${field}.webhookClientConfig`, 'required when strategy is set to Webhook');
   } else validateClientConfig(config, `${field}.webhookClientConfig`, errors);
   const versions: readonly string[] = webhook?.conversionReviewVersions ?? [];
-  const at = `${field}.conversionReviewVersions`;
-  if (versions.length === 0) errors.required(at);
-  else if (!versions.some((version) => version === 'v1' || version === 'v1beta1')) {
-    errors.invalid(at, versions, 'must include at least one of v1, v1beta1');
-  }
+  if (versions.length === 0) errors.required(`${field}.conversionReviewVersions`);
+  else validateReviewVersions(versions, `${field}.conversionReviewVersions`, errors);
 }
 
 function validateStored(stored: readonly string[] | undefined, versions: readonly Json[], errors: FieldErrors): void {
@@ -174,17 +190,19 @@ function validateStored(stored: readonly string[] | undefined, versions: readonl
     if (open.delete(version.name)) continue;
     if (version.storage === true) errors.invalid(field, version, `must have the storage version ${version.name}`);
   }
-  for (const [name, i] of open) errors.invalid(`${field}[${i}]`, name, 'must appear in spec.versions');
+  for (const [name, i] of open)
+    errors.invalid(
+      `${field}[${i}]`,
+      name,
+      `missing from spec.versions; ${name} was previously a storage version, and must remain in spec.versions until a storage migration ensures no data remains persisted in ${name} and removes ${name} from status.storedVersions`,
+    );
 }
 
 /** A CustomResourceDefinition, in upstream's order. */
 export function validateDefinition(object: KubeObject, errors: FieldErrors): void {
   const spec: Json = object.spec ?? {};
   const versions: readonly Json[] = spec.versions ?? [];
-  const name = object.metadata.name ?? '';
-  if (name !== `${spec.names?.plural ?? ''}.${spec.group ?? ''}`) {
-    errors.invalid('metadata.name', name, 'must be spec.names.plural+"."+spec.group');
-  }
+
   validateGroup(spec.group ?? '', errors);
   oneOf(spec.scope ?? '', SCOPES, 'spec.scope', errors);
   if (spec.preserveUnknownFields === true) {

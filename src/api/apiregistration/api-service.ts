@@ -1,8 +1,9 @@
 import { dns1035Label } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
+import { quote } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
-import { invalidEach, validatePort } from '../shared/checks.ts';
+import { eachItem, invalidEach, optionalOneOf, validatePort } from '../shared/checks.ts';
 import { AGE, NAME, text } from '../shared/columns.ts';
 import type { Json } from '../shared/json.ts';
 import { keepOld, takeStatusAlone } from '../shared/transitions.ts';
@@ -19,7 +20,10 @@ function validate(object: KubeObject, errors: FieldErrors): void {
     versionPriority = 0,
   } = object.spec ?? {};
   const name = object.metadata.name ?? '';
-  if (name !== `${version}.${group}`) errors.invalid('metadata.name', name, 'must be `spec.version+"."+spec.group`');
+  if (name !== `${version}.${group}`)
+    errors.invalid('metadata.name', name, `must be \`spec.version+"."+spec.group\`: ${quote(`${version}.${group}`)}`);
+  if (group === '' && version !== 'v1')
+    errors.required('spec.group', 'only v1 may have an empty group and it better be legacy kube');
   if (group !== '') validateSubdomain(group, 'spec.group', errors);
   invalidEach(dns1035Label(version), 'spec.version', version, errors);
   if (groupPriorityMinimum <= 0 || groupPriorityMinimum > 20000) {
@@ -56,6 +60,7 @@ export const apiService = defineKind({
   kind: 'APIService',
   plural: 'apiservices',
   nameRule: 'path',
+  anyFinalizers: true,
   categories: ['api-extensions'],
   namespaced: false,
   unconditionalUpdate: false,
@@ -67,7 +72,14 @@ export const apiService = defineKind({
     prepare: (draft, old) => keepOld(draft, old, 'status'),
     validate: (object, _old, errors) => validate(object, errors),
   },
-  status: { prepare: takeStatusAlone },
+  status: {
+    prepare: takeStatusAlone,
+    validate(object, _old, errors) {
+      eachItem(object.status?.conditions, 'status.conditions', ({ status }, at) =>
+        optionalOneOf(status, ['True', 'False', 'Unknown'], `${at}.status`, errors),
+      );
+    },
+  },
   columns: [
     NAME,
     text('Service', ({ spec }) => (spec?.service ? `${spec.service.namespace}/${spec.service.name}` : 'Local')),

@@ -9,7 +9,7 @@ import { validateImmutable } from '../shared/transitions.ts';
 
 function validate(object: KubeObject, errors: FieldErrors): void {
   if (object.data === undefined || object.data === null) errors.required('data', 'data is mandatory');
-  else if (!isRecord(object.data)) errors.invalid('data', object.data, 'data must be a valid JSON object');
+  else if (!isRecord(object.data)) errors.required('data', 'data must be a valid JSON object');
   nonNegative(object.revision, 'revision', errors);
 }
 
@@ -32,7 +32,7 @@ export const controllerRevision: KindDefinition = defineKind({
   create: { validate },
   update: {
     validate(object, old, errors) {
-      validate(object, errors);
+      nonNegative(object.revision, 'revision', errors);
       validateImmutable(object.data, old.data, 'data', errors);
     },
   },

@@ -10,6 +10,7 @@ import { intOrPercentNumber, validateAtMost100Percent, validateIntOrPercent } fr
 import type { Json } from '../shared/json.ts';
 import { isEmptySelector, validateLabelSelector } from '../shared/label-selector.ts';
 import { defaultTemplate } from '../shared/pod-defaults.ts';
+import { TEMPLATE_GATES } from '../shared/pod-gates.ts';
 import { validatePodTemplate, validateServingTemplate } from '../shared/pod-template.ts';
 import { matcherOrNull } from '../shared/selector-use.ts';
 import { takeAllButStatus, takeStatusOnly, validateImmutable } from '../shared/transitions.ts';
@@ -25,12 +26,16 @@ function defaults(draft: Draft): void {
   spec.selector ??= null;
   spec.updateStrategy ??= {};
   spec.updateStrategy.type ??= 'RollingUpdate';
-  if (spec.updateStrategy.type === 'RollingUpdate') {
-    spec.updateStrategy.rollingUpdate ??= {};
-    spec.updateStrategy.rollingUpdate.maxUnavailable ??= 1;
-    spec.updateStrategy.rollingUpdate.maxSurge ??= 0;
+  const rolls = spec.updateStrategy.type === 'RollingUpdate';
+  if (rolls) spec.updateStrategy.rollingUpdate ??= {};
+  const { rollingUpdate } = spec.updateStrategy;
+  if (rollingUpdate !== undefined) {
+    rollingUpdate.maxUnavailable ??= rolls ? 1 : 0;
+    rollingUpdate.maxSurge ??= 0;
   }
   spec.revisionHistoryLimit ??= 10;
+  // It stands for a field, which is zero when it is left out; so its writer comes to own it.
+  if (draft.metadata.annotations?.[GENERATION_ANNOTATION] === undefined) setTemplateGeneration(draft, 0);
 }
 
 function validateStrategy(strategy: Json, errors: FieldErrors): void {
@@ -98,6 +103,7 @@ export const daemonSet: KindDefinition = defineKind({
   namespaced: true,
   metadataOnUpdate: ['change'],
   generation: true,
+  gatedFields: TEMPLATE_GATES,
   defaults,
   create: {
     prepare(draft) {
@@ -121,7 +127,10 @@ export const daemonSet: KindDefinition = defineKind({
     warnings: templateWarnings,
   },
   status: {
-    prepare: takeStatusOnly,
+    prepare(draft, old) {
+      takeStatusOnly(draft, old);
+      setTemplateGeneration(draft, Number(old.metadata.annotations?.[GENERATION_ANNOTATION] ?? 0));
+    },
     validate(object, old, errors) {
       for (const name of COUNTS) nonNegative(object.status?.[name], `status.${name}`, errors);
       nonNegative(object.status?.collisionCount, 'status.collisionCount', errors);

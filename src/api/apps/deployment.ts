@@ -9,6 +9,7 @@ import { intOrPercentNumber, validateAtMost100Percent, validateIntOrPercent } fr
 import type { Json } from '../shared/json.ts';
 import { nameWarnings } from '../shared/name-warning.ts';
 import { defaultTemplate } from '../shared/pod-defaults.ts';
+import { TEMPLATE_GATES } from '../shared/pod-gates.ts';
 import { selectorText } from '../shared/selector-use.ts';
 import { carryGeneration, keepOld, takeStatusOnly, validateImmutable } from '../shared/transitions.ts';
 import { selectorColumn, templateColumns } from '../shared/workload-columns.ts';
@@ -32,6 +33,10 @@ function defaults(draft: Draft): void {
     spec.strategy.rollingUpdate ??= {};
     spec.strategy.rollingUpdate.maxUnavailable ??= '25%';
     spec.strategy.rollingUpdate.maxSurge ??= '25%';
+  }
+  if (spec.strategy.rollingUpdate !== undefined) {
+    spec.strategy.rollingUpdate.maxUnavailable ??= 0;
+    spec.strategy.rollingUpdate.maxSurge ??= 0;
   }
   spec.revisionHistoryLimit ??= 10;
   spec.progressDeadlineSeconds ??= 600;
@@ -92,6 +97,7 @@ export const deployment: KindDefinition = defineKind({
   namespaced: true,
   metadataOnUpdate: ['change'],
   generation: true,
+  gatedFields: TEMPLATE_GATES,
   defaults,
   create: {
     prepare(draft) {

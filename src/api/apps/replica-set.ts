@@ -6,6 +6,7 @@ import { nonNegative } from '../shared/checks.ts';
 import { AGE, NAME } from '../shared/columns.ts';
 import { nameWarnings } from '../shared/name-warning.ts';
 import { defaultTemplate } from '../shared/pod-defaults.ts';
+import { TEMPLATE_GATES } from '../shared/pod-gates.ts';
 import { selectorText } from '../shared/selector-use.ts';
 import { takeAllButStatus, takeStatusOnly, validateImmutable } from '../shared/transitions.ts';
 import { replicaColumns, selectorColumn, templateColumns } from '../shared/workload-columns.ts';
@@ -51,6 +52,7 @@ export const replicaSet: KindDefinition = defineKind({
   namespaced: true,
   metadataOnUpdate: ['change'],
   generation: true,
+  gatedFields: TEMPLATE_GATES,
   defaults,
   create: {
     prepare(draft) {

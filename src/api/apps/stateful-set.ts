@@ -11,11 +11,12 @@ import { intOrPercentNumber, validateAtMost100Percent, validateIntOrPercent } fr
 import type { Json } from '../shared/json.ts';
 import { isEmptySelector, validateLabelSelector } from '../shared/label-selector.ts';
 import { defaultTemplate } from '../shared/pod-defaults.ts';
+import { TEMPLATE_GATES } from '../shared/pod-gates.ts';
 import { validatePodTemplate, validateServingTemplate, validateTemplateLabels } from '../shared/pod-template.ts';
-import { podTemplateWarnings } from '../shared/pod-warnings.ts';
 import { matcherOrNull, selectorText } from '../shared/selector-use.ts';
 import { takeAllButStatus, takeStatusOnly } from '../shared/transitions.ts';
 import { templateColumns } from '../shared/workload-columns.ts';
+import { templateWarnings } from '../shared/workload-spec.ts';
 import { readOptIns } from './stateful-set-opt-ins.ts';
 
 const MAX_UNAVAILABLE_GATE = 'MaxUnavailableStatefulSet';
@@ -101,17 +102,17 @@ function validateRetention(policy: Json, errors: FieldErrors): void {
   }
 }
 
-/** Claims stand in for volumes of the same name, so that mounts may refer to them. */
+/** Claims stand in for volumes of the same name, so that mounts may refer to them. The controller replaces hostname and subdomain. */
 function templateWithClaims(spec: Json): Json {
   const claims: readonly Json[] = spec.volumeClaimTemplates ?? [];
-  if (claims.length === 0 || spec.template?.spec === undefined) return spec.template;
+  if (spec.template?.spec === undefined) return spec.template;
+  const { hostname: _hostname, subdomain: _subdomain, ...podSpec } = spec.template.spec;
   const names = new Set(claims.map((claim) => claim.metadata?.name));
-  const volumes = (spec.template.spec.volumes ?? []).filter((volume: Json) => !names.has(volume.name));
-  for (const claim of claims) {
-    const name = claim.metadata?.name ?? '';
-    volumes.push({ name, persistentVolumeClaim: { claimName: name || 'claim' } });
-  }
-  return { ...spec.template, spec: { ...spec.template.spec, volumes } };
+  const volumes = [
+    ...[...names].map((name = '') => ({ name, persistentVolumeClaim: { claimName: name } })),
+    ...(spec.template.spec.volumes ?? []).filter((volume: Json) => !names.has(volume.name)),
+  ];
+  return { ...spec.template, spec: { ...podSpec, volumes } };
 }
 
 interface SpecChecks {
@@ -122,17 +123,20 @@ interface SpecChecks {
 
 function validateSelectorAndTemplate(spec: Json, checkTemplate: boolean, errors: FieldErrors): void {
   const selector = spec.selector ?? undefined;
+  const before = errors.list.length;
+  let malformed = false;
   if (selector === undefined) errors.required('spec.selector');
   else {
     validateLabelSelector(selector, 'spec.selector', errors);
+    malformed = errors.list.length > before;
     if (isEmptySelector(selector)) {
       errors.invalid('spec.selector', selector, 'empty selector is invalid for statefulset');
     }
   }
-  const matcher = matcherOrNull(selector);
+  const matcher = malformed ? null : matcherOrNull(selector);
   if (matcher === null) errors.invalid('spec.selector', selector, '');
   else validateTemplateLabels(spec.template, matcher, 'spec.template', errors);
-  if (checkTemplate) validatePodTemplate(templateWithClaims(spec), 'spec.template', errors);
+  if (checkTemplate && matcher !== null) validatePodTemplate(templateWithClaims(spec), 'spec.template', errors);
   validateServingTemplate(spec.template, 'StatefulSet', 'spec.template', errors);
 }
 
@@ -204,10 +208,7 @@ function validateStatus(object: KubeObject, old: KubeObject, errors: FieldErrors
 }
 
 function warnings(object: KubeObject, old: KubeObject | null): readonly string[] {
-  const out: string[] = [];
-  if (old === null || !deepEqual(object.spec.template, old.spec.template)) {
-    out.push(...podTemplateWarnings(object.spec.template, 'spec.template'));
-  }
+  const out = [...templateWarnings(object, old)];
   if (object.spec.revisionHistoryLimit < 0) {
     out.push(
       'spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended',
@@ -231,6 +232,7 @@ export const statefulSet: KindDefinition = defineKind({
   metadataOnUpdate: ['change'],
   nameRule: 'label',
   generation: true,
+  gatedFields: TEMPLATE_GATES,
   defaults,
   create: {
     prepare(draft, context) {

@@ -1,5 +1,6 @@
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { Json } from '../shared/json.ts';
+import { nonNegativeQuantity } from '../shared/validation.ts';
 
 const MAX_WINDOW_S = 3600;
 const MAX_PERIOD_S = 1800;
@@ -46,6 +47,7 @@ function validateRules(rules: Json, field: string, errors: FieldErrors): void {
   }
   if (policies.length === 0) errors.required(`${field}.policies`, 'must specify at least one Policy');
   for (let i = 0; i < policies.length; i++) validatePolicy(policies[i], `${field}.policies[${i}]`, errors);
+  if (rules.tolerance !== undefined) nonNegativeQuantity(rules.tolerance, `${field}.tolerance`, errors);
 }
 
 export function validateBehavior(behavior: Json, errors: FieldErrors): void {

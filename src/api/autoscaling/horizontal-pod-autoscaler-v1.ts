@@ -3,6 +3,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
 import type { Json } from '../shared/json.ts';
 import { horizontalPodAutoscaler } from './horizontal-pod-autoscaler.ts';
+import { metricFromV1, metricToV1 } from './metrics-v1.ts';
 
 const PREFIX = 'autoscaling.alpha.kubernetes.io/';
 /** What v1 has no fields for travels in annotations, as JSON. */
@@ -27,6 +28,11 @@ function parsed(annotations: Json, key: string): Json {
   }
 }
 
+function parsedList(annotations: Json, key: string): readonly Json[] {
+  const list = parsed(annotations, key);
+  return Array.isArray(list) ? list : [];
+}
+
 function withoutCarried(metadata: Json): Json {
   if (metadata?.annotations === undefined) return metadata;
   const annotations = Object.fromEntries(Object.entries(metadata.annotations).filter(([key]) => !CARRIED.has(key)));
@@ -38,15 +44,15 @@ function withoutCarried(metadata: Json): Json {
 function toStored(object: Draft): Draft {
   const { targetCPUUtilizationPercentage: cpu, ...spec } = object.spec ?? {};
   const annotations = object.metadata?.annotations;
-  const metrics: Json[] = parsed(annotations, METRICS) ?? [];
+  const metrics = parsedList(annotations, METRICS).map((metric) => metricFromV1(metric, 'target'));
   if (cpu !== undefined) {
     const target = { type: 'Utilization', averageUtilization: cpu };
-    metrics.unshift({ type: 'Resource', resource: { name: 'cpu', target } });
+    metrics.push({ type: 'Resource', resource: { name: 'cpu', target } });
   }
   const behavior = parsed(annotations, BEHAVIOR);
   const { currentCPUUtilizationPercentage: current, ...status } = object.status ?? {};
-  const currentMetrics: Json[] = parsed(annotations, CURRENT_METRICS) ?? [];
-  if (current !== undefined) {
+  const currentMetrics = parsedList(annotations, CURRENT_METRICS).map((metric) => metricFromV1(metric, 'current'));
+  if (current !== undefined && currentMetrics.length === 0) {
     const now = { averageUtilization: current, averageValue: '0' };
     currentMetrics.unshift({ type: 'Resource', resource: { name: 'cpu', current: now } });
   }
@@ -82,9 +88,10 @@ function fromStored(object: KubeObject): Draft {
     (metric) => metric.type === 'Resource' && metric.resource?.name === 'cpu' && metric.resource.current !== undefined,
   );
   const carried: Record<string, string> = {};
-  if (others.length > 0) carried[METRICS] = JSON.stringify(others);
+  if (others.length > 0) carried[METRICS] = JSON.stringify(others.map((metric: Json) => metricToV1(metric, 'target')));
   if (behavior !== undefined) carried[BEHAVIOR] = JSON.stringify(behavior);
-  if (measured.length > 0) carried[CURRENT_METRICS] = JSON.stringify(measured);
+  if (measured.length > 0)
+    carried[CURRENT_METRICS] = JSON.stringify(measured.map((metric) => metricToV1(metric, 'current')));
   if (conditions?.length > 0) carried[CONDITIONS] = JSON.stringify(conditions);
   const annotations = { ...object.metadata.annotations, ...carried };
   const share = cpuNow?.resource.current.averageUtilization;
@@ -108,6 +115,7 @@ function fromStored(object: KubeObject): Draft {
 function defaults(draft: Draft): void {
   draft.spec ??= {};
   draft.spec.minReplicas ??= 1;
+  if (parsedList(draft.metadata.annotations, METRICS).length === 0) draft.spec.targetCPUUtilizationPercentage ??= 80;
 }
 
 /** autoscaling/v1 HorizontalPodAutoscaler: another view of the stored v2. */

@@ -3,7 +3,7 @@ import type { Draft, KindDefinition } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
 import { nonNegative } from '../shared/checks.ts';
-import { AGE, integer, NAME, text } from '../shared/columns.ts';
+import { AGE, NAME, text } from '../shared/columns.ts';
 import { keepOld } from '../shared/transitions.ts';
 import { defaultBehavior, validateBehavior } from './behavior.ts';
 import { targetsText, validateMetrics, validateReference } from './metrics.ts';
@@ -23,9 +23,10 @@ function defaults(draft: Draft): void {
 function validate(object: KubeObject, errors: FieldErrors): void {
   const { minReplicas: min, maxReplicas: max = 0, scaleTargetRef, behavior } = object.spec;
   if (min < 1) errors.invalid('spec.minReplicas', min, `${AT_LEAST} 1`);
-  if (max < 1) errors.required('spec.maxReplicas', 'must be set and greater than 0');
+  if (max === 0) errors.required('spec.maxReplicas', 'must be set and greater than 0');
+  if (max < 0) errors.invalid('spec.maxReplicas', max, `${AT_LEAST} 1`);
   if (max < min) errors.invalid('spec.maxReplicas', max, `${AT_LEAST} \`minReplicas\``);
-  validateReference(scaleTargetRef, 'spec.scaleTargetRef', errors);
+  validateReference(scaleTargetRef, 'spec.scaleTargetRef', scaleTargetRef?.kind !== 'ReplicationController', errors);
   validateMetrics(object.spec, errors);
   validateBehavior(behavior, errors);
 }
@@ -66,8 +67,8 @@ export const horizontalPodAutoscaler: KindDefinition = defineKind({
     text('Reference', targetText),
     text('Targets', (object) => targetsText(object.spec, object.status)),
     text('MinPods', (object) => (object.spec?.minReplicas === undefined ? '<unset>' : String(object.spec.minReplicas))),
-    integer('MaxPods', (object) => object.spec?.maxReplicas ?? 0),
-    integer('Replicas', (object) => object.status?.currentReplicas ?? 0),
+    text('MaxPods', (object) => object.spec?.maxReplicas ?? 0),
+    text('Replicas', (object) => object.status?.currentReplicas ?? 0),
     AGE,
   ],
 });

@@ -1,8 +1,9 @@
 import { pathSegment } from '../../base/names.ts';
 import { compareQuantity } from '../../base/quantity.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
-import { invalidEach } from '../shared/checks.ts';
+import { invalidEach, validateDnsLabel } from '../shared/checks.ts';
 import type { Json } from '../shared/json.ts';
+import { validateContainerResourceName } from '../shared/resource-requirements.ts';
 
 /** Field of a metric of each type. */
 const FIELD: Readonly<Record<string, string>> = {
@@ -17,7 +18,7 @@ const TYPES = Object.keys(FIELD);
 const positive = (amount: string | undefined): boolean => amount !== undefined && compareQuantity(amount, '0') > 0;
 
 /** `scaleTargetRef` and the object a metric describes. */
-export function validateReference(reference: Json, field: string, errors: FieldErrors): void {
+export function validateReference(reference: Json, field: string, needsGroup: boolean, errors: FieldErrors): void {
   for (const name of ['kind', 'name'] as const) {
     const value: string = reference?.[name] ?? '';
     if (value === '') errors.required(`${field}.${name}`);
@@ -26,13 +27,14 @@ export function validateReference(reference: Json, field: string, errors: FieldE
   const version: string = reference?.apiVersion ?? '';
   const slashes = version.split('/').length - 1;
   if (slashes > 1) errors.invalid(`${field}.apiVersion`, version, `unexpected GroupVersion string: ${version}`);
-  else if (slashes === 0) errors.invalid(`${field}.apiVersion`, version, 'apiVersion must specify API group');
+  else if (needsGroup && version.indexOf('/') < 1)
+    errors.invalid(`${field}.apiVersion`, version, 'apiVersion must specify API group');
 }
 
 function validateTarget(target: Json, field: string, errors: FieldErrors): void {
   const { type = '', value, averageValue, averageUtilization: share } = target ?? {};
   if (type === '') errors.required(`${field}.type`, 'must specify a metric target type');
-  else if (type !== 'Utilization' && type !== 'Value' && type !== 'AverageValue') {
+  if (type !== 'Utilization' && type !== 'Value' && type !== 'AverageValue') {
     errors.invalid(`${field}.type`, type, 'must be either Utilization, Value, or AverageValue');
   }
   if (value !== undefined && !positive(value)) errors.invalid(`${field}.value`, value, 'must be positive');
@@ -77,20 +79,22 @@ function validateSource(type: string, source: Json, field: string, errors: Field
     case 'Resource':
     case 'ContainerResource':
       if ((source.name ?? '') === '') errors.required(`${field}.name`, 'must specify a resource name');
-      if (type === 'ContainerResource' && (source.container ?? '') === '') {
-        errors.required(`${field}.container`, 'must specify a container');
+      else if (type === 'ContainerResource') validateContainerResourceName(source.name, `${field}.name`, errors);
+      if (type === 'ContainerResource') {
+        if (source.container) validateDnsLabel(source.container, `${field}.container`, errors);
+        else errors.required(`${field}.container`, 'must specify a container');
       }
       validateResource(source, field, errors);
       break;
     case 'Pods':
       validateIdentifier(source.metric, `${field}.metric`, errors);
       validateTarget(source.target, `${field}.target`, errors);
-      if (!positive(source.target?.averageValue)) {
+      if (source.target?.averageValue === undefined) {
         errors.required(`${field}.target.averageValue`, 'must specify a positive target averageValue');
       }
       break;
     case 'Object':
-      validateReference(source.describedObject, `${field}.describedObject`, errors);
+      validateReference(source.describedObject, `${field}.describedObject`, false, errors);
       validateIdentifier(source.metric, `${field}.metric`, errors);
       validateTarget(source.target, `${field}.target`, errors);
       if (source.target?.value === undefined && source.target?.averageValue === undefined) {
@@ -106,12 +110,15 @@ function validateMetric(metric: Json, field: string, errors: FieldErrors): void 
   const type: string = metric.type ?? '';
   if (type === '') errors.required(`${field}.type`, 'must specify a metric source type');
   if (FIELD[type] === undefined) errors.notSupported(`${field}.type`, type, TYPES);
-  const present = TYPES.filter((each) => metric[FIELD[each]!] !== undefined);
-  if (present.length === 1) {
+  const present = ['Object', 'External', 'Pods', 'Resource', 'ContainerResource'].filter(
+    (each) => metric[FIELD[each]!] !== undefined,
+  );
+  if (present.length > 0) {
     validateSource(present[0]!, metric[FIELD[present[0]!]!], `${field}.${FIELD[present[0]!]}`, errors);
   }
   const expected = FIELD[type];
-  if (expected !== undefined && metric[expected] === undefined) {
+  if (expected === undefined) errors.notSupported(`${field}.type`, type, TYPES);
+  else if (metric[expected] === undefined) {
     errors.required(`${field}.${expected}`, 'must populate information for the given metric source');
   }
   if (present.length === 1) return;

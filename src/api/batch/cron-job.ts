@@ -3,10 +3,11 @@ import type { Draft, KindDefinition } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { formatLabelSelector } from '../../schema/selectors.ts';
 import { defineKind } from '../generic.ts';
-import { nonNegative, notOneOf, validateAnnotations, validateLabels } from '../shared/checks.ts';
+import { nonNegative, notOneOf } from '../shared/checks.ts';
 import { AGE, age, integer, NAME, NONE, text, wide } from '../shared/columns.ts';
 import { nameWarnings } from '../shared/name-warning.ts';
 import { defaultTemplate } from '../shared/pod-defaults.ts';
+import { podSpecGates } from '../shared/pod-gates.ts';
 import { podTemplateWarnings } from '../shared/pod-warnings.ts';
 import { takeAllButStatus, takeStatusOnly } from '../shared/transitions.ts';
 import { containerColumns } from '../shared/workload-columns.ts';
@@ -62,9 +63,10 @@ function validate(object: KubeObject, old: KubeObject | null, errors: FieldError
   const policy: string = spec.concurrencyPolicy;
   if (!CONCURRENCY.includes(policy)) notOneOf('spec.concurrencyPolicy', policy, CONCURRENCY, errors);
   const template = spec.jobTemplate;
-  validateLabels(template.metadata.labels, 'spec.jobTemplate.labels', errors);
-  validateAnnotations(template.metadata.annotations, 'spec.jobTemplate.annotations', errors);
   validateJobSpec(template.spec, 'spec.jobTemplate.spec', errors);
+  const { selector, manualSelector } = template.spec;
+  if (selector) errors.invalid('spec.jobTemplate.spec.selector', selector, '`selector` will be auto-generated');
+  if (manualSelector) notOneOf('spec.jobTemplate.spec.manualSelector', true, ['nil', 'false'], errors);
   nonNegative(spec.successfulJobsHistoryLimit, 'spec.successfulJobsHistoryLimit', errors);
   nonNegative(spec.failedJobsHistoryLimit, 'spec.failedJobsHistoryLimit', errors);
 }
@@ -90,6 +92,7 @@ export const cronJob: KindDefinition = defineKind({
   namespaced: true,
   metadataOnUpdate: ['change'],
   generation: true,
+  gatedFields: podSpecGates('spec.jobTemplate.spec.template.spec'),
   defaults,
   create: {
     prepare(draft) {

@@ -1,7 +1,8 @@
 import { qualifiedName } from '../../base/names.ts';
 import { type FieldErrors, OMITTED, quote } from '../../schema/field-errors.ts';
-import { invalidEach, notOneOf } from '../shared/checks.ts';
+import { invalidEach, limitBytes, nonNegative, notOneOf } from '../shared/checks.ts';
 import type { Json } from '../shared/json.ts';
+import { validateIndexes } from './job-indexes.ts';
 
 const ACTIONS: readonly string[] = ['Count', 'FailIndex', 'FailJob', 'Ignore'];
 const MAX_RULES = 20;
@@ -74,8 +75,6 @@ export function validatePodFailurePolicy(spec: Json, field: string, errors: Fiel
   }
 }
 
-const INDEXES = /^\d+(-\d+)?(,\d+(-\d+)?)*$/;
-
 /** successPolicy: which indexes, or how many of them, make the job succeed. */
 export function validateSuccessPolicy(spec: Json, field: string, errors: FieldErrors): void {
   const rules: readonly Json[] = spec.successPolicy.rules ?? [];
@@ -89,22 +88,24 @@ export function validateSuccessPolicy(spec: Json, field: string, errors: FieldEr
     if (count === undefined && indexes === undefined) {
       errors.required(at, 'at least one of succeededCount or succeededIndexes must be specified');
     }
-    if (indexes !== undefined && indexes !== '' && !INDEXES.test(indexes)) {
-      errors.invalid(
-        `${at}.succeededIndexes`,
-        indexes,
-        'error parsing succeededIndexes: cannot convert string to integer for index',
-      );
-    }
+    limitBytes(indexes, 64 * 1024, `${at}.succeededIndexes`, errors);
+    const intervals = validateIndexes(indexes ?? '', completions, `${at}.succeededIndexes`, errors);
+    const listed = intervals.reduce((sum, [first, last]) => sum + last - first + 1, 0);
     if (count === undefined) continue;
-    if (count < 1) errors.invalid(`${at}.succeededCount`, count, 'must be greater than or equal to 0');
-    else if (count > completions) {
+    nonNegative(count, `${at}.succeededCount`, errors);
+    if (count > completions) {
       errors.invalid(
         `${at}.succeededCount`,
         count,
         `must be less than or equal to ${completions} (the number of specified completions)`,
       );
     }
+    if (indexes !== undefined && count > listed)
+      errors.invalid(
+        `${at}.succeededCount`,
+        count,
+        `must be less than or equal to ${listed} (the number of indexes in the specified succeededIndexes field)`,
+      );
   }
 }
 

@@ -1,22 +1,14 @@
-import { dns1123Subdomain } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
-import { invalidEach, nonNegative, notOneOf } from '../shared/checks.ts';
+import { limitBytes, nonNegative, notOneOf } from '../shared/checks.ts';
+import { validateDomainPath } from '../shared/domain-names.ts';
 import type { Json } from '../shared/json.ts';
 import { validatePodTemplate } from '../shared/pod-template.ts';
 import { validatePodFailurePolicy, validatePodReplacement, validateSuccessPolicy } from './job-policies.ts';
 
 const MANY = 100000;
 const MANY_WITH_BACKOFF = 10000;
-const DOMAIN_PATH = 'must be a domain-prefixed path (such as "acme.io/foo")';
-const INDEXED_ONLY = 'requires indexed completion mode';
 
-function validateManagedBy(manager: string, field: string, errors: FieldErrors): void {
-  const slash = manager.indexOf('/');
-  if (manager === '') errors.required(field);
-  else if (slash < 1 || slash === manager.length - 1) errors.invalid(field, manager, DOMAIN_PATH);
-  else invalidEach(dns1123Subdomain(manager.slice(0, slash)), field, manager.slice(0, slash), errors);
-  if (manager.length > 63) errors.tooLong(field, 63);
-}
+const INDEXED_ONLY = 'requires indexed completion mode';
 
 function validateIndexed(spec: Json, field: string, errors: FieldErrors): void {
   const { completions, parallelism, maxFailedIndexes: most } = spec;
@@ -74,7 +66,8 @@ export function validateJobSpec(spec: Json, field: string, errors: FieldErrors):
       errors.required(`${field}.backoffLimitPerIndex`, 'when maxFailedIndexes is specified');
     }
   }
-  if (spec.managedBy !== undefined) validateManagedBy(spec.managedBy, `${field}.managedBy`, errors);
+  if (spec.managedBy !== undefined) validateDomainPath(spec.managedBy, `${field}.managedBy`, errors);
+  limitBytes(spec.managedBy, 63, `${field}.managedBy`, errors);
   validateMode(spec, field, errors);
   if (spec.podFailurePolicy !== undefined) validatePodFailurePolicy(spec, `${field}.podFailurePolicy`, errors);
   if (spec.successPolicy !== undefined) {

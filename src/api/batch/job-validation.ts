@@ -10,6 +10,7 @@ import { matcherOrNull } from '../shared/selector-use.ts';
 import { validateImmutable } from '../shared/transitions.ts';
 import { CONTROLLER_UID, JOB_NAME, LEGACY_CONTROLLER_UID, LEGACY_JOB_NAME } from './job-defaults.ts';
 import { validateJobSpec } from './job-spec.ts';
+import { holds } from './job-status.ts';
 
 function validateSpec(spec: Json, errors: FieldErrors): void {
   validateJobSpec(spec, 'spec', errors);
@@ -61,22 +62,20 @@ function validateCompletions(spec: Json, old: Json, errors: FieldErrors): void {
   const field = 'spec.completions';
   if (spec.completions === old.completions) return;
   const indexed = spec.completionMode === 'Indexed';
-  if (!indexed || spec.completions === undefined || old.completions === undefined) {
+  if (!indexed) {
     errors.invalid(field, spec.completions ?? null, IMMUTABLE);
-  } else if (spec.completions !== spec.parallelism) {
+  } else if (spec.completions !== undefined && spec.completions !== spec.parallelism) {
     errors.invalid(field, spec.completions, 'can only be modified in tandem with spec.parallelism');
   }
 }
 
-/** Placement, labels and resources of a job that is suspended and has never started may still change. */
+/** Placement, labels and resources of a job that is suspended and runs nothing may still change. */
 function withPlacementOf(template: Json, old: Json): Json {
-  const metadata = { ...template.metadata };
-  for (const name of ['labels', 'annotations'] as const) {
-    if (old.metadata?.[name] === undefined) delete metadata[name];
-    else metadata[name] = old.metadata[name];
-  }
   const spec = { ...template.spec };
-  for (const name of ['nodeSelector', 'affinity', 'tolerations', 'schedulingGates'] as const) {
+  const { nodeAffinity: _now, ...others } = spec.affinity ?? {};
+  const { nodeAffinity: _then, ...othersBefore } = old.spec.affinity ?? {};
+  const affinity = deepEqual(others, othersBefore) ? ['affinity'] : [];
+  for (const name of ['nodeSelector', ...affinity, 'tolerations', 'schedulingGates']) {
     if (old.spec[name] === undefined) delete spec[name];
     else spec[name] = old.spec[name];
   }
@@ -85,7 +84,7 @@ function withPlacementOf(template: Json, old: Json): Json {
     if (spec[list]?.length !== before?.length || before === undefined) continue;
     spec[list] = spec[list].map((container: Json, i: number) => ({ ...container, resources: before[i].resources }));
   }
-  return { ...template, metadata, spec };
+  return spec;
 }
 
 /** What an update may change; spec is judged once as a part of the job and once as an update, as upstream does. */
@@ -96,9 +95,15 @@ export function validateJobUpdate(job: KubeObject, old: KubeObject, errors: Fiel
   const before = old.spec;
   validateCompletions(spec, before, errors);
   validateImmutable(spec.selector, before.selector, 'spec.selector', errors);
-  const movable = before.suspend === true && old.status?.startTime === undefined;
-  const template = movable ? withPlacementOf(spec.template, before.template) : spec.template;
-  if (!deepEqual(template, before.template)) errors.invalid('spec.template', spec.template, IMMUTABLE);
+  const idle = !old.status?.active && (old.status?.startTime === undefined || holds(old.status, 'Suspended'));
+  if (before.suspend === true && idle)
+    validateImmutable(
+      withPlacementOf(spec.template, before.template),
+      before.template.spec,
+      'spec.template.spec',
+      errors,
+    );
+  else validateImmutable(spec.template, before.template, 'spec.template', errors);
   validateImmutable(spec.completionMode, before.completionMode, 'spec.completionMode', errors);
   validateImmutable(spec.podFailurePolicy, before.podFailurePolicy, 'spec.podFailurePolicy', errors);
   validateImmutable(spec.backoffLimitPerIndex, before.backoffLimitPerIndex, 'spec.backoffLimitPerIndex', errors);

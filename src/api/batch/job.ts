@@ -4,6 +4,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
 import { AGE, NAME, text } from '../shared/columns.ts';
 import { nameWarnings } from '../shared/name-warning.ts';
+import { TEMPLATE_GATES } from '../shared/pod-gates.ts';
 import { takeAllButStatus, takeStatusOnly } from '../shared/transitions.ts';
 import { selectorColumn, templateColumns } from '../shared/workload-columns.ts';
 import { templateWarnings } from '../shared/workload-spec.ts';
@@ -41,6 +42,7 @@ export const job: KindDefinition = defineKind({
   namespaced: true,
   metadataOnUpdate: ['change'],
   generation: true,
+  gatedFields: TEMPLATE_GATES,
   defaultPropagation: 'Orphan',
   defaults: defaultJob,
   create: {

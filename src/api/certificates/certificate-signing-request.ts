@@ -1,16 +1,19 @@
-import { dns1123Subdomain } from '../../base/names.ts';
-import { humanDuration, rfc3339 } from '../../base/time.ts';
+import { dns1123Label, dns1123Subdomain } from '../../base/names.ts';
+import { humanDuration } from '../../base/time.ts';
 import { parseCertificateRequest } from '../../base/x509/certificate-request.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
+import { quote } from '../../schema/field-errors.ts';
 import type { Draft, StrategyContext } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
-import { invalidEach } from '../shared/checks.ts';
+import { invalidEach, limitBytes } from '../shared/checks.ts';
 import { AGE, NAME, text } from '../shared/columns.ts';
+import { TWO_SEGMENTS } from '../shared/domain-names.ts';
 import { keepOld } from '../shared/transitions.ts';
+import type { Condition } from './signing-status.ts';
+import { takeDecision, takeSigned, validateDecision, validateSigned } from './signing-status.ts';
 
 const MIN_SECONDS = 600;
-const DECISIONS = ['Approved', 'Denied'];
 
 /** Who asks is what the server knows of the request, not what the body says. */
 function stampRequester(draft: Draft, context: StrategyContext): void {
@@ -54,11 +57,29 @@ const USAGES: readonly string[] = [
 
 function validateSigner(name: string, errors: FieldErrors): void {
   const field = 'spec.signerName';
-  const slash = name.indexOf('/');
+  const [domain = '', path, ...more] = name.split('/');
+  const checkLabels = (text: string, rule: typeof dns1123Label): void => {
+    const label = text.split('.').find((each) => rule(each).length > 0);
+    if (label !== undefined)
+      invalidEach(
+        rule(label).map((why) => `validating label ${quote(label)}: ${why}`),
+        field,
+        text,
+        errors,
+      );
+  };
   if (name === '') errors.required(field);
-  else if (slash <= 0 || slash === name.length - 1) {
-    errors.invalid(field, name, 'must be a fully qualified domain and path of the form "example.com/signer-name"');
-  } else invalidEach(dns1123Subdomain(name.slice(0, slash)), field, name, errors);
+  else if (name === 'kubernetes.io/legacy-unknown')
+    errors.invalid(field, name, 'the legacy signerName is not allowed via this API version');
+  else if (path === undefined || more.length > 0)
+    errors.invalid(field, name, "must be a fully qualified domain and path of the form 'example.com/signer-name'");
+  else {
+    limitBytes(domain, 253, field, errors);
+    checkLabels(domain, dns1123Label);
+    if (!domain.includes('.')) errors.invalid(field, domain, TWO_SEGMENTS);
+    checkLabels(path, dns1123Subdomain);
+    limitBytes(name, 571, field, errors);
+  }
 }
 
 function validate(object: KubeObject, errors: FieldErrors): void {
@@ -85,69 +106,6 @@ function validate(object: KubeObject, errors: FieldErrors): void {
   }
 }
 
-interface Condition {
-  type: string;
-  status?: string;
-  reason?: string;
-  lastUpdateTime?: string | null;
-  lastTransitionTime?: string | null;
-}
-
-function stampConditions(draft: Draft, old: KubeObject, context: StrategyContext): void {
-  const now = rfc3339(context.clock.now());
-  const before: readonly Condition[] = old.status?.conditions ?? [];
-  for (const condition of (draft.status?.conditions ?? []) as Condition[]) {
-    const known = before.find((other) => other.type === condition.type);
-    condition.status ||= 'True';
-    condition.lastUpdateTime ??= now;
-    condition.lastTransitionTime ??= known?.status === condition.status ? (known?.lastTransitionTime ?? now) : now;
-  }
-}
-
-const isDecision = (condition: Condition): boolean => DECISIONS.includes(condition.type);
-
-/** `/status` is the signer's: certificate and Failed; decisions stay. */
-function takeSigned(draft: Draft, old: KubeObject, context: StrategyContext): void {
-  keepOld(draft, old, 'spec');
-  const decided = (old.status?.conditions ?? []).filter(isDecision);
-  const others = (draft.status?.conditions ?? []).filter((condition: Condition) => !isDecision(condition));
-  const { conditions: _conditions, ...status } = draft.status ?? {};
-  const conditions = [...decided, ...others].map((condition) => ({ ...condition }));
-  draft.status = { ...status, ...(conditions.length === 0 ? {} : { conditions }) };
-  stampConditions(draft, old, context);
-}
-
-/** `/approval` is the approver's: conditions only. */
-function takeDecision(draft: Draft, old: KubeObject, context: StrategyContext): void {
-  keepOld(draft, old, 'spec');
-  const { certificate } = old.status ?? {};
-  const conditions = (draft.status?.conditions ?? []).map((condition: Condition) => ({ ...condition }));
-  draft.status = {
-    ...(conditions.length === 0 ? {} : { conditions }),
-    ...(certificate === undefined ? {} : { certificate }),
-  };
-  stampConditions(draft, old, context);
-}
-
-function validateDecision(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
-  const now: readonly Condition[] = object.status?.conditions ?? [];
-  const types = new Set(now.map((condition) => condition.type));
-  for (const { type } of (old.status?.conditions ?? []) as Condition[]) {
-    if (!types.has(type)) errors.forbidden('status.conditions', `updates may not remove a condition of type "${type}"`);
-  }
-  if (types.has('Approved') && types.has('Denied')) {
-    errors.invalid('status.conditions', now, 'Approved and Denied conditions are mutually exclusive');
-  }
-  for (const [i, condition] of now.entries()) {
-    const field = `status.conditions[${i}]`;
-    if (condition.type === '') errors.required(`${field}.type`);
-    if (isDecision(condition) && condition.status !== 'True') {
-      errors.notSupported(`${field}.status`, condition.status, ['True']);
-    }
-    if (now.findIndex((other) => other.type === condition.type) < i) errors.duplicate(`${field}.type`, condition.type);
-  }
-}
-
 function conditionText(object: KubeObject): string {
   const types = new Set(((object.status?.conditions ?? []) as Condition[]).map((condition) => condition.type));
   const decision = types.has('Denied') ? 'Denied' : types.has('Approved') ? 'Approved' : 'Pending';
@@ -162,7 +120,7 @@ export const certificateSigningRequest = defineKind({
   plural: 'certificatesigningrequests',
   shortNames: ['csr'],
   namespaced: false,
-  nameRule: 'path',
+  nameRule: () => [],
   create: { prepare: stampRequester, validate },
   update: {
     prepare(draft, old) {
@@ -170,7 +128,7 @@ export const certificateSigningRequest = defineKind({
       keepOld(draft, old, 'status');
     },
   },
-  status: { prepare: takeSigned, validate: validateDecision },
+  status: { prepare: takeSigned, validate: validateSigned },
   subresources: {
     approval: {
       kind: 'CertificateSigningRequest',

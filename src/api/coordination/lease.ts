@@ -1,4 +1,5 @@
 import type { FieldErrors } from '../../schema/field-errors.ts';
+import { gated } from '../../schema/gated-fields.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
 import { notOneOf } from '../shared/checks.ts';
@@ -31,6 +32,7 @@ export const lease = defineKind({
   metadataOnUpdate: ['change'],
   createOnUpdate: true,
   unconditionalUpdate: false,
+  gatedFields: [gated('CoordinatedLeaderElection', 'spec.strategy', 'spec.preferredHolder')],
   create: { validate },
   update: { validate: (object, _old, errors) => validate(object, errors) },
   columns: [NAME, text('Holder', (o) => o.spec?.holderIdentity ?? ''), AGE],

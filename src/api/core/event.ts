@@ -1,4 +1,4 @@
-import { dns1123Subdomain } from '../../base/names.ts';
+import { byteLength, dns1123Subdomain } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
@@ -8,7 +8,7 @@ import { eventColumns } from './event-columns.ts';
 /** Length limits of the new-style fields; the value itself is not printed. */
 function limit(errors: FieldErrors, path: string, value: string | undefined, max: number, required: boolean): void {
   if (required && (value ?? '') === '') errors.required(path);
-  if ((value ?? '').length > max) errors.invalid(path, '', `can have at most ${max} characters`);
+  if (byteLength(value ?? '') > max) errors.invalid(path, '', `can have at most ${max} characters`);
 }
 
 /**
@@ -46,6 +46,8 @@ export const event = defineKind({
   shortNames: ['ev'],
   namespaced: true,
   nameRule: 'path',
+  metadataOnUpdate: [],
+  anyFinalizers: true,
   createOnUpdate: true,
   create: { validate },
   update: { validate: (object, _old, errors) => validate(object, errors) },

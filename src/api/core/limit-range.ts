@@ -6,6 +6,7 @@ import { defineKind } from '../generic.ts';
 import { validateLabelName } from '../shared/checks.ts';
 import { CREATED_AT, NAME } from '../shared/columns.ts';
 import { sortKeys } from '../shared/data.ts';
+import { mayOvercommit, validateContainerResourceName } from '../shared/resource-requirements.ts';
 import { validateResourceName } from '../shared/validation.ts';
 
 type Resources = Record<string, string>;
@@ -19,7 +20,6 @@ interface Item {
 }
 
 const STANDARD_TYPES: ReadonlySet<string> = new Set(['Pod', 'Container', 'PersistentVolumeClaim']);
-const CONTAINER_RESOURCES: ReadonlySet<string> = new Set(['cpu', 'memory', 'ephemeral-storage']);
 
 /** Containers only: default from max; default request from default, then from min. */
 function defaults(draft: Draft): void {
@@ -42,13 +42,8 @@ function validateType(errors: FieldErrors, path: string, type: string): void {
 
 function validateNames(errors: FieldErrors, path: string, type: string, resources: Resources | undefined): void {
   for (const name of Object.keys(resources ?? {})) {
-    if (type === 'Pod' || type === 'Container') {
-      validateResourceName(name, `${path}[${name}]`, errors);
-      const standard = CONTAINER_RESOURCES.has(name) || name.startsWith('hugepages-');
-      if (!name.includes('/') && !standard) {
-        errors.invalid(`${path}[${name}]`, name, 'must be a standard resource for containers');
-      }
-    } else validateResourceName(name, `${path}[${name}]`, errors);
+    const check = type === 'Pod' || type === 'Container' ? validateContainerResourceName : validateResourceName;
+    check(name, `${path}[${name}]`, errors);
   }
 }
 
@@ -82,6 +77,13 @@ function validateOrder(errors: FieldErrors, path: string, item: Item, name: stri
     errors.invalid(`${path}.default[${name}]`, min, `min value ${min} is greater than default value ${limit}`);
   if (above(limit, max))
     errors.invalid(`${path}.default[${name}]`, max, `default value ${limit} is greater than max value ${max}`);
+  if (!mayOvercommit(name) && (above(limit, request) || above(request, limit))) {
+    errors.invalid(
+      requestPath,
+      request,
+      `default value ${limit} must equal to defaultRequest value ${request} in ${name}`,
+    );
+  }
   if (ratio === undefined) return;
   if (compareQuantity(ratio, '1') < 0)
     errors.invalid(`${path}.maxLimitRequestRatio[${name}]`, ratio, `ratio ${ratio} is less than 1`);
@@ -118,7 +120,8 @@ function validateItem(errors: FieldErrors, path: string, item: Item): void {
       Object.keys(r ?? {}),
     ),
   );
-  for (const name of names) validateOrder(errors, path, item, name);
+  const { default: _limit, defaultRequest: _request, ...bounds } = item;
+  for (const name of names) validateOrder(errors, path, item.type === 'Pod' ? bounds : item, name);
 }
 
 function validate(object: KubeObject, errors: FieldErrors): void {
@@ -140,6 +143,7 @@ export const limitRange = defineKind({
   shortNames: ['limits'],
   namespaced: true,
   createOnUpdate: true,
+  metadataOnUpdate: ['itself'],
   defaults,
   create: { validate },
   update: { validate: (object, _old, errors) => validate(object, errors) },

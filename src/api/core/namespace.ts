@@ -47,6 +47,7 @@ export const namespace = defineKind({
   namespaced: false,
   verbs: ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'],
   nameRule: 'label',
+  metadataOnUpdate: ['change'],
   returnsDeleted: true,
   defaults,
   create: {

@@ -1,16 +1,18 @@
 import { deepEqual } from '../../base/json.ts';
-import { labelValue } from '../../base/names.ts';
+import { labelValue, maxLength } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
+import { quote } from '../../schema/field-errors.ts';
+import { gated } from '../../schema/gated-fields.ts';
 import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
-import { notOneOf, validateLabelName } from '../shared/checks.ts';
+import { eachItem, notOneOf, validateLabelName } from '../shared/checks.ts';
 import { parseCidr, validateCidr } from '../shared/cidr.ts';
 import { AGE, NAME, text, wide } from '../shared/columns.ts';
 import { internalValue } from '../shared/internal-form.ts';
 import { conditionOf } from '../shared/pod-state.ts';
+import { validateAmount } from '../shared/resource-requirements.ts';
 import { keepOld } from '../shared/transitions.ts';
-import { nonNegativeQuantity } from '../shared/validation.ts';
 
 const EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 const ROLE_PREFIX = 'node-role.kubernetes.io/';
@@ -33,7 +35,7 @@ const NODE_ADDRESS = 'io.k8s.api.core.v1.NodeAddress';
 function validateTaints(errors: FieldErrors, taints: readonly { key: string; value?: string; effect: string }[]): void {
   const seen = new Set<string>();
   for (const [i, taint] of taints.entries()) {
-    const path = `spec.taints[${i}]`;
+    const path = `metadata.taints[${i}]`;
     validateLabelName(taint.key, `${path}.key`, errors);
     const messages = labelValue(taint.value ?? '');
     if (messages.length > 0) errors.invalid(`${path}.value`, taint.value, messages.join(';'));
@@ -56,14 +58,34 @@ function validate(object: KubeObject, errors: FieldErrors): void {
   if (cidrs.length > 1 && new Set(families).size < cidrs.length) {
     errors.invalid('spec.podCIDRs', cidrs, 'may specify no more than one CIDR for each IP family');
   }
+  validateReported(object, errors);
+  const swap: number | undefined = object.status?.nodeInfo?.swap?.capacity;
+  if (swap !== undefined && swap <= 0)
+    errors.invalid('metadata.nodeSwapStatus.capacity', swap, 'must be greater than zero');
+}
+
+const FEATURE = /^[A-Z][a-zA-Z0-9]*(\/[a-zA-Z][a-zA-Z0-9]*)*$/;
+const FEATURE_RULE =
+  "must start with an UpperCamelCase segment, with subsequent segments separated by '/' (e.g., MyFeature or MyFeature/mySubFeature), and contain only alphanumeric characters and slashes";
+
+/** Resources and declared features. */
+function validateReported(object: KubeObject, errors: FieldErrors): void {
+  const features: readonly string[] = object.status?.declaredFeatures ?? [];
+  eachItem(features, 'status.declaredFeatures', (name, at, i) => {
+    const problem = name.length > 253 ? maxLength(253) : FEATURE.test(name) ? null : FEATURE_RULE;
+    if (problem !== null) errors.invalid(at, name, `invalid feature name ${quote(name)}: ${problem}`);
+    if (features[i - 1] === name) errors.duplicate(at, name);
+    else if (i > 0 && features[i - 1]! > name) errors.invalid(at, name, 'list must be sorted alphabetically');
+  });
+  for (const field of ['capacity', 'allocatable'] as const) {
+    for (const [name, value] of Object.entries<string>(object.status?.[field] ?? {})) {
+      validateAmount(name, value, name === '' ? `status.${field}[]` : `status.${field}.${name}`, errors);
+    }
+  }
 }
 
 function validateStatus(object: KubeObject, errors: FieldErrors): void {
-  for (const field of ['capacity', 'allocatable'] as const) {
-    for (const [name, value] of Object.entries<string>(object.status?.[field] ?? {})) {
-      nonNegativeQuantity(value, `status.${field}[${name}]`, errors);
-    }
-  }
+  validateReported(object, errors);
   const seen: unknown[] = [];
   for (const [i, address] of (object.status?.addresses ?? []).entries()) {
     if (seen.some((other) => deepEqual(other, address))) {
@@ -74,7 +96,8 @@ function validateStatus(object: KubeObject, errors: FieldErrors): void {
 }
 
 function validateUpdate(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
-  validateTaints(errors, object.spec?.taints ?? []);
+  validate(object, errors);
+  if (object.spec?.externalID !== old.spec?.externalID) errors.forbidden('spec.externalID', 'may not be updated');
   const had: readonly string[] = old.spec?.podCIDRs ?? [];
   if (had.length > 0 && !deepEqual(had, object.spec?.podCIDRs ?? [])) {
     errors.forbidden('spec.podCIDRs', 'node updates may not change podCIDR except from "" to valid');
@@ -83,6 +106,9 @@ function validateUpdate(object: KubeObject, old: KubeObject, errors: FieldErrors
     errors.forbidden('spec.providerID', 'node updates may not change providerID except from "" to valid');
   }
 }
+
+const warnings = ({ spec }: KubeObject): readonly string[] =>
+  spec?.externalID ? ['spec.externalID: this field is deprecated, and is unused by Kubernetes'] : [];
 
 function nodeStatus(object: KubeObject): string {
   const ready = conditionOf(object, 'Ready');
@@ -123,8 +149,9 @@ export const node = defineKind({
   namespaced: false,
   keepsStatusOnCreate: true,
   defaults,
-  create: { validate },
-  update: { prepare: (draft, old) => keepOld(draft, old, 'status'), validate: validateUpdate },
+  gatedFields: [gated('DynamicKubeletConfig', 'spec.configSource', 'status.config')],
+  create: { validate, warnings },
+  update: { prepare: (draft, old) => keepOld(draft, old, 'status'), validate: validateUpdate, warnings },
   status: {
     prepare: (draft, old) => keepOld(draft, old, 'spec'),
     validate: (object, _old, errors) => validateStatus(object, errors),

@@ -1,8 +1,8 @@
 import { qualifiedName } from '../../base/names.ts';
+import { compareQuantity, quantityValue } from '../../base/quantity.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { invalidEach } from '../shared/checks.ts';
-import { nonNegativeQuantity } from '../shared/validation.ts';
 
 const RESIZES = [
   'ControllerResizeInProgress',
@@ -23,17 +23,21 @@ function validateKey(name: string, field: string, errors: FieldErrors): boolean 
   return false;
 }
 
-/** Sizes, and how far a resize has come. The field of the latter is named in the singular, as upstream does. */
+export function validateSize(size: string, field: string, errors: FieldErrors): void {
+  if (compareQuantity(size, '0') < 0) errors.invalid(field, quantityValue(size), 'must be a valid resource quantity');
+}
+
+/** Sizes, and how far a resize has come.  */
 export function validateClaimStatus(object: KubeObject, errors: FieldErrors): void {
   const { capacity, allocatedResourceStatuses, allocatedResources } = object.status ?? {};
-  for (const name in capacity) nonNegativeQuantity(capacity[name], `status.capacity[${name}]`, errors);
-  const resize = 'status.allocatedResourceStatus';
+  for (const name in capacity) validateSize(capacity[name], `status.capacity[${name}]`, errors);
+  const resize = 'status.allocatedResourceStatuses';
   for (const name in allocatedResourceStatuses) {
     validateKey(name, resize, errors);
     if (!RESIZES.includes(allocatedResourceStatuses[name])) errors.notSupported(resize, name, RESIZES);
   }
   for (const name in allocatedResources) {
     if (!validateKey(name, 'status.allocatedResources', errors)) continue;
-    nonNegativeQuantity(allocatedResources[name], `status.allocatedResources[${name}]`, errors);
+    validateSize(allocatedResources[name], `status.allocatedResources[${name}]`, errors);
   }
 }

@@ -27,19 +27,19 @@ it('keeps the class a claim was given by annotation, or lets the field take it o
 });
 
 it('lets attributes change, not go', () => {
-  const old = claim({ volumeAttributesClassName: 'a' });
+  const old = claim({ volumeAttributesClassName: 'a' }, undefined, { currentVolumeAttributesClassName: 'a' });
   expect(faults('update', claim({ volumeAttributesClassName: 'b' }), old)).toEqual([]);
   expect(faults('update', claim({}), old)).toContain(
-    'spec.volumeAttributesClassName: Forbidden: update from non-nil value to nil is forbidden',
+    'spec.volumeAttributesClassName: Forbidden: update to nil is forbidden when status.currentVolumeAttributesClassName is not nil',
   );
 });
 
 it('checks what a status says of a resize', () => {
   const status = { allocatedResourceStatuses: { storage: 'Odd' }, allocatedResources: { cpu: '1', storage: '-1' } };
   expect(faults('status', claim({}, undefined, status), claim({}))).toEqual([
-    'status.allocatedResourceStatus: Unsupported value: "storage": supported values: "ControllerResizeInProgress", ' +
+    'status.allocatedResourceStatuses: Unsupported value: "storage": supported values: "ControllerResizeInProgress", ' +
       '"ControllerResizeInfeasible", "NodeResizeInProgress", "NodeResizeInfeasible", "NodeResizePending"',
     'status.allocatedResources: Unsupported value: "cpu": supported values: "storage"',
-    'status.allocatedResources[storage]: Invalid value: "-1": must be greater than or equal to 0',
+    'status.allocatedResources[storage]: Invalid value: -1: must be a valid resource quantity',
   ]);
 });

@@ -33,17 +33,16 @@ function isClaimOrSnapshot(source: Json): boolean {
  * `dataSource` knows claims and snapshots only, others are dropped; then it and `dataSourceRef` are made to agree
  * where just one of them is given (KEP-1495).
  */
-function alignDataSources(draft: Draft): void {
-  const { spec } = draft;
-  // Claims of other namespaces are there with a gate only that is off.
-  if (spec.dataSourceRef?.namespace) delete spec.dataSourceRef;
-  if (spec.dataSource !== undefined && spec.dataSourceRef === undefined && !isClaimOrSnapshot(spec.dataSource)) {
-    delete spec.dataSource;
-  }
-  if (spec.dataSource !== undefined && spec.dataSourceRef === undefined) spec.dataSourceRef = { ...spec.dataSource };
-  else if (spec.dataSourceRef !== undefined && spec.dataSource === undefined && !spec.dataSourceRef.namespace) {
-    spec.dataSource = { ...spec.dataSourceRef };
-  }
+function alignDataSources({ spec }: Draft, old: Json): void {
+  // Claims of other namespaces need a gate that is off.
+  if (spec.dataSourceRef?.namespace && old?.dataSourceRef === undefined) delete spec.dataSourceRef;
+  if (spec.dataSourceRef !== undefined) {
+    const { namespace, ...local } = spec.dataSourceRef;
+    if (!namespace) spec.dataSource ??= local;
+  } else if (spec.dataSource === undefined) return;
+  else if (old?.dataSource !== undefined || isClaimOrSnapshot(spec.dataSource))
+    spec.dataSourceRef = { ...spec.dataSource };
+  else delete spec.dataSource;
 }
 
 const validate = (object: KubeObject, errors: FieldErrors): void => validateClaimSpec(object.spec, 'spec', errors);
@@ -63,13 +62,14 @@ function comparableSpecs(object: KubeObject, old: KubeObject): { readonly before
     else after[field] = old.spec[field];
   };
   if ((old.spec.volumeName ?? '') === '' && after.volumeName !== undefined) before.volumeName = after.volumeName;
-  if (old.spec.storageClassName === undefined) putBack('storageClassName');
+  const annotated = old.metadata.annotations?.[CLASS_ANNOTATION] ?? after.storageClassName;
+  if (old.spec.storageClassName === undefined && after.storageClassName === annotated) putBack('storageClassName');
   if (object.status?.phase !== 'Bound') return { before, after };
-  if (after.resources?.requests?.storage !== undefined) {
+  if (after.resources?.requests !== undefined) {
     const storage = old.spec.resources?.requests?.storage;
     after.resources = { ...after.resources, requests: { ...after.resources.requests, storage } };
   }
-  if (after.volumeAttributesClassName !== undefined) putBack('volumeAttributesClassName');
+  putBack('volumeAttributesClassName');
   return { before, after };
 }
 
@@ -84,11 +84,14 @@ function validateClassAnnotation(object: KubeObject, old: KubeObject, errors: Fi
   }
 }
 
-function validateAttributesChange(spec: Json, old: Json, errors: FieldErrors): void {
-  if (old.volumeAttributesClassName === undefined || spec.volumeAttributesClassName) return;
-  if (spec.volumeAttributesClassName === old.volumeAttributesClassName) return;
-  const what = spec.volumeAttributesClassName === undefined ? 'nil' : 'an empty string';
-  errors.forbidden('spec.volumeAttributesClassName', `update from non-nil value to ${what} is forbidden`);
+function validateAttributesChange({ spec }: KubeObject, old: KubeObject, errors: FieldErrors): void {
+  if (old.status?.currentVolumeAttributesClassName === undefined || spec.volumeAttributesClassName) return;
+  if (spec.volumeAttributesClassName === old.spec.volumeAttributesClassName) return;
+  const what = spec.volumeAttributesClassName === undefined ? 'nil' : 'empty string';
+  errors.forbidden(
+    'spec.volumeAttributesClassName',
+    `update to ${what} is forbidden when status.currentVolumeAttributesClassName is not nil`,
+  );
 }
 
 function validateUpdate(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
@@ -100,15 +103,15 @@ function validateUpdate(object: KubeObject, old: KubeObject, errors: FieldErrors
       'spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims';
     errors.forbidden('spec', `${rule}\n${difference(CLAIM_SPEC, specs.before, specs.after)}`);
   }
-  const size: string | undefined = object.spec.resources?.requests?.storage;
+  const size: string = object.spec.resources?.requests?.storage ?? '0';
   const before: string = old.spec.resources?.requests?.storage ?? '0';
-  if (size !== undefined && compareQuantity(size, before) < 0) {
+  if (compareQuantity(size, before) < 0) {
     if (compareQuantity(size, old.status?.capacity?.storage ?? '0') <= 0) {
       errors.forbidden('spec.resources.requests.storage', 'field can not be less than status.capacity');
     }
   }
   validateImmutable(object.spec.volumeMode, old.spec.volumeMode, 'volumeMode', errors);
-  validateAttributesChange(object.spec, old.spec, errors);
+  validateAttributesChange(object, old, errors);
 }
 
 const bound = (object: KubeObject): boolean => (object.spec?.volumeName ?? '') !== '';
@@ -125,7 +128,7 @@ export const persistentVolumeClaim = defineKind({
   create: {
     prepare(draft) {
       draft.status = { phase: 'Pending' };
-      alignDataSources(draft);
+      alignDataSources(draft, undefined);
     },
     validate,
     warnings,
@@ -133,7 +136,7 @@ export const persistentVolumeClaim = defineKind({
   update: {
     prepare(draft, old) {
       keepOld(draft, old, 'status');
-      if (old.spec?.dataSource === undefined && old.spec?.dataSourceRef === undefined) alignDataSources(draft);
+      alignDataSources(draft, old.spec);
     },
     validate: validateUpdate,
     warnings,

@@ -1,3 +1,4 @@
+import { byteLength } from '../../base/names.ts';
 import { compareQuantity } from '../../base/quantity.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -5,7 +6,7 @@ import { validateNodeSelector } from '../shared/affinity.ts';
 import { validateDnsLabel } from '../shared/checks.ts';
 import type { Json } from '../shared/json.ts';
 import { validateNoBacksteps } from '../shared/paths.ts';
-import { validateResourceName, validateSubdomain } from '../shared/validation.ts';
+import { validateSubdomain } from '../shared/validation.ts';
 import {
   requireFields,
   requires,
@@ -23,6 +24,8 @@ import {
   validateQuobyte,
   validateStorageOs,
 } from '../shared/volume-sources.ts';
+import { SESSION_TOO_LONG } from '../shared/volumes.ts';
+import { validateSize } from './persistent-volume-claim-status.ts';
 
 const ACCESS_MODES = ['ReadWriteOnce', 'ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOncePod'];
 const RECLAIM_POLICIES = ['Delete', 'Recycle', 'Retain'];
@@ -98,23 +101,31 @@ export function volumeSource(spec: Json): Json {
   return out;
 }
 
-function validateSources(spec: Json, errors: FieldErrors): void {
+function validateSources(spec: Json, volume: string, field: string, errors: FieldErrors): void {
   const given = Object.keys(volumeSource(spec));
   for (const [i, name] of given.entries()) {
-    if (i > 0) {
-      errors.forbidden(`spec.${SECOND_PATH[name] ?? name}`, 'may not specify more than 1 volume type');
+    // Upstream accepts a flexVolume beside an earlier source.
+    if (i > 0 && name !== 'flexVolume') {
+      errors.forbidden(`${field}.${SECOND_PATH[name] ?? name}`, 'may not specify more than 1 volume type');
       continue;
     }
-    SOURCES[name]!(spec[name], `spec.${OWN_PATH[name] ?? name}`, errors);
-    if (name === 'local' && spec.nodeAffinity === undefined) {
-      errors.required('spec.nodeAffinity', 'Local volume requires node affinity');
+    SOURCES[name]!(spec[name], `${field}.${OWN_PATH[name] ?? name}`, errors);
+    if (name === 'iscsi') validateIscsiSession(spec.iscsi, volume, `${field}.iscsi`, errors);
+    if (name === 'local' && (volume === '' || spec.nodeAffinity === undefined)) {
+      errors.required(`${field}.nodeAffinity`, 'Local volume requires node affinity');
     }
   }
-  if (given.length === 0) errors.required('spec', 'must specify a volume type');
+  if (given.length === 0) errors.required(field, 'must specify a volume type');
 }
 
-function validateModes(modes: readonly string[], errors: FieldErrors): void {
-  const field = 'spec.accessModes';
+function validateIscsiSession(iscsi: Json, volume: string, field: string, errors: FieldErrors): void {
+  if (iscsi.initiatorName !== undefined && byteLength(`${volume}:${iscsi.targetPortal}`) > 64) {
+    errors.invalid(`${field}.targetportal`, iscsi.targetPortal, SESSION_TOO_LONG);
+  }
+  if (iscsi.secretRef !== undefined) requireFields(iscsi.secretRef, ['name'], `${field}.secretRef`, errors);
+}
+
+function validateModes(modes: readonly string[], field: string, errors: FieldErrors): void {
   if (modes.length === 0) errors.required(field);
   for (const mode of modes) if (!ACCESS_MODES.includes(mode)) errors.notSupported(field, mode, ACCESS_MODES);
   if (
@@ -131,7 +142,7 @@ function validateCapacity(capacity: Readonly<Record<string, string>> | undefined
   if (names.length === 0) errors.required(field);
   if (names.length !== 1 || names[0] !== 'storage') errors.notSupported(field, capacity ?? null, ['storage']);
   for (const [name, value] of Object.entries(capacity ?? {})) {
-    validateResourceName(name, `${field}[${name}]`, errors);
+    validateSize(value, `${field}[${name}]`, errors);
     if (compareQuantity(value, '0') <= 0) errors.invalid(`${field}[${name}]`, value, 'must be greater than zero');
   }
 }
@@ -146,14 +157,14 @@ function validateVolumeAffinity(affinity: Json, errors: FieldErrors): void {
 /** A PersistentVolume's spec, in upstream's order. */
 export function validateVolume(object: KubeObject, errors: FieldErrors): void {
   const spec: Json = object.spec ?? {};
-  validateModes(spec.accessModes ?? [], errors);
+  validateModes(spec.accessModes ?? [], 'spec.accessModes', errors);
   validateCapacity(spec.capacity, errors);
   const reclaim: string = spec.persistentVolumeReclaimPolicy ?? '';
   const reclaimField = 'spec.persistentVolumeReclaimPolicy';
   if (reclaim !== '' && !RECLAIM_POLICIES.includes(reclaim))
     errors.notSupported(reclaimField, reclaim, RECLAIM_POLICIES);
   validateVolumeAffinity(spec.nodeAffinity, errors);
-  validateSources(spec, errors);
+  validateSources(spec, object.metadata.name ?? '', 'spec', errors);
   if (reclaim === 'Recycle' && spec.hostPath !== undefined && /^\/+$/.test(spec.hostPath.path ?? '')) {
     errors.forbidden(reclaimField, "may not be 'recycle' for a hostPath mount of '/'");
   }
@@ -161,10 +172,32 @@ export function validateVolume(object: KubeObject, errors: FieldErrors): void {
   if (spec.volumeMode !== undefined && !VOLUME_MODES.includes(spec.volumeMode)) {
     errors.notSupported('spec.volumeMode', spec.volumeMode, VOLUME_MODES);
   }
-  const attributes: string | undefined = spec.volumeAttributesClassName;
-  if (attributes === undefined) return;
-  const field = 'spec.volumeAttributesClassName';
-  if (attributes === '') errors.required(field, 'an empty string is disallowed');
-  else validateSubdomain(attributes, field, errors);
-  if (spec.csi === undefined) errors.required('spec.csi', 'has to be specified when using volumeAttributesClassName');
+  validateAttributesClass(spec, 'spec', errors);
+}
+
+function validateAttributesClass(spec: Json, field: string, errors: FieldErrors): void {
+  const name: string | undefined = spec.volumeAttributesClassName;
+  if (name === undefined) return;
+  const at = `${field}.volumeAttributesClassName`;
+  if (name === '') errors.required(at, 'an empty string is disallowed');
+  else validateSubdomain(name, at, errors);
+  if (spec.csi === undefined)
+    errors.required(`${field}.csi`, 'has to be specified when using volumeAttributesClassName');
+}
+
+/** The spec of a CSI volume that has no PersistentVolume, as a VolumeAttachment carries it. */
+export function validateInlineVolume(spec: Json, field: string, errors: FieldErrors): void {
+  const inline = 'in the context of inline volumes';
+  for (const name of ['claimRef', 'capacity', 'nodeAffinity', 'storageClassName']) {
+    if (spec[name] !== undefined) errors.forbidden(`${field}.${name}`, `may not be specified ${inline}`);
+  }
+  if (spec.csi === undefined) errors.required(`${field}.csi`, `has to be specified ${inline}`);
+  validateModes(spec.accessModes ?? [], `${field}.accessModes`, errors);
+  if ((spec.persistentVolumeReclaimPolicy ?? 'Retain') !== 'Retain') {
+    errors.forbidden(`${field}.persistentVolumeReclaimPolicy`, `may only be Retain ${inline}`);
+  }
+  validateSources(spec, '', field, errors);
+  if ((spec.volumeMode ?? 'Filesystem') !== 'Filesystem') {
+    errors.forbidden(`${field}.volumeMode`, `may not specify volumeMode other than Filesystem ${inline}`);
+  }
 }

@@ -7,7 +7,7 @@ import { defineKind } from '../generic.ts';
 import { AGE, NAME, text, wide } from '../shared/columns.ts';
 import { difference } from '../shared/difference.ts';
 import type { Json } from '../shared/json.ts';
-import { nodeTermWarnings } from '../shared/node-label-warnings.ts';
+import { nodeTermWarnings, RENAMED_LABELS } from '../shared/node-label-warnings.ts';
 import { keepOld, validateImmutable } from '../shared/transitions.ts';
 import { validateVolume, volumeSource } from './persistent-volume-validation.ts';
 import { accessModesText, classAnnotationWarning, storageClassOf, volumePhase } from './volume-text.ts';
@@ -21,11 +21,7 @@ const RETIRED: Readonly<Record<string, string>> = {
   rbd: 'deprecated in v1.28, non-functional in v1.31+',
 };
 
-function defaults(draft: Draft): void {
-  draft.spec ??= {};
-  const { spec } = draft;
-  if ((spec.persistentVolumeReclaimPolicy ?? '') === '') spec.persistentVolumeReclaimPolicy = 'Retain';
-  spec.volumeMode ??= 'Filesystem';
+export function defaultVolumeSources(spec: Json): void {
   if (spec.hostPath !== undefined) spec.hostPath.type ??= '';
   if (spec.iscsi !== undefined && !spec.iscsi.iscsiInterface) spec.iscsi.iscsiInterface = 'default';
   if (spec.rbd !== undefined) {
@@ -43,6 +39,13 @@ function defaults(draft: Draft): void {
     spec.scaleIO.storageMode ||= 'ThinProvisioned';
     spec.scaleIO.fsType ||= 'xfs';
   }
+}
+
+function defaults(draft: Draft): void {
+  draft.spec ??= {};
+  draft.spec.persistentVolumeReclaimPolicy ||= 'Retain';
+  draft.spec.volumeMode ??= 'Filesystem';
+  defaultVolumeSources(draft.spec);
   draft.status ??= {};
   draft.status.phase ||= 'Pending';
 }
@@ -64,9 +67,27 @@ function warnings(object: KubeObject): readonly string[] {
   return out;
 }
 
+/** The source as it is compared: a CSI volume may be given the Secret for its expansion later. */
+function fixedSource(spec: Json, old: Json): Json {
+  const source = volumeSource(spec);
+  if (source.csi === undefined || old.csi?.controllerExpandSecretRef !== undefined) return source;
+  const { controllerExpandSecretRef: _, ...csi } = source.csi;
+  return { ...source, csi };
+}
+
+/** Node affinity may only change from a beta label to the label that replaces it. */
+function isSameAffinity(now: Json, old: Json): boolean {
+  if (typeof now !== 'object' || typeof old !== 'object' || now === null || old === null) return now === old;
+  const renamed = (key: string): boolean => key === 'key' && RENAMED_LABELS.get(old.key)?.to === now.key;
+  return Object.keys({ ...now, ...old }).every((key) => renamed(key) || isSameAffinity(now[key], old[key]));
+}
+
 function validateUpdate(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   validateVolume(object, errors);
-  if (!deepEqual(volumeSource(object.spec), volumeSource(old.spec))) {
+  if (old.spec.volumeAttributesClassName !== undefined && object.spec.volumeAttributesClassName === undefined) {
+    errors.forbidden('spec.volumeAttributesClassName', 'update from non-nil value to nil is forbidden');
+  }
+  if (!deepEqual(fixedSource(object.spec, old.spec), volumeSource(old.spec))) {
     const field = 'spec.persistentvolumesource';
     errors.forbidden(
       field,
@@ -74,9 +95,9 @@ function validateUpdate(object: KubeObject, old: KubeObject, errors: FieldErrors
     );
   }
   validateImmutable(object.spec.volumeMode, old.spec.volumeMode, 'volumeMode', errors);
-  if (old.spec.nodeAffinity !== undefined && !deepEqual(old.spec.nodeAffinity, object.spec.nodeAffinity)) {
+  if (old.spec.nodeAffinity !== undefined && !isSameAffinity(object.spec.nodeAffinity, old.spec.nodeAffinity)) {
     errors.invalid(
-      'spec.nodeAffinity',
+      'nodeAffinity',
       object.spec.nodeAffinity ?? null,
       'field is immutable, except for updating from beta label to GA',
     );
@@ -87,8 +108,9 @@ function validateUpdate(object: KubeObject, old: KubeObject, errors: FieldErrors
 function stampPhase(draft: Draft, old: KubeObject, context: StrategyContext): void {
   keepOld(draft, old, 'spec');
   const before = old.status?.lastPhaseTransitionTime;
-  if (draft.status?.phase === old.status?.phase || (draft.status?.lastPhaseTransitionTime ?? before) !== before) return;
-  draft.status = { ...draft.status, lastPhaseTransitionTime: rfc3339(context.clock.now()) };
+  const sent = draft.status?.lastPhaseTransitionTime ?? before;
+  const time = draft.status?.phase !== old.status?.phase && sent === before ? rfc3339(context.clock.now()) : sent;
+  if (time !== undefined) draft.status = { ...draft.status, lastPhaseTransitionTime: time };
 }
 
 function claim(object: KubeObject): string {

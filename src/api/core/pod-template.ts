@@ -4,6 +4,7 @@ import { formatLabels } from '../../schema/selectors.ts';
 import { defineKind } from '../generic.ts';
 import { NAME, text } from '../shared/columns.ts';
 import { defaultTemplate } from '../shared/pod-defaults.ts';
+import { podSpecGates } from '../shared/pod-gates.ts';
 import { validatePodTemplate } from '../shared/pod-template.ts';
 import { podTemplateWarnings } from '../shared/pod-warnings.ts';
 import { carryGeneration } from '../shared/transitions.ts';
@@ -21,6 +22,8 @@ export const podTemplate: KindDefinition = defineKind({
   plural: 'podtemplates',
   namespaced: true,
   generation: true,
+  gatedFields: podSpecGates('template.spec'),
+  metadataOnUpdate: ['change'],
   returnsDeleted: true,
   defaults,
   create: {
@@ -33,6 +36,8 @@ export const podTemplate: KindDefinition = defineKind({
   update: {
     prepare: (draft, old) => carryGeneration(draft, old, !deepEqual(draft.template, old.template)),
     validate: (object, _old, errors) => validatePodTemplate(object.template, 'template', errors),
+    warnings: (object, old) =>
+      deepEqual(object.template, old.template) ? [] : podTemplateWarnings(object.template, 'template'),
   },
   columns: [
     NAME,

@@ -1,6 +1,8 @@
+import { gated } from '../../schema/gated-fields.ts';
 import type { KindDefinition } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
+import { podSpecGates } from '../shared/pod-gates.ts';
 import { isFinished } from '../shared/pod-state.ts';
 import { podColumns, podRowConditions } from './pod/columns.ts';
 import { podCreate } from './pod/create.ts';
@@ -37,6 +39,17 @@ export const pod: KindDefinition = defineKind({
   generation: true,
   returnsDeleted: true,
   defaults: defaultPod,
+  keepsStatusOnCreate: true,
+  gatedFields: [
+    ...podSpecGates('spec'),
+    gated(
+      'ImageVolumeWithDigest',
+      ...['container', 'initContainer', 'ephemeralContainer'].map(
+        (list) => `status.${list}Statuses.*.volumeMounts.*.volumeStatus`,
+      ),
+    ),
+    gated('DRANodeAllocatableResources', 'status.nodeAllocatableResourceClaimStatuses'),
+  ],
   create: podCreate,
   update: podUpdate,
   status: podStatus,

@@ -4,15 +4,16 @@ import type { KubeObject } from '../../schema/object.ts';
 import { formatLabels, labelSetMatcher } from '../../schema/selectors.ts';
 import { REPLICA_COUNTS, REPLICA_PARTS } from '../apps/replica-set.ts';
 import { defineKind } from '../generic.ts';
-import { nonNegative, validateLabels } from '../shared/checks.ts';
+import { nonNegative } from '../shared/checks.ts';
 import { AGE, NAME, wide } from '../shared/columns.ts';
 import { nameWarnings } from '../shared/name-warning.ts';
 import { defaultTemplate } from '../shared/pod-defaults.ts';
+import { TEMPLATE_GATES } from '../shared/pod-gates.ts';
 import { validatePodTemplate, validateServingTemplate } from '../shared/pod-template.ts';
 import { podTemplateWarnings } from '../shared/pod-warnings.ts';
 import { takeAllButStatus, takeStatusOnly } from '../shared/transitions.ts';
 import { replicaColumns, templateColumns } from '../shared/workload-columns.ts';
-import { replicaScale, validateReplicaCounts } from '../shared/workload-spec.ts';
+import { replicaScale, templateWarnings, validateReplicaCounts } from '../shared/workload-spec.ts';
 
 /** Selector and labels come from the template's labels when they are left out. */
 function defaults(draft: Draft): void {
@@ -31,7 +32,7 @@ function validate(object: KubeObject, errors: FieldErrors): void {
   const { minReadySeconds, selector = {}, replicas, template } = object.spec;
   nonNegative(minReadySeconds, 'spec.minReadySeconds', errors);
   if (Object.keys(selector).length === 0) errors.required('spec.selector');
-  else validateLabels(selector, 'spec.selector', errors);
+
   nonNegative(replicas, 'spec.replicas', errors);
   if (template === undefined) {
     errors.required('spec.template');
@@ -55,7 +56,10 @@ export const replicationController: KindDefinition = defineKind({
   shortNames: ['rc'],
   categories: ['all'],
   namespaced: true,
+  defaultPropagation: 'Orphan',
+  metadataOnUpdate: ['change'],
   generation: true,
+  gatedFields: TEMPLATE_GATES,
   defaults,
   create: {
     prepare(draft) {
@@ -68,6 +72,7 @@ export const replicationController: KindDefinition = defineKind({
   update: {
     prepare: takeAllButStatus,
     validate: (object, _old, errors) => validate(object, errors),
+    warnings: templateWarnings,
   },
   status: {
     prepare(draft, old) {

@@ -4,15 +4,11 @@ import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
 import { IMMUTABLE } from '../shared/checks.ts';
 import { AGE, NAME, text } from '../shared/columns.ts';
+import { internalValue } from '../shared/internal-form.ts';
+import type { Json } from '../shared/json.ts';
+import { validateAmount } from '../shared/resource-requirements.ts';
 import { keepOld } from '../shared/transitions.ts';
-import {
-  COUNTED_RESOURCES,
-  isHugePages,
-  isWholeQuantity,
-  nonNegativeQuantity,
-  STANDARD_RESOURCES,
-  validateResourceName,
-} from '../shared/validation.ts';
+import { isHugePages, STANDARD_RESOURCES, validateResourceName } from '../shared/validation.ts';
 
 const SCOPES = [
   'Terminating',
@@ -59,8 +55,7 @@ function validateHard(errors: FieldErrors, path: string, hard: Readonly<Record<s
     validateResourceName(name, at, errors);
     if (!name.includes('/') && !isQuotaResource(name))
       errors.invalid(at, name, 'must be a standard resource for quota');
-    nonNegativeQuantity(value, at, errors);
-    if (COUNTED_RESOURCES.has(name) && !isWholeQuantity(value)) errors.invalid(at, value, 'must be an integer');
+    validateAmount(name, value, at, errors);
   }
 }
 
@@ -84,20 +79,29 @@ function validateScopeSet(
   }
 }
 
+const VALUELESS_SCOPES = [...SCOPES.slice(0, 4), 'CrossNamespacePodAffinity'];
+
 function validateSelector(errors: FieldErrors, spec: KubeObject['spec'], resources: readonly string[]): void {
   const path = 'spec.scopeSelector.matchExpressions';
-  for (const term of spec?.scopeSelector?.matchExpressions ?? []) {
+  const terms: readonly Json[] = spec?.scopeSelector?.matchExpressions ?? [];
+  if (terms.length === 0) return;
+  const scopes: string[] = terms.map(({ scopeName }) => scopeName);
+  validateScopeSet(
+    errors,
+    path,
+    internalValue('io.k8s.api.core.v1.ScopeSelector', spec.scopeSelector),
+    scopes.filter((scope) => SCOPES.includes(scope)),
+    resources,
+  );
+  for (const term of terms) {
     const values: readonly string[] = term.values ?? [];
-    validateScopeSet(errors, `${path}.scopeName`, term.scopeName ?? '', [term.scopeName ?? ''], resources);
-    if (
-      term.scopeName !== 'PriorityClass' &&
-      term.scopeName !== 'VolumeAttributesClass' &&
-      term.operator !== 'Exists'
-    ) {
+    if (!SCOPES.includes(term.scopeName)) errors.invalid(`${path}.scopeName`, term.scopeName, 'unsupported scope');
+    if (VALUELESS_SCOPES.includes(term.scopeName) && term.operator !== 'Exists') {
+      const [last, ...others] = VALUELESS_SCOPES.map((scope) => `ResourceQuotaScope${scope}`).reverse();
       errors.invalid(
         `${path}.operator`,
-        term.operator ?? '',
-        `must be 'Exists' when scope is any of ${SCOPES.slice(0, 4).join(', ')} and CrossNamespacePodAffinity`,
+        term.operator,
+        `must be 'Exists' when scope is any of ${others.reverse().join(', ')} or ${last}`,
       );
     }
     if ((term.operator === 'In' || term.operator === 'NotIn') && values.length === 0) {
@@ -109,7 +113,7 @@ function validateSelector(errors: FieldErrors, spec: KubeObject['spec'], resourc
       errors.invalid(
         `${path}.values`,
         values,
-        "must be no value when `operator` is 'Exists' or 'DoesNotExist' for scope selector",
+        "must be no value when `operator` is 'Exist' or 'DoesNotExist' for scope selector",
       );
     } else if (!['In', 'NotIn', 'Exists', 'DoesNotExist'].includes(term.operator)) {
       errors.invalid(`${path}.operator`, term.operator ?? '', 'not a valid selector operator');
@@ -142,6 +146,7 @@ export const resourceQuota = defineKind({
   plural: 'resourcequotas',
   shortNames: ['quota'],
   namespaced: true,
+  metadataOnUpdate: ['change'],
   returnsDeleted: true,
   create: {
     prepare(draft) {

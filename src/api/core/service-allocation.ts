@@ -4,7 +4,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { internalError } from '../../schema/status.ts';
 import { type Cidr, cidrContains, formatV4, parseCidr, parseIp } from '../shared/cidr.ts';
 import { carryAllocated, normalizeClusterIps } from './service-defaults.ts';
-import { validateClusterIpFields } from './service-ips.ts';
+import { fillFamilies } from './service-families.ts';
 import {
   allocatesNodePorts,
   isHeadless,
@@ -156,40 +156,11 @@ export class ServiceAllocator {
     else carryAllocated(draft, old);
     const service = draft as KubeObject;
     if (needsClusterIp(service)) {
-      this.#fillFamilies(draft, old);
+      fillFamilies(draft, old);
       this.#fillIps(draft, old, taken);
     }
     if (needsNodePort(service)) this.#fillNodePorts(draft, old, taken);
     if (needsHealthCheckPort(service)) this.#fillHealthCheckPort(draft, old, taken);
-  }
-
-  #fillFamilies(draft: Draft, old: KubeObject | null): void {
-    const { spec } = draft;
-    const service = draft as KubeObject;
-    const errors = new FieldErrors();
-    validateClusterIpFields(service, errors);
-    const bare = isHeadless(service) && Object.keys(spec.selector ?? {}).length === 0;
-    if (errors.list.length === 0 && !bare) {
-      for (const [i, family] of (spec.ipFamilies ?? []).entries()) {
-        if (family !== 'IPv4') errors.invalid(`spec.ipFamilies[${i}]`, family, 'not configured on this cluster');
-      }
-      if (spec.ipFamilyPolicy === 'RequireDualStack') {
-        errors.invalid(
-          'spec.ipFamilyPolicy',
-          spec.ipFamilyPolicy,
-          'this cluster is not configured for dual-stack services',
-        );
-      }
-    }
-    if (errors.list.length > 0) {
-      throw invalidStatus({ group: '', kind: 'Service' }, draft.metadata.name ?? '', errors.list);
-    }
-    const kept = old !== null && needsClusterIp(old) ? old.spec : undefined;
-    spec.ipFamilyPolicy ??= kept?.ipFamilyPolicy ?? (bare ? 'RequireDualStack' : 'SingleStack');
-    const families: readonly string[] = spec.ipFamilies ?? kept?.ipFamilies ?? ['IPv4'];
-    const second = families[0] === 'IPv4' ? 'IPv6' : 'IPv4';
-    const widen = bare && spec.ipFamilyPolicy !== 'SingleStack' && families.length < 2;
-    spec.ipFamilies = widen ? [families[0], second] : [...families];
   }
 
   #fillIps(draft: Draft, old: KubeObject | null, taken: (() => void)[]): void {
@@ -249,18 +220,17 @@ export class ServiceAllocator {
   }
 
   #takePort(draft: Draft, field: string, port: number, mine: ReadonlySet<number>, taken: (() => void)[]): void {
-    if (mine.has(port)) return;
-    if (!this.#ports.contains(port)) {
-      const [low, high] = this.#ranges.nodePorts;
-      throw invalid(
-        draft,
-        field,
-        port,
-        `provided port is not in the valid range. The range of valid ports is ${low}-${high}`,
-      );
-    }
-    if (!this.#ports.take(port)) throw invalid(draft, field, port, 'provided port is already allocated');
+    const problem = mine.has(port) ? null : this.#tryPort(port, taken);
+    if (problem !== null) throw invalid(draft, field, port, problem);
+  }
+
+  /** Takes a port, or says why it cannot be taken. */
+  #tryPort(port: number, taken: (() => void)[]): string | null {
+    if (!this.#ports.contains(port))
+      return `provided port is not in the valid range. The range of valid ports is ${this.#ranges.nodePorts.join('-')}`;
+    if (!this.#ports.take(port)) return 'provided port is already allocated';
     taken.push(() => this.#ports.release(port));
+    return null;
   }
 
   #nextPort(taken: (() => void)[]): number {
@@ -273,7 +243,12 @@ export class ServiceAllocator {
   #fillHealthCheckPort(draft: Draft, old: KubeObject | null, taken: (() => void)[]): void {
     const asked: number = draft.spec.healthCheckNodePort ?? 0;
     if (asked === 0) draft.spec.healthCheckNodePort = this.#nextPort(taken);
-    else this.#takePort(draft, 'spec.healthCheckNodePort', asked, ownNodePorts(old), taken);
+    else if (old !== null && needsHealthCheckPort(old)) return;
+    else {
+      const problem = this.#tryPort(asked, taken);
+      if (problem !== null)
+        throw internalError(`failed to allocate requested HealthCheck NodePort ${asked}: ${problem}`);
+    }
   }
 
   #releaseUnused(old: KubeObject | null, now: KubeObject | null): void {

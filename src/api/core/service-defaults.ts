@@ -28,7 +28,10 @@ export function defaultService(draft: Draft): void {
   if (needsTrafficPolicy(draft) && (spec.externalTrafficPolicy ?? '') === '') {
     spec.externalTrafficPolicy = 'Cluster';
   }
-  if (needsClusterIp(draft)) spec.internalTrafficPolicy ??= 'Cluster';
+  if (['ClusterIP', 'NodePort', 'LoadBalancer'].includes(spec.type)) spec.internalTrafficPolicy ??= 'Cluster';
+  // An invalid policy stays, to be refused.
+  else if (spec.type === 'ExternalName' && /^(Cluster|Local)$/.test(spec.internalTrafficPolicy))
+    delete spec.internalTrafficPolicy;
   if (spec.type !== 'LoadBalancer') return;
   spec.allocateLoadBalancerNodePorts ??= true;
   for (const ingress of draft.status?.loadBalancer?.ingress ?? []) {
@@ -45,9 +48,8 @@ export function carryAllocated(draft: Draft, old: KubeObject): void {
   const { spec } = draft;
   const before = old.spec;
   if (needsClusterIp(old) && needsClusterIp(draft)) {
-    if ((spec.clusterIP ?? '') === '' && (spec.clusterIPs ?? []).length === 0) spec.clusterIP = before.clusterIP;
-    if ((spec.clusterIPs ?? []).length === 0 && spec.clusterIP === before.clusterIP)
-      spec.clusterIPs = before.clusterIPs;
+    spec.clusterIP ||= before.clusterIP;
+    if ((spec.clusterIPs ?? []).length === 0) spec.clusterIPs = before.clusterIPs;
   }
   normalizeClusterIps(draft, old);
   if (needsNodePort(old) && needsNodePort(draft)) carryNodePorts(spec.ports ?? [], before.ports ?? []);
@@ -78,13 +80,9 @@ export function normalizeClusterIps(draft: Draft, old: KubeObject | null): void 
   const { spec } = draft;
   const list: readonly string[] = spec.clusterIPs ?? [];
   const single: string = spec.clusterIP ?? '';
-  if (old === null || single === (old.spec.clusterIP ?? '')) {
-    if (single !== '' && list.length === 0) spec.clusterIPs = [single];
-    return;
-  }
-  if (list.length !== 0 && !deepEqual(list, old.spec.clusterIPs ?? [])) return;
-  if (single === '') delete spec.clusterIPs;
-  else spec.clusterIPs = [single];
+  const changed = old !== null && single !== (old.spec.clusterIP ?? '') && deepEqual(list, old.spec.clusterIPs ?? []);
+  if (single !== '' && (list.length === 0 || changed)) spec.clusterIPs = [single];
+  else if (changed) delete spec.clusterIPs;
 }
 
 /** A change of type drops what the new type has no use for, unless the update sets it on purpose. */
@@ -99,7 +97,7 @@ export function dropUnused(draft: Draft, old: KubeObject): void {
   drop(needsHealthCheckPort, 'healthCheckNodePort');
   drop(needsTrafficPolicy, 'externalTrafficPolicy');
   drop((service) => service.spec.type === 'LoadBalancer', 'allocateLoadBalancerNodePorts', 'loadBalancerClass');
-  drop((service) => service.spec.type !== 'ExternalName', 'internalTrafficPolicy');
+
   if (!needsNodePort(old) || needsNodePort(draft)) return;
   const ports: ServicePort[] = spec.ports ?? [];
   const known = usedNodePorts(before.ports ?? []);

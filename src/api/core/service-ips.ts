@@ -36,6 +36,8 @@ export function validateClusterIpFields(object: KubeObject, errors: FieldErrors)
   if (spec.type === 'ExternalName') return;
   if ((addresses[0] ?? '') !== (spec.clusterIP ?? '')) {
     if (addresses.length === 0) errors.required('spec.clusterIPs');
+    else if (!spec.clusterIP)
+      errors.invalid('spec.clusterIPs', addresses, 'must be empty when `clusterIP` is not specified');
     else errors.invalid('spec.clusterIPs', addresses, 'first value must match `clusterIP`');
   }
   validateFamilies(families, errors);
@@ -49,7 +51,7 @@ export function validateClusterIpFields(object: KubeObject, errors: FieldErrors)
   if (isHeadless(object)) return;
   for (const [i, address] of addresses.entries()) {
     const family = families[i];
-    if (family === undefined || parseIp(address)?.family === family) continue;
+    if (!FAMILIES.includes(family ?? '') || parseIp(address)?.family === family) continue;
     errors.invalid(
       `spec.clusterIPs[${i}]`,
       address,
@@ -70,6 +72,7 @@ export function validateClusterIpChange(object: KubeObject, old: KubeObject, err
   for (let i = 0; i < Math.min(now.length, before.length); i++) {
     if (now[i] !== before[i]) errors.invalid(`spec.clusterIPs[${i}]`, now, 'may not change once set');
   }
+  if (isHeadless(object) || isHeadless(old)) return;
   const primary = object.spec.ipFamilies?.[0];
   const oldPrimary = old.spec.ipFamilies?.[0];
   if (oldPrimary !== undefined && primary !== undefined && primary !== oldPrimary) {

@@ -18,21 +18,15 @@ export function isHeadless({ spec }: Service): boolean {
 }
 
 export function needsClusterIp({ spec }: Service): boolean {
-  return spec.type === 'ClusterIP' || spec.type === 'NodePort' || spec.type === 'LoadBalancer';
+  return spec.type !== 'ExternalName';
 }
 
-/** A load balancer may do without node ports, but keeps those it names. */
 export function needsNodePort({ spec }: Service): boolean {
-  if (spec.type === 'NodePort') return true;
-  return spec.type === 'LoadBalancer' && (spec.allocateLoadBalancerNodePorts !== false || hasNodePorts(spec.ports));
+  return spec.type === 'NodePort' || spec.type === 'LoadBalancer';
 }
 
 export function allocatesNodePorts({ spec }: Service): boolean {
   return spec.type === 'NodePort' || (spec.type === 'LoadBalancer' && spec.allocateLoadBalancerNodePorts !== false);
-}
-
-function hasNodePorts(ports: readonly ServicePort[] | undefined): boolean {
-  return (ports ?? []).some((port) => (port.nodePort ?? 0) !== 0);
 }
 
 export function needsTrafficPolicy({ spec }: Service): boolean {

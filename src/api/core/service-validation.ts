@@ -1,6 +1,8 @@
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import {
+  eachItem,
+  IMMUTABLE,
   notOneOf,
   validateDnsLabel,
   validateLabelName,
@@ -21,19 +23,16 @@ const SERVICE_PORT = 'io.k8s.api.core.v1.ServicePort';
 const TYPES = ['ClusterIP', 'NodePort', 'LoadBalancer', 'ExternalName'];
 const PROTOCOLS = ['TCP', 'UDP', 'SCTP'];
 const DISTRIBUTIONS = ['PreferClose', 'PreferSameZone', 'PreferSameNode'];
-const KUBELET_PORT = 10250;
+const SOURCE_RANGES = 'service.beta.kubernetes.io/load-balancer-source-ranges';
+const TOPOLOGY_MODE = 'service.kubernetes.io/topology-mode';
+const TOPOLOGY_HINTS = 'service.kubernetes.io/topology-aware-hints';
 const LB_ONLY = "may only be used when `type` is 'LoadBalancer'";
 
 function validateType(object: KubeObject, errors: FieldErrors): void {
   const { spec } = object;
   const ports: readonly ServicePort[] = spec.ports ?? [];
   if (ports.length === 0 && !isHeadless(object) && spec.type !== 'ExternalName') errors.required('spec.ports');
-  if (spec.type === 'LoadBalancer') {
-    for (const [i, { port }] of ports.entries()) {
-      if (port !== KUBELET_PORT) continue;
-      errors.invalid(`spec.ports[${i}]`, port, `may not expose port ${port} externally since it is used by kubelet`);
-    }
-  }
+
   if ((spec.type === 'LoadBalancer' || spec.type === 'NodePort') && isHeadless(object)) {
     errors.invalid('spec.clusterIPs[0]', 'None', `may not be set to 'None' for ${spec.type} services`);
   }
@@ -108,14 +107,27 @@ function validateDuplicates(spec: Json, errors: FieldErrors): void {
   }
 }
 
+function validateAnnotated({ metadata: { annotations }, spec }: KubeObject, errors: FieldErrors): void {
+  if (annotations === undefined) return;
+  const { [TOPOLOGY_MODE]: mode, [TOPOLOGY_HINTS]: hints, [SOURCE_RANGES]: ranges } = annotations;
+  if (mode !== undefined && hints !== undefined && mode !== hints) {
+    errors.invalid(
+      `metadata.annotations[${TOPOLOGY_MODE}]`,
+      mode,
+      `must match annotations[${TOPOLOGY_HINTS}] when both are specified`,
+    );
+  }
+  if (ranges === undefined || spec.loadBalancerSourceRanges !== undefined) return;
+  const field = `metadata.annotations[${SOURCE_RANGES}]`;
+  if (spec.type !== 'LoadBalancer') errors.forbidden(field, LB_ONLY);
+  if (ranges.trim() !== '') for (const range of ranges.split(',')) validateCidr(range.trim(), field, errors);
+}
+
 function validateLoadBalancer(spec: Json, errors: FieldErrors): void {
   const balancer = spec.type === 'LoadBalancer';
   const ranges: readonly string[] = spec.loadBalancerSourceRanges ?? [];
   if (ranges.length > 0 && !balancer) errors.forbidden('spec.LoadBalancerSourceRanges', LB_ONLY);
-  else {
-    for (const [i, range] of ranges.entries())
-      validateCidr(range.trim(), `spec.LoadBalancerSourceRanges[${i}]`, errors);
-  }
+  eachItem(ranges, 'spec.LoadBalancerSourceRanges', (range, at) => validateCidr(range.trim(), at, errors));
   if (spec.allocateLoadBalancerNodePorts !== undefined && !balancer) {
     errors.forbidden('spec.allocateLoadBalancerNodePorts', LB_ONLY);
   }
@@ -157,6 +169,7 @@ function validateTraffic(object: KubeObject, errors: FieldErrors): void {
 export function validateService(object: KubeObject, errors: FieldErrors): void {
   const { spec } = object;
   const ports: readonly ServicePort[] = spec.ports ?? [];
+  validateAnnotated(object, errors);
   validateType(object, errors);
   const names = new Set<string>();
   for (const [i, port] of ports.entries())
@@ -178,6 +191,13 @@ export function validateServiceUpdate(object: KubeObject, old: KubeObject, error
   if (stays && spec.loadBalancerClass !== old.spec.loadBalancerClass) {
     errors.invalid('spec.loadBalancerClass', spec.loadBalancerClass ?? null, 'may not change once set');
   }
+  if (
+    needsHealthCheckPort(object) &&
+    needsHealthCheckPort(old) &&
+    spec.healthCheckNodePort !== old.spec.healthCheckNodePort
+  ) {
+    errors.forbidden('spec.healthCheckNodePort', IMMUTABLE);
+  }
   validateService(object, errors);
 }
 
@@ -186,12 +206,14 @@ export function validateServiceStatus(object: KubeObject, errors: FieldErrors): 
   const ingress: readonly Json[] = object.status?.loadBalancer?.ingress ?? [];
   const field = 'status.loadBalancer.ingress';
   if (ingress.length > 0 && object.spec.type !== 'LoadBalancer') {
-    errors.forbidden(field, 'may only be used when `spec.type` is LoadBalancer');
+    errors.forbidden(field, "may only be used when `spec.type` is 'LoadBalancer'");
+    return;
   }
   for (const [i, { ip = '', ipMode, hostname = '' }] of ingress.entries()) {
     const at = `${field}[${i}]`;
     if (ip !== '') validateIp(ip, `${at}.ip`, errors);
-    if (ip === '' && ipMode !== undefined)
+    if (ip !== '' && ipMode === undefined) errors.required(`${at}.ipMode`, 'must be specified when `ip` is set');
+    else if (ip === '' && ipMode !== undefined)
       errors.forbidden(`${at}.ipMode`, 'may not be specified when `ip` is not set');
     else if (ipMode !== undefined && !['Proxy', 'VIP'].includes(ipMode)) {
       errors.notSupported(`${at}.ipMode`, ipMode, ['Proxy', 'VIP']);

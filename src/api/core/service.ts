@@ -88,6 +88,7 @@ export const service = defineKind({
   namespaced: true,
   nameRule: 'label',
   createOnUpdate: true,
+  metadataOnUpdate: ['change'],
   returnsDeleted: true,
   defaults: defaultService,
   create: {
@@ -103,6 +104,7 @@ export const service = defineKind({
       carryAllocated(draft, old);
       dropUnused(draft, old);
       keepOld(draft, old, 'status');
+      if (draft.spec.type !== 'LoadBalancer') draft.status = { ...draft.status, loadBalancer: {} };
     },
     validate: validateServiceUpdate,
     warnings,

@@ -1,12 +1,15 @@
 import { deepEqual } from '../../base/json.ts';
+import { dns1123Subdomain, labelValue } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
+import { quote } from '../../schema/field-errors.ts';
 import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
-import { validateDnsLabel, validateLabelName, validateLabels } from '../shared/checks.ts';
+import { invalidEach, validateDnsLabel, validateLabelName } from '../shared/checks.ts';
 import { endpointIpRule, parseIp } from '../shared/cidr.ts';
 import { AGE, listWithMore, NAME, text } from '../shared/columns.ts';
-import { validateIp } from '../shared/ip.ts';
+import { validateDomainName } from '../shared/domain-names.ts';
+import { formatIp, validateIp } from '../shared/ip.ts';
 import type { Json } from '../shared/json.ts';
 import { carryGeneration, validateImmutable } from '../shared/transitions.ts';
 import { contentChanged, validateSubdomain } from '../shared/validation.ts';
@@ -28,16 +31,25 @@ function defaults(draft: Draft): void {
 type IpRule = ReturnType<typeof endpointIpRule>;
 
 function validateAddress(address: string, type: string, field: string, errors: FieldErrors, rule: IpRule): void {
-  if (type === 'FQDN') {
-    validateSubdomain(address.replace(/\.$/, ''), field, errors);
-    if (!address.includes('.'))
-      errors.invalid(field, address, 'should be a domain with at least two segments separated by dots');
-    return;
-  }
+  if (type === 'FQDN') validateDomainName(address, field, errors);
+  if (type !== 'IPv4' && type !== 'IPv6') return;
   const ip = parseIp(address);
-  if (ip === null) validateIp(address, field, errors);
-  else if (ip.family === type) rule(address, field, errors);
-  else errors.invalid(field, address, `must be an ${type} address`);
+  const usual = ip !== null && formatIp(ip) === address;
+  if (ip === null || (ip.family === 'IPv4' && !usual)) validateIp(address, field, errors);
+  else if (type === 'IPv6' && !usual)
+    errors.invalid(field, address, `must be in canonical form (${quote(formatIp(ip))})`);
+  else {
+    if (ip.family !== type)
+      errors.invalid(field.slice(0, field.lastIndexOf('[')), address, `must be an ${type} address`);
+    rule(address, field, errors);
+  }
+}
+
+/** The topology map of the beta API cannot be written through this version. */
+function dropTopology(draft: Draft): void {
+  for (const endpoint of draft.endpoints ?? []) {
+    if (endpoint.deprecatedTopology !== undefined) delete endpoint.deprecatedTopology;
+  }
 }
 
 function validateEndpoint(endpoint: Json, type: string, field: string, errors: FieldErrors, rule: IpRule): void {
@@ -48,13 +60,14 @@ function validateEndpoint(endpoint: Json, type: string, field: string, errors: F
     validateAddress(address, type, `${field}.addresses[${i}]`, errors, rule);
   if (endpoint.nodeName !== undefined) validateSubdomain(endpoint.nodeName, `${field}.nodeName`, errors);
   if (endpoint.hostname !== undefined) validateDnsLabel(endpoint.hostname, `${field}.hostname`, errors);
-  validateLabels(endpoint.deprecatedTopology ?? {}, `${field}.deprecatedTopology`, errors);
+
   for (const hint of ['forZones', 'forNodes']) {
     const targets: readonly { name?: string }[] = endpoint.hints?.[hint] ?? [];
     const at = `${field}.hints.${hint}`;
     if (targets.length > MAX_ZONES) errors.tooMany(at, targets.length, MAX_ZONES);
     for (const [i, { name = '' }] of targets.entries()) {
       if (targets.findIndex((other) => other.name === name) < i) errors.duplicate(`${at}[${i}].name`, name);
+      invalidEach(hint === 'forZones' ? labelValue(name) : dns1123Subdomain(name), `${at}[${i}].name`, name, errors);
     }
   }
 }
@@ -101,12 +114,13 @@ export const endpointSlice = defineKind({
   metadataOnUpdate: ['itself'],
   generation: true,
   defaults,
-  create: { validate, warnings },
+  create: { prepare: dropTopology, validate, warnings },
   update: {
     // Labels say which Service a slice belongs to: a change of them counts too.
     prepare(draft, old) {
       const relabelled = !deepEqual(draft.metadata.labels ?? {}, old.metadata.labels ?? {});
       carryGeneration(draft, old, relabelled || contentChanged(draft, old));
+      if (!deepEqual(draft.endpoints, old.endpoints)) dropTopology(draft);
     },
     validate(object, old, errors) {
       validate(object, errors);

@@ -113,9 +113,10 @@ function validateUpdate(given: KubeObject, before: KubeObject, errors: FieldErro
   const object = asCore(given);
   const old = asCore(before);
   validateEvent(object, errors, 'reportingController');
-  if (object.series !== undefined || old.series !== undefined) validateSeries(object, errors);
+  if (!deepEqual(object.series, old.series)) validateSeries(object, errors);
   for (const field of FROZEN) {
-    if (!deepEqual(object[field] ?? null, old[field] ?? null)) errors.invalid(field, object[field] ?? null, IMMUTABLE);
+    if (!deepEqual(object[field] ?? null, old[field] ?? null))
+      errors.invalid(field === 'reportingComponent' ? 'reportingController' : field, object[field] ?? null, IMMUTABLE);
   }
 }
 

@@ -1,19 +1,33 @@
-import type { Draft } from '../../schema/kind.ts';
+import type { FieldErrors } from '../../schema/field-errors.ts';
+import type { Draft, KindDefinition } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
-import { AGE, integer, NAME, text } from '../shared/columns.ts';
+import { AGE, NAME, text } from '../shared/columns.ts';
 import type { Json } from '../shared/json.ts';
 import { takeAllButStatus, takeStatusAlone } from '../shared/transitions.ts';
+import { validateFlowSchema, validateFlowStatus, validatePriorityLevel } from './validation.ts';
 
 const COMMON = {
   group: 'flowcontrol.apiserver.k8s.io',
   version: 'v1',
   namespaced: false,
   generation: true,
-  update: { prepare: takeAllButStatus },
-  status: { prepare: takeStatusAlone },
+  metadataOnUpdate: ['itself'],
+  status: { prepare: takeStatusAlone, validate: validateFlowStatus },
   resetFields: { status: [['metadata'], ['spec']] },
 } as const;
+
+const strategies = (
+  validate: (object: KubeObject, errors: FieldErrors) => void,
+): Pick<KindDefinition, 'create' | 'update'> => ({
+  create: {
+    prepare(draft) {
+      draft.status = {};
+    },
+    validate,
+  },
+  update: { prepare: takeAllButStatus, validate: (object, _old, errors) => validate(object, errors) },
+});
 
 const HAND_SIZE = 8;
 const QUEUES = 64;
@@ -48,26 +62,16 @@ function missingLevel(object: KubeObject): string {
 export const flowSchema = defineKind({
   ...COMMON,
   kind: 'FlowSchema',
-  unheeded: 'requests are not queued or limited by it',
   plural: 'flowschemas',
   defaults(draft) {
     draft.spec ??= {};
     draft.spec.matchingPrecedence ||= PRECEDENCE;
   },
-  create: {
-    validate(object, errors) {
-      if ((object.spec?.priorityLevelConfiguration?.name ?? '') === '') {
-        errors.required('spec.priorityLevelConfiguration.name', 'must reference a priority level');
-      }
-      const precedence: number = object.spec?.matchingPrecedence ?? PRECEDENCE;
-      if (precedence <= 0) errors.invalid('spec.matchingPrecedence', precedence, 'must be a positive value');
-      if (precedence > 10000) errors.invalid('spec.matchingPrecedence', precedence, 'must not be greater than 10000');
-    },
-  },
+  ...strategies(validateFlowSchema),
   columns: [
     NAME,
     text('PriorityLevel', (o) => o.spec?.priorityLevelConfiguration?.name ?? ''),
-    integer('MatchingPrecedence', (o) => o.spec?.matchingPrecedence ?? 0),
+    text('MatchingPrecedence', (o) => o.spec?.matchingPrecedence ?? 0),
     text('DistinguisherMethod', (o) => o.spec?.distinguisherMethod?.type ?? '<none>'),
     AGE,
     text('MissingPL', missingLevel),
@@ -77,19 +81,9 @@ export const flowSchema = defineKind({
 export const priorityLevelConfiguration = defineKind({
   ...COMMON,
   kind: 'PriorityLevelConfiguration',
-  unheeded: 'requests are not queued or limited by it',
   plural: 'prioritylevelconfigurations',
   defaults: defaultLevel,
-  create: {
-    validate(object, errors) {
-      const type: string = object.spec?.type ?? '';
-      if (type === '') errors.required('spec.type');
-      else if (type !== 'Limited' && type !== 'Exempt') errors.notSupported('spec.type', type, ['Exempt', 'Limited']);
-      if (type === 'Limited' && object.spec.limited === undefined) {
-        errors.required('spec.limited', 'must not be empty when type is Limited');
-      }
-    },
-  },
+  ...strategies(validatePriorityLevel),
   columns: [
     NAME,
     text('Type', (o) => o.spec?.type ?? ''),

@@ -1,26 +1,17 @@
-import { dns1123Subdomain } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
-import { invalidEach, validateDnsLabel } from '../shared/checks.ts';
+import { limitBytes, validateDnsLabel } from '../shared/checks.ts';
 import { AGE, NAME, text } from '../shared/columns.ts';
+import { validateDomainPath } from '../shared/domain-names.ts';
 import { carryGeneration, validateImmutable } from '../shared/transitions.ts';
 import { validateReference } from './reference.ts';
 
 const MAX_CONTROLLER = 250;
 
-function validateController(controller: string, errors: FieldErrors): void {
-  if (controller.length > MAX_CONTROLLER) errors.tooLong('spec.controller', MAX_CONTROLLER);
-  const slash = controller.indexOf('/');
-  if (controller === '') errors.required('spec.controller');
-  else if (slash <= 0 || slash === controller.length - 1) {
-    errors.invalid('spec.controller', controller, 'must be a domain-prefixed path (such as "acme.io/foo")');
-  } else
-    invalidEach(dns1123Subdomain(controller.slice(0, slash)), 'spec.controller', controller.slice(0, slash), errors);
-}
-
 function validate(object: KubeObject, errors: FieldErrors): void {
-  validateController(object.spec?.controller ?? '', errors);
+  limitBytes(object.spec?.controller, MAX_CONTROLLER, 'spec.controller', errors);
+  validateDomainPath(object.spec?.controller ?? '', 'spec.controller', errors);
   const parameters = object.spec?.parameters;
   if (parameters === undefined) return;
   const field = 'spec.parameters';

@@ -47,11 +47,12 @@ function validateIpBlock(block: Json, field: string, errors: FieldErrors): void 
   }
   validateCidr(cidr, `${field}.cidr`, errors);
   const outer = parseCidr(cidr);
+  if (outer === null) return;
   for (const [i, text] of (block.except ?? []).entries()) {
     const at = `${field}.except[${i}]`;
     const inner = parseCidr(text);
-    if (inner === null) validateCidr(text, at, errors);
-    else if (outer !== null && !(cidrContains(outer, inner.ip) && outer.bits < inner.bits)) {
+    validateCidr(text, at, errors);
+    if (inner !== null && !(cidrContains(outer, inner.ip) && outer.bits < inner.bits)) {
       errors.invalid(at, text, 'must be a strict subset of `cidr`');
     }
   }

@@ -9,7 +9,7 @@ export function validateReference(reference: Json, field: string, errors: FieldE
   if (group !== null) invalidEach(dns1123Subdomain(group), `${field}.apiGroup`, group, errors);
   for (const name of ['kind', 'name'] as const) {
     const value: string = reference[name] ?? '';
-    if (value === '') errors.required(`${field}.${name}`, `${name} is required`);
+    if (value === '') errors.required(`${field}.${name}`);
     else invalidEach(pathSegment(value), `${field}.${name}`, value, errors);
   }
 }

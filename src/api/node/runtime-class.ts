@@ -1,19 +1,23 @@
+import { dns1123Label } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
-import { validateDnsLabel, validateLabels } from '../shared/checks.ts';
+import { eachItem, repeats, requiredName, validateLabels } from '../shared/checks.ts';
 import { AGE, NAME, text } from '../shared/columns.ts';
 import { validateTolerations } from '../shared/placement.ts';
+import { validateResources } from '../shared/resource-requirements.ts';
 import { validateImmutable } from '../shared/transitions.ts';
-import { nonNegativeQuantity } from '../shared/validation.ts';
 
 function validate(object: KubeObject, errors: FieldErrors): void {
-  validateDnsLabel(object.handler ?? '', 'handler', errors);
-  for (const [name, value] of Object.entries<string>(object.overhead?.podFixed ?? {})) {
-    nonNegativeQuantity(value, `overhead.podFixed[${name}]`, errors);
-  }
+  requiredName(object.handler, dns1123Label, 'handler', errors);
+  validateResources({ limits: object.overhead?.podFixed }, [], 'overhead', errors);
   validateLabels(object.scheduling?.nodeSelector ?? {}, 'scheduling.nodeSelector', errors);
   validateTolerations(object.scheduling?.tolerations ?? [], 'scheduling.tolerations', errors);
+  const repeated = repeats();
+  eachItem(object.scheduling?.tolerations, 'scheduling.tolerations', (toleration, at) => {
+    const { key, operator, value, effect } = toleration;
+    if (repeated(JSON.stringify([key, operator, value, effect]))) errors.duplicate(at, toleration);
+  });
 }
 
 export const runtimeClass = defineKind({
@@ -27,6 +31,7 @@ export const runtimeClass = defineKind({
   create: { validate },
   update: {
     validate(object, old, errors) {
+      validate(object, errors);
       validateImmutable(object.handler, old.handler, 'handler', errors);
     },
   },

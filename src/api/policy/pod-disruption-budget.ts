@@ -4,6 +4,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
 import { nonNegative } from '../shared/checks.ts';
 import { AGE, NAME, text } from '../shared/columns.ts';
+import { validateConditions } from '../shared/conditions.ts';
 import { validateAtMost100Percent, validateIntOrPercent } from '../shared/int-or-percent.ts';
 import { validateLabelSelector } from '../shared/label-selector.ts';
 import { takeAllButStatus, takeStatusOnly } from '../shared/transitions.ts';
@@ -40,6 +41,7 @@ function validate(object: KubeObject, errors: FieldErrors): void {
 }
 
 function validateStatus(object: KubeObject, _old: KubeObject, errors: FieldErrors): void {
+  validateConditions(object.status?.conditions, 'status.conditions', errors);
   for (const name of COUNTS) nonNegative(object.status?.[name], `status.${name}`, errors);
 }
 
@@ -59,6 +61,7 @@ export const podDisruptionBudget: KindDefinition = defineKind({
   shortNames: ['pdb'],
   namespaced: true,
   metadataOnUpdate: [],
+  anyFinalizers: true,
   nameRule: 'path',
   generation: true,
   unconditionalUpdate: false,

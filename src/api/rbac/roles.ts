@@ -1,6 +1,7 @@
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
+import { eachItem } from '../shared/checks.ts';
 import { CREATED_AT, NAME } from '../shared/columns.ts';
 import type { Json } from '../shared/json.ts';
 import { validateLabelSelector } from '../shared/label-selector.ts';
@@ -23,7 +24,11 @@ function validateClusterRole(object: KubeObject, errors: FieldErrors): void {
   const field = 'aggregationRule.clusterRoleSelectors';
   if ((selectors ?? []).length === 0)
     errors.required(field, 'at least one clusterRoleSelector required if aggregationRule is non-nil');
-  for (const [i, selector] of (selectors ?? []).entries()) validateLabelSelector(selector, `${field}[${i}]`, errors);
+  eachItem(selectors, field, (selector, at) => {
+    const before = errors.list.length;
+    validateLabelSelector(selector, at, errors);
+    if (errors.list.length > before) errors.invalid(at, null, 'invalid label selector.');
+  });
 }
 
 export const role = defineKind({

@@ -1,6 +1,6 @@
-import { dns1123Label, dns1123Subdomain } from '../../base/names.ts';
+import { dns1123Label, dns1123Subdomain, labelValue } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
-import { invalidEach, validateLabelName } from './checks.ts';
+import { eachItem, invalidEach, repeats, validateLabelName } from './checks.ts';
 import type { Json } from './json.ts';
 import { validateLabelSelector } from './label-selector.ts';
 
@@ -49,10 +49,15 @@ function validateFieldExpression(requirement: Json, field: string, errors: Field
   }
 }
 
-function validateNodeTerm(term: Json, field: string, errors: FieldErrors): void {
+/** Only in a required term must the values be label values. */
+function validateNodeTerm(term: Json, required: boolean, field: string, errors: FieldErrors): void {
   const expressions: readonly Json[] = term.matchExpressions ?? [];
   for (let i = 0; i < expressions.length; i++) {
     validateExpression(expressions[i], `${field}.matchExpressions[${i}]`, errors);
+    if (!required) continue;
+    eachItem(expressions[i].values, `${field}.matchExpressions[${i}].values`, (value, at) =>
+      invalidEach(labelValue(value), at, value, errors),
+    );
   }
   const fields: readonly Json[] = term.matchFields ?? [];
   for (let i = 0; i < fields.length; i++) validateFieldExpression(fields[i], `${field}.matchFields[${i}]`, errors);
@@ -64,7 +69,7 @@ export function validateNodeSelector(selector: Json, field: string, errors: Fiel
   if (terms.length === 0) {
     errors.required(`${field}.nodeSelectorTerms`, 'must have at least one node selector term');
   }
-  for (let i = 0; i < terms.length; i++) validateNodeTerm(terms[i], `${field}.nodeSelectorTerms[${i}]`, errors);
+  for (let i = 0; i < terms.length; i++) validateNodeTerm(terms[i], true, `${field}.nodeSelectorTerms[${i}]`, errors);
 }
 
 function validateWeight(weight: number | undefined, field: string, errors: FieldErrors): void {
@@ -82,20 +87,30 @@ function validateKeys(keys: readonly string[], selector: Json, field: string, er
   for (let i = 0; i < keys.length; i++) validateLabelName(keys[i]!, `${field}[${i}]`, errors);
 }
 
+/** `matchLabelKeys` and `mismatchLabelKeys` of an affinity term or spread constraint. */
+export function validateLabelKeys(term: Json, field: string, errors: FieldErrors): void {
+  const { matchLabelKeys: match = [], mismatchLabelKeys: mismatch = [], labelSelector } = term;
+  validateKeys(match, labelSelector, `${field}.matchLabelKeys`, errors);
+  validateKeys(mismatch, labelSelector, `${field}.mismatchLabelKeys`, errors);
+  if (match.length === 0) return;
+  // A pod has each of its keys merged into the selector, so only a second use of a key is a clash.
+  const repeated = repeats();
+  for (const key in labelSelector?.matchLabels) repeated(key);
+  for (const { key } of labelSelector?.matchExpressions ?? []) {
+    if (!repeated(key) || !match.includes(key)) continue;
+    errors.invalid(`${field}[${match.lastIndexOf(key)}]`, key, 'exists in both matchLabelKeys and labelSelector');
+  }
+  eachItem(match, `${field}.matchLabelKeys`, (key, at) => {
+    if (mismatch.includes(key)) errors.invalid(at, key, 'exists in both matchLabelKeys and mismatchLabelKeys');
+  });
+}
+
 function validatePodTerm(term: Json, field: string, errors: FieldErrors): void {
   validateLabelSelector(term.labelSelector, `${field}.labelSelector`, errors);
   validateLabelSelector(term.namespaceSelector, `${field}.namespaceSelector`, errors);
   // The field's name is upstream's, in the singular.
   for (const name of term.namespaces ?? []) invalidEach(dns1123Label(name), `${field}.namespace`, name, errors);
-  const match: readonly string[] = term.matchLabelKeys ?? [];
-  const mismatch: readonly string[] = term.mismatchLabelKeys ?? [];
-  validateKeys(match, term.labelSelector, `${field}.matchLabelKeys`, errors);
-  validateKeys(mismatch, term.labelSelector, `${field}.mismatchLabelKeys`, errors);
-  for (let i = 0; i < match.length; i++) {
-    if (!mismatch.includes(match[i]!)) continue;
-    const at = `${field}.matchLabelKeys[${i}]`;
-    errors.invalid(at, match[i], 'exists in both matchLabelKeys and mismatchLabelKeys');
-  }
+  validateLabelKeys(term, field, errors);
   const topology: string = term.topologyKey ?? '';
   if (topology === '') errors.required(`${field}.topologyKey`, 'can not be empty');
   validateLabelName(topology, `${field}.topologyKey`, errors);
@@ -120,7 +135,7 @@ export function validateAffinity(affinity: Json, field: string, errors: FieldErr
     for (let i = 0; i < preferred.length; i++) {
       const at = `${field}.nodeAffinity.${PREFERRED}[${i}]`;
       validateWeight(preferred[i].weight, `${at}.weight`, errors);
-      validateNodeTerm(preferred[i].preference ?? {}, `${at}.preference`, errors);
+      validateNodeTerm(preferred[i].preference ?? {}, false, `${at}.preference`, errors);
     }
   }
   if (podAffinity !== undefined) validatePodAffinity(podAffinity, `${field}.podAffinity`, errors);

@@ -1,4 +1,4 @@
-import { dns1123Label, labelValue, portName, qualifiedName } from '../../base/names.ts';
+import { byteLength, dns1123Label, labelValue, portName, qualifiedName } from '../../base/names.ts';
 import { type FieldErrors, quote } from '../../schema/field-errors.ts';
 import type { Json } from './json.ts';
 
@@ -63,4 +63,55 @@ export function validateId(id: number | undefined, field: string, errors: FieldE
   if (id !== undefined && (id < 0 || id > 2147483647)) {
     errors.invalid(field, id, 'must be between 0 and 2147483647, inclusive');
   }
+}
+
+/** Visits the items of a list, each with its path. */
+export function eachItem(
+  list: readonly Json[] | undefined | null,
+  field: string,
+  visit: (item: Json, at: string, index: number) => void,
+): void {
+  if (list) for (let i = 0; i < list.length; i++) visit(list[i], `${field}[${i}]`, i);
+}
+
+/** A required value from a fixed set. */
+export function oneOf(
+  value: string | undefined | null,
+  allowed: readonly string[],
+  field: string,
+  errors: FieldErrors,
+): void {
+  if (!value) errors.required(field);
+  else if (!allowed.includes(value)) notOneOf(field, value, allowed, errors);
+}
+
+/** An optional value from a fixed set; the empty string counts as given. */
+export function optionalOneOf(
+  value: string | undefined,
+  allowed: readonly string[],
+  field: string,
+  errors: FieldErrors,
+): void {
+  if (value !== undefined && !allowed.includes(value)) notOneOf(field, value, allowed, errors);
+}
+
+/** A required string that follows a rule such as `dns1123Label`. */
+export function requiredName(
+  value: string | undefined | null,
+  rule: (name: string) => readonly string[],
+  field: string,
+  errors: FieldErrors,
+): void {
+  if (!value) errors.required(field);
+  else invalidEach(rule(value), field, value, errors);
+}
+
+export function limitBytes(value: string | undefined, max: number, field: string, errors: FieldErrors): void {
+  if (value !== undefined && byteLength(value) > max) errors.tooLong(field, max);
+}
+
+/** Returns a function that tells whether it has been called with the same key before. */
+export function repeats(): (key: unknown) => boolean {
+  const seen = new Set<unknown>();
+  return (key) => seen.size === seen.add(key).size;
 }

@@ -1,18 +1,37 @@
-import { cidrContains, parseCidr, parseIp } from '../../base/ip.ts';
+import type { Cidr } from '../../base/ip.ts';
+import { cidrContains, formatV4, parseCidr, parseIp } from '../../base/ip.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { validateIp } from './ip.ts';
+import { formatIp, validateIp } from './ip.ts';
 
 export { type Cidr, cidrContains, formatV4, type IpAddress, parseCidr, parseIp } from '../../base/ip.ts';
 
+/** The first address of a range, with its prefix length. */
+export function formatNetwork({ ip, bits }: Cidr): string {
+  const host = BigInt((ip.family === 'IPv4' ? 32 : 128) - bits);
+  return `${formatIp({ ...ip, value: (ip.value >> host) << host })}/${bits}`;
+}
+
+/** A range that every parser reads the same way (KEP-4858). */
 export function validateCidr(text: string, field: string, errors: FieldErrors): void {
-  if (parseCidr(text) === null) {
-    errors.invalid(field, text, 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)');
+  const cidr = parseCidr(text);
+  const refuse = (why: string): void => errors.invalid(field, text, why);
+  if (cidr === null) {
+    refuse('must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)');
+    return;
   }
+  const written = `${formatIp(cidr.ip)}/${cidr.bits}`;
+  if (cidr.ip.family === 'IPv4' && text !== written) {
+    refuse(
+      text.includes(':')
+        ? 'must not have an IPv4-mapped IPv6 address'
+        : 'must not have leading 0s in IP or prefix length',
+    );
+  } else if (written !== formatNetwork(cidr)) refuse('must not have bits set beyond the prefix length');
 }
 
 const SPECIAL_TEXTS: readonly (readonly [readonly string[], string])[] = [
-  [['0.0.0.0/32', '::/128'], 'may not be unspecified (0.0.0.0 or ::)'],
+  [['0.0.0.0/32', '::/128'], 'may not be unspecified'],
   [['127.0.0.0/8', '::1/128'], 'may not be in the loopback range (127.0.0.0/8, ::1/128)'],
   [['169.254.0.0/16', 'fe80::/10'], 'may not be in the link-local range (169.254.0.0/16, fe80::/10)'],
   [['224.0.0.0/24', 'ff02::/16'], 'may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)'],
@@ -34,13 +53,12 @@ export const endpointIpRule = (endpoints: KubeObject): typeof validateIp =>
 
 /** An endpoint must be reachable from elsewhere: no unspecified, loopback (but for LOOPBACK_PODS) or link-local address. */
 export function validateEndpointIp(text: string, field: string, errors: FieldErrors): void {
+  validateIp(text, field, errors);
   const ip = parseIp(text);
-  if (ip === null) {
-    validateIp(text, field, errors);
-    return;
-  }
+  if (ip === null) return;
   if (cidrContains(loopbackPods, ip)) return;
   for (const [ranges, message] of SPECIAL) {
-    if (ranges.some((range) => cidrContains(range, ip))) errors.invalid(field, text, message);
+    if (!ranges.some((range) => cidrContains(range, ip))) continue;
+    errors.invalid(field, text, ip.value === 0n ? `${message} (${text})` : message);
   }
 }

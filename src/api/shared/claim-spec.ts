@@ -2,7 +2,7 @@ import { deepEqual } from '../../base/json.ts';
 import { dns1123Subdomain } from '../../base/names.ts';
 import { compareQuantity, quantityMilli } from '../../base/quantity.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
-import { invalidEach } from './checks.ts';
+import { invalidEach, validateDnsLabel } from './checks.ts';
 import type { Json } from './json.ts';
 import { validateLabelSelector } from './label-selector.ts';
 
@@ -10,7 +10,7 @@ const ACCESS_MODES: readonly string[] = ['ReadOnlyMany', 'ReadWriteMany', 'ReadW
 
 /** Fills what a claim spec leaves out; also of claim templates. */
 export function defaultClaimSpec(spec: Json): void {
-  if ((spec.volumeMode ?? '') === '') spec.volumeMode = 'Filesystem';
+  spec.volumeMode ??= 'Filesystem';
 }
 
 function validateAccessModes(modes: readonly string[], field: string, errors: FieldErrors): void {
@@ -58,9 +58,12 @@ export function validateClaimSpec(spec: Json, field: string, errors: FieldErrors
   if (spec?.dataSource !== undefined) validateSource(spec.dataSource, `${field}.dataSource`, errors);
   const ref = spec?.dataSourceRef;
   if (ref !== undefined) validateSource(ref, `${field}.dataSourceRef`, errors);
-  if (spec?.dataSource !== undefined && ref !== undefined && !deepEqual(spec.dataSource, ref)) {
+  const { namespace, ...local } = ref ?? {};
+  if (namespace) validateDnsLabel(namespace, `${field}.dataSourceRef.namespace`, errors);
+  if (spec?.dataSource !== undefined && ref !== undefined) {
     // Upstream hands a path in the place of the value, which prints as an empty object.
-    errors.invalid(field, {}, 'must match dataSourceRef');
+    if (namespace) errors.invalid(field, {}, 'may not be specified when dataSourceRef.namespace is specified');
+    else if (!deepEqual(spec.dataSource, local)) errors.invalid(field, {}, 'must match dataSourceRef');
   }
   if ((spec?.volumeAttributesClassName ?? '') !== '') {
     const at = `${field}.volumeAttributesClassName`;

@@ -1,6 +1,6 @@
 import { portName } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
-import { invalidEach, notOneOf, validateDnsLabel, validatePort } from './checks.ts';
+import { eachItem, invalidEach, notOneOf, validateDnsLabel, validatePort } from './checks.ts';
 import { validateEnv, validateEnvFrom } from './env.ts';
 import type { Json } from './json.ts';
 import { validateLifecycle, validateProbes } from './probes.ts';
@@ -22,6 +22,7 @@ const PROTOCOLS: readonly string[] = ['SCTP', 'TCP', 'UDP'];
 const PULL_POLICIES: readonly string[] = ['Always', 'IfNotPresent', 'Never'];
 const RESTART_POLICIES: readonly string[] = ['Always', 'Never', 'OnFailure'];
 const INIT_ONLY_ALWAYS = 'may not be set for init containers without restartPolicy=Always';
+const RULES_NEED_POLICY = 'must specify restartPolicy when restart rules are used';
 const NOT_EPHEMERAL = 'cannot be set for an Ephemeral Container';
 /** In the order of the struct. */
 const FORBIDDEN_IN_EPHEMERAL = [
@@ -60,7 +61,7 @@ function validateRestartRules(container: Json, field: string, errors: FieldError
     errors.notSupported(`${field}.restartPolicy`, restartPolicy, RESTART_POLICIES);
   }
   if (rules.length > 0 && restartPolicy === undefined) {
-    errors.required(`${field}.restartPolicy`, 'must specify restartPolicy when restart rules are used');
+    errors.required(`${field}.restartPolicy`, RULES_NEED_POLICY);
   }
   if (rules.length > 20) errors.tooMany(`${field}.restartPolicyRules`, rules.length, 20);
   for (let i = 0; i < rules.length; i++) {
@@ -73,6 +74,7 @@ function validateRestartRules(container: Json, field: string, errors: FieldError
     else if (exitCodes.operator !== 'In' && exitCodes.operator !== 'NotIn') {
       notOneOf(`${at}.exitCodes.operator`, exitCodes.operator ?? '', ['In', 'NotIn'], errors);
     }
+    if (exitCodes?.values?.length > 255) errors.tooMany(`${at}.exitCodes.values`, exitCodes.values.length, 255);
   }
 }
 
@@ -164,7 +166,8 @@ export function validateInitContainers(
     const container = containers[i];
     const at = `${field}[${i}]`;
     validateCommon(container, pod, at, errors);
-    validateRestartRules(container, at, errors);
+    if (container.restartPolicy !== undefined) validateRestartRules(container, at, errors);
+    else if (container.restartPolicyRules !== undefined) errors.required(`${at}.restartPolicy`, RULES_NEED_POLICY);
     if (names.has(container.name)) errors.duplicate(`${at}.name`, container.name);
     else if (container.name) names.add(container.name);
     validateHostPorts([container], field, errors);
@@ -178,15 +181,16 @@ export function validateInitContainers(
     for (const name of ['lifecycle', 'livenessProbe', 'readinessProbe', 'startupProbe'] as const) {
       if (container[name] !== undefined) errors.forbidden(`${at}.${name}`, INIT_ONLY_ALWAYS);
     }
+    eachItem(container.resizePolicy, `${at}.resizePolicy`, ({ restartPolicy }, policy) => {
+      if (restartPolicy !== 'RestartContainer') return;
+      errors.invalid(
+        `${policy}.restartPolicy`,
+        restartPolicy,
+        "must not be set to 'RestartContainer' for non-sidecar initContainers",
+      );
+    });
   }
 }
-
-const isEmpty = (value: Json): boolean => {
-  if (value === undefined || value === null) return true;
-  if (typeof value !== 'object') return false;
-  for (const _ in value) return false;
-  return true;
-};
 
 /** spec.ephemeralContainers: no ports, probes, hooks or resources, and a name of their own. */
 export function validateEphemeralContainers(
@@ -208,7 +212,9 @@ export function validateEphemeralContainers(
     const target: string = container.targetContainerName ?? '';
     if (target !== '' && !otherNames.has(target)) errors.add('notFound', `${at}.targetContainerName`, target);
     for (const name of FORBIDDEN_IN_EPHEMERAL) {
-      if (!isEmpty(container[name])) errors.forbidden(`${at}.${name}`, NOT_EPHEMERAL);
+      const value = container[name];
+      if (value !== undefined && (name !== 'resources' || Object.keys(value).length > 0))
+        errors.forbidden(`${at}.${name}`, NOT_EPHEMERAL);
     }
     const mounts: readonly Json[] = container.volumeMounts ?? [];
     for (let m = 0; m < mounts.length; m++) {

@@ -1,4 +1,4 @@
-import { dns1123Subdomain } from '../../base/names.ts';
+import { dns1123Subdomain, maxLength } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import { invalidEach } from './checks.ts';
 import { validateIp } from './ip.ts';
@@ -6,13 +6,17 @@ import type { Json } from './json.ts';
 
 const MAX_NAMESERVERS = 3;
 const MAX_SEARCHES = 32;
+const LABEL = '_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?';
+const SEARCH_LABEL = new RegExp(`^${LABEL}$`);
+const SEARCH_RULE = `a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '_', '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '${LABEL}(\\.${LABEL})*')`;
 const MAX_SEARCH_CHARACTERS = 2048;
 
 /** Search paths may end in a dot, and their labels may begin or hold underscores. */
 function searchMessages(search: string): readonly string[] {
   if (search === '.') return [];
   const plain = search.endsWith('.') ? search.slice(0, -1) : search;
-  return dns1123Subdomain(plain.replace(/_/g, 'x'));
+  const tooLong = plain.length > 253 ? [maxLength(253)] : [];
+  return plain.split('.').every((label) => SEARCH_LABEL.test(label)) ? tooLong : [...tooLong, SEARCH_RULE];
 }
 
 export function validateDnsConfig(config: Json, policy: string, field: string, errors: FieldErrors): void {

@@ -93,6 +93,7 @@ export function validateResourceFieldRef(ref: Json, field: string, inVolume: boo
     errors.notSupported(`${field}.resource`, resource, RESOURCES);
   }
   const divisor = ref.divisor;
+  if (!RESOURCES.includes(resource) && !resource.includes('.hugepages-')) return;
   if (divisor === undefined || divisor === '0' || compareQuantity(String(divisor), '0') === 0) return;
   const { divisors, what } = divisorRule(resource);
   if (!divisors.includes(String(divisor))) {

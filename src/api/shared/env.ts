@@ -1,8 +1,10 @@
-import { configMapKey, dns1123Subdomain, envVarName } from '../../base/names.ts';
+import { configMapKey, dns1123Label, dns1123Subdomain, envVarName } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
-import { invalidEach } from './checks.ts';
+import { invalidEach, requiredName } from './checks.ts';
 import { ENV_FIELDS, validateFieldRef, validateResourceFieldRef } from './downward-api.ts';
+import { eachContainer } from './each-container.ts';
 import type { Json } from './json.ts';
+import { validateNoBacksteps } from './paths.ts';
 
 function validateKeyRef(ref: Json, field: string, errors: FieldErrors): void {
   invalidEach(dns1123Subdomain(ref.name ?? ''), `${field}.name`, ref.name ?? '', errors);
@@ -11,9 +13,10 @@ function validateKeyRef(ref: Json, field: string, errors: FieldErrors): void {
 }
 
 function validateFileKeyRef(ref: Json, field: string, errors: FieldErrors): void {
-  for (const name of ['key', 'volumeName', 'path'] as const) {
-    if ((ref[name] ?? '') === '') errors.required(`${field}.${name}`);
-  }
+  requiredName(ref.key, envVarName, `${field}.key`, errors);
+  requiredName(ref.volumeName, dns1123Label, `${field}.volumeName`, errors);
+  if (!ref.path) errors.required(`${field}.path`);
+  else validateNoBacksteps(ref.path, `${field}.path`, errors);
 }
 
 function validateValueFrom(variable: Json, field: string, errors: FieldErrors): void {
@@ -71,9 +74,24 @@ export function validateEnvFrom(sources: readonly Json[], field: string, errors:
       if (ref === undefined) continue;
       count++;
       if ((ref.name ?? '') === '') errors.required(`${field}[${i}].${name}.name`);
-      else invalidEach(dns1123Subdomain(ref.name), `${field}[${i}].${name}.name`, ref.name, errors);
+      else invalidEach(dns1123Subdomain(ref.name.replace(/.-$/, 'a')), `${field}[${i}].${name}.name`, ref.name, errors);
     }
     if (count === 0) errors.invalid(field, '', 'must specify one of: `configMapRef` or `secretRef`');
     else if (count > 1) errors.invalid(field, '', 'may not have more than one field specified at a time');
   }
+}
+
+/** A variable can only be read from a file in an emptyDir volume (KEP-3721). */
+export function validateEnvFileVolumes(spec: Json, field: string, errors: FieldErrors): void {
+  eachContainer(spec, field, ({ env }, container) => {
+    for (let i = 0; i < (env?.length ?? 0); i++) {
+      const ref = env[i].valueFrom?.fileKeyRef;
+      if (ref === undefined) continue;
+      const at = `${container}.env[${i}].valueFrom.fileKeyRef.volumeName`;
+      const volume = spec.volumes?.findLast(({ name }: Json) => name === ref.volumeName);
+      if (volume === undefined) errors.add('notFound', at, ref.volumeName);
+      else if (volume.emptyDir === undefined)
+        errors.invalid(at, ref.volumeName, 'referenced volume must be of type emptyDir');
+    }
+  });
 }

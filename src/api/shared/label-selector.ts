@@ -13,6 +13,13 @@ export function validateLabelSelector(selector: Json, field: string, errors: Fie
 }
 
 function validateRequirement(requirement: Json, field: string, errors: FieldErrors): void {
+  if (!validateOperands(requirement, field, errors))
+    errors.invalid(`${field}.operator`, requirement.operator ?? '', 'not a valid selector operator');
+  validateKeyAndValues(requirement, field, errors);
+}
+
+/** Whether the operator has the values that it needs. Returns false for an unknown operator. */
+export function validateOperands(requirement: Json, field: string, errors: FieldErrors): boolean {
   const values: readonly string[] = requirement.values ?? [];
   switch (requirement.operator) {
     case 'In':
@@ -27,9 +34,13 @@ function validateRequirement(requirement: Json, field: string, errors: FieldErro
       }
       break;
     default:
-      errors.invalid(`${field}.operator`, requirement.operator ?? '', 'not a valid selector operator');
+      return false;
   }
-  validateLabelName(requirement.key ?? '', `${field}.key`, errors);
+  return true;
+}
+
+export function validateKeyAndValues({ key = '', values = [] }: Json, field: string, errors: FieldErrors): void {
+  validateLabelName(key, `${field}.key`, errors);
   for (const [i, value] of values.entries()) invalidEach(labelValue(value), `${field}.values[${i}]`, value, errors);
 }
 

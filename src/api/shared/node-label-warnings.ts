@@ -1,14 +1,17 @@
 import type { Json } from './json.ts';
 
-/** Labels of nodes that have another name by now, with what is said of them. */
+/** Beta labels of nodes, with the label that replaces each. */
+export const RENAMED_LABELS: ReadonlyMap<string, { readonly to: string; readonly since: string }> = new Map([
+  ['beta.kubernetes.io/arch', { to: 'kubernetes.io/arch', since: 'v1.14' }],
+  ['beta.kubernetes.io/os', { to: 'kubernetes.io/os', since: 'v1.14' }],
+  ['failure-domain.beta.kubernetes.io/region', { to: 'topology.kubernetes.io/region', since: 'v1.17' }],
+  ['failure-domain.beta.kubernetes.io/zone', { to: 'topology.kubernetes.io/zone', since: 'v1.17' }],
+  ['beta.kubernetes.io/instance-type', { to: 'node.kubernetes.io/instance-type', since: 'v1.17' }],
+]);
+
+/** The warning for each of them. */
 export const DEPRECATED_LABELS: ReadonlyMap<string, string> = new Map(
-  Object.entries({
-    'beta.kubernetes.io/arch': 'deprecated since v1.14; use "kubernetes.io/arch" instead',
-    'beta.kubernetes.io/os': 'deprecated since v1.14; use "kubernetes.io/os" instead',
-    'failure-domain.beta.kubernetes.io/region': 'deprecated since v1.17; use "topology.kubernetes.io/region" instead',
-    'failure-domain.beta.kubernetes.io/zone': 'deprecated since v1.17; use "topology.kubernetes.io/zone" instead',
-    'beta.kubernetes.io/instance-type': 'deprecated since v1.17; use "node.kubernetes.io/instance-type" instead',
-  }),
+  [...RENAMED_LABELS].map(([key, { to, since }]) => [key, `deprecated since ${since}; use "${to}" instead`]),
 );
 
 /** Of a node selector's term standing at `field`. */

@@ -1,5 +1,6 @@
 import { labelValue, qualifiedName } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
+import { validateLabelKeys } from './affinity.ts';
 import { invalidEach, notOneOf, validateLabelName } from './checks.ts';
 import type { Json } from './json.ts';
 import { validateLabelSelector } from './label-selector.ts';
@@ -23,24 +24,11 @@ export function validateTolerations(tolerations: readonly Json[], field: string,
         const rule = "value must be empty when `operator` is 'Exists'";
         errors.invalid(`${field}[${i}].operator`, value, rule);
       }
-    } else notOneOf(`${field}[${i}].operator`, operator, ['Equal', 'Exists'], errors);
-    if (effect !== '' && !EFFECTS.includes(effect)) notOneOf(`${field}[${i}].effect`, effect, EFFECTS, errors);
-  }
-}
-
-function validateKeys(constraint: Json, field: string, errors: FieldErrors): void {
-  const keys: readonly string[] = constraint.matchLabelKeys ?? [];
-  if (keys.length === 0) return;
-  const selector = constraint.labelSelector;
-  if (selector === undefined) {
-    errors.forbidden(field, 'must not be specified when labelSelector is not set');
-    return;
-  }
-  for (let i = 0; i < keys.length; i++) {
-    validateLabelName(keys[i]!, `${field}[${i}]`, errors);
-    if (selector.matchLabels?.[keys[i]!] !== undefined) {
-      errors.invalid(`${field}[${i}]`, keys[i], 'exists in both matchLabelKeys and labelSelector');
+    } else {
+      const gated = operator === 'Lt' || operator === 'Gt' ? ['Lt', 'Gt'] : [];
+      notOneOf(`${field}[${i}].operator`, operator, ['Equal', 'Exists', ...gated], errors);
     }
+    if (effect !== '' && !EFFECTS.includes(effect)) notOneOf(`${field}[${i}].effect`, effect, EFFECTS, errors);
   }
 }
 
@@ -62,7 +50,7 @@ export function validateSpread(constraints: readonly Json[], field: string, erro
     const { maxSkew = 0, topologyKey = '', whenUnsatisfiable: action = '' } = constraint;
     if (maxSkew <= 0) errors.invalid(`${at}.maxSkew`, maxSkew, 'must be greater than zero');
     if (topologyKey === '') errors.required(`${at}.topologyKey`, 'can not be empty');
-    else validateLabelName(topologyKey, `${at}.topologyKey`, errors);
+
     if (action !== 'DoNotSchedule' && action !== 'ScheduleAnyway') {
       errors.notSupported(`${at}.whenUnsatisfiable`, action, ['DoNotSchedule', 'ScheduleAnyway']);
     }
@@ -77,7 +65,7 @@ export function validateSpread(constraints: readonly Json[], field: string, erro
         errors.notSupported(`${at}.${name}`, policy, ['Honor', 'Ignore']);
       }
     }
-    validateKeys(constraint, `${at}.matchLabelKeys`, errors);
+    validateLabelKeys(constraint, at, errors);
     validateLabelSelector(constraint.labelSelector, `${at}.labelSelector`, errors);
   }
 }

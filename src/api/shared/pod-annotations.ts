@@ -1,12 +1,14 @@
 import { type FieldErrors, quote } from '../../schema/field-errors.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { eachContainer } from './each-container.ts';
 import type { Json } from './json.ts';
 import { validateDescendingPath } from './paths.ts';
 
-const MIRROR = 'kubernetes.io/config.mirror';
+export const MIRROR = 'kubernetes.io/config.mirror';
 const DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
 const SECCOMP_POD = 'seccomp.security.alpha.kubernetes.io/pod';
 const SECCOMP_CONTAINER = 'container.seccomp.security.alpha.kubernetes.io/';
-const APPARMOR = 'container.apparmor.security.beta.kubernetes.io/';
+export const APPARMOR = 'container.apparmor.security.beta.kubernetes.io/';
 const SECCOMP_PROFILES: readonly string[] = ['runtime/default', 'docker/default', 'unconfined'];
 const APPARMOR_PROFILES: readonly string[] = ['', 'runtime/default', 'unconfined'];
 const INTEGER = /^(0|-?[1-9][0-9]*)$/;
@@ -58,4 +60,52 @@ export function validatePodAnnotations(
       errors.invalid(`${field}[${key}]`, profile, `invalid AppArmor profile name: ${quote(profile)}`);
     }
   }
+}
+
+/** The profile that a seccomp or AppArmor annotation stands for. */
+export function profileOf(annotation: string): Json {
+  if (annotation.startsWith('localhost/'))
+    return { type: 'Localhost', localhostProfile: annotation.slice('localhost/'.length) };
+  if (annotation === 'unconfined') return { type: 'Unconfined' };
+  return SECCOMP_PROFILES.includes(annotation) ? { type: 'RuntimeDefault' } : undefined;
+}
+
+/** A profile that is set both by an annotation and by a field must be the same in both. `field`: where the spec stands. */
+export function validateProfilesAgree(annotations: Json, spec: Json, field: string, errors: FieldErrors): void {
+  if (annotations === undefined) return;
+  const check = (what: string, annotation: string | undefined, profile: Json, at: string): void => {
+    if (annotation === undefined || !['Localhost', 'Unconfined', 'RuntimeDefault'].includes(profile?.type)) return;
+    const annotated = profileOf(annotation);
+    if (annotated?.type !== profile.type)
+      errors.forbidden(`${at}.type`, `${what} type in annotation and field must match`);
+    else if (profile.type === 'Localhost' && annotated.localhostProfile !== profile.localhostProfile) {
+      errors.forbidden(`${at}.localhostProfile`, `${what} profile in annotation and field must match`);
+    }
+  };
+  const ofPod = spec.securityContext;
+  check('seccomp', annotations[SECCOMP_POD], ofPod?.seccompProfile, `${field}.securityContext.seccompProfile`);
+  eachContainer(spec, field, ({ name, securityContext: own }, container) => {
+    const at = `${container}.securityContext`;
+    check('seccomp', annotations[SECCOMP_CONTAINER + name], own?.seccompProfile, `${at}.seccompProfile`);
+    if (spec.os?.name === 'windows') return;
+    check(
+      'apparmor',
+      annotations[APPARMOR + name],
+      own?.appArmorProfile ?? ofPod?.appArmorProfile,
+      `${at}.appArmorProfile`,
+    );
+  });
+}
+
+/** The AppArmor and mirror annotations of a pod never change. */
+export function validatePodAnnotationChange(pod: KubeObject, old: KubeObject, errors: FieldErrors): void {
+  const [now, before] = [pod.metadata.annotations, old.metadata.annotations];
+  if (now === before) return;
+  for (const key in { ...before, ...now }) {
+    if (now?.[key] === before?.[key] || (key !== MIRROR && !key.startsWith(APPARMOR))) continue;
+    const change = before?.[key] === undefined ? 'add' : 'remove or update';
+    const what = key === MIRROR ? 'mirror pod annotation' : 'AppArmor annotations';
+    errors.forbidden(`metadata.annotations[${key}]`, `may not ${change} ${what}`);
+  }
+  validatePodAnnotations(now, pod.spec, 'metadata.annotations', errors);
 }

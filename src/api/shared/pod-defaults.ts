@@ -2,7 +2,10 @@ import type { Json } from './json.ts';
 
 const MAX_CACHED_IMAGES = 1024;
 const policyByImage = new Map<string, string>();
-const REFERENCE = /^[a-z0-9]([a-zA-Z0-9._/:-]*)(@[A-Za-z0-9:+._-]+)?$/;
+const REFERENCE =
+  /^([a-zA-Z0-9]([a-zA-Z0-9.-]*[a-zA-Z0-9])?(:\d+)?\/)?([a-z0-9]+(([._/]|__|-+)[a-z0-9]+)*)(:latest)?(@[A-Za-z0-9:+._-]+)?$/;
+/** The length of a repository name, and what could be mistaken for an image ID. */
+const NO_REPOSITORY = /^[^:@]{248}|^[a-f0-9]{64}$/;
 
 /** `Always` for images whose tag is `latest` or left out, `IfNotPresent` else, also for what is no image name. */
 function pullPolicyOf(image: string): string {
@@ -13,7 +16,7 @@ function pullPolicyOf(image: string): string {
   const last = named.slice(named.lastIndexOf('/') + 1);
   const colon = last.indexOf(':');
   const tag = colon >= 0 ? last.slice(colon + 1) : at < 0 ? 'latest' : '';
-  policy = tag === 'latest' && REFERENCE.test(image) ? 'Always' : 'IfNotPresent';
+  policy = tag === 'latest' && REFERENCE.test(image) && !NO_REPOSITORY.test(image) ? 'Always' : 'IfNotPresent';
   if (policyByImage.size >= MAX_CACHED_IMAGES) policyByImage.clear();
   policyByImage.set(image, policy);
   return policy;
@@ -90,18 +93,21 @@ function defaultVolume(volume: Json): void {
     return;
   }
   if (volume.secret !== undefined) volume.secret.defaultMode ??= 420;
-  else if (volume.configMap !== undefined) volume.configMap.defaultMode ??= 420;
-  else if (volume.projected !== undefined) defaultProjected(volume.projected);
-  else if (volume.downwardAPI !== undefined) {
+  if (volume.configMap !== undefined) volume.configMap.defaultMode ??= 420;
+  if (volume.projected !== undefined) defaultProjected(volume.projected);
+  if (volume.downwardAPI !== undefined) {
     volume.downwardAPI.defaultMode ??= 420;
     for (const item of volume.downwardAPI.items ?? []) {
       if (item.fieldRef !== undefined) item.fieldRef.apiVersion ??= 'v1';
     }
-  } else if (volume.image !== undefined) volume.image.pullPolicy ??= pullPolicyOf(volume.image.reference ?? '');
-  else if (volume.ephemeral?.volumeClaimTemplate !== undefined) {
+  }
+  if (volume.image !== undefined) volume.image.pullPolicy ??= pullPolicyOf(volume.image.reference ?? '');
+  if (volume.ephemeral?.volumeClaimTemplate !== undefined) {
     volume.ephemeral.volumeClaimTemplate.spec ??= {};
     volume.ephemeral.volumeClaimTemplate.spec.volumeMode ??= 'Filesystem';
-  } else if (volume.persistentVolumeClaim === undefined && volume.emptyDir === undefined) defaultVolumeSource(volume);
+  }
+  if (fields > 2 || (volume.persistentVolumeClaim === undefined && volume.emptyDir === undefined))
+    defaultVolumeSource(volume);
 }
 
 /** The deprecated `serviceAccount` always repeats `serviceAccountName`. */

@@ -1,4 +1,5 @@
 import type { FieldErrors } from '../../schema/field-errors.ts';
+import { eachContainer } from './each-container.ts';
 import type { Json } from './json.ts';
 
 const WINDOWS_RULE = 'cannot be set for a windows pod';
@@ -35,13 +36,9 @@ const LINUX_CONTAINER: readonly string[] = [
 ];
 
 function eachContext(spec: Json, field: string, visit: (context: Json, at: string) => void): void {
-  for (const list of ['initContainers', 'containers', 'ephemeralContainers'] as const) {
-    const containers: readonly Json[] = spec[list] ?? [];
-    for (let i = 0; i < containers.length; i++) {
-      const context = containers[i].securityContext;
-      if (context !== undefined) visit(context, `${field}.${list}[${i}].securityContext`);
-    }
-  }
+  eachContainer(spec, field, ({ securityContext }, at) => {
+    if (securityContext !== undefined) visit(securityContext, `${at}.securityContext`);
+  });
 }
 
 function validateLinux(spec: Json, field: string, errors: FieldErrors): void {
@@ -71,7 +68,7 @@ function validateWindows(spec: Json, field: string, errors: FieldErrors): void {
 /** spec.os, and what a pod of that system cannot have. */
 export function validateOs(spec: Json, field: string, errors: FieldErrors): void {
   const name: string = spec.os.name ?? '';
-  if (name === '') errors.required(`${field}.os.name`, 'cannot be empty');
+  if (name === '') errors.required(`${field}.os.name`);
   else if (name === 'linux') validateLinux(spec, field, errors);
   else if (name === 'windows') validateWindows(spec, field, errors);
   else errors.notSupported(`${field}.os`, name, ['linux', 'windows']);

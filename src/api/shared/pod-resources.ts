@@ -2,6 +2,7 @@ import { addQuantity, compareQuantity, formatQuantity } from '../../base/quantit
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { Json } from './json.ts';
 import { validateResources } from './resource-requirements.ts';
+import { validateResourceName } from './validation.ts';
 
 type ResourceList = Record<string, string>;
 
@@ -23,14 +24,14 @@ function raise(target: ResourceList, list: ResourceList): void {
   }
 }
 
-/** Requests of all containers together: those that run at once, or the greatest that init containers need. */
-export function aggregateRequests(spec: Json): ResourceList {
+/** Requests or limits of all containers together: those that run at once, or the greatest that init containers need. */
+export function aggregateResources(spec: Json, list: 'requests' | 'limits'): ResourceList {
   const total: ResourceList = {};
-  for (const container of spec.containers ?? []) add(total, container.resources?.requests);
+  for (const container of spec.containers ?? []) add(total, container.resources?.[list]);
   const sidecars: ResourceList = {};
   const peak: ResourceList = {};
   for (const container of spec.initContainers ?? []) {
-    const requests: ResourceList = container.resources?.requests ?? {};
+    const requests: ResourceList = container.resources?.[list] ?? {};
     if (container.restartPolicy === 'Always') {
       add(total, requests);
       add(sidecars, requests);
@@ -45,19 +46,35 @@ export function aggregateRequests(spec: Json): ResourceList {
   return total;
 }
 
+function validatePodResourceName(name: string, field: string, errors: FieldErrors): void {
+  const before = errors.list.length;
+  validateResourceName(name, field, errors);
+  if (errors.list.length === before && !isPodResource(name))
+    errors.notSupported(field, name, ['cpu', 'hugepages-', 'memory']);
+}
+
 /** spec.resources: names, and that containers stay within. `field`: where they stand. */
 export function validatePodResources(spec: Json, podClaims: readonly Json[], field: string, errors: FieldErrors): void {
   const { resources } = spec;
-  if (resources.claims !== undefined) {
-    errors.forbidden(`${field}.claims`, 'claims cannot be set for Resources at pod-level');
+  if (spec.os?.name === 'windows') {
+    errors.forbidden(field, 'may not be set for a windows pod');
+    return;
   }
-  validateResources(resources, podClaims, field, errors);
-  const requests = aggregateRequests(spec);
-  for (const name in requests) {
-    const own = resources.requests?.[name] ?? '0';
-    if (!isPodResource(name) || compareQuantity(requests[name]!, own) <= 0) continue;
-    const rule = `must be greater than or equal to aggregate container requests of ${requests[name]}`;
-    errors.invalid(`${field}.requests[${name}]`, own, rule);
+  if (resources.claims !== undefined)
+    errors.forbidden(`${field}.claims`, 'claims may not be set for Resources at pod-level');
+  validateResources(resources, podClaims, field, errors, validatePodResourceName);
+  for (const list of ['requests', 'limits'] as const) {
+    for (const [name, total] of Object.entries(aggregateResources(spec, list))) {
+      // Only huge pages cannot be overcommitted, so only their limits add up.
+      if (list === 'limits' && !name.startsWith('hugepages-')) continue;
+      const own = resources[list]?.[name];
+      if (own === undefined || compareQuantity(total, own) <= 0) continue;
+      errors.invalid(
+        `${field}.${list}[${name}]`,
+        own,
+        `must be greater than or equal to aggregate container ${list} of ${total}`,
+      );
+    }
   }
   const containers: readonly Json[] = spec.containers ?? [];
   for (let i = 0; i < containers.length; i++) {

@@ -1,9 +1,11 @@
 import { dns1123Subdomain, qualifiedName } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import { validateAffinity } from './affinity.ts';
-import { invalidEach, notOneOf, validateDnsLabel, validateLabels } from './checks.ts';
+import { invalidEach, limitBytes, oneOf, validateDnsLabel, validateLabels } from './checks.ts';
 import { type PodFacts, validateContainers, validateEphemeralContainers, validateInitContainers } from './container.ts';
 import { validateDnsConfig, validateHostAliases } from './dns.ts';
+import { eachContainer } from './each-container.ts';
+import { validateEnvFileVolumes } from './env.ts';
 import { internalValue } from './internal-form.ts';
 import type { Json } from './json.ts';
 import { validateSchedulingGates, validateSpread, validateTolerations } from './placement.ts';
@@ -11,7 +13,9 @@ import { validateOs } from './pod-os.ts';
 import { validatePodResources } from './pod-resources.ts';
 import { validateResources } from './resource-requirements.ts';
 import { validatePodSecurityContext } from './security-context.ts';
+import { validateSubdomain } from './validation.ts';
 import { validateVolumes } from './volumes.ts';
+import { validateHostProcess } from './windows-options.ts';
 
 const RESTART_POLICIES: readonly string[] = ['Always', 'OnFailure', 'Never'];
 const DNS_POLICIES: readonly string[] = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None'];
@@ -23,11 +27,6 @@ interface PodSpecOptions {
   readonly isPod: boolean;
   /** Of the pod, where it has one. */
   readonly name?: string;
-}
-
-function oneOf(value: string, allowed: readonly string[], field: string, errors: FieldErrors): void {
-  if (value === '') errors.required(field);
-  else if (!allowed.includes(value)) notOneOf(field, value, allowed, errors);
 }
 
 function validateHostNetwork(spec: Json, isPod: boolean, field: string, errors: FieldErrors): void {
@@ -45,17 +44,20 @@ function validateHostNetwork(spec: Json, isPod: boolean, field: string, errors: 
 
 function validateHostUsers(spec: Json, field: string, errors: FieldErrors): void {
   const rule = 'when `hostUsers` is false';
-  for (const name of ['hostNetwork', 'hostPID', 'hostIPC'] as const) {
-    if (spec[name] === true) errors.forbidden(`${field}.${name}`, rule);
+  if (spec.hostNetwork === true) errors.forbidden(`${field}.hostNetwork`, rule);
+  if (spec.hostPID === true) errors.forbidden(`${field}.HostPID`, rule);
+  if (spec.hostIPC === true) errors.forbidden(`${field}.HostIPC`, rule);
+  eachContainer(spec, field, ({ volumeDevices }, at) => {
+    if (volumeDevices !== undefined) errors.forbidden(`${at}.volumeDevices`, rule);
+  });
+}
+
+function validateHostnameOverride(spec: Json, field: string, errors: FieldErrors): void {
+  for (const name of ['setHostnameAsFQDN', 'hostNetwork']) {
+    if (spec[name] === true) errors.forbidden(field, `may not be specified when ${name} is true`);
   }
-  for (const list of ['containers', 'initContainers', 'ephemeralContainers'] as const) {
-    const containers: readonly Json[] = spec[list] ?? [];
-    for (let i = 0; i < containers.length; i++) {
-      if ((containers[i].volumeDevices?.length ?? 0) > 0) {
-        errors.forbidden(`${field}.${list}[${i}].volumeDevices`, rule);
-      }
-    }
-  }
+  limitBytes(spec.hostnameOverride, 64, field, errors);
+  validateSubdomain(spec.hostnameOverride, field, errors);
 }
 
 function validateResourceClaims(claims: readonly Json[], field: string, errors: FieldErrors): void {
@@ -154,10 +156,13 @@ export function validatePodSpec(spec: Json, field: string, options: PodSpecOptio
   if (spec.topologySpreadConstraints !== undefined) {
     validateSpread(spec.topologySpreadConstraints, `${field}.topologySpreadConstraints`, errors);
   }
+  validateHostProcess(spec, field, errors);
   if (spec.hostUsers === false) validateHostUsers(spec, field, errors);
+  if (spec.hostnameOverride !== undefined) validateHostnameOverride(spec, `${field}.hostnameOverride`, errors);
   validateNames(spec, field, errors);
   if (spec.tolerations !== undefined) validateTolerations(spec.tolerations, `${field}.tolerations`, errors);
   if (spec.hostAliases !== undefined) validateHostAliases(spec.hostAliases, `${field}.hostAliases`, errors);
   validatePriority(spec, field, errors);
   if (spec.os !== undefined) validateOs(spec, field, errors);
+  validateEnvFileVolumes(spec, field, errors);
 }

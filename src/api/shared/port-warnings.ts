@@ -26,6 +26,10 @@ export function portWarnings(spec: Json, field: string, out: string[]): void {
       for (const [i, port] of (container.ports ?? []).entries()) {
         const { name = '', containerPort, protocol = 'TCP', hostPort = 0, hostIP = '' } = port;
         const at = `${field}.${list}[${c}].ports[${i}]`;
+        if (hostIP !== '' && hostPort === 0)
+          out.push(
+            `${at}: hostIP set without hostPort: {Name:${name} HostPort:0 ContainerPort:${containerPort} Protocol:${protocol} HostIP:${hostIP}}`,
+          );
         const key = `${containerPort}/${protocol}`;
         const seen: SeenPort = { field: at, hostPort, hostIP };
         const others = byNumber.get(key) ?? [];

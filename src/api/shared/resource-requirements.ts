@@ -1,51 +1,26 @@
 import { qualifiedName } from '../../base/names.ts';
-import { compareQuantity, quantityMilli } from '../../base/quantity.ts';
+import { compareQuantity, quantityValue } from '../../base/quantity.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
-import { invalidEach, NON_NEGATIVE } from './checks.ts';
+import { eachItem, validateDnsLabel } from './checks.ts';
 import type { Json } from './json.ts';
+import { COUNTED_RESOURCES, isWholeQuantity, nonNegativeQuantity, validateResourceName } from './validation.ts';
 
 const CONTAINER_RESOURCES: ReadonlySet<string> = new Set(['cpu', 'memory', 'ephemeral-storage']);
-/** Plain names that mean something, though not in a container. */
-const STANDARD_RESOURCES: ReadonlySet<string> = new Set([
-  ...CONTAINER_RESOURCES,
-  'storage',
-  'requests.cpu',
-  'requests.memory',
-  'requests.ephemeral-storage',
-  'limits.cpu',
-  'limits.memory',
-  'limits.ephemeral-storage',
-  'pods',
-  'resourcequotas',
-  'services',
-  'replicationcontrollers',
-  'secrets',
-  'configmaps',
-  'persistentvolumeclaims',
-  'requests.storage',
-  'services.nodeports',
-  'services.loadbalancers',
-]);
 
 const isHugePages = (name: string): boolean => name.startsWith('hugepages-');
 const isNative = (name: string): boolean => !name.includes('/') || name.includes('kubernetes.io/');
-const mayOvercommit = (name: string): boolean => isNative(name) && !isHugePages(name);
+export const mayOvercommit = (name: string): boolean => isNative(name) && !isHugePages(name);
 
 /** Names of resources nodes offer beyond the native ones: `vendor.example/thing`. */
-function isExtendedResource(name: string): boolean {
+export function isExtendedResource(name: string): boolean {
   return !isNative(name) && !name.startsWith('requests.') && qualifiedName(`requests.${name}`).length === 0;
 }
 
-function validateName(name: string, field: string, errors: FieldErrors): void {
-  const messages = qualifiedName(name);
-  if (messages.length > 0) {
-    invalidEach(messages, field, name, errors);
-    return;
-  }
+type NameCheck = (name: string, field: string, errors: FieldErrors) => void;
+
+export function validateContainerResourceName(name: string, field: string, errors: FieldErrors): void {
+  validateResourceName(name, field, errors);
   if (!name.includes('/')) {
-    if (!STANDARD_RESOURCES.has(name) && !isHugePages(name)) {
-      errors.invalid(field, name, 'must be a standard resource type or fully qualified');
-    }
     if (!CONTAINER_RESOURCES.has(name) && !isHugePages(name)) {
       errors.invalid(field, name, 'must be a standard resource for containers');
     }
@@ -54,19 +29,33 @@ function validateName(name: string, field: string, errors: FieldErrors): void {
   }
 }
 
-function validateAmount(name: string, amount: string, field: string, errors: FieldErrors): void {
-  if (compareQuantity(amount, '0') < 0) errors.invalid(field, amount, NON_NEGATIVE);
-  const integer = isExtendedResource(name) || isHugePages(name);
-  if (integer && quantityMilli(amount) % 1000 !== 0) errors.invalid(field, amount, 'must be an integer');
+/** An amount of any resource: never negative, and whole where the resource is counted. */
+export function validateAmount(name: string, amount: string, field: string, errors: FieldErrors): void {
+  nonNegativeQuantity(amount, field, errors);
+  const counted = COUNTED_RESOURCES.has(name) || isExtendedResource(name);
+  if (counted && !isWholeQuantity(amount)) errors.invalid(field, amount, 'must be an integer');
+}
+
+function isWholePages(name: string, amount: string): boolean {
+  try {
+    const size = name.slice('hugepages-'.length);
+    return quantityValue(size) > 0 && isWholeQuantity(size) && quantityValue(amount) % quantityValue(size) === 0;
+  } catch {
+    return false;
+  }
 }
 
 // What almost every container asks for, in amounts that need no parsing to be known as fine.
 const PLAIN_AMOUNT = /^[1-9][0-9]*(m|Ki|Mi|Gi|k|M|G)?$/;
 
-function validateEntry(name: string, amount: string, field: string, errors: FieldErrors): void {
-  if (CONTAINER_RESOURCES.has(name) && PLAIN_AMOUNT.test(amount)) return;
-  validateName(name, `${field}[${name}]`, errors);
-  validateAmount(name, amount, `${field}[${name}]`, errors);
+function validateEntry(name: string, amount: string, checkName: NameCheck, field: string, errors: FieldErrors): void {
+  if ((name === 'cpu' || name === 'memory') && PLAIN_AMOUNT.test(amount)) return;
+  const at = `${field}[${name}]`;
+  checkName(name, at, errors);
+  validateAmount(name, amount, at, errors);
+  if (isHugePages(name) && !isWholePages(name, amount)) {
+    errors.invalid(at, amount, `${amount} is not positive integer multiple of ${name}`);
+  }
 }
 
 function validateAgainstLimit(name: string, amount: string, limits: Json, field: string, errors: FieldErrors): void {
@@ -88,15 +77,21 @@ function validateAgainstLimit(name: string, amount: string, limits: Json, field:
 
 /** Names of resource claims that a container uses must be declared by the pod. */
 function validateClaims(claims: readonly Json[], podClaims: readonly Json[], field: string, errors: FieldErrors): void {
+  const declared = [...new Set(podClaims.map((claim) => claim.name).filter(Boolean))].sort();
+  const choices = declared.length === 0 ? ' which is empty' : `: ${declared.join(', ')}`;
   const seen = new Set<string>();
-  for (let i = 0; i < claims.length; i++) {
-    const { name = '', request = '' } = claims[i];
+  eachItem(claims, field, ({ name = '', request = '' }, at) => {
+    if (name === '') return errors.required(at);
     const key = request === '' ? name : `${name}/${request}`;
-    if (name === '') errors.required(`${field}[${i}].name`);
-    else if (seen.has(name) || seen.has(key)) errors.duplicate(`${field}[${i}]`, key);
-    else if (!podClaims.some((claim) => claim.name === name)) errors.add('notFound', `${field}[${i}].name`, name);
-    seen.add(key);
-  }
+    if (seen.has(name)) errors.duplicate(at, name);
+    else {
+      if (request !== '') validateDnsLabel(request, `${at}.request`, errors);
+      if ([...seen].some((other) => other === key || other.startsWith(`${key}/`))) errors.duplicate(at, key);
+      seen.add(key);
+    }
+    if (declared.includes(name)) return;
+    errors.add('notFound', at, name, `must be one of the names in pod.spec.resourceClaims${choices}`);
+  });
 }
 
 /** ResourceRequirements of a container (or of a pod, or an overhead). `podClaims`: spec.resourceClaims. */
@@ -105,17 +100,18 @@ export function validateResources(
   podClaims: readonly Json[],
   field: string,
   errors: FieldErrors,
+  checkName: NameCheck = validateContainerResourceName,
 ): void {
   const { limits, requests, claims } = resources;
   let computes = false;
   let hugePages = false;
   for (const name in limits) {
-    validateEntry(name, limits[name], `${field}.limits`, errors);
+    validateEntry(name, limits[name], checkName, `${field}.limits`, errors);
     computes ||= name === 'cpu' || name === 'memory';
     hugePages ||= isHugePages(name);
   }
   for (const name in requests) {
-    validateEntry(name, requests[name], `${field}.requests`, errors);
+    validateEntry(name, requests[name], checkName, `${field}.requests`, errors);
     validateAgainstLimit(name, requests[name], limits, field, errors);
     computes ||= name === 'cpu' || name === 'memory';
     hugePages ||= isHugePages(name);
@@ -145,7 +141,7 @@ export function validateResizePolicy(
       errors.notSupported(field, restartPolicy, ['NotRequired', 'RestartContainer']);
     }
     if (podRestartPolicy === 'Never' && restartPolicy !== 'NotRequired') {
-      errors.invalid(field, restartPolicy, "must be 'NotRequired' when `restartPolicy` is 'Never'");
+      errors.invalid(field, restartPolicy, "must be 'NotRequired' when pod `restartPolicy` is 'Never'");
     }
   }
 }

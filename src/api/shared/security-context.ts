@@ -1,8 +1,9 @@
 import type { FieldErrors } from '../../schema/field-errors.ts';
-import { notOneOf, validateId } from './checks.ts';
+import { notOneOf, optionalOneOf, validateId } from './checks.ts';
 import { internalValue } from './internal-form.ts';
 import type { Json } from './json.ts';
 import { validateDescendingPath } from './paths.ts';
+import { validateWindowsOptions } from './windows-options.ts';
 
 const PROFILE_TYPES: readonly string[] = ['Localhost', 'RuntimeDefault', 'Unconfined'];
 const SECCOMP_PROFILE = 'io.k8s.api.core.v1.SeccompProfile';
@@ -69,10 +70,15 @@ export function validateSecurityContext(context: Json, hostUsers: boolean, field
   }
   if (seccompProfile !== undefined) validateSeccomp(seccompProfile, `${field}.seccompProfile`, errors);
   validateEscalation(context, field, errors);
+  if (context.windowsOptions) validateWindowsOptions(context.windowsOptions, `${field}.windowsOptions`, errors);
   if (appArmorProfile !== undefined) validateAppArmor(appArmorProfile, `${field}.appArmorProfile`, errors);
 }
 
-function validateSysctls(sysctls: readonly Json[], field: string, errors: FieldErrors): void {
+const NETWORK_SYSCTL = /^net[./]/;
+const IPC_SYSCTL = /^(kernel[./](sem|msg(max|mnb|mni)?|shm(all|max|mni|_rmid_forced)?)$|fs[./]mqueue[./])/;
+
+function validateSysctls(spec: Json, field: string, errors: FieldErrors): void {
+  const sysctls: readonly Json[] = spec.securityContext.sysctls;
   const seen = new Set<string>();
   for (let i = 0; i < sysctls.length; i++) {
     const name: string = sysctls[i].name ?? '';
@@ -80,6 +86,9 @@ function validateSysctls(sysctls: readonly Json[], field: string, errors: FieldE
     else if (name.length > 253 || !SYSCTL.test(name)) errors.invalid(`${field}[${i}].name`, name, SYSCTL_RULE);
     else if (seen.has(name)) errors.duplicate(`${field}[${i}].name`, name);
     seen.add(name);
+    const shared = NETWORK_SYSCTL.test(name) ? 'hostNetwork' : IPC_SYSCTL.test(name) ? 'hostIPC' : null;
+    if (shared !== null && spec[shared] === true)
+      errors.invalid(`${field}[${i}].name`, name, `may not be specified when '${shared}' is true`);
   }
 }
 
@@ -94,12 +103,13 @@ export function validatePodSecurityContext(spec: Json, field: string, errors: Fi
   if (spec.shareProcessNamespace === true && spec.hostPID === true) {
     errors.invalid(`${field}.shareProcessNamespace`, true, 'ShareProcessNamespace and HostPID cannot both be enabled');
   }
-  if (context.sysctls !== undefined) validateSysctls(context.sysctls, `${field}.sysctls`, errors);
+  if (context.sysctls !== undefined) validateSysctls(spec, `${field}.sysctls`, errors);
   const change = context.fsGroupChangePolicy;
   if (change !== undefined && change !== 'OnRootMismatch' && change !== 'Always') {
     errors.notSupported(`${field}.fsGroupChangePolicy`, change, ['Always', 'OnRootMismatch']);
   }
   if (context.seccompProfile !== undefined) validateSeccomp(context.seccompProfile, `${field}.seccompProfile`, errors);
+  if (context.windowsOptions) validateWindowsOptions(context.windowsOptions, `${field}.windowsOptions`, errors);
   if (context.appArmorProfile !== undefined) {
     validateAppArmor(context.appArmorProfile, `${field}.appArmorProfile`, errors);
   }
@@ -107,4 +117,5 @@ export function validatePodSecurityContext(spec: Json, field: string, errors: Fi
   if (merge !== undefined && merge !== 'Merge' && merge !== 'Strict') {
     notOneOf(`${field}.supplementalGroupsPolicy`, merge, ['Merge', 'Strict'], errors);
   }
+  optionalOneOf(context.seLinuxChangePolicy, ['Recursive'], `${field}.seLinuxChangePolicy`, errors);
 }

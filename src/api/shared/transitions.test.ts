@@ -13,7 +13,7 @@ it('takes a status with nothing of the metadata sent along', () => {
   };
   takeStatusAlone(draft as unknown as Draft, old as unknown as KubeObject);
   expect(draft).toEqual({
-    metadata: { name: 'a', labels: { a: '1' }, generation: 3, resourceVersion: '4', managedFields },
+    metadata: { name: 'a', labels: { a: '1' }, resourceVersion: '4', managedFields },
     spec: { x: 1 },
     status: { y: 1 },
   });

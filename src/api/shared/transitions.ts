@@ -27,13 +27,15 @@ export function takeStatusOnly(draft: Draft, old: KubeObject): void {
   carryGeneration(draft, old, false);
 }
 
-/** `/status` of kinds whose metadata belongs to the main endpoint alone, but for what the server keeps there itself. */
+const MAIN_ONLY = ['labels', 'annotations', 'ownerReferences', 'finalizers', 'deletionTimestamp'] as const;
+
+/** `/status` of kinds whose labels, annotations, owners and finalizers belong to the main endpoint alone. */
 export function takeStatusAlone(draft: Draft, old: KubeObject): void {
   keepOld(draft, old, 'spec');
-  const { managedFields, resourceVersion } = draft.metadata;
-  draft.metadata = { ...old.metadata };
-  if (managedFields !== undefined) draft.metadata.managedFields = managedFields;
-  if (resourceVersion !== undefined) draft.metadata.resourceVersion = resourceVersion;
+  for (const field of MAIN_ONLY) {
+    if (old.metadata[field] === undefined) delete draft.metadata[field];
+    else draft.metadata[field] = old.metadata[field];
+  }
 }
 
 /** The main endpoint of most kinds: status stays, generation follows spec. */
@@ -44,4 +46,12 @@ export function takeAllButStatus(draft: Draft, old: KubeObject): void {
 
 export function validateImmutable(value: unknown, old: unknown, field: string, errors: FieldErrors): void {
   if (!deepEqual(value, old)) errors.invalid(field, value ?? null, IMMUTABLE);
+}
+
+/** A subresource that writes a part of the spec: metadata and status stay as they are stored. */
+export function takeSpecAlone(draft: Draft, old: KubeObject, spec: unknown): void {
+  takeStatusAlone(draft, old);
+  keepOld(draft, old, 'status');
+  draft.spec = spec;
+  carryGeneration(draft, old);
 }

@@ -20,7 +20,7 @@ function validateRecursiveReadOnly(mount: Json, field: string, errors: FieldErro
   const at = `${field}.recursiveReadOnly`;
   if (mode === 'Disabled') return;
   if (mode !== 'Enabled' && mode !== 'IfPossible') {
-    notOneOf(at, mode, ['Disabled', 'IfPossible', 'Enabled'], errors);
+    notOneOf(at, mode, ['Disabled', 'Enabled', 'IfPossible'], errors);
     return;
   }
   if (mount.readOnly !== true) errors.forbidden(at, 'may only be specified when readOnly is true');

@@ -30,7 +30,7 @@ import {
 
 const TRUST_BUNDLE = 'io.k8s.api.core.v1.ClusterTrustBundleProjection';
 const PULL_POLICIES: readonly string[] = ['Always', 'IfNotPresent', 'Never'];
-const SESSION_TOO_LONG =
+export const SESSION_TOO_LONG =
   'Total length of <volume name>:<iscsi.targetPortal> must be under 64 characters if iscsi.initiatorName is specified.';
 const MODE_RULE = 'must be a number between 0 and 0777 (octal), both inclusive';
 
@@ -111,7 +111,7 @@ const PROJECTIONS = [
 
 /** Paths of one source, with the value that a complaint about a path names. */
 function projectedPaths(type: string, part: Json): readonly (readonly [string, string])[] {
-  if (type === 'serviceAccountToken' || type === 'clusterTrustBundle') return part.path ? [[part.path, part.path]] : [];
+  if (type === 'clusterTrustBundle') return part.path ? [[part.path, part.path]] : [];
   return (part.items ?? []).map((item: Json) => [item.path ?? '', type === 'downwardAPI' ? item.path : part.name]);
 }
 
@@ -143,6 +143,14 @@ function validateProjected(source: Json, field: string, errors: FieldErrors): vo
 
 const CLAIM_METADATA: ReadonlySet<string> = new Set(['annotations', 'labels']);
 
+/** The metadata of a template of claims holds labels and annotations only. */
+export function validateTemplateMetadata(metadata: Json, field: string, errors: FieldErrors): void {
+  validateAnnotations(metadata?.annotations, `${field}.annotations`, errors);
+  validateLabels(metadata?.labels, `${field}.labels`, errors);
+  for (const name in metadata)
+    if (!CLAIM_METADATA.has(name)) errors.forbidden(`${field}.${name === 'uid' ? 'uID' : name}`, 'cannot be set');
+}
+
 function validateEphemeral(source: Json, field: string, errors: FieldErrors): void {
   const template = source.volumeClaimTemplate;
   const at = `${field}.volumeClaimTemplate`;
@@ -150,11 +158,7 @@ function validateEphemeral(source: Json, field: string, errors: FieldErrors): vo
     errors.required(at);
     return;
   }
-  validateAnnotations(template.metadata?.annotations, `${at}.metadata.annotations`, errors);
-  validateLabels(template.metadata?.labels, `${at}.metadata.labels`, errors);
-  for (const name in template.metadata) {
-    if (!CLAIM_METADATA.has(name)) errors.forbidden(`${at}.metadata.${name}`, 'cannot be set');
-  }
+  validateTemplateMetadata(template.metadata, `${at}.metadata`, errors);
   validateClaimSpec(template.spec, `${at}.spec`, errors);
 }
 
@@ -177,7 +181,6 @@ function validateCsi(source: Json, field: string, errors: FieldErrors): void {
 
 /** A template may leave the reference for later; the pull policy has been filled by then. */
 function validateImage(source: Json, field: string, errors: FieldErrors): void {
-  requireFields(source, ['reference'], field, errors);
   const policy: string = source.pullPolicy ?? '';
   if (policy === '') errors.required(`${field}.pullPolicy`);
   else if (!PULL_POLICIES.includes(policy)) notOneOf(`${field}.pullPolicy`, policy, PULL_POLICIES, errors);
@@ -252,6 +255,7 @@ function validateVolume(volume: Json, pod: string, field: string, errors: FieldE
     // Beside its name a volume has one source: nothing more to look for.
     if (fields <= 2) break;
   }
+  if (pod !== '' && volume.image !== undefined) requireFields(volume.image, ['reference'], `${field}.image`, errors);
   if (volume.ephemeral !== undefined || volume.iscsi !== undefined) validateMadeNames(volume, pod, field, errors);
   if (count === 0) errors.required(field, 'must specify a volume type');
 }
@@ -275,6 +279,15 @@ export function validateVolumes(
     else validateDnsLabel(volume.name, `${field}[${i}].name`, errors);
     if (byName.has(volume.name)) errors.duplicate(`${field}[${i}].name`, volume.name);
     if (errors.list.length === before) byName.set(volume.name, volume);
+    const claim: string | undefined = volume.persistentVolumeClaim?.claimName;
+    if (
+      pod !== '' &&
+      claim !== undefined &&
+      volumes.some((other) => other.ephemeral && `${pod}-${other.name}` === claim)
+    ) {
+      const rule = 'must not reference a PVC that gets created for an ephemeral volume';
+      errors.invalid(`${field}[${i}].persistentVolumeClaim.claimName`, claim, rule);
+    }
   }
   return byName;
 }

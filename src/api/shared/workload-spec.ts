@@ -1,4 +1,3 @@
-import { deepEqual } from '../../base/json.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { nonNegative } from './checks.ts';
@@ -14,14 +13,17 @@ import { matcherOrNull } from './selector-use.ts';
  */
 export function validateSelectedTemplate(spec: Json, errors: FieldErrors): void {
   const selector = spec.selector ?? undefined;
+  const before = errors.list.length;
+  let malformed = false;
   if (selector === undefined) errors.required('spec.selector');
   else {
     validateLabelSelector(selector, 'spec.selector', errors);
+    malformed = errors.list.length > before;
     if (isEmptySelector(selector)) {
       errors.invalid('spec.selector', selector, 'empty selector is invalid for deployment');
     }
   }
-  const matcher = matcherOrNull(selector);
+  const matcher = malformed ? null : matcherOrNull(selector);
   if (matcher === null) {
     errors.invalid('spec.selector', selector, 'invalid label selector');
     return;
@@ -69,8 +71,8 @@ export const replicaScale = (selector: (object: KubeObject) => string) => ({
   },
 });
 
-/** Warnings of `spec.template` where it is new (`old` null) or another than it was. */
+/** Warnings of `spec.template` where the spec is new (`old` null) or has changed. */
 export function templateWarnings(object: KubeObject, old: KubeObject | null): readonly string[] {
-  if (old !== null && deepEqual(object.spec.template, old.spec.template)) return [];
+  if (old !== null && object.metadata.generation === old.metadata.generation) return [];
   return podTemplateWarnings(object.spec.template, 'spec.template');
 }

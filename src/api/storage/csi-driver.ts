@@ -1,15 +1,18 @@
+import { deepEqual } from '../../base/json.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
+import { gated } from '../../schema/gated-fields.ts';
 import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
+import { notOneOf } from '../shared/checks.ts';
 import { AGE, flag, NAME, text } from '../shared/columns.ts';
 import type { Json } from '../shared/json.ts';
 import { carryGeneration, validateImmutable } from '../shared/transitions.ts';
-import { validateDriverName } from '../shared/volume-sources.ts';
 
 const POLICIES = ['ReadWriteOnceWithFSType', 'File', 'None'];
 const MODES = ['Persistent', 'Ephemeral'];
-const FIXED = ['attachRequired', 'volumeLifecycleModes'];
+const TOKENS_IN_ATTRIBUTES =
+  'spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, set to true to prevent possible logging of tokens in volume attributes';
 
 function defaults(draft: Draft): void {
   draft.spec ??= {};
@@ -27,7 +30,10 @@ function validateTokens(requests: readonly Json[], errors: FieldErrors): void {
   const seen = new Set<string>();
   for (const [i, { audience = '', expirationSeconds }] of requests.entries()) {
     const field = `spec.tokenRequests[${i}]`;
-    if (seen.has(audience)) errors.duplicate(`${field}.audience`, audience);
+    if (seen.has(audience)) {
+      errors.duplicate(`${field}.audience`, audience);
+      continue;
+    }
     seen.add(audience);
     if (expirationSeconds === undefined) continue;
     if (expirationSeconds < 600) {
@@ -48,14 +54,25 @@ function validateTokens(requests: readonly Json[], errors: FieldErrors): void {
 }
 
 function validate(object: KubeObject, errors: FieldErrors): void {
-  validateDriverName(object.metadata.name ?? '', 'metadata.name', errors);
   const { spec } = object;
   validateTokens(spec.tokenRequests ?? [], errors);
   if (!POLICIES.includes(spec.fsGroupPolicy)) errors.notSupported('spec.fsGroupPolicy', spec.fsGroupPolicy, POLICIES);
   for (const mode of spec.volumeLifecycleModes ?? []) {
-    if (!MODES.includes(mode)) errors.notSupported('spec.volumeLifecycleModes', mode, MODES);
+    if (!MODES.includes(mode)) notOneOf('spec.volumeLifecycleModes', mode, MODES, errors);
   }
+  const { nodeAllocatableUpdatePeriodSeconds: period, serviceAccountTokenInSecrets: inSecrets } = spec;
+  if (period < 10)
+    errors.invalid('spec.nodeAllocatableUpdatePeriodSeconds', period, 'must be greater than or equal to 10 seconds');
+  if (inSecrets !== undefined && !spec.tokenRequests?.length)
+    errors.invalid(
+      'spec.serviceAccountTokenInSecrets',
+      inSecrets,
+      'serviceAccountTokenInSecrets is set but no tokenRequests are specified',
+    );
 }
+
+const warnings = ({ spec }: KubeObject): readonly string[] =>
+  spec.tokenRequests?.length > 0 && spec.serviceAccountTokenInSecrets === undefined ? [TOKENS_IN_ATTRIBUTES] : [];
 
 /** The generation starts with the first change: a new driver has none. */
 function countChange(draft: Draft, old: KubeObject): void {
@@ -71,12 +88,21 @@ export const csiDriver = defineKind({
   returnsDeleted: true,
   unconditionalUpdate: false,
   defaults,
-  create: { validate },
+  metadataOnUpdate: ['change'],
+  gatedFields: [gated('VolumeLimitScaling', 'spec.preventPodSchedulingIfMissing')],
+  create: { validate, warnings },
   update: {
     prepare: countChange,
+    warnings: (object, old) => (deepEqual(object.spec.tokenRequests, old.spec.tokenRequests) ? [] : warnings(object)),
     validate(object, old, errors) {
       validate(object, errors);
-      for (const field of FIXED) validateImmutable(object.spec[field], old.spec[field], `spec.${field}`, errors);
+      validateImmutable(object.spec.attachRequired, old.spec.attachRequired, 'spec.attachedRequired', errors);
+      validateImmutable(
+        object.spec.volumeLifecycleModes,
+        old.spec.volumeLifecycleModes,
+        'spec.volumeLifecycleModes',
+        errors,
+      );
     },
   },
   columns: [

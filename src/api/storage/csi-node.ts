@@ -1,7 +1,7 @@
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
-import { nonNegative, validateLabelName } from '../shared/checks.ts';
+import { nonNegative, repeats, validateLabelName } from '../shared/checks.ts';
 import { AGE, integer, NAME } from '../shared/columns.ts';
 import type { Json } from '../shared/json.ts';
 import { validateImmutable } from '../shared/transitions.ts';
@@ -19,15 +19,14 @@ function validateDriver(driver: Json, field: string, seen: Set<string>, errors: 
   }
   if (driver.allocatable?.count !== undefined)
     nonNegative(driver.allocatable.count, `${field}.allocatable.count`, errors);
-  const keys = new Set<string>();
-  for (const [i, key] of (driver.topologyKeys ?? []).entries()) {
-    if (key === '') errors.required(`${field}.topologyKeys[${i}]`);
-    else validateLabelName(key, `${field}.topologyKeys[${i}]`, errors);
-    if (keys.has(key)) errors.duplicate(`${field}.topologyKeys[${i}]`, key);
-    keys.add(key);
-  }
   if (seen.has(name)) errors.duplicate(`${field}.name`, name);
   seen.add(name);
+  const repeated = repeats();
+  for (const key of driver.topologyKeys ?? []) {
+    if (key === '') errors.required(field);
+    if (repeated(key)) errors.duplicate(field, key);
+    validateLabelName(key, field, errors);
+  }
 }
 
 function validate(object: KubeObject, errors: FieldErrors): void {
@@ -40,12 +39,12 @@ function validate(object: KubeObject, errors: FieldErrors): void {
 /** A driver that stays may only change how many volumes it can attach. */
 function validateUpdate(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   validate(object, errors);
-  for (const [i, driver] of (object.spec?.drivers ?? []).entries()) {
+  for (const driver of object.spec?.drivers ?? []) {
     const before = (old.spec?.drivers ?? []).find((other: Json) => other.name === driver.name);
     if (before === undefined) continue;
     const { allocatable: _now, ...fixed } = driver;
     const { allocatable: _then, ...was } = before;
-    validateImmutable(fixed, was, `spec.drivers[${i}]`, errors);
+    validateImmutable(fixed, was, 'spec.drivers', errors);
   }
 }
 
@@ -56,6 +55,7 @@ export const csiNode = defineKind({
   plural: 'csinodes',
   namespaced: false,
   returnsDeleted: true,
+  metadataOnUpdate: ['itself'],
   unconditionalUpdate: false,
   create: { validate },
   update: { validate: validateUpdate },

@@ -1,7 +1,7 @@
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
-import { NAME, text } from '../shared/columns.ts';
+import { CREATED_AT, NAME } from '../shared/columns.ts';
 import { validateLabelSelector } from '../shared/label-selector.ts';
 import { validateImmutable } from '../shared/transitions.ts';
 import { nonNegativeQuantity, validateSubdomain } from '../shared/validation.ts';
@@ -9,9 +9,7 @@ import { nonNegativeQuantity, validateSubdomain } from '../shared/validation.ts'
 function validate(object: KubeObject, errors: FieldErrors): void {
   if (object.nodeTopology !== undefined) validateLabelSelector(object.nodeTopology, 'nodeTopology', errors);
   validateSubdomain(object.storageClassName ?? '', 'storageClassName', errors);
-  for (const field of ['capacity', 'maximumVolumeSize']) {
-    if (object[field] !== undefined) nonNegativeQuantity(object[field], field, errors);
-  }
+  if (object.capacity !== undefined) nonNegativeQuantity(object.capacity, 'capacity', errors);
 }
 
 export const csiStorageCapacity = defineKind({
@@ -20,6 +18,7 @@ export const csiStorageCapacity = defineKind({
   kind: 'CSIStorageCapacity',
   plural: 'csistoragecapacities',
   namespaced: true,
+
   unconditionalUpdate: false,
   create: { validate },
   update: {
@@ -29,9 +28,5 @@ export const csiStorageCapacity = defineKind({
         validateImmutable(object[field], old[field], field, errors);
     },
   },
-  columns: [
-    NAME,
-    text('StorageClassName', (o) => o.storageClassName ?? ''),
-    text('Capacity', (o) => o.capacity ?? '<unset>'),
-  ],
+  columns: [NAME, CREATED_AT],
 });

@@ -1,9 +1,9 @@
-import { deepEqual } from '../../base/json.ts';
+import { qualifiedName } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
-import { validateLabelName } from '../shared/checks.ts';
+import { optionalOneOf, repeats, requiredName, validateLabelName } from '../shared/checks.ts';
 import { AGE, NAME, text } from '../shared/columns.ts';
 import type { Json } from '../shared/json.ts';
 import { topologyWarnings } from '../shared/node-label-warnings.ts';
@@ -22,9 +22,8 @@ function defaults(draft: Draft): void {
   draft.volumeBindingMode ??= 'Immediate';
 }
 
-function validateProvisioner(provisioner: string, errors: FieldErrors): void {
-  if (provisioner === '') errors.required('provisioner');
-  else validateLabelName(provisioner.toLowerCase(), 'provisioner', errors);
+export function validateProvisioner(provisioner: string, field: string, errors: FieldErrors): void {
+  requiredName(provisioner.toLowerCase(), qualifiedName, field, errors);
 }
 
 /** Parameters of a class or of an attributes class: not too many, no empty key. */
@@ -54,26 +53,27 @@ function validateTopologyRequirement(requirement: Json, field: string, seen: Set
   seen.add(key);
 }
 
+const termKey = ({ matchLabelExpressions }: Json): string =>
+  JSON.stringify(matchLabelExpressions.map(({ key, values }: Json) => [key, [...new Set(values)].sort()]).sort());
+
+/** An empty term selects nothing, and is refused like a repeated one. */
 function validateTopologies(terms: readonly Json[], errors: FieldErrors): void {
+  const repeated = repeats();
   for (const [i, term] of terms.entries()) {
     const seen = new Set<string>();
     for (const [j, requirement] of (term.matchLabelExpressions ?? []).entries()) {
       validateTopologyRequirement(requirement, `allowedTopologies[${i}].matchLabelExpressions[${j}]`, seen, errors);
     }
-    if (terms.slice(0, i).some((other) => deepEqual(other, term))) errors.duplicate(`allowedTopologies[${i}]`, '');
+    if (seen.size === 0 || repeated(termKey(term)))
+      errors.duplicate(`allowedTopologies[${i}].matchLabelExpressions`, '');
   }
 }
 
 function validate(object: KubeObject, errors: FieldErrors): void {
-  validateProvisioner(object.provisioner ?? '', errors);
+  validateProvisioner(object.provisioner ?? '', 'provisioner', errors);
   validateParameters(object.parameters, errors);
-  for (const [field, choices] of [
-    ['reclaimPolicy', ['Delete', 'Retain']],
-    ['volumeBindingMode', ['Immediate', 'WaitForFirstConsumer']],
-  ] as const) {
-    const value: string = object[field] ?? '';
-    if (value !== '' && !(choices as readonly string[]).includes(value)) errors.notSupported(field, value, choices);
-  }
+  optionalOneOf(object.reclaimPolicy || undefined, ['Delete', 'Retain'], 'reclaimPolicy', errors);
+  optionalOneOf(object.volumeBindingMode, ['Immediate', 'WaitForFirstConsumer'], 'volumeBindingMode', errors);
   validateTopologies(object.allowedTopologies ?? [], errors);
 }
 
@@ -96,6 +96,7 @@ export const storageClass = defineKind({
   update: {
     warnings,
     validate(object, old, errors) {
+      validate(object, errors);
       for (const field of FIXED) validateImmutable(object[field], old[field], field, errors);
     },
   },

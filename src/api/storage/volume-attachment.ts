@@ -1,6 +1,9 @@
+import { byteLength } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
+import { defaultVolumeSources } from '../core/persistent-volume.ts';
+import { validateInlineVolume } from '../core/persistent-volume-validation.ts';
 import { defineKind } from '../generic.ts';
 import { AGE, flag, NAME, text } from '../shared/columns.ts';
 import { keepOld, takeStatusAlone, validateImmutable } from '../shared/transitions.ts';
@@ -10,6 +13,8 @@ import { validateDriverName } from '../shared/volume-sources.ts';
 function defaults(draft: Draft): void {
   draft.status ??= {};
   draft.status.attached ??= false;
+  const inline = draft.spec?.source?.inlineVolumeSpec;
+  if (inline !== undefined) defaultVolumeSources(inline);
 }
 
 function validate(object: KubeObject, errors: FieldErrors): void {
@@ -23,7 +28,15 @@ function validate(object: KubeObject, errors: FieldErrors): void {
     errors.forbidden('spec.source', 'must specify exactly one of inlineVolumeSpec and persistentVolumeName');
   } else if (name === '')
     errors.required('spec.source.persistentVolumeName', 'must specify non empty persistentVolumeName');
+  else if (inline !== undefined) validateInlineVolume(inline, 'spec.source.inlineVolumeSpec', errors);
   validateSubdomain(nodeName, 'spec.nodeName', errors);
+  for (const failure of ['attachError', 'detachError']) {
+    const { message, errorCode } = object.status?.[failure] ?? {};
+    if (byteLength(message ?? '') > 1024) errors.tooLong(`status.${failure}.message`, 256 * 1024);
+    if (errorCode < 0)
+      errors.invalid(`status.${failure}.errorCode`, errorCode, 'must be between 0 and 2147483647, inclusive');
+  }
+  if (name !== undefined) validateSubdomain(name, 'spec.source.persistentVolumeName', errors);
 }
 
 export const volumeAttachment = defineKind({
@@ -33,6 +46,7 @@ export const volumeAttachment = defineKind({
   plural: 'volumeattachments',
   namespaced: false,
   returnsDeleted: true,
+  metadataOnUpdate: ['itself'],
   unconditionalUpdate: false,
   defaults,
   create: {
@@ -50,11 +64,12 @@ export const volumeAttachment = defineKind({
   },
   status: {
     prepare: takeStatusAlone,
+    validate: (object, _old, errors) => validate(object, errors),
   },
   resetFields: { status: [['metadata'], ['spec']] },
   columns: [
     NAME,
-    text('Attacher', (o) => o.spec?.attacher ?? ''),
+    { ...text('Attacher', (o) => o.spec?.attacher ?? ''), format: 'name' },
     text('PV', (o) => o.spec?.source?.persistentVolumeName ?? ''),
     text('Node', (o) => o.spec?.nodeName ?? ''),
     flag('Attached', (o) => o.status?.attached === true),

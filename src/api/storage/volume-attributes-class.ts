@@ -1,13 +1,12 @@
+import { deepEqual } from '../../base/json.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
 import { AGE, NAME, text } from '../shared/columns.ts';
-import { validateImmutable } from '../shared/transitions.ts';
-import { validateDriverName } from '../shared/volume-sources.ts';
-import { validateParameters } from './storage-class.ts';
+import { validateParameters, validateProvisioner } from './storage-class.ts';
 
 function validate(object: KubeObject, errors: FieldErrors): void {
-  validateDriverName(object.driverName ?? '', 'driverName', errors);
+  validateProvisioner(object.driverName ?? '', 'driverName', errors);
   if (Object.keys(object.parameters ?? {}).length === 0) {
     errors.required('parameters', 'must contain at least one key/value pair');
   }
@@ -25,7 +24,10 @@ export const volumeAttributesClass = defineKind({
   create: { validate },
   update: {
     validate(object, old, errors) {
-      for (const field of ['driverName', 'parameters']) validateImmutable(object[field], old[field], field, errors);
+      for (const field of ['driverName', 'parameters']) {
+        if (!deepEqual(object[field], old[field])) errors.forbidden(field, `updates to ${field} are forbidden.`);
+      }
+      validate(object, errors);
     },
   },
   columns: [NAME, text('DriverName', (o) => o.driverName ?? ''), AGE],

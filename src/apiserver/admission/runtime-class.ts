@@ -1,3 +1,4 @@
+import { deepEqual } from '../../base/json.ts';
 import { forbidden } from '../../schema/status.ts';
 import { lookup } from '../core.ts';
 import type { AdmissionPlugin } from './plugin.ts';
@@ -9,18 +10,39 @@ export const runtimeClass: AdmissionPlugin = {
   operations: ['CREATE'],
   admit({ core, kind, name, object }) {
     const className: string = object!.spec?.runtimeClassName ?? '';
+    const refuse = (why: string): Error => forbidden(kind.subject, name, why);
     if (className === '') return;
     const found = lookup(core, 'runtimeclasses', 'node.k8s.io', '', className);
     if (found === null) {
       throw forbidden(kind.subject, name, `pod rejected: RuntimeClass "${className}" not found`);
     }
     const { spec } = object!;
-    if (found.overhead?.podFixed !== undefined) spec.overhead = found.overhead.podFixed;
+    const overhead = found.overhead?.podFixed;
+    if (overhead !== undefined && spec.overhead !== undefined && !deepEqual(spec.overhead, overhead)) {
+      throw refuse("pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead");
+    }
+    if (overhead !== undefined) spec.overhead = overhead;
+    for (const [key, value] of Object.entries(found.scheduling?.nodeSelector ?? {})) {
+      const own = spec.nodeSelector?.[key] ?? value;
+      if (own !== value)
+        throw refuse(
+          `conflict: runtimeClass.scheduling.nodeSelector[${key}] = ${value}; pod.spec.nodeSelector[${key}] = ${own}`,
+        );
+    }
     if (found.scheduling?.nodeSelector !== undefined) {
       spec.nodeSelector = { ...found.scheduling.nodeSelector, ...spec.nodeSelector };
     }
     if (found.scheduling?.tolerations !== undefined) {
       spec.tolerations = [...(spec.tolerations ?? []), ...found.scheduling.tolerations];
     }
+  },
+  validate({ core, kind, name, object }) {
+    const { overhead, runtimeClassName = '' } = object!.spec;
+    if (overhead === undefined || lookup(core, 'runtimeclasses', 'node.k8s.io', '', runtimeClassName)?.overhead) return;
+    throw forbidden(
+      kind.subject,
+      name,
+      'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead',
+    );
   },
 };

@@ -11,6 +11,7 @@ import { structOf } from '../../schema/structure.ts';
 import { type ServedKind, serveKind } from '../registry.ts';
 import type { ConversionWebhook } from './conversion.ts';
 import type { CustomKind } from './custom-kind.ts';
+import { decodeEmbedded, embeddedResources, validateEmbedded } from './embedded.ts';
 import { fieldsOf, jsonPath } from './json-path.ts';
 import { customStruct } from './structure.ts';
 import { type Schemas, VersionReader } from './version-reader.ts';
@@ -125,6 +126,7 @@ function selectableOf(version: Version): KindDefinition['selectableFields'] {
 function customKind(apiVersion: string, schemas: Schemas, webhook: ConversionWebhook | null): CustomKind {
   const schema = schemas.get(apiVersion)!;
   const reader = new VersionReader(apiVersion, schemas);
+  const eachEmbedded = embeddedResources(schema);
   return {
     webhook,
     read: (object) => reader.read(object),
@@ -135,10 +137,11 @@ function customKind(apiVersion: string, schemas: Schemas, webhook: ConversionWeb
     decode(json) {
       const unknown: string[] = [];
       const object = prune(json, schema, '', unknown, true) as Draft;
-      const metadata = decodeObject(structOf(OBJECT_META), isRecord(json.metadata) ? json.metadata : {});
+      const metadata = decodeObject(structOf(OBJECT_META), json.metadata);
       object.metadata = metadata.object;
       unknown.push(...metadata.unknown.map((path) => `metadata.${path}`));
       fillDefaults(object, schema);
+      eachEmbedded?.(object, '', (resource, path) => unknown.push(...decodeEmbedded(resource, path)));
       return { object, unknown };
     },
   };
@@ -157,7 +160,14 @@ function withoutMetadataRules(schema: Schema): Schema {
 
 function strategies(schema: Schema, hasStatus: boolean): Pick<KindDefinition, 'create' | 'update' | 'status'> {
   const checked = withoutMetadataRules(schema);
+  const eachEmbedded = embeddedResources(schema);
   const check = (object: KubeObject, old: KubeObject | undefined, errors: FieldErrors): void => {
+    // Earlier releases stored embedded resources unchecked, so only those that change are judged.
+    const stored = new Map<string, unknown>();
+    eachEmbedded?.(old, '', (resource, path) => stored.set(path, resource));
+    eachEmbedded?.(object, '', (resource, path) => {
+      if (!deepEqual(resource, stored.get(path))) validateEmbedded(resource, path, errors);
+    });
     validateObject(body(object), old === undefined ? undefined : body(old), checked, errors);
   };
   const update: UpdateStrategy = {
@@ -209,6 +219,8 @@ function definitionOf(
     struct: customStruct(`${group}.${version.name}.${names.kind}`, schema),
     generation: true,
     unconditionalUpdate: false,
+    anyFinalizers: true,
+    metadataOnUpdate: ['change'],
     ...strategies(schema, hasStatus),
     ...(scale === undefined ? {} : { scale }),
     columns: columnsOf(version),

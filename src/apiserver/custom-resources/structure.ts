@@ -21,6 +21,7 @@ function typeOf(schema: Schema): TypeRef {
   if (schema.type === 'array') return listOf(schema);
   if (schema.type === undefined && keepsUnknown(schema)) return DEDUCED;
   if (schema.type !== 'object') return ANY;
+  if (schema['x-kubernetes-embedded-resource'] === true) return { kind: 'struct', struct: customStruct('', schema) };
   const values = valueSchema(schema);
   const mapType = schema['x-kubernetes-map-type'] ?? 'granular';
   if (values !== null) return { kind: 'map', value: typeOf(values), mapType, go: 'map[string]interface {}' };

@@ -39,6 +39,10 @@ export async function parseRequest(
       structFor: (apiVersion, kind) =>
         kinds.findByKind(apiVersion, kind)?.definition.struct ?? (kind === expected.kind ? expected.struct : undefined),
     });
+    if (expected.custom && parsed.kind === '')
+      throw new ParseError(`Object 'Kind' is missing in '${bytes.toString()}'`);
+    if (expected.custom && parsed.apiVersion === '')
+      throw badRequest('the API version in the data () does not match the expected API version');
     return { json: parsed.value, strictErrors: parsed.strictErrors, forms: parsed.forms };
   } catch (error) {
     if (error instanceof ParseError) throw badRequest(unrecognizedBody(error, expected.kind, bytes));

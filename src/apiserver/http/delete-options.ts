@@ -1,13 +1,12 @@
 import { isRecord } from '../../base/json.ts';
 import { decodeObject } from '../../schema/decode.ts';
-import { FieldErrors, invalidStatus } from '../../schema/field-errors.ts';
 import { ParseError, parseBody } from '../../schema/parse.ts';
 import { badRequest } from '../../schema/status.ts';
 import { structOf } from '../../schema/structure.ts';
 import { queryFlag } from '../request-info.ts';
 import { type Deletion, deletionOf } from '../resources/delete.ts';
+import { queryInt } from '../streaming/query.ts';
 import { formatOfBody } from './body.ts';
-import { integer, writeQuery } from './query.ts';
 
 const STRUCT = 'io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions';
 
@@ -17,31 +16,20 @@ export async function deleteOptions(
   contentType: string | undefined,
   query: URLSearchParams,
 ): Promise<{ readonly deletion: Deletion; readonly dryRun: boolean }> {
-  if (bytes.length === 0) {
-    const { dryRun } = writeQuery(query, 'DeleteOptions');
-    return { deletion: deletionOf(fromQuery(query)), dryRun };
-  }
-  const json = await bodyOptions(bytes, contentType);
-  const dryRun: unknown[] = Array.isArray(json.dryRun) ? json.dryRun : [];
-  if (dryRun.some((value) => value !== 'All')) {
-    const errors = new FieldErrors();
-    errors.add('notSupported', 'dryRun', dryRun, 'supported values: "All"');
-    throw invalidStatus({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', errors.list);
-  }
-  return { deletion: deletionOf(json), dryRun: dryRun.length > 0 };
+  const options = bytes.length === 0 ? fromQuery(query) : await bodyOptions(bytes, contentType);
+  return { deletion: deletionOf(options), dryRun: Array.isArray(options.dryRun) && options.dryRun.length > 0 };
 }
 
 function fromQuery(query: URLSearchParams): Record<string, unknown> {
-  const out: Record<string, unknown> = {};
-  const grace = integer(query, 'gracePeriodSeconds');
+  const out: Record<string, unknown> = { dryRun: query.getAll('dryRun') };
+  const grace = queryInt(query, 'gracePeriodSeconds');
   if (grace !== undefined) out.gracePeriodSeconds = grace;
-  if (query.get('propagationPolicy')) out.propagationPolicy = query.get('propagationPolicy');
+  if (query.has('propagationPolicy')) out.propagationPolicy = query.get('propagationPolicy');
   if (query.has('orphanDependents')) out.orphanDependents = queryFlag(query.get('orphanDependents'));
-  const uid = query.get('uid');
-  const resourceVersion = query.get('resourceVersion');
-  if (uid || (resourceVersion && resourceVersion !== '0')) {
-    out.preconditions = { ...(uid ? { uid } : {}), ...(resourceVersion ? { resourceVersion } : {}) };
-  }
+  out.preconditions = {
+    uid: query.get('uid') || undefined,
+    resourceVersion: query.get('resourceVersion') || undefined,
+  };
   return out;
 }
 
@@ -54,7 +42,8 @@ async function bodyOptions(bytes: Buffer, contentType: string | undefined): Prom
     if (error instanceof ParseError) throw badRequest(error.message);
     throw error;
   }
-  const { apiVersion, kind: name } = parsed;
+  const { kind: name } = parsed;
+  const apiVersion = parsed.apiVersion || 'meta.k8s.io/v1';
   if (name !== '' && name !== 'DeleteOptions') {
     throw badRequest(
       `no kind ${JSON.stringify(name)} is registered for version ${JSON.stringify(apiVersion)} in scheme "pkg/runtime/scheme.go:111"`,

@@ -1,7 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { quote } from '../../schema/field-errors.ts';
 import type { UserInfo } from '../../schema/kind.ts';
-import { forbidden, StatusError } from '../../schema/status.ts';
+import { badRequest, forbidden, isStatus, StatusError } from '../../schema/status.ts';
 import { impersonated } from '../authentication/impersonation.ts';
 import { type AccessRequest, refusalText } from '../authorization/attributes.ts';
 import type { Rbac } from '../authorization/rbac.ts';
@@ -14,6 +15,7 @@ import { refuseUpgrade } from '../streaming/http-answer.ts';
 import type { Exchange } from './exchange.ts';
 import type { Identity } from './identity.ts';
 import type { NonResourceHandler } from './non-resource.ts';
+import { checkTimeout } from './query.ts';
 import type { ApiRequest } from './request.ts';
 import { noSuchResource, notAllowed, type ResourceHandler } from './resource-handler.ts';
 import { type CommonHeaders, sendStatus, sendText, statusOf, Warnings } from './respond.ts';
@@ -56,6 +58,7 @@ export class RequestHandler {
     try {
       const request = this.#request(exchange, warnings);
       answered = this.#parts.observer.begin(exchange, request.info);
+      if (request.query.size > 0 && !isLongRunning(request.info)) checkTimeout(request.query);
       const user = this.#parts.identity.of(exchange);
       request.user = user instanceof Promise ? await user : user;
       this.#authorizeRequest(request);
@@ -65,7 +68,7 @@ export class RequestHandler {
       else await this.#parts.nonResources.handle(request);
     } catch (error) {
       if (!(error instanceof StatusError)) this.#parts.onUnexpected(error, `${exchange.method} ${exchange.url}`);
-      sendStatus(exchange, this.#parts.common.make('application/json', warnings), statusOf(error));
+      sendStatus(exchange, this.#parts.common.make('application/json', warnings), statusOf(blameName(error)));
     }
     answered?.();
   }
@@ -142,24 +145,21 @@ export class RequestHandler {
     const kind = this.#kindOf(info);
     if (kind === null) {
       const { kinds } = this.#parts.core;
-      if (kinds.hasGroup(info.group)) throw noSuchResource();
+      if (kinds.all().some(({ custom, definition }) => custom === null && definition.group === info.group))
+        throw noSuchResource();
       sendText(exchange, request.headers('text/plain'), 404, '404 page not found\n');
       return;
     }
     this.#checkScope(kind, info);
-    const proxied = info.subresource === 'proxy' && PROXIED_METHODS.has(exchange.method);
-    if (SILENT_METHODS.has(exchange.method) && !proxied) throw notAllowed();
-    if (kind.definition.deprecation !== undefined) request.warnings.add(kind.definition.deprecation);
-    if (info.subresource === '') {
-      if (info.rest !== '') throw noSuchResource();
-      if (!allowedOnMain(kind, info)) throw notAllowed();
-      await this.#parts.resources.handle(kind, request);
-      return;
-    }
-    const sub = subresourcesOf(kind).find(([name]) => name === info.subresource)?.[1];
+    const sub = info.subresource === '' ? null : subresourcesOf(kind).find(([name]) => name === info.subresource)?.[1];
     if (sub === undefined || (info.rest !== '' && info.subresource !== 'proxy')) throw noSuchResource();
-    if (!proxied && !sub.verbs.includes(info.verb)) throw notAllowed();
-    if (await this.#parts.streaming.handle(kind, request)) return;
+    if (info.subresource !== 'proxy' || !PROXIED_METHODS.has(exchange.method)) {
+      const allowed = sub === null ? allowedOnMain(kind, info) : sub.verbs.includes(info.verb);
+      const silent = SILENT_METHODS.has(exchange.method) && !(exchange.method === 'HEAD' && kind.custom !== null);
+      if (!allowed || silent) throw notAllowed();
+    }
+    if (kind.definition.deprecation !== undefined) request.warnings.add(kind.definition.deprecation);
+    if (sub !== null && (await this.#parts.streaming.handle(kind, request))) return;
     await this.#parts.resources.handle(kind, request);
   }
 
@@ -173,8 +173,20 @@ export class RequestHandler {
     if (!kind.definition.namespaced && info.namespace !== '' && !isNamespace) throw noSuchResource();
     const single = info.verb !== 'list' && info.verb !== 'watch' && info.name !== '';
     if (kind.definition.namespaced && info.namespace === '' && single) throw noSuchResource();
+    // A kind that is only created has neither objects nor a list across namespaces.
+    const outside = kind.definition.namespaced && info.namespace === '';
+    if ((single || outside) && !verbsOf(kind).includes('get')) throw noSuchResource();
   }
 }
+
+/** No object can have a `%` in its name, and upstream says that instead of not finding it. */
+function blameName(error: unknown): unknown {
+  const name = isStatus(error, 'NotFound') ? error.status.details?.name : undefined;
+  return name?.includes('%') ? badRequest(`Name parameter invalid: ${quote(name)}: may not contain '%'`) : error;
+}
+
+const isLongRunning = ({ verb, subresource }: RequestInfo): boolean =>
+  verb === 'watch' || subresource === 'log' || subresource === 'proxy' || UPGRADES.has(subresource);
 
 function allowedOnMain(kind: ServedKind, info: RequestInfo): boolean {
   if (!verbsOf(kind).includes(info.verb as never)) return false;

@@ -48,9 +48,10 @@ export function acceptClauses(header: string): readonly AcceptClause[] {
             .replace(/^"|"$/g, ''),
         );
     }
-    return { media: media.toLowerCase(), params, q: Number(params.get('q') ?? '1') };
+    return { media, params, q: Number(params.get('q') ?? '1') };
   });
-  const sorted = clauses.filter((clause) => clause.q !== 0).sort((a, b) => b.q - a.q);
+  const wildcards = ({ media }: AcceptClause): number => media.split('*').length;
+  const sorted = clauses.sort((a, b) => b.q - a.q || wildcards(a) - wildcards(b));
   if (parsed.size > 500) parsed.clear();
   parsed.set(header, sorted);
   return sorted;
@@ -63,12 +64,27 @@ export function notAcceptable(early = false): StatusError {
   return early ? new StatusError(406, 'NotAcceptable', message, {}) : new StatusError(406, 'NotAcceptable', message);
 }
 
-function formatOf(clause: AcceptClause, tables: boolean): Format | null {
-  const media = MEDIA[clause.media];
-  if (media === undefined) return null;
+/** What an endpoint can respond with. */
+interface Offer {
+  readonly tables: boolean;
+  /** Whole objects as protobuf; their metadata always can be. */
+  readonly protobuf: boolean;
+  /** Whether a partial wildcard such as `application/*` is enough, as it is for custom kinds only. */
+  readonly wildcards?: boolean;
+}
+
+const EVERYTHING: Offer = { tables: true, protobuf: true };
+
+function formatOf(clause: AcceptClause, { tables, protobuf }: Offer): Format | null {
+  const media = Object.hasOwn(MEDIA, clause.media) ? MEDIA[clause.media]! : null;
+  const stream = clause.params.get('stream') ?? '';
+  if (media === null || (stream !== '' && (stream !== 'watch' || media === 'yaml'))) return null;
   const as = clause.params.get('as');
   const pretty = clause.params.get('pretty') === '1';
-  if (as === undefined) return { media, transform: null, version: 'v1', pretty };
+  if (as === undefined) {
+    const unmet = clause.params.has('v') || clause.params.has('g') || (media === 'protobuf' && !protobuf);
+    return unmet ? null : { media, transform: null, version: 'v1', pretty };
+  }
   const version = clause.params.get('v') ?? '';
   const known = clause.params.get('g') === 'meta.k8s.io' && (version === 'v1' || version === 'v1beta1');
   // Tables have no protobuf form.
@@ -76,27 +92,30 @@ function formatOf(clause: AcceptClause, tables: boolean): Format | null {
   return { media, transform: as as Transform, version, pretty };
 }
 
-function firstFormat(clauses: readonly AcceptClause[], tables: boolean): Format | null {
+function firstFormat(clauses: readonly AcceptClause[], offer: Offer): Format | null {
   for (const clause of clauses) {
-    const format = formatOf(clause, tables);
+    const format = formatOf(clause, offer);
     if (format !== null) return format;
   }
   return null;
 }
 
 /** The first acceptable way to answer (k8s.io/apiserver pkg/endpoints/handlers/negotiation). Throws NotAcceptable when there is none. */
-export function negotiate(accept: string | undefined, tables = true): Format {
+export function negotiate(accept: string | undefined, offer = EVERYTHING): Format {
   if (accept === undefined || accept === '' || accept === 'application/json' || accept === '*/*') return PLAIN_JSON;
   const clauses = acceptClauses(accept);
-  const format = firstFormat(clauses, tables);
+  const routed = clauses.some(
+    ({ media }) => MEDIA[media] !== undefined && (offer.wildcards === true || media !== 'application/*'),
+  );
+  const format = routed ? firstFormat(clauses, offer) : null;
   if (format !== null) return format;
-  throw notAcceptable(!clauses.some((clause) => MEDIA[clause.media] !== undefined));
+  throw notAcceptable(!routed);
 }
 
 /** Form of an answer that has every one, errors for instance; JSON where none is acceptable. */
 export function preferredMedia(accept: string | undefined): Format['media'] {
   if (accept === undefined || accept === '' || accept === 'application/json' || accept === '*/*') return 'json';
-  return firstFormat(acceptClauses(accept), true)?.media ?? 'json';
+  return firstFormat(acceptClauses(accept), EVERYTHING)?.media ?? 'json';
 }
 
 const PRETTY_AGENTS = ['curl', 'Wget', 'Mozilla/5.0'];
@@ -110,6 +129,13 @@ export const isTyped = (userAgent: string | undefined): boolean =>
 
 /** Whether a person is likely to read the answer. */
 export function wantsPretty(format: Format, pretty: string | null, userAgent: string | undefined): boolean {
-  if (pretty !== null) return pretty !== '0' && pretty !== 'false';
+  if (pretty) return format.pretty || /^(1|t|T|true|True|TRUE)$/.test(pretty);
   return format.pretty || PRETTY_AGENTS.some((agent) => userAgent?.startsWith(agent) === true);
+}
+
+/** A watch has no YAML form. */
+export function checkStreamable({ media }: Format): void {
+  if (media !== 'yaml') return;
+  const types = 'application/json;stream=watch, application/vnd.kubernetes.protobuf;stream=watch';
+  throw new StatusError(406, 'NotAcceptable', `only the following media types are accepted: ${types}`);
 }

@@ -5,7 +5,7 @@ import type { TokenIssuer } from '../authentication/service-account-tokens.ts';
 import type { Discovery } from '../discovery/discovery.ts';
 import { VERSION } from '../discovery/version.ts';
 import type { MetricsPages } from '../metrics/server-metrics.ts';
-import type { KindRegistry } from '../registry.ts';
+import type { KindRegistry, ServedKind } from '../registry.ts';
 import { readBody } from './exchange.ts';
 import { health, type Wellbeing } from './health.ts';
 import { ISSUER_PATHS, issuerPage } from './issuer-pages.ts';
@@ -13,7 +13,7 @@ import { sendBody } from './list-body.ts';
 import { negotiate, wantsPretty } from './negotiation.ts';
 import type { OpenApiHandler } from './open-api.ts';
 import type { ApiRequest } from './request.ts';
-import { sendValue } from './resource-handler.ts';
+import { notAllowed, sendValue } from './resource-handler.ts';
 import { sendText } from './respond.ts';
 
 const NOT_FOUND = '404 page not found\n';
@@ -60,10 +60,7 @@ export class NonResourceHandler {
     }
     const procedure = exchange.method === 'POST' ? this.#procedures.get(path) : undefined;
     if (procedure !== undefined) return this.#call(request, procedure);
-    if (exchange.method !== 'GET') {
-      sendText(exchange, request.headers('text/plain'), 404, NOT_FOUND);
-      return;
-    }
+    if (exchange.method !== 'GET' && this.#isReadOnly(path)) throw notAllowed();
     if (path === '/version' || path === '/version/') {
       exchange.respond(200, request.headers('application/json'), Buffer.from(JSON.stringify(VERSION, null, 2)));
     } else if (path === '/metrics' || path === OBJECT_METRICS) {
@@ -75,6 +72,17 @@ export class NonResourceHandler {
     } else if (path === '/') this.#root(request);
     else if (path.startsWith('/openapi/')) (await this.#openApiHandler()).handle(request);
     else if (!this.#answerForIssuer(request)) this.#discover(request);
+  }
+
+  /** Upstream refuses other methods than GET on these paths, and ignores the method on the rest. */
+  #isReadOnly(path: string): boolean {
+    const [root = '', group, version, ...rest] = path.split('/').filter((part) => part !== '');
+    if (ISSUER_PATHS.includes(path)) return true;
+    if (root === 'version') return group === undefined;
+    if (root === 'api') return version === undefined && (group ?? 'v1') === 'v1';
+    const served = ({ custom, definition }: ServedKind): boolean =>
+      custom === null && definition.group === group && definition.version === version;
+    return root === 'apis' && rest.length === 0 && this.#kinds.all().some(served);
   }
 
   async #call({ exchange, headers }: ApiRequest, procedure: Procedure): Promise<void> {
@@ -113,7 +121,7 @@ export class NonResourceHandler {
       paths.add(`/apis/${version.slice(0, version.indexOf('/'))}`);
       paths.add(`/apis/${version}`);
     }
-    const format = negotiate(request.exchange.headers.accept, false);
+    const format = negotiate(request.exchange.headers.accept, { tables: false, protobuf: true });
     sendValue(request, 200, { paths: [...paths].sort() }, format);
   }
 
@@ -148,7 +156,7 @@ export class NonResourceHandler {
   /** Versions of a served group that are not served answer as a resource would; the rest is no page of ours. */
   #unknown(request: ApiRequest): void {
     const [root, group = ''] = request.info.path.split('/').filter((part) => part !== '');
-    if (root === 'api' || (root === 'apis' && group !== '' && this.#kinds.hasGroup(group))) {
+    if (root === 'api' || root === 'version' || (root === 'apis' && group !== '' && this.#kinds.hasGroup(group))) {
       throw new StatusError(404, 'NotFound', 'the server could not find the requested resource', {});
     }
     sendText(request.exchange, request.headers('text/plain'), 404, NOT_FOUND);

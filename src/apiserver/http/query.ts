@@ -1,19 +1,15 @@
+import { parseGoDuration } from '../../base/time.ts';
 import { FieldErrors, invalidStatus } from '../../schema/field-errors.ts';
 import { badRequest } from '../../schema/status.ts';
 import type { FieldValidation } from '../call.ts';
 import { queryFlag } from '../request-info.ts';
+import { errorText } from '../resources/decoding.ts';
+import { checkDryRun } from '../resources/delete.ts';
 import type { ListQuery } from '../resources/list-options.ts';
+import { queryInt } from '../streaming/query.ts';
 
 const VALIDATIONS = ['', 'Ignore', 'Strict', 'Warn'];
 const MAX_MANAGER = 128;
-
-/** An integer parameter; absent and empty are undefined. Throws BadRequest with Go's text. */
-export function integer(query: URLSearchParams, name: string): number | undefined {
-  const text = query.get(name);
-  if (text === null || text === '') return undefined;
-  if (!/^[+-]?\d+$/.test(text)) throw badRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: invalid syntax`);
-  return Number(text);
-}
 
 const flag = (query: URLSearchParams, name: string): boolean | undefined =>
   query.has(name) ? queryFlag(query.get(name)) : undefined;
@@ -23,13 +19,13 @@ export function listQuery(query: URLSearchParams): ListQuery {
   return {
     labelSelector: query.get('labelSelector') ?? undefined,
     fieldSelector: query.get('fieldSelector') ?? undefined,
-    limit: integer(query, 'limit'),
+    limit: queryInt(query, 'limit'),
     continue: query.get('continue') ?? undefined,
     resourceVersion: query.get('resourceVersion') ?? undefined,
     resourceVersionMatch: query.get('resourceVersionMatch') ?? undefined,
     sendInitialEvents: flag(query, 'sendInitialEvents'),
     allowWatchBookmarks: flag(query, 'allowWatchBookmarks'),
-    timeoutSeconds: integer(query, 'timeoutSeconds'),
+    timeoutSeconds: queryInt(query, 'timeoutSeconds'),
   };
 }
 
@@ -40,13 +36,7 @@ export interface WriteQuery {
   readonly force: boolean | undefined;
 }
 
-type OptionsKind = 'CreateOptions' | 'UpdateOptions' | 'PatchOptions' | 'DeleteOptions';
-
-function checkDryRun(values: readonly string[], errors: FieldErrors): void {
-  if (values.some((value) => value !== 'All')) {
-    errors.add('notSupported', 'dryRun', values, 'supported values: "All"');
-  }
-}
+type OptionsKind = 'CreateOptions' | 'UpdateOptions' | 'PatchOptions';
 
 function checkManager(manager: string, errors: FieldErrors): void {
   if (Buffer.byteLength(manager) > MAX_MANAGER) errors.tooLong('fieldManager', MAX_MANAGER);
@@ -63,19 +53,17 @@ export function writeQuery(query: URLSearchParams, kind: OptionsKind, apply = fa
     return { dryRun: false, fieldValidation: 'Warn', fieldManager: '', force: undefined };
   }
   const errors = new FieldErrors();
-  const dryRun = query.getAll('dryRun').filter((value) => value !== '');
-  checkDryRun(dryRun, errors);
+  const dryRun = query.getAll('dryRun');
   const validation = query.get('fieldValidation') ?? '';
   const manager = query.get('fieldManager') ?? '';
   const force = flag(query, 'force');
-  if (kind !== 'DeleteOptions') {
-    if (kind === 'PatchOptions') {
-      if (apply && manager === '') errors.required('fieldManager', 'is required for apply patch');
-      if (!apply && force !== undefined) errors.forbidden('force', 'may not be specified for non-apply patch');
-    }
-    checkManager(manager, errors);
-    if (!VALIDATIONS.includes(validation)) errors.notSupported('fieldValidation', validation, VALIDATIONS);
+  if (kind === 'PatchOptions') {
+    if (apply && manager === '') errors.required('fieldManager', 'is required for apply patch');
+    if (!apply && force !== undefined) errors.forbidden('force', 'may not be specified for non-apply patch');
   }
+  checkManager(manager, errors);
+  checkDryRun(dryRun, errors);
+  if (!VALIDATIONS.includes(validation)) errors.notSupported('fieldValidation', validation, VALIDATIONS);
   if (errors.list.length > 0) throw invalidStatus({ group: 'meta.k8s.io', kind }, '', errors.list);
   return {
     dryRun: dryRun.length > 0,
@@ -89,4 +77,15 @@ export function writeQuery(query: URLSearchParams, kind: OptionsKind, apply = fa
 export function managerOf(userAgent: string | undefined): string {
   const program = (userAgent ?? '').split('/', 1)[0]!.replace(/[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, '');
   return program.slice(0, MAX_MANAGER) || 'unknown';
+}
+
+/** Refuses a `timeout` that is no duration. Perdure's requests finish long before any that a client sends. */
+export function checkTimeout(query: URLSearchParams): void {
+  const timeout = query.get('timeout');
+  if (!timeout) return;
+  try {
+    parseGoDuration(timeout);
+  } catch (error) {
+    throw badRequest(`invalid timeout specified in the request URL - ${errorText(error)}`);
+  }
 }

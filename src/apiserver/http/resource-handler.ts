@@ -1,24 +1,25 @@
 import type { KubeObject } from '../../schema/object.ts';
 import { StatusError } from '../../schema/status.ts';
 import type { Answer, Call } from '../call.ts';
+import { lookupAll } from '../core.ts';
 import { objectKey, type ServedKind, storePrefix } from '../registry.ts';
 import { BINDING } from '../resources/binding.ts';
 import { EVICTION } from '../resources/eviction.ts';
 import type { Listing } from '../resources/list.ts';
-import { tooLargeRevision, watchRevision } from '../resources/list-options.ts';
+import { legacyWatchQuery, tooLargeRevision, watchRevision } from '../resources/list-options.ts';
 import type { Resources } from '../resources/resources.ts';
 import { SCALE } from '../resources/scale.ts';
 import { TOKEN_REQUEST } from '../resources/token-request.ts';
 import { ready, servedBytes, toServed } from '../resources/versions.ts';
 import type { NodeDirectory } from '../streaming/node-endpoint.ts';
 import type { UsageMeter } from '../usage/meter.ts';
-import { parsePatch, parseRequest, patchKindOf } from './body.ts';
+import { formatOfBody, parsePatch, parseRequest, patchKindOf } from './body.ts';
 import { deleteOptions } from './delete-options.ts';
 import { type Exchange, readBody } from './exchange.ts';
 import type { FlushQueue } from './flush.ts';
 import { ListBody, sendBody, sendChunks } from './list-body.ts';
 import { JSON_EVENTS, PROTOBUF_EVENTS } from './messages.ts';
-import { type Format, isTyped, negotiate, wantsPretty } from './negotiation.ts';
+import { checkStreamable, type Format, isTyped, negotiate, wantsPretty } from './negotiation.ts';
 import { PROTOBUF_TYPE, protobufBody, protobufList } from './protobuf-body.ts';
 import { listQuery, managerOf, type WriteQuery, writeQuery } from './query.ts';
 import type { ApiRequest } from './request.ts';
@@ -59,6 +60,7 @@ export class ResourceHandler {
 
   async handle(kind: ServedKind, request: ApiRequest): Promise<void> {
     const { verb } = request.info;
+    if (verb === 'patch' && kind.custom === null) patchKindOf(request.exchange.headers['content-type'], kind);
     // What cannot be answered in an acceptable form is not done either.
     formatFor(kind, request);
     const measured = this.#resources.measured(kind);
@@ -134,8 +136,8 @@ export class ResourceHandler {
     const { exchange, info, query } = request;
     const format = formatFor(kind, request);
     const parameters = listQuery(query);
-    const named = info.watchPath && info.name !== '' ? { fieldSelector: `metadata.name=${info.name}` } : {};
-    const start = watchStart(core, kind, { ...parameters, ...named });
+    const start = watchStart(core, kind, info.watchPath ? legacyWatchQuery(parameters, info.name) : parameters);
+    checkStreamable(format);
     const include = format.transform === 'Table' ? includeObjectOf(query) : '';
     const framer = framerOf(kind, format, include, () => core.clock.now());
     const messages = format.media === 'protobuf' ? PROTOBUF_EVENTS : JSON_EVENTS;
@@ -151,6 +153,7 @@ export class ResourceHandler {
 
   async #create(kind: ServedKind, request: ApiRequest): Promise<void> {
     const { exchange, info } = request;
+    formatOfBody(exchange.headers['content-type'], kind.custom !== null);
     const options = writeQuery(request.query, 'CreateOptions');
     const bytes = await readBody(exchange);
     const sub = BODY_KINDS[info.subresource as keyof typeof BODY_KINDS];
@@ -181,7 +184,14 @@ export class ResourceHandler {
     const { exchange } = request;
     const patchKind = patchKindOf(exchange.headers['content-type'], kind);
     const options = writeQuery(request.query, 'PatchOptions', patchKind === 'apply');
-    const body = await parsePatch(await readBody(exchange), patchKind, kind.definition.struct);
+    const { namespace, name, subresource } = request.info;
+    const body = await parsePatch(await readBody(exchange), patchKind, kind.definition.struct).catch(
+      (error: unknown) => {
+        // That the object is missing goes before what is wrong with the patch.
+        if (patchKind !== 'apply' || subresource !== '') this.#resources.get(kind, namespace, name);
+        throw error;
+      },
+    );
     const patch = { kind: patchKind, body, force: options.force === true };
     this.#send(kind, request, await this.#resources.patch(this.#call(kind, request, options), patch));
   }
@@ -206,7 +216,13 @@ export class ResourceHandler {
   async #deleteCollection(kind: ServedKind, request: ApiRequest): Promise<void> {
     const { exchange, query } = request;
     const bytes = await readBody(exchange);
-    const { deletion, dryRun } = await deleteOptions(bytes, exchange.headers['content-type'], query);
+    const { deletion, dryRun } = await deleteOptions(bytes, exchange.headers['content-type'], query).catch(
+      async (error: unknown) => {
+        // What is wrong with the selection goes before what is wrong with the options.
+        await this.#resources.listConverted(kind, request.info.namespace, { ...listQuery(query), resourceVersion: '' });
+        throw error;
+      },
+    );
     const call = this.#call(kind, request, { ...NO_WRITE, dryRun });
     this.#sendList(kind, request, await this.#resources.deleteCollection(call, listQuery(query), deletion));
   }
@@ -229,9 +245,17 @@ export class ResourceHandler {
   }
 
   #send(kind: ServedKind, request: ApiRequest, answer: Answer): void {
-    const { kind: name, unheeded } = kind.definition;
-    if (unheeded !== undefined && answer.code === 201 && isTyped(request.exchange.headers['user-agent'])) {
-      request.warnings.add(`Perdure stores this ${name} but does not act on it: ${unheeded}`);
+    const { ignored } = kind.definition;
+    if (
+      ignored !== undefined &&
+      answer.code === 201 &&
+      request.info.subresource === '' &&
+      isTyped(request.exchange.headers['user-agent'])
+    ) {
+      const warning = ignored(answer.object as KubeObject, (resource, group) =>
+        lookupAll(this.#resources.core, resource, group, ''),
+      );
+      if (warning !== null) request.warnings.add(warning);
     }
     const format = formatFor(kind, request);
     const asIs = format.transform === null || (answer.foreign === true && answer.columns === undefined);
@@ -259,10 +283,21 @@ const NO_WRITE: WriteQuery = { dryRun: false, fieldValidation: 'Ignore', fieldMa
 const isRead = ({ definition }: ServedKind): boolean =>
   definition.verbs === undefined || definition.verbs.includes('get');
 
-/** Custom kinds have no protobuf form; who asks for that gets JSON, which every known client takes. */
-function formatFor(kind: ServedKind, { exchange, query }: ApiRequest): Format {
+const TABLE_ENDPOINTS: ReadonlySet<string> = new Set(['', 'status', 'scale']);
+const STATUS_WITHOUT_TABLE = /^(CustomResourceDefinition|APIService)$/;
+
+/** Metadata of custom kinds that is asked for as protobuf is sent as JSON, which every known client takes. */
+function formatFor(kind: ServedKind, { exchange, query, info }: ApiRequest): Format {
   // What is only asked and never kept has no rows.
-  const asked = negotiate(exchange.headers.accept, kind.definition.persisted !== false || isRead(kind));
+  const tables =
+    (kind.definition.persisted !== false || isRead(kind)) &&
+    TABLE_ENDPOINTS.has(info.subresource) &&
+    !(info.subresource === 'status' && kind.custom === null && STATUS_WITHOUT_TABLE.test(kind.definition.kind));
+  const asked = negotiate(exchange.headers.accept, {
+    tables,
+    protobuf: kind.custom === null || info.subresource === 'scale',
+    wildcards: kind.custom !== null,
+  });
   const format: Format = asked.media === 'protobuf' && kind.custom !== null ? { ...asked, media: 'json' } : asked;
   const pretty = wantsPretty(format, query.get('pretty'), exchange.headers['user-agent']);
   return pretty === format.pretty ? format : { ...format, pretty };

@@ -3,8 +3,8 @@ import type { Duplex } from 'node:stream';
 import { randomInt } from '../../base/random.ts';
 import { noteStreamed } from '../../base/streamed-bytes.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { badRequest, StatusError } from '../../schema/status.ts';
-import { type Core, lookupAll } from '../core.ts';
+import { badRequest, notFound, StatusError } from '../../schema/status.ts';
+import { type Core, lookup, lookupAll } from '../core.ts';
 import { admitAction } from '../policies/actions.ts';
 import type { ServedKind } from '../registry.ts';
 import type { Resources } from '../resources/resources.ts';
@@ -13,6 +13,7 @@ import type { NodeDirectory, NodeEndpoint } from '../streaming/node-endpoint.ts'
 import type { StreamingSubresource } from '../streaming/upgrade.ts';
 import { sendBody } from './list-body.ts';
 import { LOG_BYTES } from './messages.ts';
+import { negotiate } from './negotiation.ts';
 import type { ApiRequest } from './request.ts';
 import { noSuchResource } from './resource-handler.ts';
 import { sendText } from './respond.ts';
@@ -50,12 +51,16 @@ export class StreamingHandler {
     if (!UPGRADES.has(subresource)) return false;
     const { withoutUpgrade } = await import('../streaming/upgrade.ts');
     const pod = this.#pod(kind, request);
-    throw withoutUpgrade({
-      pod,
-      subresource: subresource as StreamingSubresource,
-      query: request.query,
-      endpoint: this.#endpoint(pod, request),
-    });
+    try {
+      throw withoutUpgrade({
+        pod,
+        subresource: subresource as StreamingSubresource,
+        query: request.query,
+        endpoint: this.#endpoint(pod, request),
+      });
+    } catch (error) {
+      throw this.#blameNode(pod, error);
+    }
   }
 
   /** Serves an upgrade on its socket. Throws when there is nothing to upgrade to. */
@@ -103,15 +108,31 @@ export class StreamingHandler {
     return this.#resources.get(kind, request.info.namespace, request.info.name).value;
   }
 
+  /** A node that cannot be reached because it does not exist is a 404, which upstream reports as a pod of that name. */
+  #blameNode(pod: KubeObject, error: unknown): unknown {
+    const node: string = pod.spec?.nodeName ?? '';
+    const missing =
+      error instanceof StatusError &&
+      error.code === 500 &&
+      node !== '' &&
+      lookup(this.#core, 'nodes', '', '', node) === null;
+    return missing ? notFound({ group: '', resource: 'pods' }, node) : error;
+  }
+
   #endpoint(pod: KubeObject, { user }: ApiRequest): NodeEndpoint | null {
     const node: string = pod.spec?.nodeName ?? '';
     return node === '' ? null : this.#nodes(node, user.name);
   }
 
   async #log(kind: ServedKind, request: ApiRequest): Promise<void> {
+    negotiate(request.exchange.headers.accept?.replace('text/plain', '*/*'), { tables: false, protobuf: true });
     const { handleLog } = await import('../streaming/logs.ts');
     const pod = this.#pod(kind, request);
-    const stream = await handleLog({ pod, query: request.query, endpoint: this.#endpoint(pod, request) });
+    const stream = await handleLog({ pod, query: request.query, endpoint: this.#endpoint(pod, request) }).catch(
+      (error: unknown) => {
+        throw this.#blameNode(pod, error);
+      },
+    );
     const { exchange } = request;
     if (stream === null) {
       const headers = request.headers('text/plain');

@@ -51,7 +51,10 @@ export function transformObject(
   now: number,
 ): unknown {
   if (format.transform === 'Table') {
-    const table = toTable(kind, [object], now, includeObject) as unknown as Record<string, unknown>;
+    const table = toTable(kind, [object], now, includeObject, undefined, format.version) as unknown as Record<
+      string,
+      unknown
+    >;
     const metadata = { resourceVersion: object.metadata.resourceVersion };
     return { ...table, apiVersion: `meta.k8s.io/${format.version}`, metadata };
   }
@@ -70,7 +73,10 @@ export function transformList(
   const metadata = listMeta(listing);
   const apiVersion = `meta.k8s.io/${format.version}`;
   if (format.transform === 'Table') {
-    const table = toTable(kind.definition, objects, now, includeObject) as unknown as Record<string, unknown>;
+    const table = toTable(kind.definition, objects, now, includeObject, undefined, format.version) as unknown as Record<
+      string,
+      unknown
+    >;
     return { ...table, apiVersion, metadata };
   }
   if (format.transform !== null) {

@@ -10,6 +10,7 @@ import { admitAction } from '../policies/actions.ts';
 import { objectKey, type ServedKind } from '../registry.ts';
 import { decodeBody } from './decoding.ts';
 import { encoder, finished } from './encode.ts';
+import { settleNamespace } from './metadata.ts';
 import { uidMismatch } from './update.ts';
 
 export const BINDING = new BodyKind({ group: '', version: 'v1', kind: 'Binding' }, () =>
@@ -29,19 +30,21 @@ const TOPOLOGY = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region'
 export function bindFromCollection(core: Core, call: Call, body: Body): Promise<Answer> {
   const pods = core.kinds.find('', 'v1', 'pods');
   const name = (body.json as { metadata?: { name?: string } } | null)?.metadata?.name ?? '';
-  if (pods === null || name === '') throw badRequest('name is required');
+  if (pods === null) throw notFound(call.kind.subject, name);
   return bind(core, { ...call, kind: pods, name, subresource: 'binding' }, body);
 }
 
 /** pods/binding: gives the pod its node (pkg/registry/core/pod/storage). */
 export async function bind(core: Core, call: Call, body: Body): Promise<Answer> {
   const binding = decodeBody(body, BINDING, call, core.kinds);
-  const named: string = binding.metadata.name ?? '';
-  if (named !== '' && named !== call.name) throw badRequest('name in URL does not match name in Binding object');
+  settleNamespace(call, binding);
+  if ((binding.metadata.name ?? '') !== call.name)
+    throw badRequest('name in URL does not match name in Binding object');
   const problem = targetProblem(binding);
   if (problem !== null) throw new StatusError(500, '', problem);
   const admitting = admitAction(core, call, 'CREATE', BINDING, binding);
   if (admitting !== null) await admitting;
+  if (call.name === '') throw badRequest('Name parameter required.');
   const key = objectKey(call.kind, call.namespace, call.name);
   const entry = core.store.getPending<KubeObject>(key);
   if (entry === null) throw notFound(call.kind.subject, call.name);
@@ -72,6 +75,11 @@ function checkBindable(call: Call, pod: KubeObject, binding: Draft): void {
       call.name,
       uidMismatch(call.kind, call.namespace, call.name, uid, pod.metadata.uid ?? ''),
     );
+  }
+  const version: string = binding.metadata.resourceVersion ?? '';
+  if (version !== '' && version !== pod.metadata.resourceVersion) {
+    const why = `Precondition failed: ResourceVersion in precondition: ${version}, ResourceVersion in object meta: ${pod.metadata.resourceVersion}`;
+    throw conflict(call.kind.subject, call.name, why);
   }
   if (pod.metadata.deletionTimestamp !== undefined) {
     throw conflict(subject, call.name, `pod ${call.name} is being deleted, cannot be assigned to a host`);
@@ -106,8 +114,9 @@ function bound(core: Core, kind: ServedKind, pod: KubeObject, binding: Draft): K
     ...(Object.keys(labels).length === 0 ? {} : { labels }),
     ...(Object.keys(annotations).length === 0 ? {} : { annotations }),
   };
+  const { nominatedNodeName: _, ...known } = pod.status ?? {};
   const status = {
-    ...pod.status,
+    ...known,
     conditions: [...conditions.filter((condition) => condition.type !== 'PodScheduled'), scheduled],
   };
   return finished(kind, { ...pod, metadata, spec: { ...pod.spec, nodeName: node }, status }, '');

@@ -1,4 +1,5 @@
 import { emptyToNull } from '../../schema/empty-collections.ts';
+import { dropGatedFields } from '../../schema/gated-fields.ts';
 import type { Draft } from '../../schema/kind.ts';
 import { validateMetadata } from '../../schema/metadata.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -11,6 +12,7 @@ import { objectKey } from '../registry.ts';
 import { NO_ALLOCATION } from './allocation.ts';
 import { decodeBody } from './decoding.ts';
 import { encoder, finished } from './encode.ts';
+import { writeRevision } from './list-options.ts';
 import { bookUpdate } from './managers.ts';
 import { dedupeOwners, fillSystemFields, generatedName, settleNamespace, wipeServerFields } from './metadata.ts';
 import { storeObject } from './store-object.ts';
@@ -36,6 +38,7 @@ export async function createDraft(
   const { kind } = call;
   settleNamespace(call, draft);
   const sent: unknown = draft.metadata.resourceVersion;
+  if (!isPost(call)) writeRevision(draft.metadata.resourceVersion);
   delete draft.metadata.resourceVersion;
   wipeServerFields(draft);
   dedupeOwners(draft, call.warn);
@@ -110,6 +113,7 @@ function attributesOf(core: Core, call: Call, draft: Draft): Attributes {
 function prepare(core: Core, call: Call, stored: Draft): void {
   const { definition } = call.kind.stored;
   if (definition.status !== undefined && definition.keepsStatusOnCreate !== true) delete stored.status;
+  if (definition.gatedFields !== undefined) dropGatedFields(definition.gatedFields, core.gates, stored, null);
   if (definition.generation === true) stored.metadata.generation = 1;
   const strategy = call.kind.definition.create ?? definition.create;
   strategy?.prepare?.(stored, strategyContext(core, call.user, call.dryRun));

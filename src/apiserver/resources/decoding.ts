@@ -1,5 +1,6 @@
 import { isRecord } from '../../base/json.ts';
 import { decodeObject } from '../../schema/decode.ts';
+import { invalidStatus } from '../../schema/field-errors.ts';
 import type { Draft } from '../../schema/kind.ts';
 import { groupVersion } from '../../schema/object.ts';
 import { unknownFieldErrors } from '../../schema/parse.ts';
@@ -21,6 +22,16 @@ function checkTypeMeta(json: Record<string, unknown>, expected: BodyKind, kinds:
   const apiVersion = typeof json.apiVersion === 'string' && json.apiVersion !== '' ? json.apiVersion : wanted;
   const kind = typeof json.kind === 'string' && json.kind !== '' ? json.kind : expected.kind;
   if ((apiVersion === wanted || expected.earlier.includes(apiVersion)) && kind === expected.kind) return;
+  if (expected.custom !== null) {
+    if (apiVersion !== wanted)
+      throw badRequest(
+        `the API version in the data (${apiVersion}) does not match the expected API version (${wanted})`,
+      );
+    const name = isRecord(json.metadata) ? String(json.metadata.name ?? '') : '';
+    throw invalidStatus(expected, name, [
+      { kind: 'invalid', field: 'kind', value: kind, detail: `must be ${expected.kind}` },
+    ]);
+  }
   const version = apiVersion.slice(apiVersion.indexOf('/') + 1);
   const known = kinds.findByKind(apiVersion, kind);
   if (known !== null && kind === expected.kind && known.definition.group === expected.group) {

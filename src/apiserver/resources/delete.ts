@@ -1,10 +1,11 @@
+import { notOneOf } from '../../api/shared/checks.ts';
 import { sleep } from '../../base/clock.ts';
 import { isRecord } from '../../base/json.ts';
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import { FieldErrors, invalidStatus } from '../../schema/field-errors.ts';
 import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { conflict, forbidden, notFound, type Status, StatusError } from '../../schema/status.ts';
+import { conflict, forbidden, notFound, type Status } from '../../schema/status.ts';
 import type { Entry } from '../../store/store.ts';
 import { StoreConflict } from '../../store/store.ts';
 import type { Answer, Call } from '../call.ts';
@@ -31,23 +32,25 @@ export const CLEANUP_FINALIZER = 'customresourcecleanup.apiextensions.k8s.io';
 /** For so long at least a pod that nobody runs is seen as being deleted, as it is upstream, where each write takes its time. */
 const SEEN_MS = 2;
 
+const NAMESPACES = storePrefix('', 'namespaces');
+const DEFINITIONS = storePrefix('apiextensions.k8s.io', 'customresourcedefinitions');
 const POLICIES: readonly string[] = ['Foreground', 'Background', 'Orphan'];
+
+export function checkDryRun(values: readonly unknown[], errors: FieldErrors): void {
+  if (values.some((value) => value !== 'All')) errors.add('notSupported', 'dryRun', values, 'supported values: "All"');
+}
 
 /** Checks a DeleteOptions body (already decoded) and gives its meaning. Throws Invalid (422). */
 export function deletionOf(json: unknown): Deletion {
   const options = isRecord(json) ? json : {};
   const errors = new FieldErrors();
   const policy = options.propagationPolicy;
-  if (policy !== undefined && policy !== null && !POLICIES.includes(String(policy))) {
-    errors.add(
-      'notSupported',
-      'propagationPolicy',
-      policy,
-      'supported values: "Foreground", "Background", "Orphan", "nil"',
-    );
-  } else if (policy !== undefined && policy !== null && typeof options.orphanDependents === 'boolean') {
-    errors.invalid('propagationPolicy', policy, 'orphanDependents and deletionPropagation cannot be both set');
+  if (policy !== undefined && policy !== null) {
+    if (typeof options.orphanDependents === 'boolean')
+      errors.invalid('propagationPolicy', policy, 'orphanDependents and deletionPropagation cannot be both set');
+    if (!POLICIES.includes(String(policy))) notOneOf('propagationPolicy', policy, [...POLICIES, 'nil'], errors);
   }
+  if (Array.isArray(options.dryRun)) checkDryRun(options.dryRun, errors);
   if (errors.list.length > 0) throw invalidStatus({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', errors.list);
   const preconditions = isRecord(options.preconditions) ? options.preconditions : undefined;
   return {
@@ -67,6 +70,7 @@ export function deletionOf(json: unknown): Deletion {
 /** DELETE of one object (k8s.io/apiserver pkg/registry/rest/delete.go). */
 export async function remove(core: Core, call: Call, deletion: Deletion): Promise<Answer> {
   const key = objectKey(call.kind, call.namespace, call.name);
+  warnOfOrphans(call, deletion);
   let meant: string | undefined;
   for (;;) {
     const entry = core.store.getPending<KubeObject>(key);
@@ -83,7 +87,7 @@ export async function remove(core: Core, call: Call, deletion: Deletion): Promis
 
 function checkPreconditions(call: Call, old: KubeObject, deletion: Deletion): void {
   const { uid, resourceVersion } = deletion.preconditions ?? {};
-  const subject = { group: '', resource: call.kind.definition.kind };
+  const subject = { group: call.kind.subject.group, resource: call.kind.definition.kind };
   if (uid !== undefined && uid !== old.metadata.uid) {
     throw conflict(
       subject,
@@ -91,7 +95,7 @@ function checkPreconditions(call: Call, old: KubeObject, deletion: Deletion): vo
       `the UID in the precondition (${uid}) does not match the UID in record (${old.metadata.uid}). The object might have been deleted and then recreated`,
     );
   }
-  if (resourceVersion !== undefined && resourceVersion !== '' && resourceVersion !== old.metadata.resourceVersion) {
+  if (resourceVersion !== undefined && resourceVersion !== old.metadata.resourceVersion) {
     throw conflict(
       subject,
       call.name,
@@ -106,12 +110,27 @@ function finalizersFor(call: Call, old: KubeObject, deletion: Deletion): readonl
   const policy = policyOf(call, before, deletion);
   if (policy === null) return before;
   const rest = before.filter((name) => name !== 'orphan' && name !== 'foregroundDeletion');
-  if (policy === 'Orphan') return [...rest, 'orphan'];
-  return policy === 'Foreground' ? [...rest, 'foregroundDeletion'] : rest;
+  const after = policy === 'Background' ? rest : [...rest, policy === 'Orphan' ? 'orphan' : 'foregroundDeletion'];
+  const same = after.every((name) => before.includes(name)) && before.every((name) => after.includes(name));
+  return same ? before : after;
+}
+
+const ORPHANS_PODS =
+  'child pods are preserved by default when jobs are deleted; set propagationPolicy=Background to remove them or set propagationPolicy=Orphan to suppress this warning';
+
+function warnOfOrphans(call: Call, { propagationPolicy, orphanDependents }: Deletion): void {
+  if (
+    propagationPolicy === undefined &&
+    orphanDependents === undefined &&
+    call.kind.custom === null &&
+    call.kind.definition.kind === 'Job'
+  )
+    call.warn(ORPHANS_PODS);
 }
 
 function policyOf(call: Call, finalizers: readonly string[], deletion: Deletion): Propagation | null {
-  if (call.kind.stored.definition.kind === 'Event') return null;
+  if (call.kind.stored.definition.kind === 'Event') return 'Background';
+  if (call.kind.prefix === DEFINITIONS && !finalizers.includes(CLEANUP_FINALIZER)) return null;
   if (deletion.propagationPolicy !== undefined) return deletion.propagationPolicy;
   if (deletion.orphanDependents !== undefined) return deletion.orphanDependents ? 'Orphan' : 'Background';
   if (finalizers.includes('orphan') || finalizers.includes('foregroundDeletion')) return null;
@@ -125,12 +144,15 @@ function cleanupOf(core: Core, call: Call, old: KubeObject): readonly string[] {
   return core.store.count(storePrefix(old.spec.group, old.spec.names.plural)) === 0 ? [] : [CLEANUP_FINALIZER];
 }
 
-/** Seconds of grace of this request, or null for a kind without graceful deletion. */
+/** Seconds of grace of this request, or null where there is no grace period to start or to shorten. */
 function graceOf(call: Call, old: KubeObject, deletion: Deletion): number | null {
   const grace = call.kind.stored.definition.graceSeconds;
   if (grace === undefined) return null;
-  const requested = deletion.gracePeriodSeconds;
-  return Math.max(0, grace(old, requested !== undefined && requested < 0 ? 1 : requested));
+  const requested =
+    deletion.gracePeriodSeconds !== undefined && deletion.gracePeriodSeconds < 0 ? 1 : deletion.gracePeriodSeconds;
+  if (old.metadata.deletionTimestamp === undefined) return Math.max(0, grace(old, requested));
+  const running = old.metadata.deletionGracePeriodSeconds ?? 0;
+  return running === 0 ? null : Math.min(running, requested ?? running);
 }
 
 async function removeOnce(
@@ -162,15 +184,26 @@ async function removeOnce(
   if (heard !== null) await heard;
   const judged = core.webhooks.validate(attributes);
   if (judged !== null) await judged;
-  if (call.kind.definition.kind === 'Namespace' && call.kind.definition.group === '') {
-    return removeNamespace(core, call, key, entry, deletion);
+  if (call.kind.prefix === NAMESPACES) {
+    if (old.metadata.deletionTimestamp === undefined)
+      return accepted(deletion, await terminate(core, call, key, entry, deletion));
+    if (old.spec?.finalizers?.length > 0) return accepted(deletion, { code: 200, object: old, bytes: entry.bytes });
   }
-  const finalizers = [...finalizersFor(call, old, deletion), ...cleanupOf(core, call, old)];
   const grace = graceOf(call, old, deletion);
+  // A repeated deletion that does not shorten the grace period changes nothing, whatever its propagation policy.
+  const repeated =
+    grace !== null && old.metadata.deletionTimestamp !== undefined && grace === old.metadata.deletionGracePeriodSeconds;
+  const finalizers = repeated
+    ? (old.metadata.finalizers ?? [])
+    : [...finalizersFor(call, old, deletion), ...cleanupOf(core, call, old)];
   const waits = finalizers.length > 0 || (grace !== null && grace > 0);
   if (!waits) return removeNow(core, call, key, entry, grace !== null);
-  return markDeleted(core, call, key, entry, finalizers, grace);
+  return accepted(deletion, await markDeleted(core, call, key, entry, finalizers, grace));
 }
+
+/** Only a client that sends `orphanDependents: false` is told by the status code that the object is still there. */
+const accepted = (deletion: Deletion, answer: Answer): Answer =>
+  deletion.orphanDependents === false ? { ...answer, code: 202 } : answer;
 
 const expectation = (entry: Entry) => ({ kind: 'revision', revision: entry.revision }) as const;
 
@@ -193,9 +226,13 @@ async function markDeleted(
   const oldGrace = old.metadata.deletionGracePeriodSeconds ?? 0;
   if (before === undefined) {
     metadata.deletionTimestamp = rfc3339(now + (grace ?? 0) * 1000);
-    metadata.deletionGracePeriodSeconds = grace ?? 0;
-    if ((old.metadata.generation ?? 0) > 0) metadata.generation = old.metadata.generation! + 1;
-  } else if (grace !== null && grace < oldGrace) {
+    if (kind.prefix !== NAMESPACES && kind.prefix !== DEFINITIONS) {
+      metadata.deletionGracePeriodSeconds = grace ?? 0;
+      if ((old.metadata.generation ?? 0) > 0) metadata.generation = old.metadata.generation! + 1;
+    }
+  } else if (grace === null) {
+    metadata.deletionGracePeriodSeconds = 0;
+  } else if (grace < oldGrace) {
     const asked = parseTime(before) - oldGrace * 1000;
     const late = asked + grace * 1000 < now;
     const rest = late && grace > 0 ? 1 : grace;
@@ -289,30 +326,22 @@ function deletedStatus(call: Call, old: KubeObject): Status {
 }
 
 /** A namespace goes in two steps: marked here, removed by the last finalizer. */
-async function removeNamespace(
-  core: Core,
-  call: Call,
-  key: string,
-  entry: Entry<KubeObject>,
-  deletion: Deletion,
-): Promise<Answer> {
+function terminate(core: Core, call: Call, key: string, entry: Entry<KubeObject>, deletion: Deletion): Promise<Answer> {
   const old = entry.value;
-  const ownFinalizers: readonly string[] = old.spec?.finalizers ?? [];
-  const finalizers = finalizersFor(call, old, deletion);
-  if (ownFinalizers.length === 0 && finalizers.length === 0) return removeNow(core, call, key, entry, false);
-  if (old.metadata.deletionTimestamp !== undefined) {
-    if (ownFinalizers.length > 0) {
-      throw new StatusError(
-        409,
-        'Conflict',
-        `Operation cannot be fulfilled on namespaces "${call.name}": The system is ensuring all content is removed from this namespace.  Upon completion, this namespace will automatically be purged by the system.`,
-        { name: call.name, kind: 'namespaces' },
-      );
-    }
-    return { code: 200, object: old, bytes: entry.bytes };
-  }
+  // Only a propagation policy takes back a foreground deletion here.
+  const stays =
+    deletion.propagationPolicy === undefined &&
+    old.metadata.finalizers?.includes('foregroundDeletion') &&
+    !deletion.orphanDependents;
   const marked: KubeObject = { ...old, status: { ...old.status, phase: 'Terminating' } };
-  return markDeleted(core, call, key, { ...entry, value: marked, bytes: entry.bytes }, finalizers, 0);
+  return markDeleted(
+    core,
+    call,
+    key,
+    { ...entry, value: marked, bytes: entry.bytes },
+    stays ? old.metadata.finalizers! : finalizersFor(call, old, deletion),
+    0,
+  );
 }
 
 /** Namespaces the cluster cannot do without. */

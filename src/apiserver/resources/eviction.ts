@@ -1,6 +1,7 @@
 import { isReady } from '../../api/shared/pod-state.ts';
 import { isRecord } from '../../base/json.ts';
 import { rfc3339 } from '../../base/time.ts';
+import { invalidStatus } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import { badRequest, forbidden, isStatus, notFound, StatusError } from '../../schema/status.ts';
@@ -15,6 +16,7 @@ import { successStatus } from './binding.ts';
 import { decodeBody } from './decoding.ts';
 import { type Deletion, deletionOf, remove } from './delete.ts';
 import { encoder, finished } from './encode.ts';
+import { settleNamespace } from './metadata.ts';
 
 export const EVICTION = new BodyKind(
   { group: 'policy', version: 'v1', kind: 'Eviction', earlier: ['policy/v1beta1'] },
@@ -22,18 +24,26 @@ export const EVICTION = new BodyKind(
 );
 
 const MAX_DISRUPTED_PODS = 2000;
+const UNSAFE = 'ignoreStoreReadErrorWithClusterBreakingPotential';
 const VIOLATION = "Cannot evict pod as it would violate the pod's disruption budget.";
 const FREE_PHASES: ReadonlySet<string> = new Set(['Succeeded', 'Failed', 'Pending']);
 
 /** pods/eviction: a delete that asks the disruption budgets first (pkg/registry/core/pod/storage/eviction.go). */
 export async function evict(core: Core, call: Call, body: Body): Promise<Answer> {
   const eviction = decodeBody(body, EVICTION, call, core.kinds);
+  settleNamespace(call, eviction);
   if ((eviction.metadata.name ?? '') !== call.name) {
     throw badRequest('name in URL does not match name in Eviction object');
   }
   const admitting = admitAction(core, call, 'CREATE', EVICTION, eviction);
   if (admitting !== null) await admitting;
   const options = isRecord(eviction.deleteOptions) ? eviction.deleteOptions : {};
+  if (options[UNSAFE] === true) {
+    const detail = 'can not be set for pod eviction, try after removing the option';
+    throw invalidStatus({ group: 'policy', kind: 'Eviction' }, call.name, [
+      { kind: 'invalid', field: `deleteOptions.${UNSAFE}`, value: true, detail },
+    ]);
+  }
   const deletion = deletionOf(options);
   const dryRun = call.dryRun || (Array.isArray(options.dryRun) && options.dryRun.length > 0);
   const asked: Call = { ...call, dryRun, subresource: '' };

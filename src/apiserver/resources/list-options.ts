@@ -1,4 +1,5 @@
 import { FieldErrors, invalidStatus } from '../../schema/field-errors.ts';
+import { parseFieldSelector, parseLabelSelector } from '../../schema/selectors.ts';
 import { badRequest, StatusError } from '../../schema/status.ts';
 
 /** Parameters of list and watch, as text where their meaning depends on the verb. */
@@ -12,12 +13,29 @@ export interface ListQuery {
   readonly sendInitialEvents?: boolean | undefined;
   readonly allowWatchBookmarks?: boolean | undefined;
   readonly timeoutSeconds?: number | undefined;
+  /** A watch by the deprecated `/watch/` path, whose options follow the rules of a list. */
+  readonly legacyPath?: boolean;
 }
 
 const MATCHES = ['Exact', 'NotOlderThan', ''];
 
-function throwIfAny(errors: FieldErrors): void {
-  if (errors.list.length > 0) throw invalidStatus({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', errors.list);
+function throwIfAny(query: ListQuery, errors: FieldErrors): void {
+  if (errors.list.length === 0) return;
+  // A selector that cannot be parsed is reported first.
+  parseLabelSelector(query.labelSelector ?? '');
+  parseFieldSelector(query.fieldSelector ?? '');
+  throw invalidStatus({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', errors.list);
+}
+
+/** The options of a watch by the deprecated `/watch/` path, which may name one object. */
+export function legacyWatchQuery(query: ListQuery, name: string): ListQuery {
+  if (name === '') return { ...query, legacyPath: true };
+  checkListQuery(query);
+  const fields = parseFieldSelector(query.fieldSelector ?? '');
+  if (fields.requirements.length === 0) return { ...query, legacyPath: true, fieldSelector: `metadata.name=${name}` };
+  if (fields.exact('metadata.name') !== name)
+    throw badRequest("fieldSelector metadata.name doesn't match requested name");
+  return { ...query, legacyPath: true };
 }
 
 /** Rules for a list (apimachinery pkg/apis/meta/internalversion/validation); throws Invalid or BadRequest. */
@@ -39,33 +57,40 @@ export function checkListQuery(query: ListQuery): void {
   if (query.sendInitialEvents !== undefined) {
     errors.forbidden('sendInitialEvents', 'sendInitialEvents is forbidden for list');
   }
-  throwIfAny(errors);
+  throwIfAny(query, errors);
 }
 
 /** Rules for a watch (apimachinery pkg/apis/meta/internalversion/validation). */
 export function checkWatchQuery(query: ListQuery): void {
-  const errors = new FieldErrors();
-  const match = query.resourceVersionMatch ?? '';
-  const field = 'resourceVersionMatch';
-  if (query.sendInitialEvents !== undefined && match === '') {
-    errors.forbidden(field, 'sendInitialEvents requires setting resourceVersionMatch to NotOlderThan');
-  } else if (match !== '') {
-    if (query.sendInitialEvents === undefined) {
-      errors.forbidden(field, 'resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided');
-    }
-    if (match !== 'NotOlderThan') errors.notSupported(field, match, ['NotOlderThan']);
-    if ((query.continue ?? '') !== '') {
-      errors.forbidden(field, 'resourceVersionMatch is forbidden when continue is provided');
-    }
+  if (query.legacyPath === true) {
+    checkListQuery(query);
+    return;
   }
-  throwIfAny(errors);
+  const errors = new FieldErrors();
+  const { resourceVersionMatch: match = '', resourceVersion: version = '', sendInitialEvents } = query;
+  const field = 'resourceVersionMatch';
+  if (sendInitialEvents !== undefined && match !== 'NotOlderThan') {
+    errors.forbidden(field, 'sendInitialEvents requires setting resourceVersionMatch to NotOlderThan');
+  }
+  if (match !== '' && sendInitialEvents === undefined) {
+    errors.forbidden(field, 'resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided');
+  }
+  if (match !== '' && match !== 'NotOlderThan') errors.notSupported(field, match, ['NotOlderThan']);
+  // A watch that starts with the current state gets NotOlderThan by default.
+  const defaulted = sendInitialEvents === undefined && (version === '' || version === '0');
+  if (query.continue && (match !== '' || defaulted))
+    errors.forbidden(field, 'resourceVersionMatch is forbidden when continue is provided');
+  throwIfAny(query, errors);
 }
 
 const versionError = (text: string): string =>
-  `resourceVersion: Invalid value: ${JSON.stringify(text)}: strconv.ParseUint: parsing ${JSON.stringify(text)}: invalid syntax`;
+  `resourceVersion: Invalid value: ${JSON.stringify(text)}: ${notAVersion(text)}`;
+
+const notAVersion = (text: string): string =>
+  `strconv.ParseUint: parsing ${JSON.stringify(text)}: ${/^\d+$/.test(text) ? 'value out of range' : 'invalid syntax'}`;
 
 function parse(text: string): number | null {
-  return /^\d+$/.test(text) ? Number(text) : null;
+  return /^\d+$/.test(text) && Number(text) < 2 ** 64 ? Number(text) : null;
 }
 
 /** Revision of a list or get parameter; 0 when absent. Throws BadRequest. */
@@ -90,4 +115,12 @@ export function tooLargeRevision(asked: number, current: number): StatusError {
     causes: [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }],
     retryAfterSeconds: 1,
   });
+}
+
+/** The `metadata.resourceVersion` of a write; 0 when absent. Upstream answers 500 to nonsense. */
+export function writeRevision(text: string | undefined): number {
+  if (text === undefined || text === '') return 0;
+  const revision = parse(text);
+  if (revision === null) throw new StatusError(500, '', notAVersion(text));
+  return revision;
 }

@@ -92,6 +92,7 @@ export async function listConverted(
   namespace: string,
   query: ListQuery,
 ): Promise<Listing> {
+  checkListQuery(query);
   if (selectionOf(kind, query.labelSelector, query.fieldSelector).ofVersion) {
     const { fieldSelector: _, limit: __, ...all } = query;
     // What is written meanwhile has to be converted too.

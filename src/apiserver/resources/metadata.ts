@@ -2,7 +2,7 @@ import { nameSuffix, type Random, uuid } from '../../base/random.ts';
 import { rfc3339 } from '../../base/time.ts';
 import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject, OwnerReference } from '../../schema/object.ts';
-import { badRequest } from '../../schema/status.ts';
+import { badRequest, type StatusError } from '../../schema/status.ts';
 import type { Call } from '../call.ts';
 
 /** What a client may not choose is taken off a new object (k8s.io/apiserver pkg/registry/rest/create.go). */
@@ -29,13 +29,15 @@ export function settleNamespace(call: Call, draft: Draft): void {
   draft.metadata.namespace = call.namespace;
 }
 
+export const nameless = (name: string): StatusError =>
+  badRequest(`the name of the object (${name} based on URL) was undeterminable: name must be provided`);
+
 /** Name of the URL against that of the body, for updates. */
 export function settleName(call: Call, draft: Draft): void {
   const given: string | undefined = draft.metadata.name;
-  if (given !== undefined && given !== '' && given !== call.name) {
+  if (!given) throw nameless(call.name);
+  if (given !== call.name)
     throw badRequest(`the name of the object (${given}) does not match the name on the URL (${call.name})`);
-  }
-  if (given === undefined || given === '') draft.metadata.name = call.name;
 }
 
 const MAX_GENERATED_BASE = 58;
@@ -63,14 +65,11 @@ export function restoreSystemFields(draft: Draft, old: KubeObject): void {
   if (meta.deletionGracePeriodSeconds === undefined && old.metadata.deletionGracePeriodSeconds !== undefined) {
     meta.deletionGracePeriodSeconds = old.metadata.deletionGracePeriodSeconds;
   }
-  if (old.metadata.generateName !== undefined && meta.generateName === undefined) {
-    meta.generateName = old.metadata.generateName;
-  }
+
   delete meta.selfLink;
 }
 
-const identityOf = ({ uid, name, kind, apiVersion }: OwnerReference): string =>
-  JSON.stringify([uid, name, kind, apiVersion]);
+const identityOf = (owner: OwnerReference): string => JSON.stringify(owner);
 
 /** Owner references occur once; the client is told (apimachinery pkg/api/validation/objectmeta.go). */
 export function dedupeOwners(draft: Draft, warn: (text: string) => void): void {

@@ -3,6 +3,7 @@ import { rfc3339 } from '../../base/time.ts';
 import type { Draft } from '../../schema/kind.ts';
 import { serverSideApply } from '../../schema/managed-fields/server-side-apply.ts';
 import type { KubeObject } from '../../schema/object.ts';
+import { groupVersion } from '../../schema/object.ts';
 import {
   applyJsonPatch,
   applyMergePatch,
@@ -12,14 +13,16 @@ import {
   invalidPatch,
   invalidStrategicPatch,
 } from '../../schema/patch/index.ts';
-import { badRequest, notFound, StatusError } from '../../schema/status.ts';
+import { badRequest, conflict, notFound, StatusError } from '../../schema/status.ts';
+import type { BodyKind } from '../body-kind.ts';
 import type { Answer, Body, Call } from '../call.ts';
 import type { Core } from '../core.ts';
 import { objectKey } from '../registry.ts';
 import { createDraft } from './create.ts';
 import { decodeRaw, errorText, judgeStrict } from './decoding.ts';
 import { resetPaths } from './managers.ts';
-import { change, missingWithUid } from './update.ts';
+import { nameless, settleName, settleNamespace } from './metadata.ts';
+import { change } from './update.ts';
 
 export type PatchKind = 'json' | 'merge' | 'strategic' | 'apply';
 
@@ -30,10 +33,10 @@ export interface Patch {
   readonly force: boolean;
 }
 
-function patched(call: Call, live: KubeObject, patch: Patch): unknown {
+function patched(target: BodyKind, live: KubeObject, patch: Patch): unknown {
   if (patch.kind === 'json') return applyJsonPatch(live, checkJsonPatch(patch.body.json));
   if (patch.kind === 'merge') return applyMergePatch(live, patch.body.json);
-  return applyStrategicMerge(live, patch.body.json, call.kind.definition.struct);
+  return applyStrategicMerge(live, patch.body.json, target.struct);
 }
 
 /** The patched document as Go prints it: a touched object has its keys sorted, and the root is always touched. */
@@ -48,57 +51,65 @@ function shownText(json: unknown): string {
   );
 }
 
-/** The live object with the patch, decoded and defaulted. */
-function patchedDraft(call: Call, live: KubeObject, patch: Patch): Draft {
-  const json = patched(call, live, patch);
+/** The live object, or its Scale, with the patch and decoded. */
+export function patchedDraft(call: Call, target: BodyKind, live: KubeObject, patch: Patch): Draft {
+  const json = patched(target, live, patch);
   const refuse = (why: string): StatusError =>
     patch.kind === 'strategic' ? invalidStrategicPatch(patch.body.json, why) : invalidPatch(shownText(json), why);
   if (patch.kind === 'strategic') {
-    const why = conversionError({ kind: 'struct', struct: call.kind.definition.struct }, patch.body.json);
+    const why = conversionError({ kind: 'struct', struct: target.struct }, patch.body.json);
     if (why !== null) throw refuse(why);
-  }
-  if (isRecord(json)) checkPatchedType(call, json, refuse);
+  } else if (isRecord(json)) checkPatchedType(call, target, json, refuse);
   let decoded: ReturnType<typeof decodeRaw>;
   try {
-    decoded = decodeRaw(json, call.kind.body);
+    decoded = decodeRaw(json, target);
   } catch (error) {
     throw refuse(errorText(error));
   }
   judgeStrict([...patch.body.strictErrors, ...decoded.unknown], call, refuse);
-  const { draft } = decoded;
-  checkPatchedName(call, draft);
-  call.kind.definition.defaults?.(draft);
+  return placed(call, decoded.draft);
+}
+
+/** Checks that a patched object is still the one in the URL. */
+function placed(call: Call, draft: Draft): Draft {
+  settleNamespace(call, draft);
+  settleName(call, draft);
   return draft;
 }
 
-function checkPatchedType(call: Call, json: Record<string, unknown>, refuse: (why: string) => Error): void {
-  const { definition, apiVersion } = call.kind;
-  const { kind = definition.kind, apiVersion: version = apiVersion } = json;
-  if (version === apiVersion && kind === definition.kind) return;
+function checkPatchedType(
+  call: Call,
+  target: BodyKind,
+  json: Record<string, unknown>,
+  refuse: (why: string) => StatusError,
+): void {
+  const apiVersion = groupVersion(target.group, target.version);
+  const kind = json.kind ?? '';
+  const version = json.apiVersion ?? '';
+  if (version === apiVersion && (kind === target.kind || (kind === '' && target.custom === null))) return;
+  // Without a version, upstream decodes into its internal type, where it finds no name.
+  if (version === '' && target.custom === null && (kind === '' || kind === target.kind)) {
+    const fields = Object.keys(json).filter((key) => key !== 'kind' && key !== 'apiVersion');
+    judgeStrict(
+      fields.map((key) => `unknown field "${key}"`),
+      call,
+      refuse,
+    );
+    throw nameless(call.name);
+  }
   throw refuse(
     `no kind "${String(kind)}" is registered for version "${String(version)}" in scheme "pkg/runtime/scheme.go:111"`,
   );
 }
 
-export function nameless(name: string): StatusError {
-  return badRequest(`the name of the object (${name} based on URL) was undeterminable: name must be provided`);
-}
-
-function checkPatchedName(call: Call, draft: Draft): void {
-  const { name, namespace } = draft.metadata;
-  if (name === undefined || name === '') throw nameless(call.name);
-  if (name !== call.name) {
-    throw badRequest(`the name of the object (${name}) does not match the name on the URL (${call.name})`);
-  }
-  if (call.kind.definition.namespaced && namespace !== undefined && namespace !== call.namespace) {
-    throw badRequest('the namespace of the provided object does not match the namespace sent on the request');
-  }
-}
-
 /** PATCH of the main resource or of a subresource that is an update of it. */
 export function patchObject(core: Core, call: Call, patch: Patch): Promise<Answer> {
   if (patch.kind === 'apply') return apply(core, call, patch);
-  return change(core, call, (live) => patchedDraft(call, live, patch));
+  return change(core, call, (live) => {
+    const draft = patchedDraft(call, call.kind.body, live, patch);
+    call.kind.definition.defaults?.(draft);
+    return draft;
+  });
 }
 
 function applied(core: Core, call: Call, live: KubeObject | null, patch: Patch): Draft {
@@ -106,7 +117,7 @@ function applied(core: Core, call: Call, live: KubeObject | null, patch: Patch):
     kind: call.kind.definition,
     struct: call.kind.definition.struct,
     live,
-    patch: patch.body.json as Record<string, unknown>,
+    patch: configurationOf(patch),
     manager: call.manager,
     apiVersion: call.kind.apiVersion,
     subresource: call.subresource,
@@ -114,40 +125,42 @@ function applied(core: Core, call: Call, live: KubeObject | null, patch: Patch):
     now: rfc3339(core.clock.now()),
     reset: resetPaths(call),
   });
-  let draft: Draft;
-  try {
-    ({ draft } = decodeRaw(object, call.kind.body));
-  } catch (error) {
-    throw error instanceof StatusError ? error : badRequest(errorText(error));
-  }
+  const draft = appliedDraft(call, call.kind.body, object, patch, live === null);
   call.kind.definition.defaults?.(draft);
   if (managedFields.length > 0) draft.metadata.managedFields = managedFields;
   else delete draft.metadata.managedFields;
   return draft;
 }
 
-/** Type and name of an applied configuration. Throws BadRequest. */
-function checkApplyBody(call: Call, patch: Patch): void {
-  const { json } = patch.body;
-  if (json !== null && !isRecord(json)) {
-    throw badRequest('error decoding YAML: json: cannot unmarshal array into Go value of type map[string]interface {}');
+export function configurationOf({ body: { json } }: Patch): Record<string, unknown> {
+  if (json === null || isRecord(json)) return json ?? {};
+  throw badRequest('error decoding YAML: json: cannot unmarshal array into Go value of type map[string]interface {}');
+}
+
+/** The result of an apply, decoded. */
+export function appliedDraft(call: Call, target: BodyKind, merged: object, patch: Patch, creates: boolean): Draft {
+  let draft: Draft;
+  try {
+    ({ draft } = decodeRaw(merged, target));
+  } catch (error) {
+    const type = `${target.group}/${target.version}, Kind=${target.kind}`;
+    const why = `unable to convert unstructured object to ${type}: ${errorText(error)}`;
+    throw new StatusError(
+      500,
+      '',
+      `failed to convert new object (${(merged as Draft).metadata?.namespace ?? ''}/${call.name}; ${type}) to proper version: ${why}`,
+    );
   }
-  const { apiVersion = '', kind = '', metadata } = json ?? {};
-  const version = String(apiVersion);
-  if (version !== call.kind.apiVersion || kind !== call.kind.definition.kind) {
-    throw badRequest(`invalid object type: ${version.includes('/') ? version : `/${version}`}, Kind=${String(kind)}`);
+  judgeStrict(patch.body.strictErrors, call, (text) => badRequest(`error strict decoding YAML: ${text}`));
+  if (creates && draft.metadata.uid) {
+    const why = `uid mismatch: the provided object specified uid ${draft.metadata.uid}, and no existing object was found`;
+    throw conflict(call.kind.subject, call.name, why);
   }
-  const name = isRecord(metadata) ? (metadata.name ?? '') : '';
-  if (name === '') throw nameless(call.name);
-  if (name !== call.name) {
-    throw badRequest(`the name of the object (${String(name)}) does not match the name on the URL (${call.name})`);
-  }
+  return placed(call, draft);
 }
 
 /** Server-side apply (KEP-555): creates what is missing. */
 async function apply(core: Core, call: Call, patch: Patch): Promise<Answer> {
-  judgeStrict(patch.body.strictErrors, call, (text) => badRequest(`error strict decoding YAML: ${text}`));
-  checkApplyBody(call, patch);
   const { kind } = call;
   const known = core.store.getPending<KubeObject>(objectKey(kind, call.namespace, call.name)) !== null;
   if (known) {
@@ -167,8 +180,7 @@ async function apply(core: Core, call: Call, patch: Patch): Promise<Answer> {
     );
   }
   if (call.subresource !== '') throw notFound(kind.subject, call.name);
-  const metadata = (patch.body.json as { metadata?: { uid?: string } }).metadata;
-  if (metadata?.uid !== undefined) throw missingWithUid(call, metadata.uid);
+
   call.authorize?.('create', {
     group: kind.subject.group,
     resource: kind.subject.resource,
@@ -176,6 +188,5 @@ async function apply(core: Core, call: Call, patch: Patch): Promise<Answer> {
     name: call.name,
   });
   const draft = applied(core, call, null, patch);
-  draft.metadata.name = call.name;
   return createDraft(core, call, draft, () => {});
 }

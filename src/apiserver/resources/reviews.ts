@@ -1,5 +1,5 @@
+import { validateAccessReview } from '../../api/authorization/access-review.ts';
 import { rfc3339 } from '../../base/time.ts';
-import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { UserInfo } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { badRequest } from '../../schema/status.ts';
@@ -11,6 +11,7 @@ import type { Core } from '../core.ts';
 import { decodeBody } from './decoding.ts';
 import { finished } from './encode.ts';
 import { bookUpdate } from './managers.ts';
+import { dedupeOwners, settleNamespace, wipeServerFields } from './metadata.ts';
 import { issueToken } from './token-request.ts';
 import { validated } from './validate.ts';
 
@@ -43,13 +44,14 @@ export class Reviews {
 
   async review(core: Core, call: Call, body: Body): Promise<Answer> {
     const draft = decodeBody(body, call.kind.body, call, core.kinds);
-    if (call.kind.definition.namespaced) draft.metadata.namespace = call.namespace;
+    settleNamespace(call, draft);
+    wipeServerFields(draft);
+    dedupeOwners(draft, call.warn);
     bookUpdate(core, call, draft, null);
     draft.status = await this.#statusOf(call, draft as unknown as KubeObject);
-    if (call.kind.definition.kind === 'SelfSubjectReview') {
-      delete draft.metadata.managedFields;
-      draft.metadata.creationTimestamp = rfc3339(core.clock.now());
-    }
+    const { kind } = call.kind.definition;
+    if (kind === 'SelfSubjectReview') draft.metadata = { creationTimestamp: rfc3339(core.clock.now()) };
+    if (kind === 'SelfSubjectRulesReview') Object.assign(draft, { metadata: {}, spec: {} });
     return { code: 201, object: finished(call.kind, draft, ''), bytes: null };
   }
 
@@ -74,7 +76,10 @@ export class Reviews {
   #access(call: Call, object: KubeObject): unknown {
     const spec = (object.spec ?? {}) as AccessSpec;
     const self = call.kind.definition.kind === 'SelfSubjectAccessReview';
-    checkAccessSpec(call, spec, self);
+    validated(call.kind, '', (errors) => validateAccessReview(object, errors), {
+      group: call.kind.definition.group,
+      kind: '',
+    });
     const user: UserInfo = self ? call.user : { name: spec.user ?? '', groups: spec.groups ?? [] };
     const verdict = this.#rbac.authorize(accessRequest(user, spec));
     return { allowed: verdict.allowed, ...(verdict.reason === '' ? {} : { reason: verdict.reason }) };
@@ -111,32 +116,6 @@ function userInfo(user: UserInfo): unknown {
     ...(user.groups.length === 0 ? {} : { groups: user.groups }),
     ...(user.extra === undefined ? {} : { extra: user.extra }),
   };
-}
-
-function checkAccessSpec(call: Call, spec: AccessSpec, self: boolean): void {
-  const { resourceAttributes, nonResourceAttributes } = spec;
-  const as = { group: call.kind.definition.group, kind: '' };
-  const check = (errors: FieldErrors): void => {
-    const field = 'spec.resourceAttributes';
-    if (resourceAttributes !== undefined && nonResourceAttributes !== undefined) {
-      errors.invalid(
-        'spec.nonResourceAttributes',
-        nonResourceAttributes,
-        'cannot be specified in combination with resourceAttributes',
-      );
-    }
-    if (resourceAttributes === undefined && nonResourceAttributes === undefined) {
-      errors.invalid(field, null, 'exactly one of nonResourceAttributes or resourceAttributes must be specified');
-    }
-    if (!self && (spec.user ?? '') === '' && (spec.groups ?? []).length === 0) {
-      errors.invalid('spec.user', '', 'at least one of user or group must be specified');
-    }
-    const namespace = resourceAttributes?.namespace ?? '';
-    if (call.kind.definition.namespaced && resourceAttributes !== undefined && namespace !== call.namespace) {
-      errors.invalid(`${field}.namespace`, namespace, 'must match metadata.namespace');
-    }
-  };
-  validated(call.kind, '', check, as);
 }
 
 function accessRequest(user: UserInfo, spec: AccessSpec): AccessRequest {

@@ -66,7 +66,8 @@ export function fromScaleFields(
   for (const owner of fresh) {
     const at = kept.findIndex((entry) => sameManager(owner, entry));
     const before = (kept[at]?.fieldsV1 ?? {}) as Fields;
-    const entry = { ...owner, apiVersion, subresource: 'scale', fieldsV1: merged(before, only(path)) };
+    const { time: _, ...untimed } = owner;
+    const entry = { ...untimed, apiVersion, subresource: 'scale', fieldsV1: merged(before, only(path)) };
     if (at === -1) kept.push(entry as ManagedFieldsEntry);
     else kept[at] = entry as ManagedFieldsEntry;
   }

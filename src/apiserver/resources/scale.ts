@@ -4,28 +4,21 @@ import { clone } from '../../base/json.ts';
 import { rfc3339 } from '../../base/time.ts';
 import type { Column, Draft, KindDefinition, ScaleMapping } from '../../schema/kind.ts';
 import { serverSideApply } from '../../schema/managed-fields/server-side-apply.ts';
+import { validateMetadata } from '../../schema/metadata.ts';
 import type { KubeObject, ManagedFieldsEntry } from '../../schema/object.ts';
-import {
-  applyJsonPatch,
-  applyMergePatch,
-  applyStrategicMerge,
-  checkJsonPatch,
-  conversionError,
-  invalidPatch,
-  invalidStrategicPatch,
-} from '../../schema/patch/index.ts';
-import { badRequest, conflict, notFound, StatusError } from '../../schema/status.ts';
+import { notFound, StatusError } from '../../schema/status.ts';
 import { structOf } from '../../schema/structure.ts';
 import { BodyKind } from '../body-kind.ts';
 import type { Answer, Body, Call } from '../call.ts';
 import type { Core } from '../core.ts';
 import { objectKey } from '../registry.ts';
-import { decodeBody, decodeRaw, errorText } from './decoding.ts';
-import { settleName } from './metadata.ts';
+import { decodeBody } from './decoding.ts';
+import { settleName, settleNamespace } from './metadata.ts';
 import type { Patch } from './patch.ts';
+import { appliedDraft, configurationOf, patchedDraft } from './patch.ts';
 import { fromScaleFields, toScaleFields } from './scale-fields.ts';
 import { scaleOf } from './scale-object.ts';
-import { type Book, change, uidMismatch } from './update.ts';
+import { type Book, change, checkUid } from './update.ts';
 import { validated } from './validate.ts';
 import { toServed } from './versions.ts';
 
@@ -35,7 +28,7 @@ export const SCALE = new BodyKind({ group: 'autoscaling', version: 'v1', kind: '
 
 /** `kubectl get --subresource=scale` shows these. */
 const COLUMNS: readonly Column[] = [
-  NAME,
+  { ...NAME, format: '' },
   integer('Desired', (scale) => scale.spec?.replicas ?? 0),
   statusCount('Available', 'replicas'),
   AGE,
@@ -71,7 +64,6 @@ async function writeScale(
     { ...call, subresource: 'scale' },
     (live) => {
       const scale = make(scaleOf(live, mapping), live);
-      settleName(call, scale);
       checkScale(call, scale, live);
       const draft = clone(live) as unknown as Draft;
       if ((scale.metadata.resourceVersion ?? '') !== '')
@@ -90,22 +82,18 @@ function checkScale(call: Call, scale: Draft, live: KubeObject): void {
     call.kind,
     call.name,
     (errors) => {
+      validateMetadata(scale as KubeObject, { namespaced: call.kind.definition.namespaced, nameRule: 'path' }, errors);
       if (replicas < 0) errors.invalid('spec.replicas', replicas, 'must be greater than or equal to 0');
     },
     { group: 'autoscaling', kind: 'Scale' },
   );
-  const uid: string = scale.metadata.uid ?? '';
-  if (uid !== '' && uid !== live.metadata.uid) {
-    throw conflict(
-      call.kind.subject,
-      call.name,
-      uidMismatch(call.kind, call.namespace, call.name, uid, live.metadata.uid ?? ''),
-    );
-  }
+  checkUid(call, scale, live);
 }
 
 export function updateScale(core: Core, call: Call, body: Body): Promise<Answer> {
   const draft = decodeBody(body, SCALE, call, core.kinds);
+  settleNamespace(call, draft);
+  settleName(call, draft);
   return writeScale(core, call, () => draft);
 }
 
@@ -115,10 +103,7 @@ const DEFAULT_PATH = ['spec', 'replicas'];
 function applyScale(core: Core, call: Call, patch: Patch): Promise<Answer> {
   const { path = DEFAULT_PATH } = mappingOf(call);
   const version = 'autoscaling/v1';
-  const json = (patch.body.json ?? {}) as Record<string, unknown>;
-  if (json.apiVersion !== version || json.kind !== 'Scale') {
-    throw badRequest(`invalid object type: ${String(json.apiVersion ?? '/')}, Kind=${String(json.kind ?? '')}`);
-  }
+
   let managed: readonly ManagedFieldsEntry[] = [];
   const make = (scale: KubeObject, live: KubeObject): Draft => {
     const entries = live.metadata.managedFields ?? [];
@@ -126,7 +111,7 @@ function applyScale(core: Core, call: Call, patch: Patch): Promise<Answer> {
       kind: { group: 'autoscaling', version: 'v1', kind: 'Scale' } as KindDefinition,
       struct: SCALE.struct,
       live: { ...scale, metadata: { ...scale.metadata, managedFields: toScaleFields(entries, path) } },
-      patch: json,
+      patch: configurationOf(patch),
       manager: call.manager,
       apiVersion: version,
       subresource: 'scale',
@@ -135,7 +120,7 @@ function applyScale(core: Core, call: Call, patch: Patch): Promise<Answer> {
       reset: [],
     });
     managed = fromScaleFields(entries, managedFields, path, call.kind.apiVersion);
-    return decoded(object);
+    return appliedDraft(call, SCALE, object, patch, false);
   };
   return writeScale(core, call, make, (draft) => {
     draft.metadata.managedFields = managed;
@@ -144,20 +129,5 @@ function applyScale(core: Core, call: Call, patch: Patch): Promise<Answer> {
 
 export function patchScale(core: Core, call: Call, patch: Patch): Promise<Answer> {
   if (patch.kind === 'apply') return applyScale(core, call, patch);
-  return writeScale(core, call, (scale) => {
-    const { json } = patch.body;
-    if (patch.kind === 'json') return decoded(applyJsonPatch(scale, checkJsonPatch(json)));
-    if (patch.kind !== 'strategic') return decoded(applyMergePatch(scale, json));
-    const why = conversionError({ kind: 'struct', struct: SCALE.struct }, json);
-    if (why !== null) throw invalidStrategicPatch(json, why);
-    return decoded(applyStrategicMerge(scale, json, SCALE.struct));
-  });
-}
-
-function decoded(json: unknown): Draft {
-  try {
-    return decodeRaw(json, SCALE).draft;
-  } catch (error) {
-    throw invalidPatch(JSON.stringify(json), errorText(error));
-  }
+  return writeScale(core, call, (scale) => patchedDraft(call, SCALE, scale, patch));
 }

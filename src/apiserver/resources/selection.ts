@@ -39,7 +39,7 @@ function readField(kind: ServedKind, object: KubeObject, key: string): string {
 function known(kind: ServedKind, key: string): boolean {
   const own = kind.definition.selectableFields;
   if (key === 'metadata.name') return true;
-  if (key === 'metadata.namespace') return own === undefined || kind.definition.namespaced || kind.custom !== null;
+  if (key === 'metadata.namespace') return own === undefined || kind.definition.namespaced;
   return own !== undefined && key in own;
 }
 

@@ -9,6 +9,7 @@ import { BodyKind } from '../body-kind.ts';
 import type { Answer, Body, Call } from '../call.ts';
 import { type Core, lookup } from '../core.ts';
 import { decodeBody } from './decoding.ts';
+import { settleNamespace } from './metadata.ts';
 import { validated } from './validate.ts';
 
 export const TOKEN_REQUEST = new BodyKind({ group: 'authentication.k8s.io', version: 'v1', kind: 'TokenRequest' }, () =>
@@ -25,10 +26,17 @@ const EXTENDED_SECONDS = 365 * 24 * 3600;
 const BINDABLE: Readonly<Record<string, string>> = { Pod: 'pods', Secret: 'secrets', Node: 'nodes' };
 
 /** The object a token is to die with. Throws NotFound, Conflict or BadRequest. */
-function boundObject(core: Core, call: Call, ref: { kind?: string; name?: string; uid?: string }): BoundObject {
-  const plural = BINDABLE[ref.kind ?? ''];
+function boundObject(
+  core: Core,
+  call: Call,
+  ref: { apiVersion?: string; kind?: string; name?: string; uid?: string },
+): BoundObject {
+  const { apiVersion = '', kind = '' } = ref;
+  const plural = apiVersion.includes('/') || !Object.hasOwn(BINDABLE, kind) ? undefined : BINDABLE[kind];
   if (plural === undefined)
-    throw badRequest(`cannot bind token for serviceaccount "${call.name}" to ${ref.kind ?? ''}`);
+    throw badRequest(
+      `cannot bind token to object of type ${apiVersion.includes('/') ? '' : '/'}${apiVersion}, Kind=${kind}`,
+    );
   const name = ref.name ?? '';
   const object = lookup(core, plural, '', plural === 'nodes' ? '' : call.namespace, name);
   if (object === null) throw notFound({ group: '', resource: plural }, name);
@@ -57,9 +65,25 @@ function nodeOfPod(core: Core, call: Call, bound: BoundObject | null): { name: s
 
 /** serviceaccounts/token: a signed token for the account (pkg/registry/core/serviceaccount/storage/token.go). */
 export async function issueToken(core: Core, authentication: Authentication, call: Call, body: Body): Promise<Answer> {
+  const request = decodeBody(body, TOKEN_REQUEST, call, core.kinds);
+  settleNamespace(call, request);
+  const { name = call.name, uid } = request.metadata;
+  if (name !== call.name)
+    throw badRequest(`the name of the object (${name}) does not match the name on the URL (${call.name})`);
   const account = lookup(core, 'serviceaccounts', '', call.namespace, call.name);
   if (account === null) throw notFound(call.kind.subject, call.name);
-  const request = decodeBody(body, TOKEN_REQUEST, call, core.kinds);
+  if (uid && uid !== account.metadata.uid) {
+    const why = `the UID in the token request (${uid}) does not match the UID of the service account (${account.metadata.uid})`;
+    throw conflict({ group: TOKEN_REQUEST.group, resource: TOKEN_REQUEST.kind }, call.name, why);
+  }
+  const {
+    resourceVersion: _,
+    deletionTimestamp: _deleted,
+    deletionGracePeriodSeconds: _grace,
+    selfLink: _link,
+    managedFields: _managed,
+    ...sent
+  } = request.metadata;
   const spec = request.spec ?? {};
   const seconds: number = spec.expirationSeconds ?? DEFAULT_SECONDS;
   validated(
@@ -94,7 +118,7 @@ export async function issueToken(core: Core, authentication: Authentication, cal
   const object = {
     kind: 'TokenRequest',
     apiVersion: 'authentication.k8s.io/v1',
-    metadata: { name: call.name, namespace: call.namespace, creationTimestamp: rfc3339(core.clock.now()) },
+    metadata: { ...sent, name: call.name, uid: account.metadata.uid, creationTimestamp: rfc3339(core.clock.now()) },
     spec: { audiences, expirationSeconds: seconds, boundObjectRef: spec.boundObjectRef ?? null },
     status: { token, expirationTimestamp: rfc3339(shown * 1000) },
   };

@@ -1,6 +1,7 @@
 import { deepEqual, setOwn } from '../../base/json.ts';
 import { emptyToNull } from '../../schema/empty-collections.ts';
 import { FieldErrors, invalidStatus } from '../../schema/field-errors.ts';
+import { dropGatedFields } from '../../schema/gated-fields.ts';
 import type { Draft, UpdateStrategy } from '../../schema/kind.ts';
 import { validateMetadataUpdate } from '../../schema/metadata.ts';
 import type { KubeObject, ManagedFieldsEntry } from '../../schema/object.ts';
@@ -15,8 +16,10 @@ import { NO_ALLOCATION } from './allocation.ts';
 import { createDraft } from './create.ts';
 import { decodeBody } from './decoding.ts';
 import { encoder, finished, finishedEncoder } from './encode.ts';
+import { writeRevision } from './list-options.ts';
 import { bookUpdate } from './managers.ts';
 import { dedupeOwners, restoreSystemFields, settleName, settleNamespace } from './metadata.ts';
+import { validateChange } from './ratchet.ts';
 import { storeObject } from './store-object.ts';
 import { validated } from './validate.ts';
 import { convertedToStore, ready, servedBytes, toServed, toStored, trusted } from './versions.ts';
@@ -41,10 +44,11 @@ export function update(core: Core, call: Call, body: Body): Promise<Answer> {
   const draft = decodeBody(read, call.kind.body, call, core.kinds);
   if (back) draft.spec = entry!.value.spec;
   if (sameMetadata) draft.metadata = { ...entry!.value.metadata };
-  settleName(call, draft);
   settleNamespace(call, draft);
+  settleName(call, draft);
   if (entry === null) return createByUpdate(core, call, draft);
-  return change(core, call, () => {
+  return change(core, call, (live) => {
+    checkUid(call, draft, live);
     const fresh = { ...draft, metadata: { ...draft.metadata } };
     if (!back) call.kind.definition.defaults?.(fresh);
     return fresh;
@@ -69,21 +73,12 @@ async function createByUpdate(core: Core, call: Call, draft: Draft): Promise<Ans
   const { definition, subject } = call.kind;
   const uid: string = draft.metadata.uid ?? '';
   if (definition.createOnUpdate !== true || (call.subresource !== '' && call.subresource !== 'status')) {
-    if (uid !== '') throw missingWithUid(call, uid);
     throw notFound(subject, call.name);
   }
   if (uid !== '') throw conflict(subject, call.name, uidMismatch(call.kind, call.namespace, call.name, uid, ''));
   call.authorize?.('create', { group: subject.group, resource: subject.resource, subresource: '', name: call.name });
   definition.defaults?.(draft);
   return createDraft(core, call, draft, call.subresource === '' ? undefined : () => {});
-}
-
-export function missingWithUid(call: Call, uid: string): Error {
-  return conflict(
-    call.kind.subject,
-    call.name,
-    `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`,
-  );
 }
 
 /** Read, change, check, write; again when somebody was faster and the request did not insist on a version. */
@@ -116,7 +111,7 @@ async function changeOnce(
   const before = kind.custom === null ? entry.value : live;
   const draft = make(live);
   if (kind.definition.namespaced) draft.metadata.namespace ??= call.namespace;
-  checkIdentity(call, draft, live);
+  checkVersion(call, draft, live);
   dedupeOwners(draft, call.warn);
   if (book === undefined) bookUpdate(core, call, draft, live);
   else book(draft, live);
@@ -164,17 +159,19 @@ async function changeOnce(
   }
 }
 
-/** uid and resourceVersion of the body against the live object. */
-function checkIdentity(call: Call, draft: Draft, live: KubeObject): void {
-  const { kind } = call;
+/** The UID of a replacement is a precondition. That of a patch is not: it fails validation as an immutable field. */
+export function checkUid({ kind, namespace, name }: Call, draft: Draft, live: KubeObject): void {
   const uid: string | undefined = draft.metadata.uid;
-  if (uid !== undefined && uid !== '' && uid !== live.metadata.uid) {
-    throw conflict(kind.subject, call.name, uidMismatch(kind, call.namespace, call.name, uid, live.metadata.uid ?? ''));
-  }
+  if (uid && uid !== live.metadata.uid)
+    throw conflict(kind.subject, name, uidMismatch(kind, namespace, name, uid, live.metadata.uid ?? ''));
+}
+
+function checkVersion(call: Call, draft: Draft, live: KubeObject): void {
+  const { kind } = call;
   const version: string | undefined = draft.metadata.resourceVersion;
-  if (version !== undefined && version !== '' && version !== '0') {
-    if (version !== live.metadata.resourceVersion) throw conflict(kind.subject, call.name, STALE_WRITE);
-  } else if (kind.definition.unconditionalUpdate === false) {
+  if (version === live.metadata.resourceVersion) return;
+  if (writeRevision(version) !== 0) throw conflict(kind.subject, call.name, STALE_WRITE);
+  if (kind.definition.unconditionalUpdate === false) {
     const errors = new FieldErrors();
     errors.invalid('metadata.resourceVersion', 0, 'must be specified for an update');
     throw invalidStatus({ group: kind.definition.group, kind: kind.definition.plural }, call.name, errors.list);
@@ -216,6 +213,7 @@ function prepare(core: Core, call: Call, stored: Draft, old: KubeObject): void {
     if (old.status === undefined) delete stored.status;
     else stored.status = old.status;
   }
+  if (definition.gatedFields !== undefined) dropGatedFields(definition.gatedFields, core.gates, stored, old);
   const strategy = strategyOf(call);
   strategy?.prepare?.(stored, old, strategyContext(core, call.user, call.dryRun));
   const counted = definition.generation === true && isMain(call) && strategy?.prepare === undefined;
@@ -236,8 +234,16 @@ function validate(core: Core, call: Call, stored: Draft, old: KubeObject): void 
   const strategy = strategyOf(call);
   const context = strategyContext(core, call.user, call.dryRun);
   validated(call.kind, call.name, (errors) => {
-    validateMetadataUpdate(object, old, call.kind.definition, errors);
-    strategy?.validate?.(object, old, errors, context);
+    const { definition } = call.kind;
+    validateMetadataUpdate(
+      object,
+      old,
+      call.subresource === 'status'
+        ? { anyFinalizers: definition.anyFinalizers === true, metadataOnUpdate: ['change'] }
+        : definition,
+      errors,
+    );
+    if (strategy !== undefined) validateChange(call, strategy, object, old, errors, context);
   });
   for (const text of strategy?.warnings?.(object, old, context) ?? []) call.warn(text);
 }
@@ -250,7 +256,9 @@ export function unchanged(next: KubeObject, old: KubeObject): boolean {
   const { managedFields: oldFields = [], resourceVersion: _old, ...oldMeta } = old.metadata;
   if (!deepEqual(nextMeta, oldMeta) || nextFields.length !== oldFields.length) return false;
   const timeless = ({ time: _time, ...rest }: ManagedFieldsEntry): object => rest;
-  return nextFields.every((field, i) => field === oldFields[i] || deepEqual(timeless(field), timeless(oldFields[i]!)));
+  const isOld = (field: ManagedFieldsEntry): boolean =>
+    oldFields.some((each) => deepEqual(timeless(field), timeless(each)));
+  return nextFields.every((field, i) => field === oldFields[i] || isOld(field));
 }
 
 async function persist(

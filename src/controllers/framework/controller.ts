@@ -80,10 +80,17 @@ export class Reconciler implements Controller {
     } catch (error) {
       this.queue.addRateLimited(key);
       // Who writes with an old version has not seen the new one yet.
-      const stale = error instanceof StaleCache || isStatus(error, 'Conflict');
+      const stale = error instanceof StaleCache || isStatus(error, 'Conflict') || isReplaced(error);
       hooks?.reconciled?.(name, key, clock.monotonic() - began, stale ? 'stale' : 'error');
       if (!stale) hooks?.error?.(name, key, error);
     }
     hooks?.depth?.(name, this.queue.depth);
   }
+}
+
+/** A patch that names a UID is refused as invalid when another object has taken the name. */
+function isReplaced(error: unknown): boolean {
+  return (
+    isStatus(error, 'Invalid') && (error.status.details?.causes ?? []).some(({ field }) => field === 'metadata.uid')
+  );
 }

@@ -80,11 +80,10 @@ function keyElement(keys: readonly KeyField[], item: object): string {
   return `${text}}`;
 }
 
-/** The first key an item lacks and has no default for, or null. */
-export function missingKey(type: ListType, item: Readonly<Record<string, unknown>>): string | null {
-  if (type.listType !== 'map') return null;
+/** The names of a list's keys if the item has none of them, and none has a default; otherwise null. */
+export function missingKeys(type: ListType, item: Readonly<Record<string, unknown>>): readonly string[] | null {
   const present = (key: KeyField): boolean => (getOwn(item, key.name) ?? key.default ?? null) !== null;
-  return keysOf(type).every(present) ? null : (keysOf(type).find((key) => !present(key))?.name ?? null);
+  return keysOf(type).some(present) ? null : keysOf(type).map(({ name }) => name);
 }
 
 /** True when items are merged one by one. */

@@ -48,7 +48,7 @@ function checkPatch({ patch, kind, apiVersion }: ApplyRequest): void {
     const slashed = version.includes('/') ? version : `/${version}`;
     throw badRequest(`invalid object type: ${slashed}, Kind=${String(patch.kind ?? '')}`);
   }
-  if (metadata.managedFields !== undefined && metadata.managedFields !== null) {
+  if (Array.isArray(metadata.managedFields)) {
     throw badRequest('metadata.managedFields must be nil');
   }
 }

@@ -1,7 +1,7 @@
 import { canonicalJson, compareText, isRecord } from '../../base/json.ts';
 import { goValue } from '../patch/go-value.ts';
 import type { StructInfo, TypeRef } from '../types.ts';
-import { isAssociative, itemElement, type ListType, memberType, missingKey } from './elements.ts';
+import { isAssociative, itemElement, type ListType, memberType, missingKeys } from './elements.ts';
 import { elementText } from './field-set.ts';
 
 /** Go's `%#v` of a decoded JSON value. */
@@ -98,9 +98,10 @@ function itemProblem(type: ListType, item: unknown): string | null {
   if (type.listType === 'map') {
     if (item === null) return 'associative list with keys may not have a null element';
     if (!isRecord(item)) return 'associative list with keys may not have non-map elements';
-    const key = missingKey(type, item);
-    if (key === null) return null;
-    return `associative list with keys has an element that omits key field ${JSON.stringify(key)} (and doesn't have default value)`;
+    const keys = missingKeys(type, item);
+    if (keys === null) return null;
+    const names = keys.map((key) => JSON.stringify(key)).join(' ');
+    return `associative list with keys has an element that omits all key fields [${names}] (and doesn't have default values for any key fields)`;
   }
   if (item === null) return "associative list without keys has an element that's a null";
   if (typeof item !== 'object') return null;

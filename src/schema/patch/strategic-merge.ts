@@ -154,6 +154,7 @@ function mergeMap(original: JsonRecord, patch: JsonRecord, type: TypeRef): JsonR
  * @throws StatusError with upstream's codes (k8s.io/apiserver pkg/endpoints/handlers/patch.go)
  */
 export function applyStrategicMerge(document: object, patch: unknown, struct: StructInfo): JsonRecord {
+  if (patch === null) return { ...document };
   if (!isRecord(patch)) {
     const kind = Array.isArray(patch) ? 'array' : typeof patch === 'boolean' ? 'bool' : typeof patch;
     throw badRequest(

@@ -21,6 +21,8 @@ export function validateDefaults(schema: Schema, field: string, errors: FieldErr
   const { default: value } = schema;
   if (value !== undefined && value !== null) {
     const at = `${field}.default`;
+    for (const key of root ? ['apiVersion', 'kind'] : [])
+      if (!Object.hasOwn(Object(value), key)) errors.required(`${at}.${key}`);
     const unknown: string[] = [];
     const pruned = prune(value, schema, '', unknown);
     if (!deepEqual(pruned, value)) errors.invalid(at, value, 'must not have unknown fields');

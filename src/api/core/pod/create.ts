@@ -1,11 +1,13 @@
+import { deepEqual } from '../../../base/json.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import type { FieldErrors } from '../../../schema/field-errors.ts';
 import type { CreateStrategy, Draft, StrategyContext } from '../../../schema/kind.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { validateImageWhitespace } from '../../shared/container.ts';
+import { eachContainer } from '../../shared/each-container.ts';
 import type { Json } from '../../shared/json.ts';
 import { nameWarnings } from '../../shared/name-warning.ts';
-import { validatePodAnnotations } from '../../shared/pod-annotations.ts';
+import { APPARMOR, profileOf, validatePodAnnotations, validateProfilesAgree } from '../../shared/pod-annotations.ts';
 import { mirrorServiceAccount } from '../../shared/pod-defaults.ts';
 import { validatePodSpec } from '../../shared/pod-spec.ts';
 import { podWarnings } from '../../shared/pod-warnings.ts';
@@ -46,20 +48,24 @@ export function repairGrace(spec: Json): void {
   if (spec.terminationGracePeriodSeconds < 0) spec.terminationGracePeriodSeconds = 1;
 }
 
-/** `lifecycle.stopSignal` is there with its gate only. */
-function dropStopSignals(spec: Json): void {
-  for (const list of [spec.containers, spec.initContainers]) {
-    for (const { lifecycle } of list ?? []) if (lifecycle !== undefined) delete lifecycle.stopSignal;
-  }
+/** Copies AppArmor annotations to the fields that replace them. */
+function migrateAppArmor({ metadata, spec }: Draft): void {
+  if (spec.os?.name === 'windows') return;
+  eachContainer(spec, 'spec', (container) => {
+    const profile = profileOf(metadata.annotations[APPARMOR + container.name] ?? '');
+    if (profile === undefined || deepEqual(profile, spec.securityContext.appArmorProfile)) return;
+    container.securityContext = { appArmorProfile: profile, ...container.securityContext };
+  });
 }
 
 function prepare(draft: Draft, context: StrategyContext): void {
   const spec = draft.spec;
-  if (context.gates.ContainerStopSignals !== true) dropStopSignals(spec);
+  if (draft.metadata.annotations !== undefined) migrateAppArmor(draft);
   draft.metadata.generation = 1;
   repairGrace(spec);
   mirrorServiceAccount(spec);
   if (spec.affinity !== undefined || spec.topologySpreadConstraints !== undefined) mergeLabelKeys(draft);
+  const claimedClass: string | undefined = draft.status?.qosClass;
   draft.status = { phase: 'Pending' };
   if ((spec.schedulingGates?.length ?? 0) > 0) {
     draft.status.conditions = [
@@ -73,7 +79,7 @@ function prepare(draft: Draft, context: StrategyContext): void {
       },
     ];
   }
-  draft.status.qosClass = qosClass(spec);
+  draft.status.qosClass = claimedClass ?? qosClass(spec);
 }
 
 /** What holds for every pod, new or changed, beyond what holds for templates. */
@@ -107,6 +113,7 @@ function validate(object: KubeObject, errors: FieldErrors): void {
   if (object.spec.nodeName && (object.spec.schedulingGates?.length ?? 0) > 0) {
     errors.forbidden('spec.nodeName', 'cannot be set until all schedulingGates have been cleared');
   }
+  validateProfilesAgree(object.metadata.annotations, object.spec, 'spec', errors);
 }
 
 export const podCreate: CreateStrategy = {

@@ -1,7 +1,8 @@
 import type { Draft } from '../../../schema/kind.ts';
+import { sortKeys } from '../../shared/data.ts';
 import type { Json } from '../../shared/json.ts';
 import { defaultPodSpec } from '../../shared/pod-defaults.ts';
-import { aggregateRequests, isPodResource } from '../../shared/pod-resources.ts';
+import { aggregateResources, isPodResource } from '../../shared/pod-resources.ts';
 
 /** What is limited but not requested is requested as limited. */
 function defaultRequests(containers: readonly Json[] | undefined | null): void {
@@ -16,29 +17,34 @@ function defaultRequests(containers: readonly Json[] | undefined | null): void {
 
 function hostPorts(containers: readonly Json[] | undefined | null): void {
   for (const container of containers ?? []) {
-    for (const port of container.ports ?? []) port.hostPort ??= port.containerPort;
+    for (const port of container.ports ?? []) if (port.containerPort) port.hostPort ??= port.containerPort;
   }
 }
 
 /** Resources of the pod as a whole, once it limits any: what its containers request together, else what it limits. */
 function defaultPodResources(spec: Json): void {
-  const limits = spec.resources?.limits;
-  if (limits === undefined || Object.keys(limits).length === 0) return;
-  const wanted: Json = { ...limits, ...aggregateRequests(spec) };
+  const { resources } = spec;
+  if (resources.limits === undefined && resources.requests === undefined) return;
+  for (const [name, total] of Object.entries(aggregateResources(spec, 'limits'))) {
+    if (!name.startsWith('hugepages-') || resources.requests?.[name] !== undefined) continue;
+    resources.limits = sortKeys({ [name]: total, ...resources.limits });
+  }
+  if (resources.limits === undefined) return;
+  const { cpu, memory } = aggregateResources(spec, 'requests');
+  const wanted: Json = { ...resources.limits, ...(cpu && { cpu }), ...(memory && { memory }) };
   for (const name in wanted) {
     if (!isPodResource(name)) continue;
-    spec.resources.requests ??= {};
-    spec.resources.requests[name] ??= wanted[name];
+    resources.requests ??= {};
+    resources.requests[name] ??= wanted[name];
   }
 }
 
 /** The first of the list is the single address; where they differ the single one wins, as old node agents know only it. */
-function alignAddresses(status: Json, single: 'podIP' | 'hostIP', list: 'podIPs' | 'hostIPs'): void {
-  const ip: string | undefined = status[single];
-  const first: string | undefined = status[list]?.[0]?.ip;
-  if (ip === first) return;
-  if (ip === undefined || ip === '') status[single] = first;
-  else status[list] = [{ ip }];
+function alignPodIps(status: Json): void {
+  const first: string | undefined = status.podIPs?.[0]?.ip;
+  if (status.podIP === first) return;
+  if (status.podIP) status.podIPs = [{ ip: status.podIP }];
+  else if (first) status.podIP = first;
 }
 
 /** Defaults of a Pod: those of every pod spec, and what templates leave open until a pod is made of them. */
@@ -54,8 +60,5 @@ export function defaultPod(draft: Draft): void {
   defaultRequests(spec.containers);
   if (spec.initContainers !== undefined) defaultRequests(spec.initContainers);
   if (spec.resources !== undefined) defaultPodResources(spec);
-  if (draft.status !== undefined) {
-    alignAddresses(draft.status, 'podIP', 'podIPs');
-    alignAddresses(draft.status, 'hostIP', 'hostIPs');
-  }
+  if (draft.status !== undefined) alignPodIps(draft.status);
 }

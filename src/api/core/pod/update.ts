@@ -4,8 +4,8 @@ import type { UpdateStrategy } from '../../../schema/kind.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { difference } from '../../shared/difference.ts';
 import type { Json } from '../../shared/json.ts';
+import { validatePodAnnotationChange } from '../../shared/pod-annotations.ts';
 import { mirrorServiceAccount } from '../../shared/pod-defaults.ts';
-import { podWarnings } from '../../shared/pod-warnings.ts';
 import { takeAllButStatus } from '../../shared/transitions.ts';
 import { repairGrace, validatePod } from './create.ts';
 
@@ -66,6 +66,8 @@ function validateGates(gates: readonly Json[], old: readonly Json[], errors: Fie
 
 /** Requirements may be added to a term, none may change or go. */
 function narrows(term: Json, old: Json): boolean {
+  // An empty term matches no node, so any requirement would widen it.
+  if (Object.keys(old).length === 0) return Object.keys(term).length === 0;
   for (const list of ['matchExpressions', 'matchFields'] as const) {
     const before: readonly Json[] = old[list] ?? [];
     const after: readonly Json[] = term[list] ?? [];
@@ -138,6 +140,7 @@ function withoutAllowedChanges(spec: Json, old: Json, gated: boolean): Json {
 function validate(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   const spec = object.spec;
   const before = old.spec;
+  validatePodAnnotationChange(object, old, errors);
   if (deepEqual(spec, before)) return;
   validatePod(object, errors);
   if (!validateContainerCount(spec, before, 'containers', errors)) return;
@@ -161,5 +164,4 @@ export const podUpdate: UpdateStrategy = {
     takeAllButStatus(draft, old);
   },
   validate,
-  warnings: (object, old) => (deepEqual(object.spec, old.spec) ? [] : podWarnings(object)),
 };

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
-import type { Draft, FeatureGates, StrategyContext } from '../../../schema/kind.ts';
-import { podCreate } from './create.ts';
+import { dropGatedFields } from '../../../schema/gated-fields.ts';
+import type { Draft, FeatureGates } from '../../../schema/kind.ts';
+import { pod } from '../pod.ts';
 
 function prepared(gates: FeatureGates): Draft {
   const lifecycle = { stopSignal: 'SIGUSR1', preStop: { sleep: { seconds: 1 } } };
@@ -10,7 +11,7 @@ function prepared(gates: FeatureGates): Draft {
     metadata: { name: 'p' },
     spec: { containers: [{ name: 'c', image: 'i', lifecycle: { ...lifecycle } }] },
   };
-  podCreate.prepare?.(draft, { gates } as StrategyContext);
+  dropGatedFields(pod.gatedFields!, gates, draft, null);
   return draft;
 }
 

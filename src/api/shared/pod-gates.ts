@@ -1,0 +1,16 @@
+import type { GatedFields } from '../../schema/gated-fields.ts';
+import { gated } from '../../schema/gated-fields.ts';
+
+/** The gated fields of a pod spec at a dotted path. */
+export function podSpecGates(spec: string): readonly GatedFields[] {
+  const containers = ['containers', 'initContainers', 'ephemeralContainers'];
+  const projected = `${spec}.volumes.*.projected.sources.*`;
+  return [
+    gated('ContainerStopSignals', ...containers.map((list) => `${spec}.${list}.*.lifecycle.stopSignal`)),
+    gated('ClusterTrustBundleProjection', `${projected}.clusterTrustBundle`),
+    gated('PodCertificateRequest', `${projected}.podCertificate`),
+    gated('GenericWorkload', `${spec}.schedulingGroup`),
+  ];
+}
+
+export const TEMPLATE_GATES = podSpecGates('spec.template.spec');

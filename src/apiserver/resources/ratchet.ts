@@ -1,0 +1,42 @@
+import { clone } from '../../base/json.ts';
+import type { FieldError } from '../../schema/field-errors.ts';
+import { FieldErrors, fieldErrorText } from '../../schema/field-errors.ts';
+import type { StrategyContext, UpdateStrategy } from '../../schema/kind.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import type { Call } from '../call.ts';
+import { decodeRaw } from './decoding.ts';
+
+/** The stored object as this release would decode and default it. */
+function refreshed({ kind }: Call, old: KubeObject): KubeObject {
+  const { draft } = decodeRaw(clone(old), kind.stored.body);
+  kind.stored.definition.defaults?.(draft);
+  return draft as KubeObject;
+}
+
+/**
+ * Validates an update. An earlier release may have stored what this one refuses or defaults differently, and such an
+ * object must stay updatable. So a refused update is judged again, without the errors that the stored object has itself.
+ */
+export function validateChange(
+  call: Call,
+  strategy: UpdateStrategy,
+  object: KubeObject,
+  old: KubeObject,
+  errors: FieldErrors,
+  context: StrategyContext,
+): void {
+  const start = errors.list.length;
+  strategy.validate?.(object, old, errors, context);
+  if (errors.list.length === start || call.kind.custom !== null) return;
+  const first = errors.list.splice(start);
+  const stored = refreshed(call, old);
+  const [again, inherited] = [new FieldErrors(), new FieldErrors()];
+  strategy.validate?.(object, stored, again, context);
+  if (call.subresource === 'status') strategy.validate?.(stored, stored, inherited, context);
+  else call.kind.stored.definition.create?.validate?.(stored, inherited, context);
+  // A status that does not fit the spec is the doing of this release too, through the status endpoint.
+  const own = inherited.list.filter(({ field }) => call.subresource === 'status' || !field.startsWith('status.'));
+  const place = ({ kind, field }: FieldError): string => `${kind} ${field}`;
+  const [remaining, excused] = [new Set(again.list.map(place)), new Set(own.map(fieldErrorText))];
+  errors.list.push(...first.filter((error) => remaining.has(place(error)) && !excused.has(fieldErrorText(error))));
+}

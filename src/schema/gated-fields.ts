@@ -1,0 +1,43 @@
+import type { JsonRecord } from '../base/json.ts';
+import type { FeatureGates } from './kind.ts';
+
+/** Fields that are stored only while a feature gate is on. A path is dotted, with `*` for the items of a list or the values of a map. */
+export interface GatedFields {
+  readonly gate: string;
+  readonly paths: readonly (readonly string[])[];
+}
+
+export const gated = (gate: string, ...paths: readonly string[]): GatedFields => ({
+  gate,
+  paths: paths.map((path) => path.split('.')),
+});
+
+/** Whether the path is set anywhere below the value; with `drop`, it is removed there. */
+function visit(value: unknown, path: readonly string[], depth: number, drop: boolean): boolean {
+  if (value === undefined || value === null) return false;
+  const key = path[depth]!;
+  let found = false;
+  if (key === '*') {
+    for (const item of Object.values(value)) found = visit(item, path, depth + 1, drop) || found;
+    return found;
+  }
+  const holder = value as JsonRecord;
+  if (depth < path.length - 1) return visit(holder[key], path, depth + 1, drop);
+  found = holder[key] !== undefined;
+  if (found && drop) delete holder[key];
+  return found;
+}
+
+/** Removes the fields of gates that are off, unless the stored object already uses that gate. */
+export function dropGatedFields(
+  fields: readonly GatedFields[],
+  gates: FeatureGates,
+  draft: object,
+  old: object | null,
+): void {
+  for (const { gate, paths } of fields) {
+    if (gates[gate] === true || !paths.some((path) => visit(draft, path, 0, false))) continue;
+    if (paths.some((path) => visit(old, path, 0, false))) continue;
+    for (const path of paths) visit(draft, path, 0, true);
+  }
+}
