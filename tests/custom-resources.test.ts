@@ -195,6 +195,16 @@ describe('apply', () => {
     const next = await apply({ free: { deep: { x: 1 } } }, 'one');
     expect([next.free, next.top]).toEqual([{ deep: { x: 1 } }, undefined]);
   });
+
+  it('refuses a value of the wrong type, and a null that other writes would drop', async () => {
+    const { at } = await define('ropes', [version('v1', true, { a: STRING, b: { ...STRING, nullable: true } })]);
+    const rope = { apiVersion: 'x.example/v1', kind: 'Rope', metadata: { name: 'r' } };
+    const apply = (spec: object) =>
+      client.patch<KubeObject>(at('v1'), 'r', 'apply', { ...rope, spec }, '', { manager: 'one' } as never);
+    await expect(apply({ a: 1 })).rejects.toThrow('.spec.a: expected string');
+    await expect(apply({ a: null })).rejects.toThrow('spec.a in body must be of type string: "null"');
+    expect((await apply({ a: 'a', b: null })).spec).toEqual({ a: 'a', b: null });
+  });
 });
 
 describe('values', () => {
@@ -207,6 +217,22 @@ describe('values', () => {
       spec: { a: null, b: null, c: null },
     })) as KubeObject;
     expect(made.spec).toEqual({ b: null, c: 'x' });
+  });
+
+  it('refuses replicas that a Scale cannot hold, unless they are stored already', async () => {
+    const plain = version('v1', true, { replicas: { type: 'integer' }, a: STRING });
+    const { at } = await define('herds', [plain]);
+    await client.create(at('v1'), { metadata: { name: 'h' }, spec: { replicas: -1 } });
+    const scale = { specReplicasPath: '.spec.replicas', statusReplicasPath: '.status.replicas' };
+    await client.patch(CRDS, 'herds.x.example', 'merge', {
+      spec: { versions: [{ ...plain, subresources: { scale } }] },
+    });
+    const patch = (spec: object) => client.patch<KubeObject>(at('v1'), 'h', 'merge', { spec });
+    expect((await patch({ a: 'b' })).spec).toEqual({ replicas: -1, a: 'b' });
+    await expect(patch({ replicas: -2 })).rejects.toThrow(
+      '.spec.replicas: Invalid value: -2: should be a non-negative integer',
+    );
+    await expect(patch({ replicas: 2 ** 31 })).rejects.toThrow('should be less than or equal to 2147483647');
   });
 
   it('does not refuse again what was accepted once', async () => {

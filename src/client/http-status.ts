@@ -19,5 +19,8 @@ export function toError(code: number, text: string): StatusError {
   } catch {
     // Not JSON: a proxy in between answered.
   }
+  // The API server's response for a custom resource whose CRD is not installed. Other 404 pages prove nothing.
+  if (code === 404 && text.trim() === '404 page not found')
+    return new StatusError(404, 'NotFound', 'the server could not find the requested resource');
   return new StatusError(code, '', text === '' ? `the server responded with ${code}` : text.slice(0, 500));
 }

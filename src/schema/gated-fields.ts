@@ -5,6 +5,8 @@ import type { FeatureGates } from './kind.ts';
 export interface GatedFields {
   readonly gate: string;
   readonly paths: readonly (readonly string[])[];
+  /** The object that held a dropped field is dropped too, if nothing else is in it. */
+  readonly dropsEmptyParent?: boolean;
 }
 
 export const gated = (gate: string, ...paths: readonly string[]): GatedFields => ({
@@ -13,7 +15,7 @@ export const gated = (gate: string, ...paths: readonly string[]): GatedFields =>
 });
 
 /** Whether the path is set anywhere below the value; with `drop`, it is removed there. */
-function visit(value: unknown, path: readonly string[], depth: number, drop: boolean): boolean {
+function visit(value: unknown, path: readonly string[], depth: number, drop: false | 'field' | 'parent'): boolean {
   if (value === undefined || value === null) return false;
   const key = path[depth]!;
   let found = false;
@@ -22,7 +24,12 @@ function visit(value: unknown, path: readonly string[], depth: number, drop: boo
     return found;
   }
   const holder = value as JsonRecord;
-  if (depth < path.length - 1) return visit(holder[key], path, depth + 1, drop);
+  if (depth < path.length - 1) {
+    found = visit(holder[key], path, depth + 1, drop);
+    if (found && drop === 'parent' && depth === path.length - 2 && Object.keys(holder[key]!).length === 0)
+      delete holder[key];
+    return found;
+  }
   found = holder[key] !== undefined;
   if (found && drop) delete holder[key];
   return found;
@@ -35,9 +42,9 @@ export function dropGatedFields(
   draft: object,
   old: object | null,
 ): void {
-  for (const { gate, paths } of fields) {
+  for (const { gate, paths, dropsEmptyParent } of fields) {
     if (gates[gate] === true || !paths.some((path) => visit(draft, path, 0, false))) continue;
     if (paths.some((path) => visit(old, path, 0, false))) continue;
-    for (const path of paths) visit(draft, path, 0, true);
+    for (const path of paths) visit(draft, path, 0, dropsEmptyParent ? 'parent' : 'field');
   }
 }

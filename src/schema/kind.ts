@@ -42,7 +42,7 @@ export const ALL_VERBS: readonly Verb[] = [
 ];
 
 /** DNS-1123 subdomain, DNS-1123 label, path segment (apimachinery pkg/api/validation/objectmeta.go), or a validator of its own. */
-export type NameRule = 'subdomain' | 'label' | 'path' | ((name: string) => readonly string[]);
+export type NameRule = 'subdomain' | 'subdomain-name-only' | 'label' | 'path' | ((name: string) => readonly string[]);
 
 /** Table column; `cell` is evaluated on the object as stored, with `now` for ages. */
 export interface Column {

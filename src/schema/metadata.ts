@@ -18,10 +18,10 @@ function maskTrailingDash(name: string): string {
 
 /** Messages of a name (or generateName prefix) by a kind's rule. */
 function nameMessages(rule: NameRule, name: string, prefix: boolean): readonly string[] {
-  if (rule === 'path') return pathSegment(name, prefix);
+  if (typeof rule === 'function') return rule(name);
+  if (rule === 'path' || (rule === 'subdomain-name-only' && prefix)) return pathSegment(name, prefix);
   const checked = prefix ? maskTrailingDash(name) : name;
-  if (rule === 'label') return dns1123Label(checked);
-  return rule === 'subdomain' ? dns1123Subdomain(checked) : rule(checked);
+  return rule === 'label' ? dns1123Label(checked) : dns1123Subdomain(checked);
 }
 
 function sortedKeys(texts: Texts): string[] {

@@ -130,5 +130,25 @@ export const OBJECTS: Readonly<Record<string, Probe>> = {
     devices: { requests: [{ name: 'a', exactly: { count: -1 } }] },
   }),
   'ResourceSlice: two places': spec('ResourceSlice', { allNodes: true, devices: [{ name: '_' }] }),
+  'Lease: a finalizer without a domain': { kind: 'Lease', with: { metadata: { finalizers: ['a'] } } },
+  'LimitRange: no name': { kind: 'LimitRange', with: { metadata: { name: null } } },
+  'ReplicationController: an unused generateName': {
+    kind: 'ReplicationController',
+    with: { metadata: { generateName: 'A' } },
+  },
+  'IPAddress: an unused generateName': {
+    kind: 'IPAddress',
+    with: { metadata: { name: '2001:db8::1', generateName: '2001:db8::1-' } },
+  },
+  'PriorityClass: a new generateName': change('PriorityClass', { metadata: { generateName: 'A' } }),
+  'FlowSchema: another uid in a status update': {
+    kind: 'FlowSchema',
+    request: 'PATCH /status',
+    body: { metadata: { uid: 'a' } },
+  },
+  'pod: only a stop signal': container(
+    { lifecycle: { stopSignal: 'SIGINT' } },
+    { show: 'spec.containers.0.lifecycle' },
+  ),
   'FlowSchema: an empty rule': spec('FlowSchema', { rules: [{}] }),
 };

@@ -45,6 +45,19 @@ export const REQUESTS: Readonly<Record<string, Probe>> = {
   },
   'the delete of a Job': { kind: 'Job', request: 'DELETE', show: 'metadata.finalizers' },
   'the log of a pod on a missing node': { kind: 'Pod', with: { spec: { nodeName: 'gone' } }, request: 'GET /log' },
+  'invalid log options for a missing pod': ask('GET //api/v1/namespaces/default/pods/gone/log?stream=Stdout'),
+  'the root as a table': ask('GET //', { headers: { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' } }),
+  'discovery in another version': ask('GET //apis/apps/v1', { headers: { accept: 'application/json;v=v1' } }),
+  'the delete of a namespace, without orphans': {
+    kind: 'Namespace',
+    request: 'DELETE',
+    body: { orphanDependents: false },
+    show: 'metadata.finalizers',
+  },
+  'a selector for the pool of a slice': ask(
+    'GET //apis/resource.k8s.io/v1/resourceslices?fieldSelector=spec.pool.name=a',
+  ),
+  'an event at a version that is no number': { kind: 'Event', request: 'GET ?resourceVersion=1.0' },
   'a token that expires too soon': {
     kind: 'ServiceAccount',
     request: 'POST /token',

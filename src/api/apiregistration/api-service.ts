@@ -19,9 +19,11 @@ function validate(object: KubeObject, errors: FieldErrors): void {
     groupPriorityMinimum = 0,
     versionPriority = 0,
   } = object.spec ?? {};
-  const name = object.metadata.name ?? '';
-  if (name !== `${version}.${group}`)
-    errors.invalid('metadata.name', name, `must be \`spec.version+"."+spec.group\`: ${quote(`${version}.${group}`)}`);
+  const { name = '', generateName } = object.metadata;
+  const expected = `${version}.${group}`;
+  const rule = `must be \`spec.version+"."+spec.group\`: ${quote(expected)}`;
+  if (generateName && generateName !== expected) errors.invalid('metadata.generateName', generateName, rule);
+  if (name !== expected) errors.invalid('metadata.name', name, rule);
   if (group === '' && version !== 'v1')
     errors.required('spec.group', 'only v1 may have an empty group and it better be legacy kube');
   if (group !== '') validateSubdomain(group, 'spec.group', errors);

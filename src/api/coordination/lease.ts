@@ -30,6 +30,7 @@ export const lease = defineKind({
   plural: 'leases',
   namespaced: true,
   metadataOnUpdate: ['change'],
+  anyFinalizers: true,
   createOnUpdate: true,
   unconditionalUpdate: false,
   gatedFields: [gated('CoordinatedLeaderElection', 'spec.strategy', 'spec.preferredHolder')],

@@ -1,4 +1,5 @@
 import { compareQuantity, quantityMilli } from '../../base/quantity.ts';
+import { uuid } from '../../base/random.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -145,7 +146,12 @@ export const limitRange = defineKind({
   createOnUpdate: true,
   metadataOnUpdate: ['itself'],
   defaults,
-  create: { validate },
+  create: {
+    prepare(draft, { random }) {
+      draft.metadata.name ||= uuid(random);
+    },
+    validate,
+  },
   update: { validate: (object, _old, errors) => validate(object, errors) },
   columns: [NAME, CREATED_AT],
 });

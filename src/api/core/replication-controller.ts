@@ -56,6 +56,7 @@ export const replicationController: KindDefinition = defineKind({
   shortNames: ['rc'],
   categories: ['all'],
   namespaced: true,
+  nameRule: 'subdomain-name-only',
   defaultPropagation: 'Orphan',
   metadataOnUpdate: ['change'],
   generation: true,

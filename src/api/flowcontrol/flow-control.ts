@@ -4,7 +4,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
 import { AGE, NAME, text } from '../shared/columns.ts';
 import type { Json } from '../shared/json.ts';
-import { takeAllButStatus, takeStatusAlone } from '../shared/transitions.ts';
+import { takeAllButStatus, takeStatusWithoutMetadata } from '../shared/transitions.ts';
 import { validateFlowSchema, validateFlowStatus, validatePriorityLevel } from './validation.ts';
 
 const COMMON = {
@@ -13,7 +13,7 @@ const COMMON = {
   namespaced: false,
   generation: true,
   metadataOnUpdate: ['itself'],
-  status: { prepare: takeStatusAlone, validate: validateFlowStatus },
+  status: { prepare: takeStatusWithoutMetadata, validate: validateFlowStatus },
   resetFields: { status: [['metadata'], ['spec']] },
 } as const;
 

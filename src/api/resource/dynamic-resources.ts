@@ -79,6 +79,7 @@ export const deviceClass = defineKind({
   ...COMMON,
   kind: 'DeviceClass',
   plural: 'deviceclasses',
+  nameRule: 'subdomain-name-only',
   namespaced: false,
   generation: true,
   create: { validate: validateClass },
@@ -154,7 +155,6 @@ export const resourceSlice = defineKind({
   selectableFields: {
     'spec.nodeName': (o) => o.spec?.nodeName ?? '',
     'spec.driver': (o) => o.spec?.driver ?? '',
-    'spec.pool.name': (o) => o.spec?.pool?.name ?? '',
   },
   columns: [
     NAME,

@@ -52,6 +52,7 @@ export const priorityClass = defineKind({
   shortNames: ['pc'],
   namespaced: false,
   generation: true,
+  metadataOnUpdate: ['change'],
   defaults(draft) {
     draft.preemptionPolicy ??= 'PreemptLowerPriority';
   },

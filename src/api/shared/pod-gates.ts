@@ -6,7 +6,10 @@ export function podSpecGates(spec: string): readonly GatedFields[] {
   const containers = ['containers', 'initContainers', 'ephemeralContainers'];
   const projected = `${spec}.volumes.*.projected.sources.*`;
   return [
-    gated('ContainerStopSignals', ...containers.map((list) => `${spec}.${list}.*.lifecycle.stopSignal`)),
+    {
+      ...gated('ContainerStopSignals', ...containers.map((list) => `${spec}.${list}.*.lifecycle.stopSignal`)),
+      dropsEmptyParent: true,
+    },
     gated('ClusterTrustBundleProjection', `${projected}.clusterTrustBundle`),
     gated('PodCertificateRequest', `${projected}.podCertificate`),
     gated('GenericWorkload', `${spec}.schedulingGroup`),

@@ -38,6 +38,12 @@ export function takeStatusAlone(draft: Draft, old: KubeObject): void {
   }
 }
 
+/** `/status` of kinds that take no metadata from the request. */
+export function takeStatusWithoutMetadata(draft: Draft, old: KubeObject): void {
+  const { managedFields } = draft.metadata;
+  draft.metadata = { ...old.metadata, ...(managedFields === undefined ? {} : { managedFields }) };
+}
+
 /** The main endpoint of most kinds: status stays, generation follows spec. */
 export function takeAllButStatus(draft: Draft, old: KubeObject): void {
   keepOld(draft, old, 'status');

@@ -56,9 +56,9 @@ export function validateReplicaCounts(
 /** A collision counter only grows. */
 export function validateCollisions(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   const before = old.status?.collisionCount;
-  const count: number = object.status?.collisionCount ?? 0;
-  if (before !== undefined && count < before) {
-    errors.invalid('status.collisionCount', count, 'cannot be decremented');
+  const count: number | undefined = object.status?.collisionCount;
+  if (before !== undefined && (count === undefined || count < before)) {
+    errors.invalid('status.collisionCount', count ?? 0, 'cannot be decremented');
   }
 }
 

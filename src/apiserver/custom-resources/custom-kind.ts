@@ -6,8 +6,11 @@ import type { ConversionWebhook } from './conversion.ts';
 export interface CustomKind {
   /** OpenAPI v3 schema of this version. */
   readonly openApiSchema: Readonly<Record<string, unknown>>;
-  /** Prunes by the schema and fills its defaults. Throws DecodeError for broken metadata. */
-  decode(json: Record<string, unknown>): { readonly object: Draft; readonly unknown: readonly string[] };
+  /** Prunes by the schema and fills its defaults. Throws DecodeError for broken metadata. `keepNulls` leaves nulls to validation. */
+  decode(
+    json: Record<string, unknown>,
+    keepNulls?: boolean,
+  ): { readonly object: Draft; readonly unknown: readonly string[] };
   /** A stored object as this version shows it: of whatever version it was stored in, and with defaults of today. */
   read(object: KubeObject): KubeObject;
   /** Notes that an object was written under the schema of today: there is nothing to do to show it. */

@@ -1,8 +1,9 @@
-import { deepEqual, isRecord } from '../../base/json.ts';
+import { takeStatusWithoutMetadata } from '../../api/shared/transitions.ts';
+import { deepEqual } from '../../base/json.ts';
 import { humanDuration, parseTime } from '../../base/time.ts';
 import { decodeObject } from '../../schema/decode.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
-import type { Column, Draft, KindDefinition, ScaleMapping, UpdateStrategy } from '../../schema/kind.ts';
+import type { Column, Draft, KindDefinition, UpdateStrategy } from '../../schema/kind.ts';
 import { groupVersion, type KubeObject } from '../../schema/object.ts';
 import { fillDefaults, prune } from '../../schema/structural/prune.ts';
 import type { Schema } from '../../schema/structural/schema.ts';
@@ -12,7 +13,8 @@ import { type ServedKind, serveKind } from '../registry.ts';
 import type { ConversionWebhook } from './conversion.ts';
 import type { CustomKind } from './custom-kind.ts';
 import { decodeEmbedded, embeddedResources, validateEmbedded } from './embedded.ts';
-import { fieldsOf, jsonPath } from './json-path.ts';
+import { jsonPath } from './json-path.ts';
+import { type ScalePaths, scaleMapping, scaleValidator } from './scale.ts';
 import { customStruct } from './structure.ts';
 import { type Schemas, VersionReader } from './version-reader.ts';
 
@@ -25,11 +27,7 @@ interface Version {
   readonly schema?: { readonly openAPIV3Schema?: Schema };
   readonly subresources?: {
     readonly status?: object;
-    readonly scale?: {
-      readonly specReplicasPath: string;
-      readonly statusReplicasPath: string;
-      readonly labelSelectorPath?: string;
-    };
+    readonly scale?: ScalePaths;
   };
   readonly additionalPrinterColumns?: readonly PrinterColumn[];
   readonly selectableFields?: readonly { readonly jsonPath: string }[];
@@ -79,39 +77,6 @@ function columnsOf(version: Version): readonly Column[] {
   ];
 }
 
-function readNumber(path: string | undefined): (object: KubeObject) => number {
-  if (path === undefined) return () => 0;
-  const read = jsonPath(path);
-  return (object) => {
-    const [value] = read(object);
-    return typeof value === 'number' ? value : 0;
-  };
-}
-
-function scaleOf(version: Version): ScaleMapping | undefined {
-  const scale = version.subresources?.scale;
-  if (scale === undefined) return undefined;
-  const steps = fieldsOf(scale.specReplicasPath);
-  const selector = scale.labelSelectorPath === undefined ? null : jsonPath(scale.labelSelectorPath);
-  return {
-    path: steps,
-    specReplicas: readNumber(scale.specReplicasPath),
-    statusReplicas: readNumber(scale.statusReplicasPath),
-    selector: (object) => {
-      const value = selector?.(object)[0];
-      return typeof value === 'string' ? value : '';
-    },
-    setReplicas: (draft, replicas) => {
-      let place: Record<string, unknown> = draft;
-      for (const step of steps.slice(0, -1)) {
-        if (!isRecord(place[step])) place[step] = {};
-        place = place[step] as Record<string, unknown>;
-      }
-      place[steps.at(-1)!] = replicas;
-    },
-  };
-}
-
 function selectableOf(version: Version): KindDefinition['selectableFields'] {
   const fields = version.selectableFields ?? [];
   return Object.fromEntries(
@@ -134,13 +99,13 @@ function customKind(apiVersion: string, schemas: Schemas, webhook: ConversionWeb
     convert: (object, converted) => reader.convert(object, converted),
     isConverted: (object) => reader.isConverted(object),
     openApiSchema: schema as Readonly<Record<string, unknown>>,
-    decode(json) {
+    decode(json, keepNulls = false) {
       const unknown: string[] = [];
       const object = prune(json, schema, '', unknown, true) as Draft;
       const metadata = decodeObject(structOf(OBJECT_META), json.metadata);
       object.metadata = metadata.object;
       unknown.push(...metadata.unknown.map((path) => `metadata.${path}`));
-      fillDefaults(object, schema);
+      fillDefaults(object, schema, keepNulls);
       eachEmbedded?.(object, '', (resource, path) => unknown.push(...decodeEmbedded(resource, path)));
       return { object, unknown };
     },
@@ -158,7 +123,12 @@ function withoutMetadataRules(schema: Schema): Schema {
   return { ...schema, properties };
 }
 
-function strategies(schema: Schema, hasStatus: boolean): Pick<KindDefinition, 'create' | 'update' | 'status'> {
+function strategies(
+  schema: Schema,
+  hasStatus: boolean,
+  scale: ScalePaths | undefined,
+): Pick<KindDefinition, 'create' | 'update' | 'status'> {
+  const validateScale = scale === undefined ? null : scaleValidator(scale);
   const checked = withoutMetadataRules(schema);
   const eachEmbedded = embeddedResources(schema);
   const check = (object: KubeObject, old: KubeObject | undefined, errors: FieldErrors): void => {
@@ -169,6 +139,7 @@ function strategies(schema: Schema, hasStatus: boolean): Pick<KindDefinition, 'c
       if (!deepEqual(resource, stored.get(path))) validateEmbedded(resource, path, errors);
     });
     validateObject(body(object), old === undefined ? undefined : body(old), checked, errors);
+    validateScale?.(object, old, errors);
   };
   const update: UpdateStrategy = {
     prepare: (draft, old) => bumpGeneration(draft, old, hasStatus),
@@ -177,7 +148,7 @@ function strategies(schema: Schema, hasStatus: boolean): Pick<KindDefinition, 'c
   return {
     create: { validate: (object, errors) => check(object, undefined, errors) },
     update,
-    ...(hasStatus ? { status: { prepare: keepMetadata, validate: update.validate! } } : {}),
+    ...(hasStatus ? { status: { prepare: takeStatusWithoutMetadata, validate: update.validate! } } : {}),
   };
 }
 
@@ -191,12 +162,6 @@ function bumpGeneration(draft: Draft, old: KubeObject, hasStatus: boolean): void
   }
 }
 
-/** `/status` of a custom kind takes nothing of metadata. */
-function keepMetadata(draft: Draft, old: KubeObject): void {
-  const { managedFields } = draft.metadata;
-  draft.metadata = { ...old.metadata, ...(managedFields === undefined ? {} : { managedFields }) };
-}
-
 function definitionOf(
   crd: KubeObject,
   version: Version,
@@ -205,7 +170,7 @@ function definitionOf(
   const { group, names, scope } = crd.spec;
   const schema = version.schema?.openAPIV3Schema ?? OPEN;
   const hasStatus = version.subresources?.status !== undefined;
-  const scale = scaleOf(version);
+  const scale = version.subresources?.scale;
   const warning = version.deprecationWarning ?? `${group}/${version.name} ${names.kind} is deprecated`;
   const definition: KindDefinition = {
     group,
@@ -221,8 +186,8 @@ function definitionOf(
     unconditionalUpdate: false,
     anyFinalizers: true,
     metadataOnUpdate: ['change'],
-    ...strategies(schema, hasStatus),
-    ...(scale === undefined ? {} : { scale }),
+    ...strategies(schema, hasStatus, scale),
+    ...(scale === undefined ? {} : { scale: scaleMapping(scale) }),
     columns: columnsOf(version),
     selectableFields: selectableOf(version) ?? {},
     resetFields: { main: hasStatus ? [['status']] : [], status: [['metadata'], ['spec']] },

@@ -13,14 +13,20 @@ const DEDUCED: TypeRef = {
     return DEDUCED;
   },
 };
+const TEXT: TypeRef = { kind: 'scalar', scalar: 'string', go: 'string' };
+const SCALARS: Readonly<Record<string, TypeRef>> = {
+  string: TEXT,
+  integer: { kind: 'scalar', scalar: 'int64', go: 'int64' },
+  number: { kind: 'scalar', scalar: 'float64', go: 'float64' },
+  boolean: { kind: 'scalar', scalar: 'boolean', go: 'bool' },
+};
 const OBJECT_META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 
 function typeOf(schema: Schema): TypeRef {
-  if (schema['x-kubernetes-int-or-string'] === true)
-    return { kind: 'scalar', scalar: 'intOrString', go: 'intstr.IntOrString' };
+  if (schema['x-kubernetes-int-or-string'] === true) return ANY;
   if (schema.type === 'array') return listOf(schema);
   if (schema.type === undefined && keepsUnknown(schema)) return DEDUCED;
-  if (schema.type !== 'object') return ANY;
+  if (schema.type !== 'object') return SCALARS[schema.type ?? ''] ?? ANY;
   if (schema['x-kubernetes-embedded-resource'] === true) return { kind: 'struct', struct: customStruct('', schema) };
   const values = valueSchema(schema);
   const mapType = schema['x-kubernetes-map-type'] ?? 'granular';
@@ -75,8 +81,7 @@ export function customStruct(name: string, schema: Schema): StructInfo {
   const own = structFrom(name, schema).fields.filter(
     ({ name: key }) => !['apiVersion', 'kind', 'metadata'].includes(key),
   );
-  const text: TypeRef = { kind: 'scalar', scalar: 'string', go: 'string' };
   const meta: TypeRef = { kind: 'struct', struct: structOf(OBJECT_META) };
-  const fields = [field('apiVersion', text, null), field('kind', text, null), field('metadata', meta, null), ...own];
+  const fields = [field('apiVersion', TEXT, null), field('kind', TEXT, null), field('metadata', meta, null), ...own];
   return structOfFields(name, fields, false, keepsUnknown(schema));
 }

@@ -28,7 +28,7 @@ function wanted(accept: string | undefined, canAggregate: boolean): Wanted {
       media === 'application/vnd.kubernetes.protobuf';
     if (!plain) continue;
     const as = params.get('as');
-    if (as === undefined) return 'plain';
+    if (as === undefined && !params.has('v') && !params.has('g')) return 'plain';
     const known =
       as === 'APIGroupDiscoveryList' && params.get('g') === 'apidiscovery.k8s.io' && params.get('v') === 'v2';
     if (canAggregate && known) return 'aggregated';

@@ -143,7 +143,7 @@ export class RequestHandler {
   async #resource(request: ApiRequest): Promise<void> {
     const { info, exchange } = request;
     const kind = this.#kindOf(info);
-    if (kind === null) {
+    if (kind === null || (kind.custom !== null && isOutOfScope(kind, info))) {
       const { kinds } = this.#parts.core;
       if (kinds.all().some(({ custom, definition }) => custom === null && definition.group === info.group))
         throw noSuchResource();
@@ -152,7 +152,8 @@ export class RequestHandler {
     }
     this.#checkScope(kind, info);
     const sub = info.subresource === '' ? null : subresourcesOf(kind).find(([name]) => name === info.subresource)?.[1];
-    if (sub === undefined || (info.rest !== '' && info.subresource !== 'proxy')) throw noSuchResource();
+    const takesRest = info.subresource === 'proxy' || kind.custom !== null;
+    if (sub === undefined || (info.rest !== '' && !takesRest)) throw noSuchResource();
     if (info.subresource !== 'proxy' || !PROXIED_METHODS.has(exchange.method)) {
       const allowed = sub === null ? allowedOnMain(kind, info) : sub.verbs.includes(info.verb);
       const silent = SILENT_METHODS.has(exchange.method) && !(exchange.method === 'HEAD' && kind.custom !== null);
@@ -178,6 +179,10 @@ export class RequestHandler {
     if ((single || outside) && !verbsOf(kind).includes('get')) throw noSuchResource();
   }
 }
+
+/** Across namespaces, a namespaced custom resource can only be listed and watched. */
+const isOutOfScope = ({ definition }: ServedKind, { namespace, verb }: RequestInfo): boolean =>
+  definition.namespaced ? namespace === '' && verb !== 'list' && verb !== 'watch' : namespace !== '';
 
 /** No object can have a `%` in its name, and upstream says that instead of not finding it. */
 function blameName(error: unknown): unknown {

@@ -121,8 +121,7 @@ export class NonResourceHandler {
       paths.add(`/apis/${version.slice(0, version.indexOf('/'))}`);
       paths.add(`/apis/${version}`);
     }
-    const format = negotiate(request.exchange.headers.accept, { tables: false, protobuf: true });
-    sendValue(request, 200, { paths: [...paths].sort() }, format);
+    sendValue(request, 200, { paths: [...paths].sort() }, negotiate(undefined));
   }
 
   /** Its documents and the words in them are loaded when the first client asks. */

@@ -6,7 +6,13 @@ import { objectKey, type ServedKind, storePrefix } from '../registry.ts';
 import { BINDING } from '../resources/binding.ts';
 import { EVICTION } from '../resources/eviction.ts';
 import type { Listing } from '../resources/list.ts';
-import { legacyWatchQuery, tooLargeRevision, watchRevision } from '../resources/list-options.ts';
+import {
+  checkListQuery,
+  legacyWatchQuery,
+  listRevision,
+  tooLargeRevision,
+  watchRevision,
+} from '../resources/list-options.ts';
 import type { Resources } from '../resources/resources.ts';
 import { SCALE } from '../resources/scale.ts';
 import { TOKEN_REQUEST } from '../resources/token-request.ts';
@@ -60,7 +66,7 @@ export class ResourceHandler {
 
   async handle(kind: ServedKind, request: ApiRequest): Promise<void> {
     const { verb } = request.info;
-    if (verb === 'patch' && kind.custom === null) patchKindOf(request.exchange.headers['content-type'], kind);
+    if (verb === 'patch') patchKindOf(request.exchange.headers['content-type'], kind);
     // What cannot be answered in an acceptable form is not done either.
     formatFor(kind, request);
     const measured = this.#resources.measured(kind);
@@ -95,7 +101,9 @@ export class ResourceHandler {
     const { info, query } = request;
     const { core } = this.#resources;
     if (query.has('resourceVersion')) {
-      const revision = watchRevision(query.get('resourceVersion') ?? '');
+      // Events are the one kind that upstream does not read from its watch cache.
+      const parse = kind.stored.definition.kind === 'Event' && kind.custom === null ? listRevision : watchRevision;
+      const revision = parse(query.get('resourceVersion') ?? '');
       if (revision > core.store.revision) throw tooLargeRevision(revision, core.store.revision);
     }
     const entry = this.#resources.get(kind, info.namespace, info.name);
@@ -219,7 +227,9 @@ export class ResourceHandler {
     const { deletion, dryRun } = await deleteOptions(bytes, exchange.headers['content-type'], query).catch(
       async (error: unknown) => {
         // What is wrong with the selection goes before what is wrong with the options.
-        await this.#resources.listConverted(kind, request.info.namespace, { ...listQuery(query), resourceVersion: '' });
+        const { labelSelector, fieldSelector } = listQuery(query);
+        checkListQuery(listQuery(query));
+        await this.#resources.listConverted(kind, request.info.namespace, { labelSelector, fieldSelector });
         throw error;
       },
     );
@@ -284,7 +294,7 @@ const isRead = ({ definition }: ServedKind): boolean =>
   definition.verbs === undefined || definition.verbs.includes('get');
 
 const TABLE_ENDPOINTS: ReadonlySet<string> = new Set(['', 'status', 'scale']);
-const STATUS_WITHOUT_TABLE = /^(CustomResourceDefinition|APIService)$/;
+const STATUS_WITHOUT_TABLE = /^(CustomResourceDefinition|APIService|ResourceClaim)$/;
 
 /** Metadata of custom kinds that is asked for as protobuf is sent as JSON, which every known client takes. */
 function formatFor(kind: ServedKind, { exchange, query, info }: ApiRequest): Format {

@@ -126,7 +126,9 @@ export class StreamingHandler {
 
   async #log(kind: ServedKind, request: ApiRequest): Promise<void> {
     negotiate(request.exchange.headers.accept?.replace('text/plain', '*/*'), { tables: false, protobuf: true });
-    const { handleLog } = await import('../streaming/logs.ts');
+    const { handleLog, parseLogOptions } = await import('../streaming/logs.ts');
+    // Invalid options are reported before a missing pod.
+    parseLogOptions(request.query, request.info.name);
     const pod = this.#pod(kind, request);
     const stream = await handleLog({ pod, query: request.query, endpoint: this.#endpoint(pod, request) }).catch(
       (error: unknown) => {

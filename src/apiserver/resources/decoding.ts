@@ -65,10 +65,11 @@ export function decodeRaw(
   json: unknown,
   expected: BodyKind,
   forms: readonly NumberForm[] = [],
+  keepNulls = false,
 ): { draft: Draft; unknown: readonly string[] } {
   const source = isRecord(json) ? json : {};
   const decoded =
-    expected.custom === null ? decodeObject(expected.struct, source, forms) : expected.custom.decode(source);
+    expected.custom === null ? decodeObject(expected.struct, source, forms) : expected.custom.decode(source, keepNulls);
   const draft = decoded.object as Draft;
   draft.kind = expected.kind;
   draft.apiVersion = groupVersion(expected.group, expected.version);

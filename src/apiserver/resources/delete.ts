@@ -197,6 +197,9 @@ async function removeOnce(
     ? (old.metadata.finalizers ?? [])
     : [...finalizersFor(call, old, deletion), ...cleanupOf(core, call, old)];
   const waits = finalizers.length > 0 || (grace !== null && grace > 0);
+  // Upstream removes a CRD only after it has responded, also one without objects.
+  if (!waits && call.kind.prefix === DEFINITIONS)
+    return accepted(deletion, await removeNow(core, call, key, entry, false));
   if (!waits) return removeNow(core, call, key, entry, grace !== null);
   return accepted(deletion, await markDeleted(core, call, key, entry, finalizers, grace));
 }
@@ -328,18 +331,15 @@ function deletedStatus(call: Call, old: KubeObject): Status {
 /** A namespace goes in two steps: marked here, removed by the last finalizer. */
 function terminate(core: Core, call: Call, key: string, entry: Entry<KubeObject>, deletion: Deletion): Promise<Answer> {
   const old = entry.value;
-  // Only a propagation policy takes back a foreground deletion here.
-  const stays =
-    deletion.propagationPolicy === undefined &&
-    old.metadata.finalizers?.includes('foregroundDeletion') &&
-    !deletion.orphanDependents;
+  // For a namespace alone, `orphanDependents: false` asks for a foreground deletion.
+  const asked: Deletion = deletion.orphanDependents === false ? { propagationPolicy: 'Foreground' } : deletion;
   const marked: KubeObject = { ...old, status: { ...old.status, phase: 'Terminating' } };
   return markDeleted(
     core,
     call,
     key,
     { ...entry, value: marked, bytes: entry.bytes },
-    stays ? old.metadata.finalizers! : finalizersFor(call, old, deletion),
+    finalizersFor(call, old, asked),
     0,
   );
 }

@@ -25,6 +25,7 @@ export const EVICTION = new BodyKind(
 
 const MAX_DISRUPTED_PODS = 2000;
 const UNSAFE = 'ignoreStoreReadErrorWithClusterBreakingPotential';
+const EVICTED = 'EvictionByEvictionAPI';
 const VIOLATION = "Cannot evict pod as it would violate the pod's disruption budget.";
 const FREE_PHASES: ReadonlySet<string> = new Set(['Succeeded', 'Failed', 'Pending']);
 
@@ -190,17 +191,22 @@ async function evictPod(core: Core, call: Call, deletion: Deletion): Promise<voi
 async function markDisrupted(core: Core, call: Call, deletion: Deletion): Promise<Deletion> {
   const entry = podEntry(core, call);
   const pod = entry.value;
-  if (pod.metadata.deletionTimestamp !== undefined) return deletion;
   const wanted = deletion.preconditions;
   if (wanted?.uid !== undefined && wanted.uid !== pod.metadata.uid) return deletion;
   if (wanted?.resourceVersion !== undefined && wanted.resourceVersion !== pod.metadata.resourceVersion) return deletion;
-  const conditions: readonly { type: string }[] = pod.status?.conditions ?? [];
+  const conditions: readonly { type: string; status: string; reason?: string }[] = pod.status?.conditions ?? [];
+  if (
+    conditions.some(
+      ({ type, status, reason }) => type === 'DisruptionTarget' && status === 'True' && reason === EVICTED,
+    )
+  )
+    return deletion;
   const disrupted = {
     type: 'DisruptionTarget',
     status: 'True',
     lastProbeTime: null,
     lastTransitionTime: rfc3339(core.clock.now()),
-    reason: 'EvictionByEvictionAPI',
+    reason: EVICTED,
     message: 'Eviction API: evicting',
   };
   const others = conditions.filter((condition) => condition.type !== 'DisruptionTarget');

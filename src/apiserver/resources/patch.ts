@@ -137,11 +137,14 @@ export function configurationOf({ body: { json } }: Patch): Record<string, unkno
   throw badRequest('error decoding YAML: json: cannot unmarshal array into Go value of type map[string]interface {}');
 }
 
-/** The result of an apply, decoded. */
+const hasNull = (value: unknown): boolean =>
+  value === null || (typeof value === 'object' && Object.values(value).some(hasNull));
+
+/** The result of an apply, decoded. Unlike other writes, an apply does not drop a null from a custom resource. */
 export function appliedDraft(call: Call, target: BodyKind, merged: object, patch: Patch, creates: boolean): Draft {
   let draft: Draft;
   try {
-    ({ draft } = decodeRaw(merged, target));
+    ({ draft } = decodeRaw(merged, target, [], target.custom !== null && hasNull(patch.body.json)));
   } catch (error) {
     const type = `${target.group}/${target.version}, Kind=${target.kind}`;
     const why = `unable to convert unstructured object to ${type}: ${errorText(error)}`;

@@ -82,6 +82,8 @@ function checkScale(call: Call, scale: Draft, live: KubeObject): void {
     call.kind,
     call.name,
     (errors) => {
+      // A custom resource has its replicas validated once they are written into it.
+      if (call.kind.custom !== null) return;
       validateMetadata(scale as KubeObject, { namespaced: call.kind.definition.namespaced, nameRule: 'path' }, errors);
       if (replicas < 0) errors.invalid('spec.replicas', replicas, 'must be greater than or equal to 0');
     },

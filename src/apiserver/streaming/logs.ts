@@ -11,7 +11,7 @@ const RFC3339 = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}([.,]\d+)?(Z|[+-]\d{2}:\d{2
  * Reads and validates the query of pods/log (core/v1 PodLogOptions). Throws 400 for values that cannot be read and
  * 422 of kind PodLogOptions for values that make no sense.
  */
-function parseLogOptions(query: URLSearchParams, podName: string): LogOptions {
+export function parseLogOptions(query: URLSearchParams, podName: string): LogOptions {
   const since = query.get('sinceTime');
   const sinceTime = since === null || since === '' || since === 'null' ? undefined : since;
   if (sinceTime !== undefined && (!RFC3339.test(sinceTime) || Number.isNaN(Date.parse(sinceTime)))) {

@@ -6,7 +6,7 @@ import type { Client } from '../../client/client.ts';
 import { EventBroadcaster } from '../../client/events.ts';
 import type { PodExec } from '../../client/exec.ts';
 import { LeaderElection } from '../../client/leader-election.ts';
-import { isStatus, StatusError } from '../../schema/status.ts';
+import { isStatus } from '../../schema/status.ts';
 import { OperationError, type Progress } from '../base/context.ts';
 import { memberTransport } from '../members/index.ts';
 import { answerMutatingReview, answerReview, DATA_POLICIES, Guard } from '../policy/index.ts';
@@ -121,8 +121,7 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
 
 async function requirePolicies(client: Client, clusterName: string): Promise<void> {
   await client.list(DATA_POLICIES, { limit: 1 }).catch((error: unknown) => {
-    // The 404 for a missing custom resource is plain text, without a reason.
-    throw error instanceof StatusError && error.code === 404
+    throw isStatus(error, 'NotFound')
       ? new OperationError(
           `${clusterName} does not have the DataPolicy CRD. Install it with: perdure crds | kubectl apply -f -`,
         )

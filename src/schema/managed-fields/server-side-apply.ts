@@ -1,6 +1,8 @@
-import { deepEqual, type JsonRecord } from '../../base/json.ts';
+import { deepEqual, isRecord, type JsonRecord } from '../../base/json.ts';
+import { decodeObject } from '../decode.ts';
 import type { KubeObject, ManagedFieldsEntry } from '../object.ts';
 import { badRequest, StatusError } from '../status.ts';
+import { structOf } from '../structure.ts';
 import type { StructInfo } from '../types.ts';
 import { conflictStatus, conflictsOf } from './conflicts.ts';
 import { type Entries, entryOf, fieldsOf, inOrder, NO_ENTRIES } from './entries.ts';
@@ -41,6 +43,17 @@ const BEFORE_FIRST_APPLY = 'before-first-apply';
 /** The manager that may take over what it applied from the client before. */
 const KUBECTL = 'kubectl';
 
+/** Upstream takes a malformed list for none, and fails on it later. */
+function isEntryList(value: unknown): boolean {
+  if (!Array.isArray(value) || !value.every(isRecord)) return false;
+  try {
+    for (const entry of value) decodeObject(structOf('io.k8s.apimachinery.pkg.apis.meta.v1.ManagedFieldsEntry'), entry);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 function checkPatch({ patch, kind, apiVersion }: ApplyRequest): void {
   const metadata = (patch.metadata ?? {}) as JsonRecord;
   if (patch.apiVersion !== apiVersion || patch.kind !== kind.kind) {
@@ -48,7 +61,7 @@ function checkPatch({ patch, kind, apiVersion }: ApplyRequest): void {
     const slashed = version.includes('/') ? version : `/${version}`;
     throw badRequest(`invalid object type: ${slashed}, Kind=${String(patch.kind ?? '')}`);
   }
-  if (Array.isArray(metadata.managedFields)) {
+  if (isEntryList(metadata.managedFields)) {
     throw badRequest('metadata.managedFields must be nil');
   }
 }

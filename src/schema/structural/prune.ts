@@ -29,24 +29,24 @@ export function prune(value: unknown, schema: Schema, path: string, unknown: str
 /** A null where none may be counts as absent: the default takes its place, or the field goes. */
 const isGap = (value: unknown, schema: Schema): boolean => value === null && schema.nullable !== true;
 
-/** Fills defaults of the schema in place. */
-export function fillDefaults(value: unknown, schema: Schema): void {
+/** Fills defaults of the schema in place. With `keepNulls`, a null that has no default stays. */
+export function fillDefaults(value: unknown, schema: Schema, keepNulls = false): void {
   if (Array.isArray(value)) {
-    if (schema.items !== undefined) for (const item of value) fillDefaults(item, schema.items);
+    if (schema.items !== undefined) for (const item of value) fillDefaults(item, schema.items, keepNulls);
     return;
   }
   if (!isRecord(value)) return;
   for (const [key, field] of Object.entries(schema.properties ?? {})) {
     const there = Object.hasOwn(value, key);
     if (field.default !== undefined && (!there || isGap(value[key], field))) setOwn(value, key, clone(field.default));
-    else if (there && isGap(value[key], field)) delete value[key];
-    if (Object.hasOwn(value, key)) fillDefaults(value[key], field);
+    else if (there && !keepNulls && isGap(value[key], field)) delete value[key];
+    if (Object.hasOwn(value, key)) fillDefaults(value[key], field, keepNulls);
   }
   const values = valueSchema(schema);
   if (values === null) return;
   for (const key of Object.keys(value)) {
     if (fieldSchema(schema, key) !== undefined) continue;
-    if (isGap(value[key], values) && values.default === undefined) delete value[key];
-    else fillDefaults(value[key], values);
+    if (!keepNulls && isGap(value[key], values) && values.default === undefined) delete value[key];
+    else fillDefaults(value[key], values, keepNulls);
   }
 }

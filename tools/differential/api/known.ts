@@ -1,4 +1,5 @@
 // The one list of known differences. docs/reference/api-differences.md is generated from it.
+import { deepEqual } from '../../../src/base/json.ts';
 import { isFailure, messageOf } from './compare.ts';
 import { CUSTOM_GROUP } from './fixtures.ts';
 import type { Finding } from './runner.ts';
@@ -14,6 +15,8 @@ interface KnownDifference {
 const sent = ({ request }: Finding): string => String(request.body ?? '');
 const isCustom = ({ resource }: Finding): boolean => resource.apiVersion.startsWith(CUSTOM_GROUP);
 const isRefused = ({ perdure }: Finding): boolean => perdure.code >= 400 && perdure.code < 500;
+const storesTheSame = ({ upstream, perdure }: Finding): boolean => deepEqual(upstream.stored, perdure.stored);
+const sendsEmptyValue = ({ step }: Finding): boolean => /""|\[\]|\{\}/.test(JSON.stringify(step.body?.edits ?? null));
 
 export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
@@ -40,15 +43,17 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       /cannot unmarshal array into Go struct field \S+ of type \[\]uint8/.test(messageOf(perdure)),
   },
   {
-    id: 'lookup-of-invalid-name',
-    request: 'A pod that names a RuntimeClass or ServiceAccount with `/` or `%`, or as `.`, `..` or the empty string.',
-    upstream: '500 `invalid resource name`.',
-    perdure: '403, or 422 for the empty string.',
-    matches: ({ resource, upstream, perdure }) =>
-      resource.kind === 'Pod' &&
-      /^(invalid resource name|resource name may not be empty)/.test(messageOf(upstream)) &&
-      perdure.code < 500 &&
-      isFailure(perdure),
+    id: 'internal-error',
+    request:
+      'An invalid request that upstream does not expect, such as a ServiceAccount name with `/`, a node port listed twice in an update, or a patch that removes `apiVersion` from a custom resource.',
+    upstream: '500, without a reason.',
+    perdure: 'Refuses it with a 4xx code.',
+    matches: (finding) =>
+      finding.upstream.code === 500 &&
+      !finding.upstream.body?.reason &&
+      isRefused(finding) &&
+      storesTheSame(finding) &&
+      !/^failed to create typed patch object/.test(messageOf(finding.upstream)),
   },
   {
     id: 'crd-panic',
@@ -63,11 +68,11 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     request: 'A write to `status` of a Service or ValidatingAdmissionPolicy that does not exist.',
     upstream: 'Tries to create the object; a Service gets no cluster IP.',
     perdure: 'Creates the Service for a PUT; otherwise 404.',
-    matches: ({ resource, request, perdure }) =>
+    matches: ({ resource, request, upstream, perdure }) =>
       /^(Service|ValidatingAdmissionPolicy)$/.test(resource.kind) &&
       /\/status\b/.test(request.path) &&
       request.method !== 'GET' &&
-      (perdure.code === 201 || perdure.code === 404),
+      (upstream.code === 201 || perdure.code === 201 || perdure.code === 404),
   },
   {
     id: 'resize-admission',
@@ -132,12 +137,14 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   },
   {
     id: 'custom-scale-apply',
-    request: 'An apply to `scale` of a custom resource without `managedFields`.',
-    upstream: '500 `failed to create manager for existing fields`.',
+    request: 'An apply to `scale` of a custom resource without `managedFields`, or with some of another version.',
+    upstream: '500: it cannot convert the Scale.',
     perdure: 'Applies it, or reports a conflict.',
     matches: (finding) =>
       isCustom(finding) &&
-      /^failed to create manager for existing fields.*Kind=Scale/.test(messageOf(finding.upstream)),
+      /^failed to (create manager for existing fields|convert \w+ object).*Kind=Scale/.test(
+        messageOf(finding.upstream),
+      ),
   },
   {
     id: 'custom-empty-status',
@@ -148,22 +155,6 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       isCustom(finding) &&
       finding.perdure.code === 200 &&
       /\[status: Invalid value: "null"/.test(messageOf(finding.upstream)),
-  },
-  {
-    id: 'custom-without-version',
-    request: 'A patch that removes `apiVersion` from a custom resource.',
-    upstream: '500.',
-    perdure: '422.',
-    matches: (finding) =>
-      isCustom(finding) && isRefused(finding) && /Object 'apiVersion' is missing/.test(messageOf(finding.upstream)),
-  },
-  {
-    id: 'custom-object-as-list',
-    request: 'A request for one custom resource as a `PartialObjectMetadataList`.',
-    upstream: '500 `content is not a list`.',
-    perdure: '406, as both do for built-in kinds.',
-    matches: (finding) =>
-      isCustom(finding) && /^content is not a list/.test(messageOf(finding.upstream)) && finding.perdure.code === 406,
   },
   {
     id: 'accept-of-fixed-pages',
@@ -184,13 +175,70 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     id: 'dry-run-addresses',
     request: 'A dry run that allocates a cluster IP or a node port.',
-    upstream: 'Shows the first address of the range, and ports above the range.',
-    perdure: 'Shows a free address and free ports.',
-    matches: ({ resource, request, upstream, difference }) =>
+    upstream: 'Shows the first address of the range and ports above the range, and accepts any requested node port.',
+    perdure: 'Shows a free address and free ports, and refuses a port that it could not allocate.',
+    matches: ({ resource, request, upstream, perdure, difference }) =>
       resource.kind === 'Service' &&
       request.path.includes('dryRun=All') &&
       !isFailure(upstream) &&
-      /<clusterIP>|<nodePort>/.test(String(difference.perdure)),
+      (/<clusterIP>|<nodePort>/.test(String(difference.perdure)) || /provided port is/.test(messageOf(perdure))),
+  },
+  {
+    id: 'empty-value',
+    request:
+      'An update that only replaces an absent field with an empty value, or a ResourceSlice with an empty list beside the other list.',
+    upstream: 'May tell the two apart: it raises `generation`, or refuses the slice.',
+    perdure: 'Treats them as the same.',
+    matches: (finding) =>
+      sendsEmptyValue(finding) &&
+      ((finding.difference.where === '.metadata.generation' &&
+        Number(finding.difference.upstream) > Number(finding.difference.perdure)) ||
+        /only one of `sharedCounters` or `devices`/.test(messageOf(finding.upstream))),
+  },
+  {
+    id: 'integer-overflow',
+    request: 'A strategic merge patch or an apply with a number that does not fit a 32-bit field.',
+    upstream: 'Cuts the number to 32 bits.',
+    perdure: 'Refuses the request.',
+    matches: ({ request, perdure }) =>
+      /strategic|apply/.test(request.headers?.['content-type'] ?? '') &&
+      /cannot unmarshal number -?\d{10,} into .* of type int32/.test(messageOf(perdure)),
+  },
+  {
+    id: 'delete-of-last-finalizer',
+    request: 'A delete with a `resourceVersion` precondition whose propagation policy removes the last finalizer.',
+    upstream: 'Removes the finalizer, then fails its own precondition with 409.',
+    perdure: 'Deletes the object.',
+    matches: ({ request, upstream, perdure }) =>
+      request.method === 'DELETE' &&
+      !isFailure(perdure) &&
+      /StorageError.*ResourceVersion in precondition/.test(messageOf(upstream)),
+  },
+  {
+    id: 'crd-collection-delete',
+    request: 'A delete of a collection of CRDs with the policy `Orphan` or `Foreground`.',
+    upstream: 'Adds the finalizer for that policy.',
+    perdure: 'Ignores the policy, as both do for a single CRD.',
+    matches: ({ resource, step, perdure, difference }) =>
+      resource.kind === 'CustomResourceDefinition' &&
+      step.verb === 'deletecollection' &&
+      difference.level === 'effect' &&
+      perdure.stored === null,
+  },
+  {
+    id: 'type-checking-path',
+    request: 'A `fieldRef` in the status of a ValidatingAdmissionPolicy that is not a JSONPath.',
+    upstream: '422.',
+    perdure: 'Accepts it.',
+    matches: ({ upstream }) => /expressionWarnings\[\d+\]\.fieldRef: .*invalid JSONPath/.test(messageOf(upstream)),
+  },
+  {
+    id: 'log-as-metadata',
+    request: 'A request for a log whose `Accept` header asks for object metadata.',
+    upstream: '500.',
+    perdure: 'Sends the log.',
+    matches: ({ request, upstream }) =>
+      /\/log\b/.test(request.path) && /^object does not implement the Object interfaces/.test(messageOf(upstream)),
   },
   {
     id: 'rules-of-administrator',

@@ -66,6 +66,8 @@ export class Lane {
         [upstream, perdure] = await perform(step, PATIENT);
         difference = compare(upstream, perdure);
       }
+      // Whether a list with a selector has another page depends on the objects of other cases.
+      if (subjects.some((each) => !each.hasNextPage)) for (const each of subjects) each.forgetNextPage();
       result.codes.push(upstream.code);
       result.requests.push(request);
       if (difference === null) continue;

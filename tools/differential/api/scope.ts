@@ -8,13 +8,14 @@ import type { Json } from './connection.ts';
 function withoutStatus(value: Json): Json {
   if (Array.isArray(value)) return value.map(withoutStatus);
   if (!isRecord(value)) return value;
-  const { status: _, metadata, items, object, rows, ...rest } = value as Json;
+  const { status, metadata, items, object, rows, ...rest } = value as Json;
   const managedFields = metadata?.managedFields?.filter(
     ({ manager, subresource }: Json) => manager !== 'kube-apiserver' && subresource !== 'status',
   );
   return {
     ...rest,
     metadata: { ...metadata, managedFields },
+    ...(status?.storedVersions ? { storedVersions: status.storedVersions } : {}),
     ...(items ? { items: withoutStatus(items) } : {}),
     ...(object ? { object: withoutStatus(object) } : {}),
     ...(rows ? { rows: rows.length } : {}),

@@ -42,6 +42,14 @@ export class Subject {
     return this.#live !== null;
   }
 
+  get hasNextPage(): boolean {
+    return this.#variables.continue !== '';
+  }
+
+  forgetNextPage(): void {
+    this.#variables.continue = '';
+  }
+
   request(step: Step): HttpRequest {
     return render(step, this.#live, this.#variables);
   }
