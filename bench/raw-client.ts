@@ -15,6 +15,7 @@ export interface Answer {
 }
 
 const HEAD_END = Buffer.from('\r\n\r\n');
+const LAST_CHUNK = Buffer.from('\r\n0\r\n\r\n');
 
 /**
  * One keep-alive HTTP/1.1 connection with one request under way at a time. Written on the bare socket, so that the
@@ -24,6 +25,8 @@ export class RawClient {
   /** What has come of an answer, and how many bytes of it are still to come when that is known. */
   #parts: Buffer[] = [];
   #missing = 0;
+  /** The last bytes of a chunked response that is not complete yet. */
+  #tail: Buffer | null = null;
   #pending: { resolve: (answer: Answer) => void; reject: (error: Error) => void } | null = null;
   #onChunk: ((chunk: Buffer) => void) | null = null;
   readonly #socket: TLSSocket;
@@ -85,6 +88,13 @@ export class RawClient {
       this.#missing -= chunk.length;
       return;
     }
+    if (this.#tail !== null) {
+      this.#tail = Buffer.concat([this.#tail, chunk.subarray(-LAST_CHUNK.length)]).subarray(-LAST_CHUNK.length);
+      if (!this.#tail.equals(LAST_CHUNK)) {
+        this.#parts.push(chunk);
+        return;
+      }
+    }
     const bytes = this.#parts.length === 0 ? chunk : Buffer.concat([...this.#parts, chunk]);
     this.#parts = [bytes];
     const end = bytes.indexOf(HEAD_END);
@@ -96,8 +106,9 @@ export class RawClient {
     if (length !== undefined) {
       this.#missing = start + Number(length) - bytes.length;
       if (this.#missing <= 0) this.#finish(status, bytes.subarray(start, start + Number(length)));
-    } else if (bytes.subarray(-5).toString('latin1') === '0\r\n\r\n') {
-      this.#finish(status, dechunk(bytes.subarray(start)));
+    } else {
+      this.#tail = bytes.subarray(-LAST_CHUNK.length);
+      if (this.#tail.equals(LAST_CHUNK)) this.#finish(status, dechunk(bytes.subarray(start)));
     }
   }
 
@@ -106,6 +117,7 @@ export class RawClient {
     this.#pending = null;
     this.#parts = [];
     this.#missing = 0;
+    this.#tail = null;
     pending?.resolve({ status, body });
   }
 }

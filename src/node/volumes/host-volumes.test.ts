@@ -201,6 +201,23 @@ describe('volumes on the host', () => {
     await expect(stat(root())).rejects.toThrow('ENOENT');
   });
 
+  it("reaches another pod's claim through the kubelet's path for it, and keeps the data when that pod goes", async () => {
+    volumes = start({ allowHostPath: true });
+    const { pod: owner } = pod({ persistentVolumeClaim: { claimName: 'data' } });
+    const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'data' } };
+    const spec = { csi: { driver: 'example.com', volumeHandle: 'pv' } };
+    const volume = { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'pv' }, spec };
+    await volumes.prepare(owner, [{ name: 'v', claim, volume }]);
+    const path = `/var/lib/kubelet/pods/${owner.metadata.uid}/volumes/kubernetes.io~csi/pv/mount`;
+    const agent = pod({ hostPath: { path, type: 'Directory' } }, [{ name: 'v', mountPath: '/v' }]);
+    const other = { ...agent.pod, metadata: { ...agent.pod.metadata, uid: 'agent' } };
+    await volumes.prepare(other);
+    const [mount] = await volumes.mounts(other, agent.template, none);
+    await nodeFiles.write(`${mount?.hostPath}/file`, 'kept');
+    await volumes.teardown(owner);
+    expect(await readFile(join(directory, 'volumes/pv/file'), 'utf8')).toBe('kept');
+  });
+
   it('makes a hostPath without a type where it is missing', async () => {
     const path = join(directory, 'host', 'deep');
     await prepareHostPath(nodeFiles, path, '');

@@ -13,6 +13,7 @@ import type { MountSpec, Runtime } from '../runtimes/runtime.ts';
 import { writeAtomically } from './atomic-writer.ts';
 import { checkReferences, referencesOf } from './checked-volumes.ts';
 import { prepareHostPath } from './host-path.ts';
+import { kubeletPath, linkVolume, onHost } from './kubelet-directory.ts';
 import { type MemoryVolumes, memorySize } from './memory-volumes.ts';
 import { applyFsGroup } from './ownership.ts';
 import { isPayloadVolume, volumePayload } from './payload.ts';
@@ -93,13 +94,22 @@ class HostVolumes implements VolumeManager {
     for (const volume of volumes) {
       try {
         if (volume.image) made.images.set(volume.name, await this.#image(pod, volume.image));
-        else made.roots.set(volume.name, await this.#make(pod, volume, claims));
+        else made.roots.set(volume.name, await this.#makeAndLink(pod, volume, claims));
       } catch (error) {
         if (error instanceof VolumeError) throw error;
         const { message } = error as Error;
         throw new VolumeError(message, `MountVolume.SetUp failed for volume "${volume.name}" : ${message}`);
       }
     }
+  }
+
+  async #makeAndLink(pod: KubeObject, volume: Volume, claims: readonly ClaimOfPod[]): Promise<string> {
+    const { files, allowHostPath } = this.#options;
+    const root = await this.#make(pod, volume, claims);
+    // Only a hostPath volume can see the links.
+    const link = allowHostPath ? kubeletPath(volume, claims.find(({ name }) => name === volume.name)?.volume) : null;
+    if (link !== null) await linkVolume(files, root, `${this.#podDirectory(pod)}/volumes/${link}`);
+    return root;
   }
 
   async #make(pod: KubeObject, volume: Volume, claims: readonly ClaimOfPod[]): Promise<string> {
@@ -113,8 +123,9 @@ class HostVolumes implements VolumeManager {
     }
     if (volume.hostPath) {
       if (!this.#options.allowHostPath) throw new ConfigError(HOST_PATH_NOT_ALLOWED);
-      await prepareHostPath(files, volume.hostPath.path, volume.hostPath.type ?? '');
-      return volume.hostPath.path;
+      const path = onHost(volume.hostPath.path, this.#options.directory);
+      await prepareHostPath(files, path, volume.hostPath.type ?? '');
+      return path;
     }
     const bound = claims.find(({ name }) => name === volume.name);
     if (bound !== undefined) {

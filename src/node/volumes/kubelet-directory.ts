@@ -1,0 +1,30 @@
+// Node agents such as Velero's find the volumes of pods below /var/lib/kubelet. Here that is the node's own directory.
+import { posix } from 'node:path';
+import type { KubeObject } from '../../schema/object.ts';
+import type { FileSystem } from '../files.ts';
+
+const KUBELET_DIRECTORY = '/var/lib/kubelet';
+
+/** Where a `hostPath` is on the host. */
+export function onHost(hostPath: string, nodeDirectory: string): string {
+  const path = posix.normalize(hostPath);
+  const isInside = path === KUBELET_DIRECTORY || path.startsWith(`${KUBELET_DIRECTORY}/`);
+  return isInside ? nodeDirectory + path.slice(KUBELET_DIRECTORY.length) : hostPath;
+}
+
+/** A kubelet's path for a volume, below the pod's `volumes`. Null for those that node agents do not look for. */
+export function kubeletPath(
+  volume: { readonly name: string; readonly emptyDir?: object },
+  persistent?: KubeObject,
+): string | null {
+  if (persistent?.spec.csi) return `kubernetes.io~csi/${persistent.metadata.name}/mount`;
+  if (persistent?.spec.local) return `kubernetes.io~local-volume/${persistent.metadata.name}`;
+  return volume.emptyDir === undefined ? null : `kubernetes.io~empty-dir/${volume.name}`;
+}
+
+/** Replaces an earlier link, whose target is stale if the data directory has moved. */
+export async function linkVolume(files: FileSystem, target: string, path: string): Promise<void> {
+  await files.makeDirectory(posix.dirname(path));
+  await files.remove(path);
+  await files.link(target, path);
+}
