@@ -24,7 +24,9 @@ run_tests() {
   mkdir -p "$run"
   export PERDURE_DATA_DIR=$run/data
   import_images
-  "$PERDURE" up --nodes 3 --allow-host-path --volume-layout disk --resolv-conf /dev/null >"$run/perdure.log" 2>&1 &
+  touch "$run/resolv.conf"
+  "$PERDURE" up --nodes 3 --allow-host-path --volume-layout disk --resolv-conf "$run/resolv.conf" \
+    >"$run/perdure.log" 2>&1 &
   # shellcheck disable=SC2064
   trap "kill $! && wait $!" EXIT
   until "$SUITE/bin/kubectl" --kubeconfig "$run/data/kubeconfig" get serviceaccount default >/dev/null 2>&1; do

@@ -44,3 +44,19 @@ it('does so for a collection too', async () => {
   await clock.advance(COMMIT_MS);
   expect(await seen).toBe(0);
 });
+
+it('lets time pass between the end of the grace period and the deletion of a terminating pod', async () => {
+  const clock = new ManualClock();
+  const { client } = await testServer({ clock });
+  await client.create(pods, {
+    metadata: { name: 'p' },
+    spec: { nodeName: 'n', containers: [{ name: 'c', image: 'i' }] },
+  });
+  await client.delete(pods, 'p');
+  const deleted = client.delete(pods, 'p', { gracePeriodSeconds: 0 });
+  await clock.settle();
+  expect((await client.list(pods)).items).toMatchObject([{ metadata: { deletionGracePeriodSeconds: 0 } }]);
+  await clock.advance(COMMIT_MS);
+  await deleted;
+  expect((await client.list(pods)).items).toEqual([]);
+});

@@ -29,7 +29,10 @@ export interface Deletion {
 /** Held by a CustomResourceDefinition while its objects are being deleted. */
 export const CLEANUP_FINALIZER = 'customresourcecleanup.apiextensions.k8s.io';
 
-/** For so long at least a pod that nobody runs is seen as being deleted, as it is upstream, where each write takes its time. */
+/**
+ * Upstream's last two writes of a pod are milliseconds apart, and operators depend on that: some act only on a pod that is
+ * still terminating, and Zalando's Postgres operator drops an event that arrives together with the one before.
+ */
 const SEEN_MS = 2;
 
 const NAMESPACES = storePrefix('', 'namespaces');
@@ -278,15 +281,9 @@ async function removeNow(
   let gone = last;
   if (!call.dryRun) {
     if (marked) {
-      // Watchers see the end of the grace period first.
-      const ended = core.store.put<KubeObject>(key, expectation(entry), encoder(kind.stored, last));
-      // Operators that act on a pod being deleted get to see it so, where this is all there is of that.
-      if (old.metadata.deletionTimestamp === undefined) {
-        await ended;
-        await sleep(core.clock, SEEN_MS);
-      }
-      // Else both writes go in one batch; the second tells of both.
-      else ended.catch(() => {});
+      // Watchers see the end of the grace period, and a moment later the deletion.
+      await core.store.put<KubeObject>(key, expectation(entry), encoder(kind.stored, last));
+      await sleep(core.clock, SEEN_MS);
     }
     const current = marked ? core.store.getPending<KubeObject>(key) : entry;
     // Who saw that it ends may have taken it away meanwhile, and another may have its name.
