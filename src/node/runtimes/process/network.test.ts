@@ -91,8 +91,10 @@ it.skipIf(!usable)('takes over the pods of releases that had their bridge on the
   const instance = `earlier ${process.pid}`;
   const tag = createHash('sha256').update(instance).digest('hex').slice(0, 6);
   const [bridge, link, name] = [`perdure-${tag}`, `p${tag}01234567`, `perdure-${tag}-0123456789ab`];
-  const prefix = `10.${190 + (process.pid % 9)}`;
   const ip = (line) => runIp(line.split(' '));
+  // Another Perdure on this host may have any of these ranges.
+  const routes = await ip('-4 route show');
+  const prefix = Array.from({ length: 60 }, (_, i) => `10.${190 + i}`).find((it) => !routes.includes(`${it}.`));
   try {
     await ip(`link add ${bridge} type bridge`);
   } catch {
