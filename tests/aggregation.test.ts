@@ -36,6 +36,7 @@ beforeAll(async () => {
     const list = { kind: 'APIResourceList', groupVersion: 'ext.example/v1', resources };
     const seen = { method, via, user: headers['x-remote-user'], secret: headers.authorization ?? null };
     answer.setHeader('content-type', 'application/json');
+    if (url.endsWith('/broken')) return void answer.writeHead(500).end('{"message":"no such queue"}');
     if (url === '/endless') return void answer.write('{');
     answer.end(JSON.stringify(url === '/apis/ext.example/v1' ? list : seen));
   });
@@ -111,6 +112,11 @@ it('passes a group on to the server behind its APIService, in the name of the us
   expect(JSON.parse((await ask('/apis')).text).groups.map((group: { name: string }) => group.name)).toContain(
     'ext.example',
   );
+  const controller = { name: 'controller', groups: [] };
+  const read = (path) => server.readExtension(path, controller);
+  expect(await read('/apis/ext.example/v1/things/a')).toEqual({ ...wanted, user: 'controller' });
+  await expect(read('/apis/ext.example/v1/broken')).rejects.toThrow('no such queue');
+  expect(await read('/apis/other.example/v1/things')).toBeNull();
   // Another priority interrupts nobody.
   await client.patch(SERVICES, 'v1.ext.example', 'merge', { spec: { versionPriority: 20 } });
   expect((await ask('/apis/ext.example/v1/things/a')).code).toBe(200);

@@ -229,6 +229,11 @@ export class ApiServer {
     return this.#requests.inFlight.mutating > 0;
   }
 
+  /** GETs JSON from an extension API server, for another part of the process. Null if no APIService covers the path. */
+  readExtension(path: string, user: UserInfo): Promise<unknown> {
+    return this.#aggregator.read(path, user);
+  }
+
   /** Adds metrics of another part of the process to those of the server. */
   alsoExpose(write: (text: MetricsText) => void): void {
     this.#otherMetrics.push(write);

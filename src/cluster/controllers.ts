@@ -20,6 +20,7 @@ import type { Controller, ControllerHooks } from '../controllers/framework/contr
 import type { ControllerOptions } from '../controllers/framework/options.ts';
 import type { VolumeBackend } from '../controllers/framework/volume-backend.ts';
 import { createGarbageCollector } from '../controllers/garbage-collector/controller.ts';
+import type { ReadExtension } from '../controllers/horizontal-pod-autoscaler/adapters.ts';
 import { createHorizontalPodAutoscaler } from '../controllers/horizontal-pod-autoscaler/controller.ts';
 import { createJobController } from '../controllers/job/controller.ts';
 import { createOrphanedJobPods } from '../controllers/job/orphans.ts';
@@ -59,6 +60,7 @@ export interface ControllersOptions {
   readonly events: EventRecorders;
   readonly gates: FeatureGates;
   readonly catalog: ResourceCatalog;
+  readonly readExtension?: ReadExtension;
   readonly volumes: VolumeBackend;
   /** Provisioner names of others that ours stands in for. */
   readonly provisionerAliases?: readonly string[];
@@ -112,7 +114,11 @@ export function makeControllers(options: ControllersOptions): readonly Controlle
     createJobController(as('job')),
     createOrphanedJobPods(as('job')),
     createCronJobController(as('cronjob')),
-    createHorizontalPodAutoscaler({ ...as('horizontal-pod-autoscaler'), catalog }),
+    createHorizontalPodAutoscaler({
+      ...as('horizontal-pod-autoscaler'),
+      catalog,
+      readExtension: options.readExtension,
+    }),
     createTtlAfterFinished(as('ttl-after-finished')),
     createPersistentVolumeController(as('persistentvolume-binder')),
     createProvisioner({ ...as('provisioner'), backend: volumes, aliases: options.provisionerAliases ?? [] }),

@@ -59,6 +59,7 @@ export async function startPlanes(
     events,
     gates: options.gates,
     catalog,
+    readExtension: (path) => server.readExtension(path, { name: 'system:kube-controller-manager', groups: MASTERS }),
     volumes,
     ...keys,
     nodeMonitorGraceMs: options.nodeMonitorGraceMs,

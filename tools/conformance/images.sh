@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2034,SC2016
 # Substitutes for the images of the conformance tests, assembled from Debian packages and upstream's source.
 
-IMAGE_PACKAGES="busybox-static bind9-dnsutils curl netcat-openbsd iproute2 nginx"
+IMAGE_PACKAGES="bash-static busybox-static bind9-dnsutils curl netcat-openbsd iproute2 nginx"
 E2E_IMAGES=registry.k8s.io/e2e-test-images
 
 import_tree() { # DIRECTORY IMAGE [INSTRUCTION...]
@@ -17,6 +17,9 @@ add_busybox() { # DIRECTORY
   for name in $("$1/bin/busybox" --list); do
     [ -e "$1/bin/$name" ] || [ -L "$1/bin/$name" ] || [ -e "$1/sbin/$name" ] || ln -s busybox "$1/bin/$name"
   done
+  # Debian's BusyBox shell prefers its own applets to the PATH, and drops variables with names like `data-1`.
+  rm -f "$1/bin/sh"
+  install "$CACHE/debian/conformance/usr/bin/bash-static" "$1/bin/sh"
 }
 
 busybox_tree() { # DIRECTORY
@@ -33,8 +36,6 @@ debian_tree() { # DIRECTORY
   rm -rf "$1"/usr/share/{doc,man,locale,info} "$1"/var/{cache,lib}/apt
   ln -sf nc.openbsd "$1/bin/nc"
   add_busybox "$1"
-  # Upstream's images are Alpine, whose shell accepts more than dash does.
-  ln -sf busybox "$1/bin/sh"
   rm -f "$1"/etc/nginx/sites-enabled/*
   mkdir -p "$1/etc/nginx/conf.d"
   echo 'server { listen 80; root /usr/share/nginx/html; }' >"$1/etc/nginx/conf.d/default.conf"

@@ -46,5 +46,5 @@ else
   cached "$CACHE/debian/base" debian_base
   cached "$CACHE/debian/conformance" debian_layer "$IMAGE_PACKAGES"
   # The tests name public hosts and registries. This namespace has no route to them.
-  exec unshare --net "$0" --in-namespace "$@"
+  exec unshare --net --mount "$0" --in-namespace "$@"
 fi

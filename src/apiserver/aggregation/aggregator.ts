@@ -15,6 +15,8 @@ const PREFIX = 'apiregistration.k8s.io/apiservices/';
 const CALM_MS = 30_000;
 const ANXIOUS_MS = 2_000;
 const CHECK_TIMEOUT_MS = 5_000;
+const READ_TIMEOUT_MS = 30_000;
+const MAX_RESPONSE_MIB = 64;
 const SELF: UserInfo = { name: 'system:kube-aggregator', groups: ['system:masters'] };
 
 interface Availability {
@@ -45,6 +47,16 @@ const STAND_IN: Availability = {
 };
 
 const failed = (reason: string, message: string): Availability => ({ status: 'False', reason, message });
+
+/** The message of a `Status` response. */
+function messageOf(body: string): string | null {
+  try {
+    const status: unknown = JSON.parse(body);
+    return isRecord(status) && typeof status.message === 'string' ? status.message : null;
+  } catch {
+    return null;
+  }
+}
 
 /** Knows which groups other servers serve, whether these answer, and says so in their APIServices (kube-aggregator). */
 export class Aggregator implements RemoteGroups {
@@ -79,6 +91,34 @@ export class Aggregator implements RemoteGroups {
   /** Passes a request on. */
   forward(service: RemoteService, ask: Forwarded): ReturnType<typeof forward> {
     return forward(this.#core, this.#link, service, ask);
+  }
+
+  /** GETs JSON. Null where this server responds itself. */
+  async read(url: string, user: UserInfo): Promise<unknown> {
+    const service = this.find(url);
+    if (service === null) return null;
+    if (!this.isAvailable(service)) throw new Error('the server is currently unable to handle the request');
+    const { code, body } = await this.#get(service, url, user, READ_TIMEOUT_MS);
+    if (code === 200) return JSON.parse(body);
+    throw new Error(messageOf(body) ?? `the server responded with ${code}`);
+  }
+
+  async #get(
+    service: RemoteService,
+    url: string,
+    user: UserInfo,
+    timeoutMs: number,
+  ): Promise<{ readonly code: number; readonly body: string }> {
+    const headers = { accept: 'application/json' };
+    const response = await this.forward(service, { method: 'GET', url, headers, body: null, user, timeoutMs });
+    const parts: Buffer[] = [];
+    let size = 0;
+    for await (const part of response as AsyncIterable<Buffer>) {
+      size += part.length;
+      if (size > MAX_RESPONSE_MIB * 2 ** 20) throw new Error(`the response is larger than ${MAX_RESPONSE_MIB} MiB`);
+      parts.push(part);
+    }
+    return { code: response.statusCode ?? 0, body: Buffer.concat(parts).toString('utf8') };
   }
 
   /** The service behind `/apis/GROUP/VERSION/…`; null where this server answers itself. */
@@ -148,14 +188,10 @@ export class Aggregator implements RemoteGroups {
       return failed('ServiceNotFound', `service/${name} in "${namespace}" is not present`);
     }
     const url = `/apis/${group}/${version}`;
-    const ask = { method: 'GET', url, headers: { accept: 'application/json' }, body: null, user: SELF };
     try {
-      const answer = await forward(this.#core, this.#link, known.service, { ...ask, timeoutMs: CHECK_TIMEOUT_MS });
-      const parts: Buffer[] = [];
-      for await (const part of answer) parts.push(part as Buffer);
-      const code = answer.statusCode ?? 0;
+      const { code, body } = await this.#get(known.service, url, SELF, CHECK_TIMEOUT_MS);
       if (code < 200 || code >= 300) throw new Error(`bad status from https://${name}.${namespace}.svc${url}: ${code}`);
-      const list: unknown = JSON.parse(Buffer.concat(parts).toString('utf8'));
+      const list: unknown = JSON.parse(body);
       known.resources = isRecord(list) && Array.isArray(list.resources) ? list.resources : [];
       return PASSED;
     } catch (error) {

@@ -13,9 +13,11 @@ import type { ResourceCatalog } from '../framework/catalog.ts';
 import { type Controller, type ReconcileResult, Reconciler } from '../framework/controller.ts';
 import type { Condition, Pod } from '../framework/objects.ts';
 import type { ControllerOptions } from '../framework/options.ts';
+import type { Adapters, ReadExtension } from './adapters.ts';
 import { bound, type Memory, NO_MEMORY, remember, type Verdict } from './limits.ts';
-import { type Answer, answer, MetricError } from './measures.ts';
+import { answer } from './measures.ts';
 import type { Tolerances } from './proposal.ts';
+import { type Answer, MetricError } from './question.ts';
 import type { Autoscaler, AutoscalerStatus, Scale, ScalingRules } from './types.ts';
 
 const WORKERS = 5;
@@ -25,6 +27,8 @@ const TOLERANCE = 0.1;
 interface AutoscalerOptions extends ControllerOptions {
   /** To find what has a scale. */
   readonly catalog: ResourceCatalog;
+  /** Absent in a simulation, where no metrics adapter can run. */
+  readonly readExtension?: ReadExtension | undefined;
 }
 
 /** Fits the replicas of a workload to what its pods use (upstream: pkg/controller/podautoscaler). */
@@ -64,6 +68,7 @@ class HorizontalPodAutoscaler {
   readonly #client: Client;
   readonly #clock: Clock;
   readonly #catalog: ResourceCatalog;
+  readonly #adapters: Adapters;
   readonly #autoscalers: Informer<Autoscaler>;
   readonly #pods: Informer<Pod>;
   readonly #recorder: EventRecorder;
@@ -71,10 +76,11 @@ class HorizontalPodAutoscaler {
   /** What each autoscaler scales, by its key: two of them for the same pods would fight. */
   readonly #selectors = new Map<string, string>();
 
-  constructor({ client, clock, informers, events, catalog, hooks }: AutoscalerOptions) {
+  constructor({ client, clock, informers, events, catalog, readExtension, hooks }: AutoscalerOptions) {
     this.#client = client;
     this.#clock = clock;
     this.#catalog = catalog;
+    this.#adapters = { catalog, read: readExtension ?? (async () => null) };
     this.#autoscalers = informers.informer(HORIZONTAL_POD_AUTOSCALERS);
     this.#pods = informers.informer(PODS);
     this.#recorder = events.recorder({ component: 'horizontal-pod-autoscaler' });
@@ -197,12 +203,21 @@ class HorizontalPodAutoscaler {
     }
     const currentReplicas = scale.spec.replicas ?? 0;
     const tolerances = tolerancesOf(autoscaler);
-    const question = { namespace, selector, pods, currentReplicas, tolerances, now: this.#clock.now() };
+    const observedReplicas = scale.status?.replicas ?? 0;
+    const question = {
+      namespace,
+      selector,
+      pods,
+      currentReplicas,
+      observedReplicas,
+      tolerances,
+      now: this.#clock.now(),
+    };
     const answers: Answer[] = [];
     const failures: MetricError[] = [];
     for (const metric of metrics) {
       try {
-        answers.push(await answer(this.#client, metric, question));
+        answers.push(await answer(this.#client, this.#adapters, metric, question));
       } catch (error) {
         if (!(error instanceof MetricError)) throw error;
         this.#recorder.event(autoscaler, 'Warning', error.reason, error.message);

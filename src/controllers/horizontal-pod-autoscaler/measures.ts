@@ -2,41 +2,13 @@ import { formatQuantity, quantityMilli, quantityOfMilli } from '../../base/quant
 import { parseGoDuration, parseTime } from '../../base/time.ts';
 import type { Client } from '../../client/client.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import type { LabelSelector, Pod } from '../framework/objects.ts';
-import { type PodMetric, type Proposal, propose, type Tolerances } from './proposal.ts';
+import type { Pod } from '../framework/objects.ts';
+import { type Adapters, answerFromAdapter } from './adapters.ts';
+import { type PodMetric, type Proposal, propose } from './proposal.ts';
+import { type Answer, MetricError, type Question } from './question.ts';
 import type { MetricSpec, Target } from './types.ts';
 
 const POD_METRICS = { group: 'metrics.k8s.io', version: 'v1beta1', resource: 'pods' };
-
-export interface Question {
-  readonly namespace: string;
-  /** As the scale of the target has it. */
-  readonly selector: string;
-  readonly pods: readonly Pod[];
-  readonly currentReplicas: number;
-  readonly tolerances: Tolerances;
-  readonly now: number;
-}
-
-export interface Answer {
-  readonly replicas: number;
-  /** As reasons of a rescale name it. */
-  readonly metric: string;
-  readonly status: object;
-}
-
-/** Why a metric has no answer. */
-export class MetricError extends Error {
-  readonly reason: string;
-  /** As the autoscaler as a whole fails with it. */
-  readonly whole: string;
-
-  constructor(reason: string, message: string, whole: string) {
-    super(message);
-    this.reason = reason;
-    this.whole = whole;
-  }
-}
 
 interface PodMetrics extends KubeObject {
   readonly timestamp: string;
@@ -126,46 +98,13 @@ function currentOf({ average, utilization }: Proposal, resource: string): object
   return utilization === null ? { averageValue } : { averageUtilization: utilization, averageValue };
 }
 
-/** A selector as Go prints it in messages. */
-function goSelector(selector: LabelSelector | undefined): string {
-  if (selector === undefined) return 'nil';
-  const labels = Object.entries(selector.matchLabels ?? {})
-    .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([key, value]) => `${key}: ${value},`)
-    .join('');
-  const expressions = (selector.matchExpressions ?? [])
-    .map(({ key, operator, values = [] }) => `{${key} ${operator} [${values.join(' ')}]},`)
-    .join('');
-  return `&LabelSelector{MatchLabels:map[string]string{${labels}},MatchExpressions:[]LabelSelectorRequirement{${expressions}},}`;
-}
-
-const NO_CUSTOM =
-  'unable to fetch metrics from custom metrics API: no custom metrics API (custom.metrics.k8s.io) registered';
-
-/** Metrics of others come from APIs that nobody serves here. */
-function unserved({ type, pods, object, external }: MetricSpec, namespace: string): MetricError {
-  if (pods !== undefined) {
-    const text = `unable to get metric ${pods.metric.name}: ${NO_CUSTOM}`;
-    return new MetricError('FailedGetPodsMetric', text, `failed to get pods metric value: ${text}`);
-  }
-  if (object !== undefined) {
-    const { kind, name } = object.describedObject;
-    const text = `unable to get metric ${object.metric.name}: ${NO_CUSTOM} on ${kind} ${namespace}/${name}`;
-    return new MetricError('FailedGetObjectMetric', text, `failed to get object metric value: ${text}`);
-  }
-  if (external !== undefined) {
-    const { name, selector } = external.metric;
-    const missing = `the server could not find the requested resource (get ${name}.external.metrics.k8s.io)`;
-    const which = `${namespace}/${name}/${goSelector(selector)}`;
-    const text = `unable to get external metric ${which}: unable to fetch metrics from external metrics API: ${missing}`;
-    return new MetricError('FailedGetExternalMetric', text, `failed to get ${name} external metric value: ${text}`);
-  }
-  const text = `unknown metric source type ${JSON.stringify(type)}`;
-  return new MetricError('InvalidMetricSourceType', text, text);
-}
-
 /** How many pods one metric asks for. Throws MetricError. */
-export async function answer(client: Client, spec: MetricSpec, question: Question): Promise<Answer> {
+export async function answer(
+  client: Client,
+  adapters: Adapters,
+  spec: MetricSpec,
+  question: Question,
+): Promise<Answer> {
   const { type, resource, containerResource } = spec;
   if (type === 'Resource' && resource !== undefined) {
     const { name, target } = resource;
@@ -199,5 +138,5 @@ export async function answer(client: Client, spec: MetricSpec, question: Questio
       throw new MetricError('FailedGetContainerResourceMetric', message, whole);
     }
   }
-  throw unserved(spec, question.namespace);
+  return answerFromAdapter(adapters, spec, question);
 }

@@ -104,6 +104,27 @@ function group({ pods, metrics, resource, now }: Usage): Groups {
   return { ready, unready, missing };
 }
 
+const isTolerated = ({ up, down }: Tolerances, ratio: number): boolean => 1 - down <= ratio && ratio <= 1 + up;
+
+/** How many pods one value for the whole workload asks for, given a target for each pod or for the value itself. */
+export function proposeForTotal(
+  usage: Pick<Usage, 'pods' | 'currentReplicas' | 'tolerances'> & { readonly observedReplicas: number },
+  total: number,
+  goal: { readonly perPod: number } | { readonly total: number },
+): number {
+  const { pods, currentReplicas, observedReplicas, tolerances } = usage;
+  if ('perPod' in goal) {
+    const isClose = isTolerated(tolerances, total / (goal.perPod * observedReplicas));
+    return isClose ? observedReplicas : Math.ceil(total / goal.perPod);
+  }
+  const ratio = total / goal.total;
+  if (isTolerated(tolerances, ratio)) return currentReplicas;
+  if (pods.length === 0)
+    throw new Error('unable to calculate ready pods: no pods returned by selector while calculating replica count');
+  const ready = pods.filter((pod) => pod.status?.phase === 'Running' && conditionOf(pod, 'Ready')?.status === 'True');
+  return Math.ceil(ratio * ready.length);
+}
+
 /**
  * How many pods the use asks for (upstream: pkg/controller/podautoscaler/replica_calculator.go). Pods without a figure are
  * taken for what would change the least.
@@ -114,7 +135,7 @@ export function propose(usage: Usage, goal: Goal): Proposal {
   if (ready.size === 0) throw new Error('did not receive metrics for targeted pods (pods might be unready)');
   const { ratio, average, utilization } = ratioOf(ready, goal);
   const stay: Proposal = { replicas: currentReplicas, average, utilization };
-  const isWithin = (value: number): boolean => 1 - tolerances.down <= value && value <= 1 + tolerances.up;
+  const isWithin = (value: number): boolean => isTolerated(tolerances, value);
   const upWithUnready = unready.length > 0 && ratio > 1;
   if (!upWithUnready && missing.length === 0) {
     return isWithin(ratio) ? stay : { ...stay, replicas: Math.ceil(ratio * ready.size) };
