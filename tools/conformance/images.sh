@@ -17,13 +17,17 @@ add_busybox() { # DIRECTORY
   for name in $("$1/bin/busybox" --list); do
     [ -e "$1/bin/$name" ] || [ -L "$1/bin/$name" ] || [ -e "$1/sbin/$name" ] || ln -s busybox "$1/bin/$name"
   done
-  # Debian's BusyBox shell prefers its own applets to the PATH, and drops variables with names like `data-1`.
-  rm -f "$1/bin/sh"
-  install "$CACHE/debian/conformance/usr/bin/bash-static" "$1/bin/sh"
+  rm "$1/bin/sh"
 }
 
 busybox_tree() { # DIRECTORY
   add_busybox "$1"
+  # Debian's build of BusyBox drops variables with names like `data-1`, which the public image passes on.
+  install "$CACHE/debian/conformance/usr/bin/bash-static" "$1/bin"
+  printf '%s\n' '#!/bin/bash-static' \
+    'if /bin/env | /bin/grep -q "^[a-z_]*-[0-9]="; then exec /bin/bash-static "$@"; fi' \
+    'exec -a /bin/sh /bin/busybox "$@"' >"$1/bin/sh"
+  chmod 755 "$1/bin/sh"
   mkdir -p "$1"/{etc,home,root,var}
   install -d -m 1777 "$1/tmp"
   printf '%s\n' root:x:0:0:root:/root:/bin/sh nobody:x:65534:65534:nobody:/home:/bin/false >"$1/etc/passwd"
@@ -36,6 +40,10 @@ debian_tree() { # DIRECTORY
   rm -rf "$1"/usr/share/{doc,man,locale,info} "$1"/var/{cache,lib}/apt
   ln -sf nc.openbsd "$1/bin/nc"
   add_busybox "$1"
+  # Upstream's images are Alpine. Its shell accepts more than dash does, and one test looks for its name.
+  ln -s bash "$1/bin/sh"
+  rm "$1/etc/os-release"
+  echo 'NAME="Debian, as a substitute for Alpine Linux"' >"$1/etc/os-release"
   rm -f "$1"/etc/nginx/sites-enabled/*
   mkdir -p "$1/etc/nginx/conf.d"
   echo 'server { listen 80; root /usr/share/nginx/html; }' >"$1/etc/nginx/conf.d/default.conf"

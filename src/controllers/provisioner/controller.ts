@@ -20,7 +20,7 @@ import {
   type StorageClass,
   type VolumeAttachment,
 } from '../framework/volumes.ts';
-import { decideProvision, decideReclaim, type ProvisionDecision, type ProvisionWorld } from './decide.ts';
+import { decideProvision, decideReclaim, isOurs, type ProvisionDecision, type ProvisionWorld } from './decide.ts';
 import { readSnapshot } from './snapshot.ts';
 import { newVolume, PROVISIONER, PROVISIONER_FINALIZER, volumeNameOf } from './volume.ts';
 
@@ -179,7 +179,7 @@ class Provisioner {
 
   /** What the class asks of a cloud is not what it gets. */
   #warnOfAlias(claim: PersistentVolumeClaim, { metadata, provisioner, parameters = {} }: StorageClass): void {
-    if (provisioner === PROVISIONER) return;
+    if (isOurs(provisioner)) return;
     const ignored = Object.keys(parameters).filter((parameter) => !OUR_PARAMETERS.includes(parameter));
     const without = ignored.length === 0 ? '' : `; its parameters ${ignored.join(', ')} have no effect`;
     const message = `StorageClass "${metadata.name}" names ${provisioner}, which is an alias for ${PROVISIONER}${without}`;

@@ -49,6 +49,9 @@ const refuse = (why: string, reschedule = false): ProvisionDecision => ({ kind: 
 const sizeOf = (claim: PersistentVolumeClaim): string => claim.spec.resources?.requests?.storage ?? '0';
 const modeOf = (claim: PersistentVolumeClaim): string => claim.spec.volumeMode ?? 'Filesystem';
 
+/** Tools such as Velero expect the class of a CSI volume to name its driver, so that name works too. */
+export const isOurs = (provisioner: string): boolean => provisioner === PROVISIONER || provisioner === DRIVER;
+
 /** Volumes of the clouds outlive their node and stay in their zone; our own are directories of a node. */
 const defaultScope = (provisioner: string): Scope => (provisioner === PROVISIONER ? 'node' : 'zone');
 
@@ -56,7 +59,7 @@ const defaultScope = (provisioner: string): Scope => (provisioner === PROVISIONE
 export function decideProvision(claim: PersistentVolumeClaim, world: ProvisionWorld): ProvisionDecision {
   if ((claim.spec.volumeName ?? '') !== '' || claim.metadata.deletionTimestamp !== undefined) return NOTHING;
   const provisioner = claim.metadata.annotations?.[STORAGE_PROVISIONER] ?? '';
-  if (provisioner !== PROVISIONER && !world.aliases.has(provisioner)) return NOTHING;
+  if (!isOurs(provisioner) && !world.aliases.has(provisioner)) return NOTHING;
   const storageClass = world.storageClass(classOf(claim) ?? '');
   if (storageClass === undefined || storageClass.provisioner !== provisioner) return NOTHING;
   if (world.volume(volumeNameOf(claim)) !== undefined) return NOTHING;

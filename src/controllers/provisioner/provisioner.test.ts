@@ -294,6 +294,13 @@ describe('making a volume', () => {
     expect(await lenient.reasons()).toEqual(['ProvisionerAliased', 'Provisioning', 'ProvisioningSucceeded']);
   });
 
+  it('serves a class that names the CSI driver, without an alias', async () => {
+    const { add, volume, reasons } = await world();
+    const made = await volume(await add(storageClass({ provisioner: 'csi.perdure.dev' }), { [SELECTED]: 'n1' }));
+    expect(made?.spec.csi?.driver).toBe('csi.perdure.dev');
+    expect(await reasons()).toEqual(['Provisioning', 'ProvisioningSucceeded']);
+  });
+
   it('does not start empty where a source was asked for', async () => {
     const { add, volume, reasons } = await world();
     const name = await add(storageClass(), {}, { dataSource: { kind: 'PersistentVolumeClaim', name: 'absent' } });

@@ -17,7 +17,7 @@ export interface Machines {
 }
 
 const ZONE = 'topology.kubernetes.io/zone';
-const SERVED_BY_NOBODY = ['kubernetes.io/no-provisioner', 'perdure.dev/local'];
+const SERVED_BY_NOBODY = ['kubernetes.io/no-provisioner', 'perdure.dev/local', 'csi.perdure.dev'];
 const LOOK_MS = 50;
 const LONGEST_MS = 30_000;
 

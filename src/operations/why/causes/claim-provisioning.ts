@@ -51,7 +51,7 @@ export const claimProvisioning = cause({
       };
     }
     const ageMs = world.age(claim);
-    if (isPerdure(world) && !provisioner.startsWith('perdure.dev/') && ageMs > PERDURE_STUCK_AFTER_MS)
+    if (isPerdure(world) && !/^(csi\.)?perdure\.dev(\/|$)/.test(provisioner) && ageMs > PERDURE_STUCK_AFTER_MS)
       return {
         severity: 'blocks',
         says: reason(
