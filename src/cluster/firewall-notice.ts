@@ -23,8 +23,11 @@ export function tellOfFirewall(
     if (looked) return;
     looked = true;
     clock.setTimer(LOOK_AFTER_MS, async () => {
+      const reached = await network.reaches(metadata.uid, api.address, api.port);
+      // The pod is gone, so the next one tries.
+      if (reached === null) looked = false;
+      if (reached !== false) return;
       // A policy may be what keeps this pod from the API.
-      if (await network.reaches(metadata.uid, api.address, api.port)) return;
       const node = informers.informer(NODES).get(undefined, spec.nodeName);
       if (node === undefined || informers.informer(NETWORK_POLICIES).size > 0) return;
       events

@@ -33,7 +33,7 @@ export const CLEANUP_FINALIZER = 'customresourcecleanup.apiextensions.k8s.io';
  * Upstream's last two writes of a pod are milliseconds apart, and operators depend on that: some act only on a pod that is
  * still terminating, and Zalando's Postgres operator drops an event that arrives together with the one before.
  */
-const SEEN_MS = 2;
+const SEEN_MS = 8;
 
 const NAMESPACES = storePrefix('', 'namespaces');
 const DEFINITIONS = storePrefix('apiextensions.k8s.io', 'customresourcedefinitions');

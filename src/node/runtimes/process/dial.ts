@@ -1,4 +1,5 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { statSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Clock, Timer } from '../../../base/clock.ts';
@@ -16,17 +17,24 @@ export function dial(host: string, port: number): Promise<Duplex> {
   });
 }
 
+const NO_CONNECTION = 3;
 const TRY = `
 const [host, port] = process.argv.slice(1);
 const socket = require('node:net').connect({ host, port, timeout: 5000 });
-socket.on('connect', () => process.exit(0)).on('error', () => process.exit(1)).on('timeout', () => process.exit(1));
+const fail = () => process.exit(${NO_CONNECTION});
+socket.on('connect', () => process.exit(0)).on('error', fail).on('timeout', fail);
 `;
 
-/** Whether a connection can be made from inside a network namespace. */
-export function connectsFrom(namespace: string, host: string, port: number): Promise<boolean> {
+/** Whether a connection can be made from inside a network namespace. Null if the attempt proves nothing, as when the pod is gone. */
+export function connectsFrom(namespace: string, host: string, port: number): Promise<boolean | null> {
+  const identity = (): number | undefined => statSync(namespace, { throwIfNoEntry: false })?.ino;
+  const before = identity();
   const args = [`--net=${namespace}`, process.execPath, '-e', TRY, host, String(port)];
   return new Promise((resolve) => {
-    execFile('nsenter', args, { env: { ...HELPER_ENVIRONMENT } }, (error) => resolve(error === null)).unref();
+    execFile('nsenter', args, { env: { ...HELPER_ENVIRONMENT } }, (error) => {
+      if (error === null) resolve(true);
+      else resolve(error.code === NO_CONNECTION && identity() === before ? false : null);
+    }).unref();
   });
 }
 

@@ -49,7 +49,7 @@ export class NamespaceNetwork implements Network {
     return { namespace: namespaceFile(this.#name(uid)), link: this.#link(uid) };
   }
 
-  reaches(uid: string, address: string, port: number): Promise<boolean> {
+  reaches(uid: string, address: string, port: number): Promise<boolean | null> {
     return connectsFrom(namespaceFile(this.#name(uid)), address, port);
   }
 

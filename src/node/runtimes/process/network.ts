@@ -24,7 +24,7 @@ export interface Network {
   /** Null where pods share the host's network. */
   plugOf(uid: string): Plug | null;
   /** Whether a pod gets a TCP connection with an address of the machine. */
-  reaches(uid: string, address: string, port: number): Promise<boolean>;
+  reaches(uid: string, address: string, port: number): Promise<boolean | null>;
   /** Address of the machine as pods see it. Known once open. */
   readonly gateway: string;
   /** Once before use. `known`: an address that a pod has already. */

@@ -100,7 +100,7 @@ export class SharedNetwork {
     return this.#added;
   }
 
-  reaches(uid: string, address: string, port: number): Promise<boolean> {
+  reaches(uid: string, address: string, port: number): Promise<boolean | null> {
     return this.#network.reaches(uid, address, port);
   }
 
