@@ -63,6 +63,17 @@ export const REQUESTS: Readonly<Record<string, Probe>> = {
     request: 'POST /token',
     body: { spec: { expirationSeconds: 1 } },
   },
+  'a token under another name': { kind: 'ServiceAccount', request: 'POST /token', body: named },
+  'a namespace inside a namespace': ask('GET //api/v1/namespaces/default/namespaces/kube-system'),
+  'a RuntimeClass with an unqualified finalizer': { kind: 'RuntimeClass', with: { metadata: { finalizers: ['a'] } } },
+  'a long node ID': { kind: 'CSINode', with: { spec: { drivers: [{ name: 'a', nodeID: 'x'.repeat(256) }] } } },
+  'a CRD without stored versions': {
+    kind: 'CustomResourceDefinition',
+    with: { metadata: { name: 'things.stored.example.com' }, spec: { group: 'stored.example.com' } },
+    request: 'PATCH /status',
+    body: { status: { storedVersions: null } },
+    show: 'status.storedVersions',
+  },
   'an access review with metadata': ask(`POST ${access}`, {
     body: { ...named, spec: { user: 'a', nonResourceAttributes: { path: '/' } } },
   }),

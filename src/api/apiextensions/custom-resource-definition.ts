@@ -60,6 +60,7 @@ export const customResourceDefinition = defineKind({
   metadataOnUpdate: ['change'],
   generation: true,
   unconditionalUpdate: false,
+  resetFields: { status: [['metadata'], ['spec']] },
   defaults,
   create: {
     prepare(draft) {
@@ -87,7 +88,11 @@ export const customResourceDefinition = defineKind({
     validate: validateUpdate,
   },
   status: {
-    prepare: (draft, old) => keepOld(draft, old, 'spec'),
+    prepare(draft, old) {
+      keepOld(draft, old, 'spec');
+      draft.status ??= {};
+      if (!draft.status.storedVersions?.length) rememberStored(draft);
+    },
     validate: ({ status }, _old, errors) =>
       validateNameForms(status?.acceptedNames ?? {}, 'status.acceptedNames', errors),
   },

@@ -69,6 +69,7 @@ export const apiService = defineKind({
   defaults(draft) {
     if (draft.spec?.service) draft.spec.service.port ??= 443;
   },
+  resetFields: { status: [['metadata'], ['spec']] },
   create: { validate },
   update: {
     prepare: (draft, old) => keepOld(draft, old, 'status'),

@@ -16,7 +16,7 @@ import { validatePodTemplate, validateServingTemplate, validateTemplateLabels } 
 import { matcherOrNull, selectorText } from '../shared/selector-use.ts';
 import { takeAllButStatus, takeStatusOnly } from '../shared/transitions.ts';
 import { templateColumns } from '../shared/workload-columns.ts';
-import { templateWarnings } from '../shared/workload-spec.ts';
+import { templateWarnings, validateCollisions } from '../shared/workload-spec.ts';
 import { readOptIns } from './stateful-set-opt-ins.ts';
 
 const MAX_UNAVAILABLE_GATE = 'MaxUnavailableStatefulSet';
@@ -200,11 +200,7 @@ function validateStatus(object: KubeObject, old: KubeObject, errors: FieldErrors
   if (available > (status.readyReplicas ?? 0)) {
     errors.invalid('status.availableReplicas', available, 'cannot be greater than status.readyReplicas');
   }
-  const collisions = status.collisionCount;
-  const before = old.status?.collisionCount;
-  if (before !== undefined && (collisions ?? 0) < before) {
-    errors.invalid('status.collisionCount', collisions ?? 0, 'cannot be decremented');
-  }
+  validateCollisions(object, old, errors);
 }
 
 function warnings(object: KubeObject, old: KubeObject | null): readonly string[] {

@@ -50,7 +50,7 @@ function toStored(object: Draft): Draft {
     metrics.push({ type: 'Resource', resource: { name: 'cpu', target } });
   }
   const behavior = parsed(annotations, BEHAVIOR);
-  const { currentCPUUtilizationPercentage: current, ...status } = object.status ?? {};
+  const { currentCPUUtilizationPercentage: current, currentReplicas, ...status } = object.status ?? {};
   const currentMetrics = parsedList(annotations, CURRENT_METRICS).map((metric) => metricFromV1(metric, 'current'));
   if (current !== undefined && currentMetrics.length === 0) {
     const now = { averageUtilization: current, averageValue: '0' };
@@ -68,6 +68,7 @@ function toStored(object: Draft): Draft {
     },
     status: {
       ...status,
+      ...(currentReplicas ? { currentReplicas } : {}),
       desiredReplicas: status.desiredReplicas ?? 0,
       currentMetrics: currentMetrics.length === 0 ? null : currentMetrics,
       ...(conditions === undefined ? {} : { conditions }),

@@ -24,6 +24,7 @@ export const runtimeClass = defineKind({
   group: 'node.k8s.io',
   version: 'v1',
   kind: 'RuntimeClass',
+  anyFinalizers: true,
   plural: 'runtimeclasses',
   namespaced: false,
   createOnUpdate: true,

@@ -7,7 +7,7 @@ import type { Json } from '../shared/json.ts';
 import { validateImmutable } from '../shared/transitions.ts';
 import { validateDriverName } from '../shared/volume-sources.ts';
 
-const MAX_ID_BYTES = 192;
+const MAX_ID_BYTES = 256;
 
 function validateDriver(driver: Json, field: string, seen: Set<string>, errors: FieldErrors): void {
   const name: string = driver.name ?? '';

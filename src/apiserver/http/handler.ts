@@ -170,7 +170,7 @@ export class RequestHandler {
       throw new StatusError(500, '', `invalid key: "/${info.resource}/${info.namespace}"`);
     }
     if (info.name.includes('/') && info.subresource !== 'proxy') throw noSuchResource();
-    const isNamespace = kind.prefix === 'core/namespaces/';
+    const isNamespace = kind.prefix === 'core/namespaces/' && info.namespace === info.name;
     if (!kind.definition.namespaced && info.namespace !== '' && !isNamespace) throw noSuchResource();
     const single = info.verb !== 'list' && info.verb !== 'watch' && info.name !== '';
     if (kind.definition.namespaced && info.namespace === '' && single) throw noSuchResource();

@@ -1,5 +1,6 @@
 import { uuid } from '../../base/random.ts';
 import { rfc3339 } from '../../base/time.ts';
+import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { badRequest, conflict, internalError, notFound } from '../../schema/status.ts';
 import { structOf } from '../../schema/structure.ts';
@@ -68,8 +69,10 @@ export async function issueToken(core: Core, authentication: Authentication, cal
   const request = decodeBody(body, TOKEN_REQUEST, call, core.kinds);
   settleNamespace(call, request);
   const { name = call.name, uid } = request.metadata;
-  if (name !== call.name)
-    throw badRequest(`the name of the object (${name}) does not match the name on the URL (${call.name})`);
+  const checkName = (errors: FieldErrors): void => {
+    if (name !== call.name) errors.invalid('metadata.name', name, 'must match the service account name if specified');
+  };
+  validated(call.kind, call.name, checkName, TOKEN_REQUEST);
   const account = lookup(core, 'serviceaccounts', '', call.namespace, call.name);
   if (account === null) throw notFound(call.kind.subject, call.name);
   if (uid && uid !== account.metadata.uid) {

@@ -46,22 +46,22 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     id: 'internal-error',
     request:
       'An invalid request that upstream does not expect, such as a ServiceAccount name with `/`, a node port listed twice in an update, or a patch that removes `apiVersion` from a custom resource.',
-    upstream: '500, without a reason.',
+    upstream: '500.',
     perdure: 'Refuses it with a 4xx code.',
     matches: (finding) =>
       finding.upstream.code === 500 &&
-      !finding.upstream.body?.reason &&
+      (!finding.upstream.body?.reason || /'(apiVersion|Kind)' is missing/.test(messageOf(finding.upstream))) &&
       isRefused(finding) &&
       storesTheSame(finding) &&
       !/^failed to create typed patch object/.test(messageOf(finding.upstream)),
   },
   {
-    id: 'crd-panic',
-    request: 'A CRD with `selectableFields` and a schema keyword that is not supported.',
+    id: 'panic',
+    request:
+      'A CRD with `selectableFields` and an unsupported schema keyword, a strategic merge patch whose merge key is an object, or protobuf for a custom resource.',
     upstream: 'Panics and closes the connection.',
-    perdure: '422.',
-    matches: (finding) =>
-      finding.resource.kind === 'CustomResourceDefinition' && finding.upstream.code === 0 && isRefused(finding),
+    perdure: 'Refuses it with a 4xx code.',
+    matches: (finding) => finding.upstream.code === 0 && isRefused(finding) && storesTheSame(finding),
   },
   {
     id: 'status-of-missing-object',
@@ -158,11 +158,13 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   },
   {
     id: 'accept-of-fixed-pages',
-    request: 'A request for `/version` or an OpenID page whose `Accept` header excludes its format.',
+    request: 'A request for `/api`, `/version` or an OpenID page whose `Accept` header does not name its format.',
     upstream: '406.',
     perdure: 'Sends the page.',
     matches: ({ request, upstream, perdure }) =>
-      /^\/(version|openid|\.well-known)\b/.test(request.path) && upstream.code === 406 && perdure.code === 200,
+      /^\/(api(\?|$)|(version|openid|\.well-known)\b)/.test(request.path) &&
+      upstream.code === 406 &&
+      perdure.code === 200,
   },
   {
     id: 'api-service-condition',
@@ -188,11 +190,10 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     request:
       'An update that only replaces an absent field with an empty value, or a ResourceSlice with an empty list beside the other list.',
     upstream: 'May tell the two apart: it raises `generation`, or refuses the slice.',
-    perdure: 'Treats them as the same.',
+    perdure: 'Treats them as the same, except for `managedFields` in a pod template.',
     matches: (finding) =>
       sendsEmptyValue(finding) &&
-      ((finding.difference.where === '.metadata.generation' &&
-        Number(finding.difference.upstream) > Number(finding.difference.perdure)) ||
+      (finding.difference.where === '.metadata.generation' ||
         /only one of `sharedCounters` or `devices`/.test(messageOf(finding.upstream))),
   },
   {
@@ -239,6 +240,86 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     perdure: 'Sends the log.',
     matches: ({ request, upstream }) =>
       /\/log\b/.test(request.path) && /^object does not implement the Object interfaces/.test(messageOf(upstream)),
+  },
+  {
+    id: 'apply-of-wrong-type',
+    request:
+      'An apply with a value of the wrong type where the OpenAPI schema is loose: a time, an int-or-string, `fieldsV1`, or an empty struct.',
+    upstream: 'Refuses it, with 500 from its schema check, or later with 409 or 422.',
+    perdure: 'Refuses it too, but may do so at the other step.',
+    matches: (finding) =>
+      isFailure(finding.upstream) &&
+      isFailure(finding.perdure) &&
+      storesTheSame(finding) &&
+      [finding.upstream, finding.perdure].some((it) => /^failed to create typed patch object/.test(messageOf(it))),
+  },
+  {
+    id: 'apply-of-null-key',
+    request: 'An apply of a list item whose only key field is `null`.',
+    upstream: 'Takes the key to be empty.',
+    perdure: '500, as both do when the key is absent.',
+    matches: (finding) => /null/.test(sent(finding)) && /omits all key fields/.test(messageOf(finding.perdure)),
+  },
+  {
+    id: 'misplaced-directive',
+    request:
+      'A strategic merge patch with `$retainKeys` in a map that the object lacks, or with `$patch: delete` at its root.',
+    upstream: 'Refuses it with 422 or 400.',
+    perdure: 'Applies the first. It refuses the second, but may use the other code.',
+    matches: (finding) =>
+      /map\[\$retainKeys:.*unrecognized type/.test(messageOf(finding.upstream)) ||
+      (/"\$patch":"delete"\}$/.test(sent(finding)) && isFailure(finding.upstream) && isRefused(finding)),
+  },
+  {
+    id: 'invalid-node-name',
+    request: 'An update of a pod, or a stream to it, after a Binding gave it an invalid node name.',
+    upstream: 'Refuses every update with 422, and a stream with 400.',
+    perdure: 'Accepts updates, and responds to a stream with 404.',
+    matches: ({ resource, upstream, perdure }) =>
+      resource.kind === 'Pod' &&
+      ((/is invalid: spec\.nodeName: Invalid value/.test(messageOf(upstream)) && perdure.code === 200) ||
+        (/^Name parameter invalid/.test(messageOf(upstream)) && perdure.code === 404)),
+  },
+  {
+    id: 'custom-status-version',
+    request: 'A patch of `status` of a custom resource that also changes `apiVersion`.',
+    upstream: 'Ignores that change.',
+    perdure: '422.',
+    matches: (finding) =>
+      isCustom(finding) &&
+      /\/status\b/.test(finding.request.path) &&
+      finding.upstream.code === 200 &&
+      isRefused(finding) &&
+      /"path":\["apiVersion"\]/.test(JSON.stringify(finding.step.body?.edits ?? null)),
+  },
+  {
+    id: 'custom-scale-protobuf',
+    request: 'A request for `scale` of a custom resource as protobuf.',
+    upstream: 'May respond with 406.',
+    perdure: 'Sends it.',
+    matches: (finding) =>
+      isCustom(finding) &&
+      /\/scale\b/.test(finding.request.path) &&
+      /protobuf/.test(finding.request.headers?.accept ?? '') &&
+      finding.upstream.code === 406,
+  },
+  {
+    id: 'crd-with-broken-conversion',
+    request: 'A delete of a CRD whose conversion webhook cannot be set up.',
+    upstream: 'The CRD stays Terminating.',
+    perdure: 'Deletes it, if it has no objects.',
+    matches: ({ resource, request, upstream, perdure }) =>
+      resource.kind === 'CustomResourceDefinition' &&
+      request.method === 'DELETE' &&
+      perdure.stored === null &&
+      /"strategy":"Webhook"/.test(JSON.stringify(upstream.stored)),
+  },
+  {
+    id: 'dots-as-prefix',
+    request: 'An RBAC object whose `generateName` is `.` or `..`.',
+    upstream: '422.',
+    perdure: 'Accepts it.',
+    matches: ({ upstream }) => /generateName: Invalid value: "\.\.?": may not be/.test(messageOf(upstream)),
   },
   {
     id: 'rules-of-administrator',
