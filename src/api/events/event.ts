@@ -124,6 +124,7 @@ const regarding = (field: string) => (object: KubeObject) => asCore(object).invo
 
 export const eventsEvent = defineKind({
   group: 'events.k8s.io',
+  metadataOnUpdate: ['change'],
   version: 'v1',
   kind: 'Event',
   plural: 'events',

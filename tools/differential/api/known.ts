@@ -182,19 +182,21 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     matches: ({ resource, request, upstream, perdure, difference }) =>
       resource.kind === 'Service' &&
       request.path.includes('dryRun=All') &&
-      !isFailure(upstream) &&
+      (!isFailure(upstream) || upstream.code === 409) &&
       (/<clusterIP>|<nodePort>/.test(String(difference.perdure)) || /provided port is/.test(messageOf(perdure))),
   },
   {
     id: 'empty-value',
     request:
-      'An update that only replaces an absent field with an empty value, or a ResourceSlice with an empty list beside the other list.',
-    upstream: 'May tell the two apart: it raises `generation`, or refuses the slice.',
+      'An update that only replaces an absent field with an empty value, or an empty list where no list is allowed: in a ResourceSlice, or as `claims` in the resources of a pod.',
+    upstream: 'May tell the two apart: it raises `generation`, or refuses the list.',
     perdure: 'Treats them as the same, except for `managedFields` in a pod template.',
     matches: (finding) =>
       sendsEmptyValue(finding) &&
       (finding.difference.where === '.metadata.generation' ||
-        /only one of `sharedCounters` or `devices`/.test(messageOf(finding.upstream))),
+        /only one of `sharedCounters` or `devices`|claims may not be set for Resources at pod-level/.test(
+          messageOf(finding.upstream),
+        )),
   },
   {
     id: 'integer-overflow',
@@ -236,22 +238,26 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     id: 'log-as-metadata',
     request: 'A request for a log whose `Accept` header asks for object metadata.',
-    upstream: '500.',
+    upstream: '500 or 406.',
     perdure: 'Sends the log.',
     matches: ({ request, upstream }) =>
-      /\/log\b/.test(request.path) && /^object does not implement the Object interfaces/.test(messageOf(upstream)),
+      /\/log\b/.test(request.path) &&
+      /^(object does not implement the Object interfaces|you requested Partial)/.test(messageOf(upstream)),
   },
   {
     id: 'apply-of-wrong-type',
     request:
       'An apply with a value of the wrong type where the OpenAPI schema is loose: a time, an int-or-string, `fieldsV1`, or an empty struct.',
     upstream: 'Refuses it, with 500 from its schema check, or later with 409 or 422.',
-    perdure: 'Refuses it too, but may do so at the other step.',
+    perdure: 'Refuses it too, but may do so at the other step. It does not check `fieldsV1` in a template.',
     matches: (finding) =>
-      isFailure(finding.upstream) &&
-      isFailure(finding.perdure) &&
-      storesTheSame(finding) &&
-      [finding.upstream, finding.perdure].some((it) => /^failed to create typed patch object/.test(messageOf(it))),
+      /^failed to create typed patch object.*\.metadata\.managedFields\[\d+\]\.fieldsV1/.test(
+        messageOf(finding.upstream),
+      ) ||
+      (isFailure(finding.upstream) &&
+        isFailure(finding.perdure) &&
+        storesTheSame(finding) &&
+        [finding.upstream, finding.perdure].some((it) => /^failed to create typed patch object/.test(messageOf(it)))),
   },
   {
     id: 'apply-of-null-key',
@@ -320,6 +326,48 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     upstream: '422.',
     perdure: 'Accepts it.',
     matches: ({ upstream }) => /generateName: Invalid value: "\.\.?": may not be/.test(messageOf(upstream)),
+  },
+  {
+    id: 'custom-order-of-checks',
+    request: 'A write of a custom resource with the wrong `kind` or method, which is invalid in a second way too.',
+    upstream: 'Reports the other error, with 400 or 404.',
+    perdure: 'Reports the `kind` with 422, or the method with 405.',
+    matches: (finding) =>
+      isCustom(finding) &&
+      [400, 404].includes(finding.upstream.code) &&
+      storesTheSame(finding) &&
+      (finding.perdure.code === 405 || /is invalid: kind: Invalid value/.test(messageOf(finding.perdure))),
+  },
+  {
+    id: 'scale-managed-fields',
+    request: 'A JSON patch of `managedFields` through `scale`.',
+    upstream: 'Applies it to the entries that own `replicas`.',
+    perdure: 'Has no entries there, so the patch can fail with 422.',
+    matches: (finding) =>
+      /\/scale\b/.test(finding.request.path) &&
+      /"path":"\/metadata\/managedFields/.test(sent(finding)) &&
+      isRefused(finding),
+  },
+  {
+    id: 'collection-delete-at-version',
+    request: 'A delete of a collection with `resourceVersion` in the query.',
+    upstream: 'Ignores objects that were created after that version.',
+    perdure: 'Includes them, so they fail the precondition with 409.',
+    matches: ({ step, request, upstream, perdure }) =>
+      step.verb === 'deletecollection' &&
+      /[?&]resourceVersion=/.test(request.path) &&
+      upstream.code === 200 &&
+      perdure.code === 409,
+  },
+  {
+    id: 'crd-status-with-spec',
+    request: 'A write to `status` of a CRD that clears `storedVersions` and renames the storage version.',
+    upstream: 'Records the name from the request.',
+    perdure: 'Records the name from the stored CRD.',
+    matches: ({ request, step, difference }) =>
+      /\/status\b/.test(request.path) &&
+      difference.where.includes('storedVersions') &&
+      JSON.stringify(step.body?.edits ?? null).includes('["spec"'),
   },
   {
     id: 'rules-of-administrator',
