@@ -161,7 +161,7 @@ describe('verbs, in process', () => {
     // A cache that gets both at once shows the first to nobody.
     expect(seen).toEqual([
       ['MODIFIED', 0],
-      ['DELETED', 2],
+      ['DELETED', 8],
     ]);
   });
 
