@@ -16,6 +16,7 @@ export default defineConfig({
       'tests/backup-simulated.test.ts',
       'tests/support/render-codes.test.ts',
     ],
+    isolate: false,
     provide: { renderCodes: true },
     testNamePattern: /^(?!.*wording)/,
     testTimeout: 60_000,
