@@ -64,6 +64,31 @@ export const REQUESTS: Readonly<Record<string, Probe>> = {
     body: { spec: { expirationSeconds: 1 } },
   },
   'a token under another name': { kind: 'ServiceAccount', request: 'POST /token', body: named },
+  'a token bound to a pod without a name': {
+    kind: 'ServiceAccount',
+    request: 'POST /token',
+    body: { spec: { boundObjectRef: { kind: 'Pod' } } },
+  },
+  'a binding for a name with a slash': ask('POST //api/v1/namespaces/default/bindings', {
+    body: { metadata: { name: 'a/b' }, target: { name: 'n' } },
+  }),
+  'a CRD with a default for the whole object': {
+    kind: 'CustomResourceDefinition',
+    with: {
+      metadata: { name: 'things.whole.example.com' },
+      spec: {
+        group: 'whole.example.com',
+        versions: [
+          {
+            name: 'v1',
+            served: true,
+            storage: true,
+            schema: { openAPIV3Schema: { type: 'object', default: { apiVersion: 'a/v1', kind: 'Thing' } } },
+          },
+        ],
+      },
+    },
+  },
   'a namespace inside a namespace': ask('GET //api/v1/namespaces/default/namespaces/kube-system'),
   'a RuntimeClass with an unqualified finalizer': { kind: 'RuntimeClass', with: { metadata: { finalizers: ['a'] } } },
   'a long node ID': { kind: 'CSINode', with: { spec: { drivers: [{ name: 'a', nodeID: 'x'.repeat(256) }] } } },

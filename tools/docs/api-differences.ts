@@ -9,7 +9,7 @@ export const apiDifferencesPage = (): string =>
       ['ID', 'Request', 'Upstream', 'Perdure'],
       KNOWN_DIFFERENCES.map(({ id, request, upstream, perdure }) => [code(id), request, upstream, perdure]),
     ),
-    'The list is not complete. In a run of 100,007 requests (seed 984888935), 115 more differed in status code, reason or effect, nearly all of them malformed or unusual requests. Another 1.0 % differed only in details of the response, `managedFields`, causes or warnings, and 4.1 % only in wording.',
+    'The list is not complete: a fresh run of 100,000 requests finds about 15 more that differ in status code or effect, all of them malformed or unusual so far. With seed 3263238497, another 1.1 % differed only in details of the response, `managedFields`, causes or warnings, and 3.9 % only in wording.',
     'Messages can differ in wording, most often where upstream prints one of its Go structs. An update of an object that an earlier release stored is not refused for an invalid value that it leaves unchanged.',
     '## Not compared',
     [

@@ -184,10 +184,12 @@ export class RequestHandler {
 const isOutOfScope = ({ definition }: ServedKind, { namespace, verb }: RequestInfo): boolean =>
   definition.namespaced ? namespace === '' && verb !== 'list' && verb !== 'watch' : namespace !== '';
 
-/** No object can have a `%` in its name, and upstream says that instead of not finding it. */
+/** No object can have a `/` or `%` in its name, and upstream says that instead of not finding it. */
 function blameName(error: unknown): unknown {
   const name = isStatus(error, 'NotFound') ? error.status.details?.name : undefined;
-  return name?.includes('%') ? badRequest(`Name parameter invalid: ${quote(name)}: may not contain '%'`) : error;
+  const [character] = /[/%]/.exec(name ?? '') ?? [];
+  if (name === undefined || character === undefined) return error;
+  return badRequest(`Name parameter invalid: ${quote(name)}: may not contain '${character}'`);
 }
 
 const isLongRunning = ({ verb, subresource }: RequestInfo): boolean =>

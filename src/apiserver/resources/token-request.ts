@@ -39,6 +39,7 @@ function boundObject(
       `cannot bind token to object of type ${apiVersion.includes('/') ? '' : '/'}${apiVersion}, Kind=${kind}`,
     );
   const name = ref.name ?? '';
+  if (name === '') throw badRequest('Name parameter required.');
   const object = lookup(core, plural, '', plural === 'nodes' ? '' : call.namespace, name);
   if (object === null) throw notFound({ group: '', resource: plural }, name);
   const uid = object.metadata.uid ?? '';
@@ -99,10 +100,10 @@ export async function issueToken(core: Core, authentication: Authentication, cal
     },
     { group: TOKEN_REQUEST.group, kind: TOKEN_REQUEST.kind },
   );
+  const bound = (spec.boundObjectRef ?? null) === null ? null : boundObject(core, call, spec.boundObjectRef);
   const { accounts } = authentication;
   if (accounts === null) throw internalError('no service account token signing key is configured');
   const audiences: readonly string[] = (spec.audiences ?? []).length > 0 ? spec.audiences : [authentication.issuer];
-  const bound = (spec.boundObjectRef ?? null) === null ? null : boundObject(core, call, spec.boundObjectRef);
   const issuedAt = Math.floor(core.clock.now() / 1000);
   const extended = bound?.kind === 'Pod' && seconds === EXTENDED_ASK && audiences.includes(authentication.issuer);
   const expiresAt = issuedAt + (extended ? EXTENDED_SECONDS : seconds);

@@ -24,7 +24,7 @@ export function validateDefaults(schema: Schema, field: string, errors: FieldErr
     for (const key of root ? ['apiVersion', 'kind'] : [])
       if (!Object.hasOwn(Object(value), key)) errors.required(`${at}.${key}`);
     const unknown: string[] = [];
-    const pruned = prune(value, schema, '', unknown);
+    const pruned = prune(value, schema, '', unknown, root);
     if (!deepEqual(pruned, value)) errors.invalid(at, value, 'must not have unknown fields');
     for (const error of judge(pruned, schema)) {
       const nowhere = error.field === '' || error.field === '<nil>';

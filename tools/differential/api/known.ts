@@ -158,11 +158,12 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   },
   {
     id: 'accept-of-fixed-pages',
-    request: 'A request for `/api`, `/version` or an OpenID page whose `Accept` header does not name its format.',
+    request:
+      'A request for `/api`, `/apis`, `/version` or an OpenID page whose `Accept` header does not name its format.',
     upstream: '406.',
     perdure: 'Sends the page.',
     matches: ({ request, upstream, perdure }) =>
-      /^\/(api(\?|$)|(version|openid|\.well-known)\b)/.test(request.path) &&
+      /^\/(apis?\/?(\?|$)|(version|openid|\.well-known)\b)/.test(request.path) &&
       upstream.code === 406 &&
       perdure.code === 200,
   },
@@ -188,15 +189,17 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     id: 'empty-value',
     request:
-      'An update that only replaces an absent field with an empty value, or an empty list where no list is allowed: in a ResourceSlice, or as `claims` in the resources of a pod.',
-    upstream: 'May tell the two apart: it raises `generation`, or refuses the list.',
+      "An update that only replaces an absent field with an empty value, an apply to a `claimRef` that is `{}`, or an empty value where upstream only tests for presence: a list in a ResourceSlice, or `claims`, `overhead` or a container status's `resources` in a pod.",
+    upstream: 'May tell the two apart: it raises `generation`, or accepts or refuses the request.',
     perdure: 'Treats them as the same, except for `managedFields` in a pod template.',
     matches: (finding) =>
-      sendsEmptyValue(finding) &&
-      (finding.difference.where === '.metadata.generation' ||
-        /only one of `sharedCounters` or `devices`|claims may not be set for Resources at pod-level/.test(
-          messageOf(finding.upstream),
-        )),
+      /without support for resize/.test(messageOf(finding.upstream)) ||
+      (finding.upstream.code === 200 && /1 conflict: .*: \.spec\.claimRef$/.test(messageOf(finding.perdure))) ||
+      (sendsEmptyValue(finding) &&
+        (finding.difference.where === '.metadata.generation' ||
+          /only one of `sharedCounters` or `devices`|claims may not be set for Resources at pod-level|Overhead set without/.test(
+            messageOf(finding.upstream),
+          ))),
   },
   {
     id: 'integer-overflow',
@@ -257,7 +260,9 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       (isFailure(finding.upstream) &&
         isFailure(finding.perdure) &&
         storesTheSame(finding) &&
-        [finding.upstream, finding.perdure].some((it) => /^failed to create typed patch object/.test(messageOf(it)))),
+        [finding.upstream, finding.perdure].some((it) =>
+          /^failed to (create typed patch|convert new) object/.test(messageOf(it)),
+        )),
   },
   {
     id: 'apply-of-null-key',
@@ -277,18 +282,19 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       (/"\$patch":"delete"\}$/.test(sent(finding)) && isFailure(finding.upstream) && isRefused(finding)),
   },
   {
-    id: 'invalid-node-name',
-    request: 'An update of a pod, or a stream to it, after a Binding gave it an invalid node name.',
+    id: 'invalid-binding',
+    request: 'An update of a pod, or a stream to it, after a Binding gave it an invalid node name or annotation.',
     upstream: 'Refuses every update with 422, and a stream with 400.',
-    perdure: 'Accepts updates, and responds to a stream with 404.',
+    perdure: 'Accepts updates, and may respond to a stream with 404.',
     matches: ({ resource, upstream, perdure }) =>
       resource.kind === 'Pod' &&
-      ((/is invalid: spec\.nodeName: Invalid value/.test(messageOf(upstream)) && perdure.code === 200) ||
+      ((/is invalid: (spec\.nodeName|metadata\.annotations): Invalid value/.test(messageOf(upstream)) &&
+        perdure.code === 200) ||
         (/^Name parameter invalid/.test(messageOf(upstream)) && perdure.code === 404)),
   },
   {
     id: 'custom-status-version',
-    request: 'A patch of `status` of a custom resource that also changes `apiVersion`.',
+    request: 'A write to `status` of a custom resource that also changes `apiVersion` or `kind`.',
     upstream: 'Ignores that change.',
     perdure: '422.',
     matches: (finding) =>
@@ -296,7 +302,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       /\/status\b/.test(finding.request.path) &&
       finding.upstream.code === 200 &&
       isRefused(finding) &&
-      /"path":\["apiVersion"\]/.test(JSON.stringify(finding.step.body?.edits ?? null)),
+      /"path":\["(apiVersion|kind)"\]/.test(JSON.stringify(finding.step.body?.edits ?? null)),
   },
   {
     id: 'custom-scale-protobuf',
@@ -330,11 +336,11 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     id: 'custom-order-of-checks',
     request: 'A write of a custom resource with the wrong `kind` or method, which is invalid in a second way too.',
-    upstream: 'Reports the other error, with 400 or 404.',
+    upstream: 'Reports the other error, with 400, 404 or 409.',
     perdure: 'Reports the `kind` with 422, or the method with 405.',
     matches: (finding) =>
       isCustom(finding) &&
-      [400, 404].includes(finding.upstream.code) &&
+      [400, 404, 409].includes(finding.upstream.code) &&
       storesTheSame(finding) &&
       (finding.perdure.code === 405 || /is invalid: kind: Invalid value/.test(messageOf(finding.perdure))),
   },
@@ -357,6 +363,17 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       step.verb === 'deletecollection' &&
       /[?&]resourceVersion=/.test(request.path) &&
       upstream.code === 200 &&
+      perdure.code === 409,
+  },
+  {
+    id: 'collection-delete-with-uid',
+    request: 'A delete of a collection with a `uid` precondition that only one of its objects meets.',
+    upstream: '409, and may stop before it reaches that object.',
+    perdure: '409, and may have deleted that object.',
+    matches: ({ step, request, upstream, perdure }) =>
+      step.verb === 'deletecollection' &&
+      /[?&]uid=/.test(request.path) &&
+      upstream.code === 409 &&
       perdure.code === 409,
   },
   {
