@@ -8,7 +8,7 @@ import type { SharedNetwork } from '../node/runtimes/process/shared-network.ts';
 const LOOK_AFTER_MS = 2_000;
 
 /**
- * Looks once, from the first pod that starts, whether pods reach the machine at the API's address. Where they don't, its firewall
+ * Checks once, from the first pod that lives long enough, whether pods reach the machine at the API's address. Where they don't, its firewall
  * drops what it does not know: an event of the node says how to let them in.
  */
 export function tellOfFirewall(

@@ -14,3 +14,11 @@ export interface ResourceCatalog {
   /** Called after kinds came or went. Returns the function that ends it. */
   onChange(listener: () => void): () => void;
 }
+
+/** The kind that a reference names, in its preferred version. Throws if it is not served. */
+export function findKind(catalog: ResourceCatalog, apiVersion: string, kind: string): CatalogEntry {
+  const group = apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
+  const entry = catalog.list().find((one) => one.group === group && one.kind === kind);
+  if (entry === undefined) throw new Error(`no matches for kind "${kind}" in group "${group}"`);
+  return entry;
+}

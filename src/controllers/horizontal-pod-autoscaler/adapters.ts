@@ -1,7 +1,7 @@
 import { isRecord } from '../../base/json.ts';
 import { formatQuantity, quantityMilli, quantityOfMilli } from '../../base/quantity.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
-import type { ResourceCatalog } from '../framework/catalog.ts';
+import { findKind, type ResourceCatalog } from '../framework/catalog.ts';
 import type { LabelSelector } from '../framework/objects.ts';
 import { propose, proposeForTotal } from './proposal.ts';
 import { type Answer, MetricError, type Question } from './question.ts';
@@ -124,12 +124,10 @@ function objectSegments(
   namespace: string,
   { apiVersion = 'v1', kind, name }: Source<'object'>['describedObject'],
 ): readonly string[] {
-  const group = apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
   // An autoscaler may read the metrics of its own namespace only, whichever it names.
-  if (group === '' && kind === 'Namespace') return ['namespaces', namespace, 'metrics'];
-  const entry = catalog.list().find((one) => one.group === group && one.kind === kind);
-  if (entry === undefined) throw new Error(`no matches for kind "${kind}" in group "${group}"`);
-  return ['namespaces', namespace, group === '' ? entry.resource : `${entry.resource}.${group}`, name];
+  if (kind === 'Namespace' && !apiVersion.includes('/')) return ['namespaces', namespace, 'metrics'];
+  const { group, resource } = findKind(catalog, apiVersion, kind);
+  return ['namespaces', namespace, group === '' ? resource : `${resource}.${group}`, name];
 }
 
 async function answerForObject(

@@ -9,7 +9,7 @@ import { keyOf } from '../../client/meta.ts';
 import { HORIZONTAL_POD_AUTOSCALERS, PODS } from '../../client/resources.ts';
 import { parseLabelSelector } from '../../schema/selectors.ts';
 import { isStatus } from '../../schema/status.ts';
-import type { ResourceCatalog } from '../framework/catalog.ts';
+import { findKind, type ResourceCatalog } from '../framework/catalog.ts';
 import { type Controller, type ReconcileResult, Reconciler } from '../framework/controller.ts';
 import type { Condition, Pod } from '../framework/objects.ts';
 import type { ControllerOptions } from '../framework/options.ts';
@@ -67,7 +67,6 @@ class HorizontalPodAutoscaler {
   readonly reconciler: Reconciler;
   readonly #client: Client;
   readonly #clock: Clock;
-  readonly #catalog: ResourceCatalog;
   readonly #adapters: Adapters;
   readonly #autoscalers: Informer<Autoscaler>;
   readonly #pods: Informer<Pod>;
@@ -79,7 +78,6 @@ class HorizontalPodAutoscaler {
   constructor({ client, clock, informers, events, catalog, readExtension, hooks }: AutoscalerOptions) {
     this.#client = client;
     this.#clock = clock;
-    this.#catalog = catalog;
     this.#adapters = { catalog, read: readExtension ?? (async () => null) };
     this.#autoscalers = informers.informer(HORIZONTAL_POD_AUTOSCALERS);
     this.#pods = informers.informer(PODS);
@@ -172,10 +170,8 @@ class HorizontalPodAutoscaler {
 
   async #find({ metadata, spec }: Autoscaler): Promise<{ readonly target: Target; readonly scale: Scale }> {
     const { apiVersion = 'v1', kind, name } = spec.scaleTargetRef;
-    const group = apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
-    const entry = this.#catalog.list().find((one) => one.group === group && one.kind === kind);
-    if (entry === undefined) throw new Error(`no matches for kind "${kind}" in group "${group}"`);
-    const target = { group, version: entry.version, resource: entry.resource, namespace: metadata.namespace! };
+    const { group, version, resource } = findKind(this.#adapters.catalog, apiVersion, kind);
+    const target = { group, version, resource, namespace: metadata.namespace! };
     return { target, scale: await this.#client.get<Scale>(target, name, 'scale') };
   }
 

@@ -1,4 +1,4 @@
-import { conditionOf, isTerminating } from '../../api/shared/pod-state.ts';
+import { conditionOf, isReady, isTerminating } from '../../api/shared/pod-state.ts';
 import { parseTime } from '../../base/time.ts';
 import type { Pod } from '../framework/objects.ts';
 
@@ -121,7 +121,7 @@ export function proposeForTotal(
   if (isTolerated(tolerances, ratio)) return currentReplicas;
   if (pods.length === 0)
     throw new Error('unable to calculate ready pods: no pods returned by selector while calculating replica count');
-  const ready = pods.filter((pod) => pod.status?.phase === 'Running' && conditionOf(pod, 'Ready')?.status === 'True');
+  const ready = pods.filter((pod) => pod.status?.phase === 'Running' && isReady(pod));
   return Math.ceil(ratio * ready.length);
 }
 

@@ -83,6 +83,14 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       /\/resize\b/.test(request.path) && upstream.code === 403 && /: node ("|didn't have)/.test(messageOf(upstream)),
   },
   {
+    id: 'resize-without-status',
+    request:
+      'A resize of a pod whose first running container has no `resources` in its status, and no requests or limits in the spec.',
+    upstream: '422: the node does not support resize.',
+    perdure: 'Accepts it, because its nodes report `resources` only for containers that have some.',
+    matches: ({ upstream, perdure }) => /without support for resize/.test(messageOf(upstream)) && perdure.code === 200,
+  },
+  {
     id: 'eviction-options',
     request: 'An eviction with invalid `deleteOptions`.',
     upstream: 'Looks for the pod and adds the `DisruptionTarget` condition before it refuses.',
@@ -189,11 +197,10 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     id: 'empty-value',
     request:
-      "An update that only replaces an absent field with an empty value, an apply to a `claimRef` that is `{}`, or an empty value where upstream only tests for presence: a list in a ResourceSlice, or `claims`, `overhead` or a container status's `resources` in a pod.",
+      'An update that only replaces an absent field with an empty value, an apply to a `claimRef` that is `{}`, or an empty value where upstream only tests for presence: a list in a ResourceSlice, or `claims` or `overhead` in a pod.',
     upstream: 'May tell the two apart: it raises `generation`, or accepts or refuses the request.',
     perdure: 'Treats them as the same, except for `managedFields` in a pod template.',
     matches: (finding) =>
-      /without support for resize/.test(messageOf(finding.upstream)) ||
       (finding.upstream.code === 200 && /1 conflict: .*: \.spec\.claimRef$/.test(messageOf(finding.perdure))) ||
       (sendsEmptyValue(finding) &&
         (finding.difference.where === '.metadata.generation' ||
@@ -269,7 +276,10 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     request: 'An apply of a list item whose only key field is `null`.',
     upstream: 'Takes the key to be empty.',
     perdure: '500, as both do when the key is absent.',
-    matches: (finding) => /null/.test(sent(finding)) && /omits all key fields/.test(messageOf(finding.perdure)),
+    matches: (finding) =>
+      !isFailure(finding.upstream) &&
+      /:\s*null\b/.test(sent(finding)) &&
+      /omits all key fields/.test(messageOf(finding.perdure)),
   },
   {
     id: 'misplaced-directive',
