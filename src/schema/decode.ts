@@ -5,6 +5,7 @@ import { decodeScalar, jsonTypeName, Mismatch, zeroScalar } from './decode-scala
 import { isUnion, unionDecoder } from './decode-unions.ts';
 import type { Draft } from './kind.ts';
 import type { NumberForm } from './parse-json-details.ts';
+import { noteSentEmpty } from './sent-empty.ts';
 import type { FieldInfo, StructInfo, TypeRef } from './types.ts';
 
 export { DecodeError } from './decode-errors.ts';
@@ -24,6 +25,8 @@ interface FieldPlan {
   readonly decode: Decoder;
   /** True for a decoded value Go would leave out. */
   readonly dropped: (value: unknown) => boolean;
+  /** A list, a map or bytes, which Go can hold both as nil and as empty. */
+  readonly nilable: boolean;
   /** Null for a field that is left out when zero. */
   readonly zero: (() => unknown) | null;
 }
@@ -128,6 +131,7 @@ function planOf(field: FieldInfo, tellsEmpty: boolean): FieldPlan {
     decode: decoderOf(type),
     // Empty managedFields ask for the books to be reset: they must not look like absent ones (KEP-555).
     dropped: (collection && tellsEmpty) || field.name === 'managedFields' ? never : dropRule(field),
+    nilable: collection || (type.kind === 'scalar' && type.scalar === 'bytes'),
     zero: field.omitEmpty ? null : pointer ? () => null : () => zeroOfType(type),
   };
 }
@@ -195,6 +199,7 @@ function decodeStruct(plan: StructPlan, value: JsonRecord): JsonRecord {
     const field = fields[i]!;
     const decoded = field.decode(value[field.name]);
     if (!field.dropped(decoded)) out[field.name] = decoded;
+    else if (field.nilable) noteSentEmpty(out, field.name);
   }
   while (due < always.length) {
     const field = fields[always[due++]!]!;

@@ -113,6 +113,16 @@ function membersOf(value: unknown): number {
  * @throws ParseError with Go's wording
  */
 export function parseJsonBody(bytes: Uint8Array, options: ParseOptions = {}): ParsedBody {
+  const parsed = parseJson(bytes, options.struct);
+  return { ...parsed, ...typeMetaOf(parsed.value) };
+}
+
+/** Parses a patch, which needs no type. Throws ParseError. */
+export const parseJsonPatch = (bytes: Uint8Array): ParsedJson => parseJson(bytes, undefined);
+
+type ParsedJson = Omit<ParsedBody, 'apiVersion' | 'kind'>;
+
+function parseJson(bytes: Uint8Array, struct: StructInfo | undefined): ParsedJson {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('utf8');
   let value: unknown;
   try {
@@ -120,15 +130,13 @@ export function parseJsonBody(bytes: Uint8Array, options: ParseOptions = {}): Pa
   } catch {
     throw interpretError(jsonSyntaxError(text));
   }
-  const type = typeMetaOf(value);
   const scan = scanJson(bytes);
   const members = membersOf(value);
-  if (!scan.numberForms && scan.members === members) return { value, ...type, ...PLAIN };
+  if (!scan.numberForms && scan.members === members) return { value, ...PLAIN };
   const { duplicates, forms } = jsonDetails(text);
-  const { struct } = options;
   const told = struct === undefined ? duplicates : duplicates.filter((path) => counts(path, struct));
   const errors = told.map((path) => `duplicate field ${JSON.stringify(pathText(path))}`);
-  return { value, ...type, strictErrors: [...new Set(errors)], forms };
+  return { value, strictErrors: [...new Set(errors)], forms };
 }
 
 /** Parses a YAML body (or JSON under that name). Throws ParseError: `error converting YAML to JSON: yaml: …`. */

@@ -2,6 +2,7 @@ import { dns1123Subdomain } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KindDefinition } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
+import { holdsSentEmpty, wasSentEmpty } from '../../schema/sent-empty.ts';
 import { defineKind } from '../generic.ts';
 import { optionalOneOf } from '../shared/checks.ts';
 import { AGE, integer, NAME } from '../shared/columns.ts';
@@ -84,7 +85,12 @@ function configuration(kind: string, plural: string, mutating: boolean): KindDef
     },
     create: { validate },
     update: {
-      prepare: (draft, old) => carryGeneration(draft, old, contentChanged(draft, old)),
+      prepare: (draft, old) =>
+        carryGeneration(
+          draft,
+          old,
+          contentChanged(draft, old) || wasSentEmpty(draft, 'webhooks') || holdsSentEmpty(draft.webhooks),
+        ),
       validate: (object, _old, errors) => validate(object, errors),
     },
     columns: [NAME, integer('Webhooks', (o) => (o.webhooks ?? []).length), AGE],

@@ -2,6 +2,7 @@ import { deepEqual } from '../../base/json.ts';
 import { configMapKey } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
+import { wasSentEmpty } from '../../schema/sent-empty.ts';
 import { defineKind } from '../generic.ts';
 import { invalidEach } from '../shared/checks.ts';
 import { AGE, NAME, text } from '../shared/columns.ts';
@@ -35,7 +36,9 @@ export function validateImmutableFlag(
   const why = 'field is immutable when `immutable` is set';
   if (object.immutable !== true) errors.forbidden('immutable', why);
   for (const field of fields) {
-    if (!deepEqual(object[field] ?? {}, old[field] ?? {})) errors.forbidden(field, why);
+    // Upstream defaults the `data` of a ConfigMap to empty; elsewhere, empty differs from absent.
+    const emptied = wasSentEmpty(object, field) && !(object.kind === 'ConfigMap' && field === 'data');
+    if (emptied || !deepEqual(object[field] ?? {}, old[field] ?? {})) errors.forbidden(field, why);
   }
 }
 

@@ -1,7 +1,9 @@
+import { deepEqual } from '../../base/json.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { formatLabelSelector } from '../../schema/selectors.ts';
+import { holdsSentEmpty } from '../../schema/sent-empty.ts';
 import { defineKind } from '../generic.ts';
 import { notOneOf, validatePort, validatePortOrName } from '../shared/checks.ts';
 import { cidrContains, parseCidr, validateCidr } from '../shared/cidr.ts';
@@ -105,7 +107,8 @@ export const networkPolicy = defineKind({
   defaults,
   create: { validate },
   update: {
-    prepare: (draft, old) => carryGeneration(draft, old),
+    prepare: (draft, old) =>
+      carryGeneration(draft, old, !deepEqual(draft.spec, old.spec) || holdsSentEmpty(draft.spec)),
     validate: (object, _old, errors) => validate(object, errors),
   },
   columns: [NAME, text('Pod-Selector', (o) => formatLabelSelector(o.spec?.podSelector)), AGE],

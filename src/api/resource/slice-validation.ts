@@ -2,6 +2,7 @@ import { dns1123Label, labelValue } from '../../base/names.ts';
 import { addQuantity, compareQuantity, formatQuantity, quantityValue } from '../../base/quantity.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
+import { wasSent } from '../../schema/sent-empty.ts';
 import { validateNodeSelector } from '../shared/affinity.ts';
 import {
   eachItem,
@@ -194,7 +195,8 @@ export function validateSlice({ spec }: KubeObject, errors: FieldErrors): void {
       'must have exactly one node selector term',
     );
   }
-  if (sharedCounters && devices) errors.invalid('spec', '', 'only one of `sharedCounters` or `devices` is allowed');
+  if (wasSent(spec, 'sharedCounters') && wasSent(spec, 'devices'))
+    errors.invalid('spec', '', 'only one of `sharedCounters` or `devices` is allowed');
   const max = devices?.some((device: Json) => device.taints || device.consumesCounters) ? 64 : 128;
   validateList(devices, { max, key: byName }, 'spec.devices', errors, (device, at) =>
     validateDevice(device, spec.perDeviceNodeSelection === true, at, errors),

@@ -1,5 +1,6 @@
 import { addQuantity, compareQuantity, formatQuantity } from '../../base/quantity.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
+import { wasSent } from '../../schema/sent-empty.ts';
 import type { Json } from './json.ts';
 import { validateResources } from './resource-requirements.ts';
 import { validateResourceName } from './validation.ts';
@@ -60,7 +61,7 @@ export function validatePodResources(spec: Json, podClaims: readonly Json[], fie
     errors.forbidden(field, 'may not be set for a windows pod');
     return;
   }
-  if (resources.claims !== undefined)
+  if (wasSent(resources, 'claims'))
     errors.forbidden(`${field}.claims`, 'claims may not be set for Resources at pod-level');
   validateResources(resources, podClaims, field, errors, validatePodResourceName);
   for (const list of ['requests', 'limits'] as const) {

@@ -1,4 +1,5 @@
 import { deepEqual } from '../../base/json.ts';
+import { wasSent } from '../../schema/sent-empty.ts';
 import { forbidden } from '../../schema/status.ts';
 import { lookup } from '../core.ts';
 import type { AdmissionPlugin } from './plugin.ts';
@@ -37,8 +38,9 @@ export const runtimeClass: AdmissionPlugin = {
     }
   },
   validate({ core, kind, name, object }) {
-    const { overhead, runtimeClassName = '' } = object!.spec;
-    if (overhead === undefined || lookup(core, 'runtimeclasses', 'node.k8s.io', '', runtimeClassName)?.overhead) return;
+    const { spec } = object!;
+    if (!wasSent(spec, 'overhead')) return;
+    if (lookup(core, 'runtimeclasses', 'node.k8s.io', '', spec.runtimeClassName ?? '')?.overhead) return;
     throw forbidden(
       kind.subject,
       name,

@@ -14,6 +14,8 @@ const DEDUCED: TypeRef = {
   },
 };
 const TEXT: TypeRef = { kind: 'scalar', scalar: 'string', go: 'string' };
+/** Apply takes any scalar for a string with a format, as it does for a time; validation refuses it later. */
+const FORMATTED: TypeRef = { kind: 'scalar', scalar: 'time', go: 'string' };
 const SCALARS: Readonly<Record<string, TypeRef>> = {
   string: TEXT,
   integer: { kind: 'scalar', scalar: 'int64', go: 'int64' },
@@ -26,6 +28,7 @@ function typeOf(schema: Schema): TypeRef {
   if (schema['x-kubernetes-int-or-string'] === true) return ANY;
   if (schema.type === 'array') return listOf(schema);
   if (schema.type === undefined && keepsUnknown(schema)) return DEDUCED;
+  if (schema.type === 'string' && schema.format && schema.format !== 'byte') return FORMATTED;
   if (schema.type !== 'object') return SCALARS[schema.type ?? ''] ?? ANY;
   if (schema['x-kubernetes-embedded-resource'] === true) return { kind: 'struct', struct: customStruct('', schema) };
   const values = valueSchema(schema);

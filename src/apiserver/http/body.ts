@@ -1,5 +1,13 @@
-import { type BodyFormat, bodyFormat, ParseError, parseBody, unrecognizedBody } from '../../schema/parse.ts';
-import { countMembers } from '../../schema/parse-json-scan.ts';
+import { isRecord } from '../../base/json.ts';
+import {
+  type BodyFormat,
+  bodyFormat,
+  ParseError,
+  parseBody,
+  parseJsonPatch,
+  unknownFieldErrors,
+  unrecognizedBody,
+} from '../../schema/parse.ts';
 import { badRequest, StatusError } from '../../schema/status.ts';
 import type { StructInfo } from '../../schema/types.ts';
 import type { Body } from '../call.ts';
@@ -69,33 +77,34 @@ export function patchKindOf(contentType: string | undefined, kind: ServedKind): 
 }
 
 /** A patch document. Throws BadRequest for what is no JSON (or, for apply, no YAML). */
-export async function parsePatch(bytes: Buffer, patch: PatchKind, struct: StructInfo): Promise<Body> {
+export async function parsePatch(bytes: Buffer, patch: PatchKind): Promise<Body> {
   if (patch === 'apply') {
     try {
-      const parsed = await parseBody(bytes, 'yaml', { struct });
+      const parsed = await parseBody(bytes, 'yaml');
       return { json: parsed.value, strictErrors: parsed.strictErrors };
     } catch (error) {
       throw badRequest(`error decoding YAML: ${error instanceof Error ? error.message : String(error)}`);
     }
   }
   try {
-    const parsed = await parseBody(bytes, 'json', patch === 'json' ? {} : { struct });
-    return { json: parsed.value, strictErrors: patch === 'json' ? [] : parsed.strictErrors };
+    const { value, strictErrors } = parseJsonPatch(bytes);
+    if (patch !== 'json') return { json: value, strictErrors };
+    const errors = [...strictErrors, ...unknownFieldErrors(unknownMembers(value))];
+    return { json: value, strictErrors: errors.map((error) => `json patch ${error}`) };
   } catch (error) {
     if (!(error instanceof ParseError)) throw error;
-    return { json: lenientJson(bytes, error), strictErrors: [] };
-  }
-}
-
-/** A patch needs no kind: errors about one are none. */
-function lenientJson(bytes: Buffer, error: ParseError): unknown {
-  try {
-    const json = JSON.parse(bytes.toString('utf8')) as unknown;
-    countMembers(json);
-    return json;
-  } catch {
     throw badRequest(
       `error decoding patch: ${error.message.replace("couldn't get version/kind; json parse error: ", '')}`,
     );
   }
 }
+
+const OPERATION_MEMBERS = ['op', 'path', 'from', 'value'];
+
+/** The members of a JSON patch that no operation has, as `[0].vaule`. */
+const unknownMembers = (patch: unknown): string[] =>
+  (Array.isArray(patch) ? patch : []).flatMap((operation, i) =>
+    Object.keys(isRecord(operation) ? operation : {})
+      .filter((key) => !OPERATION_MEMBERS.includes(key))
+      .map((key) => `[${i}].${key}`),
+  );

@@ -197,9 +197,9 @@ const isLongRunning = ({ verb, subresource }: RequestInfo): boolean =>
 
 function allowedOnMain(kind: ServedKind, info: RequestInfo): boolean {
   if (!verbsOf(kind).includes(info.verb as never)) return false;
-  // POST is for the collection; PUT and PATCH for one object.
+  // POST is for the collection; PUT and PATCH for one object, though a custom resource says so with a 400.
   if (info.verb === 'create') return info.name === '' && (!kind.definition.namespaced || info.namespace !== '');
-  if (info.verb === 'update' || info.verb === 'patch') return info.name !== '';
+  if (info.verb === 'update' || info.verb === 'patch') return info.name !== '' || kind.custom !== null;
   return info.verb !== 'deletecollection' || !kind.definition.namespaced || info.namespace !== '';
 }
 

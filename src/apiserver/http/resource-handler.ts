@@ -1,5 +1,5 @@
 import type { KubeObject } from '../../schema/object.ts';
-import { StatusError } from '../../schema/status.ts';
+import { badRequest, StatusError } from '../../schema/status.ts';
 import type { Answer, Call } from '../call.ts';
 import { lookupAll } from '../core.ts';
 import { objectKey, type ServedKind, storePrefix } from '../registry.ts';
@@ -67,6 +67,7 @@ export class ResourceHandler {
   async handle(kind: ServedKind, request: ApiRequest): Promise<void> {
     const { verb } = request.info;
     if (verb === 'patch') patchKindOf(request.exchange.headers['content-type'], kind);
+    if ((verb === 'update' || verb === 'patch') && request.info.name === '') throw badRequest('name must be provided');
     // What cannot be answered in an acceptable form is not done either.
     formatFor(kind, request);
     const measured = this.#resources.measured(kind);
@@ -193,13 +194,11 @@ export class ResourceHandler {
     const patchKind = patchKindOf(exchange.headers['content-type'], kind);
     const options = writeQuery(request.query, 'PatchOptions', patchKind === 'apply');
     const { namespace, name, subresource } = request.info;
-    const body = await parsePatch(await readBody(exchange), patchKind, kind.definition.struct).catch(
-      (error: unknown) => {
-        // That the object is missing goes before what is wrong with the patch.
-        if (patchKind !== 'apply' || subresource !== '') this.#resources.get(kind, namespace, name);
-        throw error;
-      },
-    );
+    const body = await parsePatch(await readBody(exchange), patchKind).catch((error: unknown) => {
+      // That the object is missing goes before what is wrong with the patch.
+      if (patchKind !== 'apply' || subresource !== '') this.#resources.get(kind, namespace, name);
+      throw error;
+    });
     const patch = { kind: patchKind, body, force: options.force === true };
     this.#send(kind, request, await this.#resources.patch(this.#call(kind, request, options), patch));
   }

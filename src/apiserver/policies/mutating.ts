@@ -11,7 +11,7 @@ import { structOf } from '../../schema/structure.ts';
 import type { TypeRef } from '../../schema/types.ts';
 import type { AdmissionPlugin, Attributes } from '../admission/plugin.ts';
 import { takeScale, withScale } from '../admission/scale-view.ts';
-import { decodeRaw, errorText } from '../resources/decoding.ts';
+import { decodeSent, errorText } from '../resources/decoding.ts';
 import { anyPolicies, type Bound, boundPolicies, Misconfigured, type PolicySpec, paramsOf } from './bindings.ts';
 import { Expressions, meets } from './expressions.ts';
 
@@ -83,7 +83,7 @@ function mutate(mutation: Mutation, expressions: Expressions, bound: Bound<Spec>
     replace(object, after as Draft);
     return;
   }
-  const next = decodeRaw(after, attributes.kind.body).draft;
+  const next = decodeSent(after, attributes.kind.body).draft;
   attributes.kind.definition.defaults?.(next);
   replace(object, next);
 }

@@ -1,4 +1,3 @@
-import { rfc3339 } from '../../base/time.ts';
 import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { badRequest, conflict, notFound, StatusError } from '../../schema/status.ts';
@@ -11,6 +10,7 @@ import { objectKey, type ServedKind } from '../registry.ts';
 import { decodeBody } from './decoding.ts';
 import { encoder, finished } from './encode.ts';
 import { settleNamespace } from './metadata.ts';
+import { withTrueCondition } from './pod-conditions.ts';
 import { uidMismatch } from './update.ts';
 
 export const BINDING = new BodyKind({ group: '', version: 'v1', kind: 'Binding' }, () =>
@@ -98,16 +98,9 @@ function checkBindable(call: Call, pod: KubeObject, binding: Draft): void {
 
 function bound(core: Core, kind: ServedKind, pod: KubeObject, binding: Draft): KubeObject {
   const node: string = binding.target.name;
-  const conditions: readonly { type: string; lastTransitionTime?: string }[] = pod.status?.conditions ?? [];
-  const scheduled = {
-    type: 'PodScheduled',
-    status: 'True',
-    lastProbeTime: null,
-    lastTransitionTime: rfc3339(core.clock.now()),
-  };
   const labels = { ...pod.metadata.labels, ...binding.metadata.labels };
-  const nodeLabels = lookup(core, 'nodes', '', '', node)?.metadata.labels ?? {};
-  for (const key of TOPOLOGY) if (nodeLabels[key] !== undefined) labels[key] ??= nodeLabels[key];
+  const nodeLabels = (binding.target.kind === 'Node' && lookup(core, 'nodes', '', '', node)?.metadata.labels) || {};
+  for (const key of TOPOLOGY) if (nodeLabels[key] !== undefined) labels[key] = nodeLabels[key];
   const annotations = { ...pod.metadata.annotations, ...binding.metadata.annotations };
   const metadata = {
     ...pod.metadata,
@@ -117,7 +110,7 @@ function bound(core: Core, kind: ServedKind, pod: KubeObject, binding: Draft): K
   const { nominatedNodeName: _, ...known } = pod.status ?? {};
   const status = {
     ...known,
-    conditions: [...conditions.filter((condition) => condition.type !== 'PodScheduled'), scheduled],
+    conditions: withTrueCondition(pod, 'PodScheduled', {}, core.clock.now()),
   };
   return finished(kind, { ...pod, metadata, spec: { ...pod.spec, nodeName: node }, status }, '');
 }

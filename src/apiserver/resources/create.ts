@@ -16,7 +16,7 @@ import { writeRevision } from './list-options.ts';
 import { bookUpdate } from './managers.ts';
 import { dedupeOwners, fillSystemFields, generatedName, settleNamespace, wipeServerFields } from './metadata.ts';
 import { storeObject } from './store-object.ts';
-import { validated } from './validate.ts';
+import { validated, validateType } from './validate.ts';
 import { convertedToStore, ready, servedBytes, toServed, toStored, trusted } from './versions.ts';
 
 const NAME_TRIES = 8;
@@ -37,8 +37,7 @@ export async function createDraft(
 ): Promise<Answer> {
   const { kind } = call;
   settleNamespace(call, draft);
-  const sent: unknown = draft.metadata.resourceVersion;
-  if (!isPost(call)) writeRevision(draft.metadata.resourceVersion);
+  const sent: string | undefined = draft.metadata.resourceVersion;
   delete draft.metadata.resourceVersion;
   wipeServerFields(draft);
   dedupeOwners(draft, call.warn);
@@ -52,6 +51,7 @@ export async function createDraft(
     dedupeOwners(draft, call.warn);
     if (kind.custom === null) emptyToNull(kind.definition.struct, draft);
   }
+  if (!isPost(call)) writeRevision(sent);
   fillSystemFields(draft, core.clock.now(), core.random);
   const stored = toStored(kind, draft);
   // Strategies see the name: labels of a Job are made of it.
@@ -63,6 +63,7 @@ export async function createDraft(
   const allocation = call.subresource === '' ? core.allocations.allocate(kind.stored, stored, null) : NO_ALLOCATION;
   try {
     validated(kind, stored.metadata.name ?? '', (errors) => {
+      if (!validateType(kind, stored, errors)) return;
       validateMetadata(stored as unknown as KubeObject, kind.definition, errors);
       own?.validate?.(stored as unknown as KubeObject, errors, context);
     });
@@ -88,8 +89,8 @@ export async function createDraft(
 const isPost = (call: Call): boolean => call.name === '';
 
 /** Upstream's storage refuses what has a version already; only a POST comes to it with one. */
-function refuseResourceVersion(version: unknown): void {
-  if (typeof version === 'string' && /^0*[1-9]\d*$/.test(version)) {
+function refuseResourceVersion(version = ''): void {
+  if (/^0*[1-9]\d*$/.test(version)) {
     throw new StatusError(500, '', 'resourceVersion should not be set on objects to be created');
   }
 }

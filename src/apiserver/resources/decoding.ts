@@ -1,6 +1,5 @@
-import { isRecord } from '../../base/json.ts';
+import { clone, isRecord } from '../../base/json.ts';
 import { decodeObject } from '../../schema/decode.ts';
-import { invalidStatus } from '../../schema/field-errors.ts';
 import type { Draft } from '../../schema/kind.ts';
 import { groupVersion } from '../../schema/object.ts';
 import { unknownFieldErrors } from '../../schema/parse.ts';
@@ -17,26 +16,26 @@ function internalPackage(group: string): string {
   return group === '' ? 'core' : group.split('.')[0]!;
 }
 
+/** The version that `apiVersion` names, which may leave out the version of the expected group, or everything. */
+function versionMeant(apiVersion: unknown, expected: BodyKind): string {
+  const text = typeof apiVersion === 'string' ? apiVersion : '';
+  if (text === '' || text === '/' || text === `${expected.group}/`)
+    return groupVersion(expected.group, expected.version);
+  return text.startsWith('/') ? text.slice(1) : text;
+}
+
 function checkTypeMeta(json: Record<string, unknown>, expected: BodyKind, kinds: KindRegistry): void {
   const wanted = groupVersion(expected.group, expected.version);
-  const apiVersion = typeof json.apiVersion === 'string' && json.apiVersion !== '' ? json.apiVersion : wanted;
+  const apiVersion = expected.custom === null ? versionMeant(json.apiVersion, expected) : json.apiVersion || wanted;
   const kind = typeof json.kind === 'string' && json.kind !== '' ? json.kind : expected.kind;
+  const otherVersion = (): StatusError =>
+    badRequest(`the API version in the data (${apiVersion}) does not match the expected API version (${wanted})`);
+  if (expected.custom !== null && apiVersion === wanted) return;
+  if (expected.custom !== null || typeof apiVersion !== 'string') throw otherVersion();
   if ((apiVersion === wanted || expected.earlier.includes(apiVersion)) && kind === expected.kind) return;
-  if (expected.custom !== null) {
-    if (apiVersion !== wanted)
-      throw badRequest(
-        `the API version in the data (${apiVersion}) does not match the expected API version (${wanted})`,
-      );
-    const name = isRecord(json.metadata) ? String(json.metadata.name ?? '') : '';
-    throw invalidStatus(expected, name, [
-      { kind: 'invalid', field: 'kind', value: kind, detail: `must be ${expected.kind}` },
-    ]);
-  }
   const version = apiVersion.slice(apiVersion.indexOf('/') + 1);
   const known = kinds.findByKind(apiVersion, kind);
-  if (known !== null && kind === expected.kind && known.definition.group === expected.group) {
-    throw badRequest(`the API version in the data (${apiVersion}) does not match the expected API version (${wanted})`);
-  }
+  if (known !== null && kind === expected.kind && known.definition.group === expected.group) throw otherVersion();
   const why =
     known === null || kind === expected.kind
       ? `no kind "${kind}" is registered for version "${apiVersion}" in scheme "pkg/runtime/scheme.go:111"`
@@ -77,6 +76,27 @@ export function decodeRaw(
   return { draft, unknown: unknownFieldErrors(decoded.unknown) };
 }
 
+/**
+ * As `decodeRaw`, for what a client sent. A custom resource keeps its type for `validateType`; as another kind, it has
+ * no schema that could make a field unknown.
+ */
+export function decodeSent(
+  json: unknown,
+  expected: BodyKind,
+  forms: readonly NumberForm[] = [],
+): ReturnType<typeof decodeRaw> {
+  if (expected.custom === null || !isRecord(json)) return decodeRaw(json, expected, forms);
+  const apiVersion = String(json.apiVersion || groupVersion(expected.group, expected.version));
+  const kind = String(json.kind || expected.kind);
+  const hasSchema = kind === expected.kind && apiVersion.startsWith(`${expected.group}/`);
+  const decoded = decodeRaw(hasSchema ? json : { metadata: json.metadata, status: json.status }, expected, forms);
+  if (hasSchema) return { ...decoded, draft: Object.assign(decoded.draft, { apiVersion }) };
+  return {
+    draft: { ...clone(json), ...decoded.draft, apiVersion, kind },
+    unknown: decoded.unknown.filter((error) => error.startsWith('unknown field "metadata.')),
+  };
+}
+
 /** Decodes a request body, with the errors and strictness of a create or update. */
 export function decodeBody(body: Body, expected: BodyKind, call: Call, kinds: KindRegistry): Draft {
   const json = isRecord(body.json) ? body.json : {};
@@ -87,7 +107,7 @@ export function decodeBody(body: Body, expected: BodyKind, call: Call, kinds: Ki
     );
   let decoded: { draft: Draft; unknown: readonly string[] };
   try {
-    decoded = decodeRaw(json, expected, body.forms);
+    decoded = decodeSent(json, expected, body.forms);
   } catch (error) {
     throw error instanceof StatusError && error.code !== 400 ? error : refuse(errorText(error));
   }

@@ -1,5 +1,5 @@
 import { isReady } from '../../api/shared/pod-state.ts';
-import { isRecord } from '../../base/json.ts';
+import { deepEqual, isRecord } from '../../base/json.ts';
 import { rfc3339 } from '../../base/time.ts';
 import { invalidStatus } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -17,6 +17,7 @@ import { decodeBody } from './decoding.ts';
 import { type Deletion, deletionOf, remove } from './delete.ts';
 import { encoder, finished } from './encode.ts';
 import { settleNamespace } from './metadata.ts';
+import { withTrueCondition } from './pod-conditions.ts';
 
 export const EVICTION = new BodyKind(
   { group: 'policy', version: 'v1', kind: 'Eviction', earlier: ['policy/v1beta1'] },
@@ -45,11 +46,10 @@ export async function evict(core: Core, call: Call, body: Body): Promise<Answer>
       { kind: 'invalid', field: `deleteOptions.${UNSAFE}`, value: true, detail },
     ]);
   }
-  const deletion = deletionOf(options);
   const dryRun = call.dryRun || (Array.isArray(options.dryRun) && options.dryRun.length > 0);
   const asked: Call = { ...call, dryRun, subresource: '' };
-  const entry = podEntry(core, asked);
-  const pod = entry.value;
+  const pod = podEntry(core, asked).value;
+  const deletion = deletionOf(options);
   if (isFree(pod)) {
     await evictPod(core, asked, pod.status?.phase === 'Pending' ? guarded(deletion, pod) : deletion);
     return successStatus(201);
@@ -192,30 +192,15 @@ async function markDisrupted(core: Core, call: Call, deletion: Deletion): Promis
   const entry = podEntry(core, call);
   const pod = entry.value;
   const wanted = deletion.preconditions;
-  if (wanted?.uid !== undefined && wanted.uid !== pod.metadata.uid) return deletion;
-  if (wanted?.resourceVersion !== undefined && wanted.resourceVersion !== pod.metadata.resourceVersion) return deletion;
-  const conditions: readonly { type: string; status: string; reason?: string }[] = pod.status?.conditions ?? [];
-  if (
-    conditions.some(
-      ({ type, status, reason }) => type === 'DisruptionTarget' && status === 'True' && reason === EVICTED,
-    )
-  )
-    return deletion;
-  const disrupted = {
-    type: 'DisruptionTarget',
-    status: 'True',
-    lastProbeTime: null,
-    lastTransitionTime: rfc3339(core.clock.now()),
-    reason: EVICTED,
-    message: 'Eviction API: evicting',
-  };
-  const others = conditions.filter((condition) => condition.type !== 'DisruptionTarget');
-  const next = finished(call.kind, { ...pod, status: { ...pod.status, conditions: [...others, disrupted] } }, '');
-  const written = await core.store.put<KubeObject>(
-    entry.key,
-    { kind: 'revision', revision: entry.revision },
-    encoder(call.kind, next),
-  );
+  if (wanted?.uid && wanted.uid !== pod.metadata.uid) return deletion;
+  if (wanted?.resourceVersion && wanted.resourceVersion !== pod.metadata.resourceVersion) return deletion;
+  const why = { reason: EVICTED, message: 'Eviction API: evicting' };
+  const conditions = withTrueCondition(pod, 'DisruptionTarget', why, core.clock.now());
+  let { revision } = entry;
+  if (!deepEqual(conditions, pod.status?.conditions)) {
+    const next = finished(call.kind, { ...pod, status: { ...pod.status, conditions } }, '');
+    ({ revision } = await core.store.put(entry.key, { kind: 'revision', revision }, encoder(call.kind, next)));
+  }
   if (wanted?.resourceVersion === undefined) return deletion;
-  return { ...deletion, preconditions: { ...wanted, resourceVersion: String(written.revision) } };
+  return { ...deletion, preconditions: { ...wanted, resourceVersion: String(revision) } };
 }

@@ -19,7 +19,7 @@ import type { Answer, Body, Call } from '../call.ts';
 import type { Core } from '../core.ts';
 import { objectKey } from '../registry.ts';
 import { createDraft } from './create.ts';
-import { decodeRaw, errorText, judgeStrict } from './decoding.ts';
+import { decodeRaw, decodeSent, errorText, judgeStrict } from './decoding.ts';
 import { resetPaths } from './managers.ts';
 import { nameless, settleName, settleNamespace } from './metadata.ts';
 import { change } from './update.ts';
@@ -56,15 +56,13 @@ export function patchedDraft(call: Call, target: BodyKind, live: KubeObject, pat
   const json = patched(target, live, patch);
   const refuse = (why: string): StatusError =>
     patch.kind === 'strategic' ? invalidStrategicPatch(patch.body.json, why) : invalidPatch(shownText(json), why);
-  if (patch.kind === 'strategic') {
-    const why = conversionError({ kind: 'struct', struct: target.struct }, patch.body.json);
-    if (why !== null) throw refuse(why);
-  } else if (isRecord(json)) checkPatchedType(call, target, json, refuse);
+  const strategic = patch.kind === 'strategic';
+  if (!strategic && isRecord(json)) checkPatchedType(call, target, json, refuse);
   let decoded: ReturnType<typeof decodeRaw>;
   try {
-    decoded = decodeRaw(json, target);
+    decoded = decodeSent(json, target);
   } catch (error) {
-    throw refuse(errorText(error));
+    throw refuse((strategic && conversionError({ kind: 'struct', struct: target.struct }, json)) || errorText(error));
   }
   judgeStrict([...patch.body.strictErrors, ...decoded.unknown], call, refuse);
   return placed(call, decoded.draft);
@@ -86,9 +84,12 @@ function checkPatchedType(
   const apiVersion = groupVersion(target.group, target.version);
   const kind = json.kind ?? '';
   const version = json.apiVersion ?? '';
-  if (version === apiVersion && (kind === target.kind || (kind === '' && target.custom === null))) return;
+  const isComplete = typeof kind === 'string' && kind !== '' && /^[^/]+(\/[^/]+)?$/.test(String(version));
+  if (target.custom !== null && isComplete && typeof version === 'string') return;
+  const isOwnKind = target.custom === null && (kind === '' || kind === target.kind);
+  if (isOwnKind && version === apiVersion) return;
   // Without a version, upstream decodes into its internal type, where it finds no name.
-  if (version === '' && target.custom === null && (kind === '' || kind === target.kind)) {
+  if (isOwnKind && version === '') {
     const fields = Object.keys(json).filter((key) => key !== 'kind' && key !== 'apiVersion');
     judgeStrict(
       fields.map((key) => `unknown field "${key}"`),

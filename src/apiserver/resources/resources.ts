@@ -17,8 +17,7 @@ import type { Reviews } from './reviews.ts';
 import { getScale, patchScale, updateScale } from './scale.ts';
 import { update } from './update.ts';
 
-/** How often a caller may be told to come back before deletecollection gives up on an object. */
-const COLLECTION_PAGE = 500;
+const DELETIONS_AT_ONCE = 500;
 
 /**
  * The verbs, free of any transport: HTTP and the in-process client both stand on them. All of them validate and admit;
@@ -124,11 +123,17 @@ export class Resources {
 
   /** Deletes everything the query selects; answers the objects it found (k8s.io/apiserver pkg/registry/rest/delete.go). */
   async deleteCollection(call: Call, query: ListQuery, deletion: Deletion): Promise<Listing> {
-    const listing = await this.listConverted(call.kind, call.namespace, query);
-    for (let i = 0; i < listing.entries.length; i += COLLECTION_PAGE) {
-      const page = listing.entries.slice(i, i + COLLECTION_PAGE);
+    // Upstream lists in pages, so a resourceVersion without a match names an exact revision.
+    const listing = await this.listConverted(call.kind, call.namespace, {
+      ...query,
+      limit: query.limit || Number.MAX_SAFE_INTEGER,
+    });
+    // With preconditions, the first object that fails them ends the request.
+    const { uid, resourceVersion } = deletion.preconditions ?? {};
+    const size = uid === undefined && resourceVersion === undefined ? DELETIONS_AT_ONCE : 1;
+    for (let i = 0; i < listing.entries.length; i += size) {
       await Promise.all(
-        page.map(({ value }) =>
+        listing.entries.slice(i, i + size).map(({ value }) =>
           this.delete(
             { ...call, name: value.metadata.name ?? '', namespace: value.metadata.namespace ?? '' },
             deletion,

@@ -1,12 +1,12 @@
 import { AGE, integer, NAME } from '../../api/shared/columns.ts';
 import { statusCount } from '../../api/shared/workload-columns.ts';
-import { clone } from '../../base/json.ts';
+import { clone, isRecord } from '../../base/json.ts';
 import { rfc3339 } from '../../base/time.ts';
 import type { Column, Draft, KindDefinition, ScaleMapping } from '../../schema/kind.ts';
 import { serverSideApply } from '../../schema/managed-fields/server-side-apply.ts';
 import { validateMetadata } from '../../schema/metadata.ts';
 import type { KubeObject, ManagedFieldsEntry } from '../../schema/object.ts';
-import { notFound, StatusError } from '../../schema/status.ts';
+import { badRequest, internalError, notFound, StatusError } from '../../schema/status.ts';
 import { structOf } from '../../schema/structure.ts';
 import { BodyKind } from '../body-kind.ts';
 import type { Answer, Body, Call } from '../call.ts';
@@ -45,10 +45,29 @@ function mappingOf(call: Call): ScaleMapping {
   return scale;
 }
 
+/** What a patch sees where a custom resource has no replicas. */
+const UNSET = -(2 ** 31);
+
+const lacksReplicas = (object: KubeObject, { path }: ScaleMapping): boolean =>
+  path !== undefined &&
+  path.reduce<unknown>((value, key) => (isRecord(value) ? value[key] : undefined), object) === undefined;
+
+const replicasField = ({ path = [] }: ScaleMapping): string => `the spec replicas field ".${path.join('.')}"`;
+
 export function getScale(core: Core, call: Call): Answer {
   const entry = core.store.get<KubeObject>(objectKey(call.kind, call.namespace, call.name));
   if (entry === null) throw notFound(call.kind.subject, call.name);
-  return answerOf(toServed(call.kind, entry.value), mappingOf(call));
+  const [object, mapping] = [toServed(call.kind, entry.value), mappingOf(call)];
+  if (lacksReplicas(object, mapping)) throw internalError(`${replicasField(mapping)} does not exist`);
+  return answerOf(object, mapping);
+}
+
+const DEFAULT_PATH = ['spec', 'replicas'];
+
+/** The Scale with the managers of the replicas, as a write sees it. */
+function withOwners(scale: KubeObject, live: KubeObject, { path = DEFAULT_PATH }: ScaleMapping): KubeObject {
+  const managedFields = toScaleFields(live.metadata.managedFields ?? [], path);
+  return managedFields.length === 0 ? scale : { ...scale, metadata: { ...scale.metadata, managedFields } };
 }
 
 /** Writes the replicas of a Scale into the object; everything else of it is read-only. */
@@ -63,7 +82,10 @@ async function writeScale(
     core,
     { ...call, subresource: 'scale' },
     (live) => {
-      const scale = make(scaleOf(live, mapping), live);
+      const unset = lacksReplicas(live, mapping);
+      const current = scaleOf(live, unset ? { ...mapping, specReplicas: () => UNSET } : mapping);
+      const scale = make(withOwners(current, live, mapping), live);
+      if (unset && scale.spec?.replicas === UNSET) throw badRequest(`${replicasField(mapping)} cannot be empty`);
       checkScale(call, scale, live);
       const draft = clone(live) as unknown as Draft;
       if ((scale.metadata.resourceVersion ?? '') !== '')
@@ -89,17 +111,18 @@ function checkScale(call: Call, scale: Draft, live: KubeObject): void {
     },
     { group: 'autoscaling', kind: 'Scale' },
   );
-  checkUid(call, scale, live);
+  if (call.kind.custom === null) checkUid(call, scale, live);
 }
 
 export function updateScale(core: Core, call: Call, body: Body): Promise<Answer> {
   const draft = decodeBody(body, SCALE, call, core.kinds);
   settleNamespace(call, draft);
   settleName(call, draft);
-  return writeScale(core, call, () => draft);
+  return writeScale(core, call, (_scale, live) => {
+    checkUid(call, draft, live);
+    return draft;
+  });
 }
-
-const DEFAULT_PATH = ['spec', 'replicas'];
 
 /** Server-side apply of a Scale: who applies it owns the replicas, and nothing else of the object. */
 function applyScale(core: Core, call: Call, patch: Patch): Promise<Answer> {
@@ -112,7 +135,7 @@ function applyScale(core: Core, call: Call, patch: Patch): Promise<Answer> {
     const { object, managedFields } = serverSideApply({
       kind: { group: 'autoscaling', version: 'v1', kind: 'Scale' } as KindDefinition,
       struct: SCALE.struct,
-      live: { ...scale, metadata: { ...scale.metadata, managedFields: toScaleFields(entries, path) } },
+      live: scale,
       patch: configurationOf(patch),
       manager: call.manager,
       apiVersion: version,

@@ -5,6 +5,7 @@ import { dropGatedFields } from '../../schema/gated-fields.ts';
 import type { Draft, UpdateStrategy } from '../../schema/kind.ts';
 import { validateMetadataUpdate } from '../../schema/metadata.ts';
 import type { KubeObject, ManagedFieldsEntry } from '../../schema/object.ts';
+import { copyDecoded } from '../../schema/sent-empty.ts';
 import { conflict, notFound, STALE_WRITE } from '../../schema/status.ts';
 import type { Entry } from '../../store/store.ts';
 import { StoreConflict } from '../../store/store.ts';
@@ -21,7 +22,7 @@ import { bookUpdate } from './managers.ts';
 import { dedupeOwners, restoreSystemFields, settleName, settleNamespace } from './metadata.ts';
 import { validateChange } from './ratchet.ts';
 import { storeObject } from './store-object.ts';
-import { validated } from './validate.ts';
+import { validated, validateType } from './validate.ts';
 import { convertedToStore, ready, servedBytes, toServed, toStored, trusted } from './versions.ts';
 
 /** Makes the new object of a write from the live one (in the version of the request). The live one is frozen. */
@@ -49,7 +50,8 @@ export function update(core: Core, call: Call, body: Body): Promise<Answer> {
   if (entry === null) return createByUpdate(core, call, draft);
   return change(core, call, (live) => {
     checkUid(call, draft, live);
-    const fresh = { ...draft, metadata: { ...draft.metadata } };
+    const fresh = copyDecoded(draft);
+    fresh.metadata = { ...draft.metadata };
     if (!back) call.kind.definition.defaults?.(fresh);
     return fresh;
   });
@@ -111,7 +113,6 @@ async function changeOnce(
   const before = kind.custom === null ? entry.value : live;
   const draft = make(live);
   if (kind.definition.namespaced) draft.metadata.namespace ??= call.namespace;
-  checkVersion(call, draft, live);
   dedupeOwners(draft, call.warn);
   if (book === undefined) bookUpdate(core, call, draft, live);
   else book(draft, live);
@@ -137,6 +138,7 @@ async function changeOnce(
     dedupeOwners(draft, call.warn);
     if (kind.custom === null) emptyToNull(kind.definition.struct, draft);
   }
+  checkVersion(call, draft, live);
   const stored = toStored(kind, draft);
   restoreSystemFields(stored, before);
   prepare(core, call, stored, before);
@@ -243,7 +245,8 @@ function validate(core: Core, call: Call, stored: Draft, old: KubeObject): void 
         : definition,
       errors,
     );
-    if (strategy !== undefined) validateChange(call, strategy, object, old, errors, context);
+    if (strategy !== undefined && validateType(call.kind, object, errors))
+      validateChange(call, strategy, object, old, errors, context);
   });
   for (const text of strategy?.warnings?.(object, old, context) ?? []) call.warn(text);
 }

@@ -12,3 +12,15 @@ export function validated(
   run(errors);
   if (errors.list.length > 0) throw invalidStatus(as, name, errors.list);
 }
+
+/** A custom resource keeps the type that it was sent with until it is validated. False if that type is wrong. */
+export function validateType(
+  { custom, definition, apiVersion }: ServedKind,
+  object: { readonly apiVersion: string; readonly kind: string },
+  errors: FieldErrors,
+): boolean {
+  if (custom === null || (object.kind === definition.kind && object.apiVersion === apiVersion)) return true;
+  if (object.kind !== definition.kind) errors.invalid('kind', object.kind, `must be ${definition.kind}`);
+  if (object.apiVersion !== apiVersion) errors.invalid('apiVersion', object.apiVersion, `must be ${apiVersion}`);
+  return false;
+}

@@ -9,7 +9,7 @@ import type { Attributes, Judge } from '../admission/plugin.ts';
 import { takeScale, withScale } from '../admission/scale-view.ts';
 import type { Core } from '../core.ts';
 import { Expressions, meets } from '../policies/expressions.ts';
-import { decodeRaw } from '../resources/decoding.ts';
+import { decodeSent } from '../resources/decoding.ts';
 import { toServed } from '../resources/versions.ts';
 import { addressOf } from './address.ts';
 import { anyHooks, type Hook, hooksFor, type Match } from './hooks.ts';
@@ -177,7 +177,7 @@ function patchInPlace(object: Draft, patch: unknown, { hook, kind }: Match, attr
   }
   try {
     const document = JSON.parse(JSON.stringify(inVersion(object, attributes.kind, kind))) as object;
-    const patched = decodeRaw(applyJsonPatch(document, patch), kind.body).draft;
+    const patched = decodeSent(applyJsonPatch(document, patch), kind.body).draft;
     next = inVersion(patched, kind, attributes.kind) as unknown as Draft;
   } catch (error) {
     throw calling(hook, error instanceof Error ? error.message : String(error));

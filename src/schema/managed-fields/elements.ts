@@ -68,12 +68,18 @@ export function itemElement(type: ListType, item: unknown, index: number): strin
   return element;
 }
 
+/** A key that is null is present, and takes no default. */
+function keyValue(key: KeyField, item: object): unknown {
+  const value = getOwn(item, key.name);
+  return value === undefined ? key.default : value;
+}
+
 function keyElement(keys: readonly KeyField[], item: object): string {
   let text = 'k:{';
   let separator = '';
   for (const key of keys) {
-    const value = getOwn(item, key.name) ?? key.default;
-    if (value === undefined || value === null) continue;
+    const value = keyValue(key, item);
+    if (value === undefined) continue;
     text += separator + key.prefix + (typeof value === 'number' ? String(value) : JSON.stringify(value));
     separator = ',';
   }
@@ -82,7 +88,7 @@ function keyElement(keys: readonly KeyField[], item: object): string {
 
 /** The names of a list's keys if the item has none of them, and none has a default; otherwise null. */
 export function missingKeys(type: ListType, item: Readonly<Record<string, unknown>>): readonly string[] | null {
-  const present = (key: KeyField): boolean => (getOwn(item, key.name) ?? key.default ?? null) !== null;
+  const present = (key: KeyField): boolean => keyValue(key, item) !== undefined;
   return keysOf(type).some(present) ? null : keysOf(type).map(({ name }) => name);
 }
 

@@ -23,9 +23,11 @@ function goTypeName(value: unknown): string {
   return 'string';
 }
 
-function scalarProblem(scalar: string, value: unknown): string | null {
+function scalarProblem({ scalar, go }: Extract<TypeRef, { kind: 'scalar' }>, value: unknown): string | null {
   switch (scalar) {
     case 'any':
+      return go === 'v1.FieldsV1' && !isRecord(value) ? `expected map, got &{${goValue(value)}}` : null;
+    case 'intOrString':
     case 'duration':
       return null;
     case 'int32':
@@ -34,7 +36,8 @@ function scalarProblem(scalar: string, value: unknown): string | null {
       return typeof value === 'number' ? null : `expected numeric (int or float), got ${goTypeName(value)}`;
     case 'boolean':
       return typeof value === 'boolean' ? null : `expected boolean, got &{${goValue(value)}}`;
-    case 'intOrString':
+    case 'time':
+    case 'microTime':
     case 'quantity':
       return typeof value !== 'object' ? null : `expected any scalar, got &{${goValue(value)}}`;
     default:
@@ -54,7 +57,7 @@ class Checker {
   check(type: TypeRef, value: unknown, path: string): void {
     if (value === null || value === undefined) return;
     if (type.kind === 'scalar') {
-      const problem = scalarProblem(type.scalar, value);
+      const problem = scalarProblem(type, value);
       if (problem !== null) this.#report(path, problem);
     } else if (type.kind === 'list') this.#list(type, value, path);
     else this.#map(type, value, path);
@@ -66,6 +69,8 @@ class Checker {
       this.#report(path, `expected map, got &{${goValue(value)}}`);
       return;
     }
+    // OpenAPI takes an object without properties for one that may have any.
+    if (type.kind === 'struct' && type.struct.fields.length === 0) return;
     for (const key of Object.keys(value).sort(compareText)) {
       const inner = memberType(type, key);
       if (inner === null) this.#report(`${path}.${key}`, 'field not declared in schema');

@@ -51,7 +51,6 @@ export function conversionError(type: TypeRef, value: unknown): string | null {
       : `cannot restore struct from: ${kindOf(value)}`;
   }
   for (const key of Object.keys(value)) {
-    if (key.startsWith('$')) continue;
     const member = type.kind === 'map' ? type.value : type.struct.byName.get(key)?.type;
     const error = member === undefined ? null : conversionError(member, value[key]);
     if (error !== null) return error;

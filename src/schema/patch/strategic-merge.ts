@@ -30,14 +30,14 @@ function memberOf(type: TypeRef, key: string): Member {
   return { type: field.type, strategy, mergeKey: field.patchMergeKey ?? '' };
 }
 
-/** A value the live object does not have: without nulls, without directives. Undefined when it only was a directive. */
+/** A value the live object does not have: without nulls and without the maps that hold `$patch`. Other directives stay, as fields. */
 function added(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(added).filter((element) => element !== undefined);
   if (!isRecord(value)) return value;
   if (Object.hasOwn(value, DIRECTIVE)) return undefined;
   const out: JsonRecord = {};
   for (const key of Object.keys(value)) {
-    if (value[key] === null || key === RETAIN_KEYS || isOrderKey(key) || isDeletionKey(key)) continue;
+    if (value[key] === null) continue;
     const kept = added(value[key]);
     if (kept !== undefined) setOwn(out, key, kept);
   }
@@ -65,7 +65,7 @@ function mergeList(
   member: Member,
   isDeletion: boolean,
 ): unknown[] {
-  if (member.strategy !== 'merge') return [...patch];
+  if (member.strategy !== 'merge' && !isDeletion) return [...patch];
   const element = member.type.kind === 'list' ? member.type.element : member.type;
   const mergeElement = (from: JsonRecord, by: JsonRecord): JsonRecord => mergeMap(from, by, element);
   return mergeLists(original, patch, member.mergeKey, isDeletion, mergeElement);

@@ -44,9 +44,11 @@ export class Campaign {
   /** Once set, no further case starts. */
   interrupted = false;
   readonly #lanes: readonly Lane[];
+  readonly #boost: number;
   #underWay = 0;
 
-  constructor(servers: Servers) {
+  constructor(servers: Servers, boost: number) {
+    this.#boost = boost;
     let serial = 0;
     this.#lanes = Array.from({ length: LANES }, (_, lane) => new Lane(servers, lane, () => serial++));
   }
@@ -69,7 +71,7 @@ export class Campaign {
   }
 
   async runCase(resource: Resource, seed: number, lane = this.#lanes[0]!): Promise<void> {
-    const generated = generateCase(seed, resource, (field) => this.fields.add(field));
+    const generated = generateCase(seed, resource, this.#boost, (field) => this.fields.add(field));
     this.#underWay += generated.steps.length;
     const { codes, findings } = await lane.run(generated);
     this.#underWay -= generated.steps.length;

@@ -225,7 +225,7 @@ class CaseGenerator {
   }
 }
 
-/** The same seed and resource always give the same case. */
-export function generateCase(seed: number, resource: Resource, onField: (field: string) => void): Case {
-  return { seed, resource, steps: new CaseGenerator(new Dice(seed), resource, onField).steps() };
+/** The same seed, resource and boost always give the same case. */
+export function generateCase(seed: number, resource: Resource, boost: number, onField: (field: string) => void): Case {
+  return { seed, resource, steps: new CaseGenerator(new Dice(seed, boost), resource, onField).steps() };
 }

@@ -136,14 +136,6 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       /^error decoding patch/.test(messageOf(perdure)),
   },
   {
-    id: 'custom-collection-update',
-    request: 'A PUT or PATCH of a collection of custom resources.',
-    upstream: '400 `name must be provided`.',
-    perdure: '405, as both do for built-in kinds.',
-    matches: (finding) =>
-      isCustom(finding) && messageOf(finding.upstream) === 'name must be provided' && finding.perdure.code === 405,
-  },
-  {
     id: 'custom-scale-apply',
     request: 'An apply to `scale` of a custom resource without `managedFields`, or with some of another version.',
     upstream: '500: it cannot convert the Scale.',
@@ -195,20 +187,6 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       (/<clusterIP>|<nodePort>/.test(String(difference.perdure)) || /provided port is/.test(messageOf(perdure))),
   },
   {
-    id: 'empty-value',
-    request:
-      'An update that only replaces an absent field with an empty value, an apply to a `claimRef` that is `{}`, or an empty value where upstream only tests for presence: a list in a ResourceSlice, or `claims` or `overhead` in a pod.',
-    upstream: 'May tell the two apart: it raises `generation`, or accepts or refuses the request.',
-    perdure: 'Treats them as the same, except for `managedFields` in a pod template.',
-    matches: (finding) =>
-      (finding.upstream.code === 200 && /1 conflict: .*: \.spec\.claimRef$/.test(messageOf(finding.perdure))) ||
-      (sendsEmptyValue(finding) &&
-        (finding.difference.where === '.metadata.generation' ||
-          /only one of `sharedCounters` or `devices`|claims may not be set for Resources at pod-level|Overhead set without/.test(
-            messageOf(finding.upstream),
-          ))),
-  },
-  {
     id: 'integer-overflow',
     request: 'A strategic merge patch or an apply with a number that does not fit a 32-bit field.',
     upstream: 'Cuts the number to 32 bits.',
@@ -255,43 +233,6 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       /^(object does not implement the Object interfaces|you requested Partial)/.test(messageOf(upstream)),
   },
   {
-    id: 'apply-of-wrong-type',
-    request:
-      'An apply with a value of the wrong type where the OpenAPI schema is loose: a time, an int-or-string, `fieldsV1`, or an empty struct.',
-    upstream: 'Refuses it, with 500 from its schema check, or later with 409 or 422.',
-    perdure: 'Refuses it too, but may do so at the other step. It does not check `fieldsV1` in a template.',
-    matches: (finding) =>
-      /^failed to create typed patch object.*\.metadata\.managedFields\[\d+\]\.fieldsV1/.test(
-        messageOf(finding.upstream),
-      ) ||
-      (isFailure(finding.upstream) &&
-        isFailure(finding.perdure) &&
-        storesTheSame(finding) &&
-        [finding.upstream, finding.perdure].some((it) =>
-          /^failed to (create typed patch|convert new) object/.test(messageOf(it)),
-        )),
-  },
-  {
-    id: 'apply-of-null-key',
-    request: 'An apply of a list item whose only key field is `null`.',
-    upstream: 'Takes the key to be empty.',
-    perdure: '500, as both do when the key is absent.',
-    matches: (finding) =>
-      !isFailure(finding.upstream) &&
-      /:\s*null\b/.test(sent(finding)) &&
-      /omits all key fields/.test(messageOf(finding.perdure)),
-  },
-  {
-    id: 'misplaced-directive',
-    request:
-      'A strategic merge patch with `$retainKeys` in a map that the object lacks, or with `$patch: delete` at its root.',
-    upstream: 'Refuses it with 422 or 400.',
-    perdure: 'Applies the first. It refuses the second, but may use the other code.',
-    matches: (finding) =>
-      /map\[\$retainKeys:.*unrecognized type/.test(messageOf(finding.upstream)) ||
-      (/"\$patch":"delete"\}$/.test(sent(finding)) && isFailure(finding.upstream) && isRefused(finding)),
-  },
-  {
     id: 'invalid-binding',
     request: 'An update of a pod, or a stream to it, after a Binding gave it an invalid node name or annotation.',
     upstream: 'Refuses every update with 422, and a stream with 400.',
@@ -301,18 +242,6 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       ((/is invalid: (spec\.nodeName|metadata\.annotations): Invalid value/.test(messageOf(upstream)) &&
         perdure.code === 200) ||
         (/^Name parameter invalid/.test(messageOf(upstream)) && perdure.code === 404)),
-  },
-  {
-    id: 'custom-status-version',
-    request: 'A write to `status` of a custom resource that also changes `apiVersion` or `kind`.',
-    upstream: 'Ignores that change.',
-    perdure: '422.',
-    matches: (finding) =>
-      isCustom(finding) &&
-      /\/status\b/.test(finding.request.path) &&
-      finding.upstream.code === 200 &&
-      isRefused(finding) &&
-      /"path":\["(apiVersion|kind)"\]/.test(JSON.stringify(finding.step.body?.edits ?? null)),
   },
   {
     id: 'custom-scale-protobuf',
@@ -342,49 +271,6 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     upstream: '422.',
     perdure: 'Accepts it.',
     matches: ({ upstream }) => /generateName: Invalid value: "\.\.?": may not be/.test(messageOf(upstream)),
-  },
-  {
-    id: 'custom-order-of-checks',
-    request: 'A write of a custom resource with the wrong `kind` or method, which is invalid in a second way too.',
-    upstream: 'Reports the other error, with 400, 404 or 409.',
-    perdure: 'Reports the `kind` with 422, or the method with 405.',
-    matches: (finding) =>
-      isCustom(finding) &&
-      [400, 404, 409].includes(finding.upstream.code) &&
-      storesTheSame(finding) &&
-      (finding.perdure.code === 405 || /is invalid: kind: Invalid value/.test(messageOf(finding.perdure))),
-  },
-  {
-    id: 'scale-managed-fields',
-    request: 'A JSON patch of `managedFields` through `scale`.',
-    upstream: 'Applies it to the entries that own `replicas`.',
-    perdure: 'Has no entries there, so the patch can fail with 422.',
-    matches: (finding) =>
-      /\/scale\b/.test(finding.request.path) &&
-      /"path":"\/metadata\/managedFields/.test(sent(finding)) &&
-      isRefused(finding),
-  },
-  {
-    id: 'collection-delete-at-version',
-    request: 'A delete of a collection with `resourceVersion` in the query.',
-    upstream: 'Ignores objects that were created after that version.',
-    perdure: 'Includes them, so they fail the precondition with 409.',
-    matches: ({ step, request, upstream, perdure }) =>
-      step.verb === 'deletecollection' &&
-      /[?&]resourceVersion=/.test(request.path) &&
-      upstream.code === 200 &&
-      perdure.code === 409,
-  },
-  {
-    id: 'collection-delete-with-uid',
-    request: 'A delete of a collection with a `uid` precondition that only one of its objects meets.',
-    upstream: '409, and may stop before it reaches that object.',
-    perdure: '409, and may have deleted that object.',
-    matches: ({ step, request, upstream, perdure }) =>
-      step.verb === 'deletecollection' &&
-      /[?&]uid=/.test(request.path) &&
-      upstream.code === 409 &&
-      perdure.code === 409,
   },
   {
     id: 'crd-status-with-spec',

@@ -17,10 +17,19 @@ const options = new Command('npm run differential:api --')
   .option('--requests <count>', 'number of requests to compare', Number, 10_000)
   .option('--seed <number>', 'seed of the run (default: random)', Number)
   .option('--kinds <pattern>', 'only the kinds that match this regular expression', '.*')
+  .option('--boost <factor>', 'make rare parameters, headers and edits this many times as likely', Number, 1)
   .option('--case <seed>', 'replay one case from a report', Number)
   .option('--shrink <groups>', 'number of groups whose example is shrunk, most serious first', Number, 20)
   .parse()
-  .opts<{ upstream: string; requests: number; seed?: number; kinds: string; case?: number; shrink: number }>();
+  .opts<{
+    upstream: string;
+    requests: number;
+    seed?: number;
+    kinds: string;
+    boost: number;
+    case?: number;
+    shrink: number;
+  }>();
 
 /** Generated webhooks and policies are stored, and must not act on the requests of other cases. */
 const FLAGS = [
@@ -51,7 +60,7 @@ if (resources.length === 0) throw new Error(`upstream serves no kind that matche
 
 const seed = options.seed ?? randomInt(2 ** 32);
 console.log(`seed ${seed}, kube-apiserver ${(await servers.upstream.get('/version')).gitVersion}`);
-const campaign = new Campaign(servers);
+const campaign = new Campaign(servers, options.boost);
 const { tally } = campaign;
 // SIGUSR2 ends the run early with a report.
 process.on('SIGUSR2', () => {

@@ -1,0 +1,17 @@
+import { rfc3339 } from '../../base/time.ts';
+import type { KubeObject } from '../../schema/object.ts';
+
+interface Condition {
+  readonly type: string;
+  readonly status: string;
+  readonly lastTransitionTime?: string;
+}
+
+/** The conditions of a pod with one of them true. It keeps its place, and its time if it was true already. */
+export function withTrueCondition(pod: KubeObject, type: string, why: object, now: number): readonly Condition[] {
+  const conditions: readonly Condition[] = pod.status?.conditions ?? [];
+  const old = conditions.find((each) => each.type === type);
+  const lastTransitionTime = old?.status === 'True' ? old.lastTransitionTime : rfc3339(now);
+  const condition = { type, status: 'True', lastProbeTime: null, lastTransitionTime, ...why } as Condition;
+  return old === undefined ? [...conditions, condition] : conditions.map((each) => (each === old ? condition : each));
+}

@@ -1,0 +1,26 @@
+// Decoding drops an optional list, map or byte string that is empty, as storage does. A few of upstream's rules run
+// before that, and tell an empty value from an absent one; they ask here.
+
+const emptyFields = new WeakMap<object, readonly string[]>();
+
+export function noteSentEmpty(decoded: object, field: string): void {
+  emptyFields.set(decoded, [...(emptyFields.get(decoded) ?? []), field]);
+}
+
+export const wasSentEmpty = (decoded: object, field: string): boolean =>
+  emptyFields.get(decoded)?.includes(field) === true;
+
+/** Whether the request set the field, even to an empty value. */
+export const wasSent = (decoded: Readonly<Record<string, unknown>>, field: string): boolean =>
+  decoded[field] !== undefined || wasSentEmpty(decoded, field);
+
+/** Whether the request had an empty value anywhere in this part. */
+export const holdsSentEmpty = (value: unknown): boolean =>
+  typeof value === 'object' && value !== null && (emptyFields.has(value) || Object.values(value).some(holdsSentEmpty));
+
+/** A shallow copy that remembers which fields were sent empty. */
+export function copyDecoded<T extends object>(decoded: T): T {
+  const copy = { ...decoded };
+  for (const field of emptyFields.get(decoded) ?? []) noteSentEmpty(copy, field);
+  return copy;
+}
