@@ -18,6 +18,8 @@ export interface Call {
   /** The field manager, if the request names one. */
   readonly fieldManager?: string | undefined;
   readonly dryRun: boolean;
+  /** It is one of the deletions of a deletecollection. */
+  readonly ofCollection?: true;
   readonly fieldValidation: FieldValidation;
   /** Takes a text for the `Warning` header. */
   warn(text: string): void;

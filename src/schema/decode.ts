@@ -252,6 +252,15 @@ export function decodeObject(struct: StructInfo, json: unknown, forms: readonly 
   return { object: object as Draft, unknown: sawUnknown ? explain(struct, json, forms).unknown : [] };
 }
 
+export function decodes(struct: StructInfo, json: unknown): boolean {
+  try {
+    decodeObject(struct, json);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** What Go writes for the zero value of the struct: its non-optional fields. */
 export function zeroOf(struct: StructInfo): JsonRecord {
   return structDecoder(struct)({}) as JsonRecord;

@@ -63,6 +63,8 @@ export interface RowCondition {
 
 /** What one endpoint (main, status, another subresource) takes from a request and how it judges it. */
 export interface UpdateStrategy {
+  /** Overrides the kind's, or for `status` the default of `['change']`. */
+  readonly metadataOnUpdate?: KindDefinition['metadataOnUpdate'];
   /** Carries over from `old` what this endpoint does not own; bumps generation where the kind has one. */
   prepare?(draft: Draft, old: KubeObject, context: StrategyContext): void;
   validate?(object: KubeObject, old: KubeObject, errors: FieldErrors, context: StrategyContext): void;

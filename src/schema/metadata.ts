@@ -102,6 +102,31 @@ function isBuiltIn(apiVersion: string): boolean {
   return !group.includes('.') || group.endsWith('.k8s.io');
 }
 
+export const MAX_MANAGER = 128;
+const MAX_SUBRESOURCE = 256;
+
+export function validateManager(manager: string, field: string, errors: FieldErrors): void {
+  if (byteLength(manager) > MAX_MANAGER) errors.tooLong(field, MAX_MANAGER);
+  const bad = /[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u.exec(manager);
+  if (bad === null) return;
+  const code = bad[0].codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0');
+  errors.invalid(field, manager, `invalid character U+${code} (at position ${bad.index})`);
+}
+
+/** Entries whose names `old` has are accepted, because earlier releases stored any. */
+function validateManagedFields({ metadata }: KubeObject, old: KubeObject | null, errors: FieldErrors): void {
+  const stored = old?.metadata.managedFields ?? [];
+  for (const [i, { manager, operation = '', fieldsType, subresource }] of (metadata.managedFields ?? []).entries()) {
+    if (stored.some((entry) => entry.manager === manager && entry.subresource === subresource)) continue;
+    const at = `metadata.managedFields[${i}]`;
+    if (operation !== 'Apply' && operation !== 'Update')
+      errors.invalid(`${at}.operation`, operation, 'must be `Apply` or `Update`');
+    if (fieldsType && fieldsType !== 'FieldsV1') errors.invalid(`${at}.fieldsType`, fieldsType, 'must be `FieldsV1`');
+    validateManager(manager ?? '', `${at}.manager`, errors);
+    if (byteLength(subresource ?? '') > MAX_SUBRESOURCE) errors.tooLong(`${at}.subresource`, MAX_SUBRESOURCE);
+  }
+}
+
 function validateCommon(object: KubeObject, errors: FieldErrors): void {
   const { metadata } = object;
   validateLabels(metadata.labels, 'metadata.labels', errors);
@@ -146,6 +171,7 @@ export function validateMetadata(
   if (generation < 0) errors.invalid('metadata.generation', generation, 'must be greater than or equal to 0');
   validateCommon(object, errors);
   validateAllFinalizers(object, kind, errors);
+  validateManagedFields(object, null, errors);
 }
 
 const FIXED = [
@@ -202,9 +228,12 @@ export function validateMetadataUpdate(
   old: KubeObject,
   kind: MetadataRules,
   errors: FieldErrors,
+  metadataOnUpdate = kind.metadataOnUpdate,
 ): void {
-  if (object.metadata === old.metadata || !suspicious(object, old, kind)) return;
-  const rules = kind.metadataOnUpdate ?? (isBuiltIn(object.apiVersion) ? ['change', 'itself'] : ['change']);
+  if (object.metadata === old.metadata) return;
+  validateManagedFields(object, old, errors);
+  if (!suspicious(object, old, kind)) return;
+  const rules = metadataOnUpdate ?? (isBuiltIn(object.apiVersion) ? ['change', 'itself'] : ['change']);
   validateGenerateName(object, 'path', errors);
   validateCommon(object, errors);
   validateFinalizers(object.metadata.finalizers, 'metadata.finalizers', errors);

@@ -7,8 +7,11 @@ export function noteSentEmpty(decoded: object, field: string): void {
   emptyFields.set(decoded, [...(emptyFields.get(decoded) ?? []), field]);
 }
 
-export const wasSentEmpty = (decoded: object, field: string): boolean =>
-  emptyFields.get(decoded)?.includes(field) === true;
+/** The fields that were sent empty and have not been given a default since. */
+export const fieldsSentEmpty = (decoded: object): readonly string[] =>
+  emptyFields.get(decoded)?.filter((field) => !(field in decoded)) ?? [];
+
+export const wasSentEmpty = (decoded: object, field: string): boolean => fieldsSentEmpty(decoded).includes(field);
 
 /** Whether the request set the field, even to an empty value. */
 export const wasSent = (decoded: Readonly<Record<string, unknown>>, field: string): boolean =>
@@ -16,7 +19,9 @@ export const wasSent = (decoded: Readonly<Record<string, unknown>>, field: strin
 
 /** Whether the request had an empty value anywhere in this part. */
 export const holdsSentEmpty = (value: unknown): boolean =>
-  typeof value === 'object' && value !== null && (emptyFields.has(value) || Object.values(value).some(holdsSentEmpty));
+  typeof value === 'object' &&
+  value !== null &&
+  (fieldsSentEmpty(value).length > 0 || Object.values(value).some(holdsSentEmpty));
 
 /** A shallow copy that remembers which fields were sent empty. */
 export function copyDecoded<T extends object>(decoded: T): T {

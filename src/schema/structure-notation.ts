@@ -10,8 +10,8 @@ import type { FieldInfo, Scalar, StructInfo, TypeRef } from './types.ts';
  * - type: `s`tring `b`ytes `t`ruth `i`nt32 `l` int64 `d`ouble `q`uantity `x` int-or-string `T`ime `M`icrotime `D`uration `a`ny,
  *   with `<go.Name>` when the Go type is a named one; `#definition`; `[]element` (`[]*` pointers, `[]!` a message of its own in
  *   protobuf); `{}value`.
- * - flags: `o` left out when zero, `p` Go pointer, `r` required in OpenAPI, `a` atomic map. Go's `omitempty` does nothing for a
- *   plain struct, so such a field has no `o` and is always written.
+ * - flags: `o` left out when zero, `p` Go pointer, `r` required in OpenAPI, `a` atomic map, `g` granular although its struct is
+ *   atomic. Go's `omitempty` does nothing for a plain struct, so such a field has no `o` and is always written.
  * - `e`: protobuf numbers of embedded messages that JSON inlines, `E`: their Go names. `s`: patch strategy, `k`: patch merge key.
  *   `l`: list keys, or `set`. `d`: schema default.
  */
@@ -38,10 +38,11 @@ const SCALARS: Readonly<Record<string, readonly [Scalar, string]>> = {
 
 interface Options {
   readonly list: string | undefined;
-  readonly atomicMap: boolean;
+  /** Where the field overrides its type. */
+  readonly atomic: boolean | undefined;
 }
 
-const NONE: Options = { list: undefined, atomicMap: false };
+const NONE: Options = { list: undefined, atomic: undefined };
 
 /** Splits `<go.Name>rest`; the name is null when the notation has none. */
 function named(text: string): readonly [string | null, string] {
@@ -75,23 +76,23 @@ function listOf(text: string, options: Options, structs: StructSource): TypeRef 
 function typeOf(text: string, options: Options, structs: StructSource): TypeRef {
   if (text.startsWith('#')) {
     const struct = structs.structOf(text.slice(1));
-    return { kind: 'struct', struct: options.atomicMap ? atomicCopy(struct) : struct };
+    return { kind: 'struct', struct: withAtomic(struct, options.atomic ?? struct.atomic) };
   }
   if (text.startsWith('[]')) return listOf(text.slice(2), options, structs);
   if (text.startsWith('{}')) {
     const [go, rest] = named(text.slice(2));
     const value = typeOf(rest, NONE, structs);
-    const mapType = options.atomicMap ? 'atomic' : 'granular';
+    const mapType = options.atomic ? 'atomic' : 'granular';
     return { kind: 'map', value, mapType, go: go ?? `map[string]${goNameOf(value)}` };
   }
   const [scalar, plain] = SCALARS[text[0]!]!;
   return { kind: 'scalar', scalar, go: named(text.slice(1))[0] ?? plain };
 }
 
-/** The same struct where one field declares it atomic. */
-function atomicCopy(struct: StructInfo): StructInfo {
-  if (struct.atomic) return struct;
-  return Object.create(struct, { atomic: { value: true } }) as StructInfo;
+/** The same struct where one field declares it atomic, or granular. */
+function withAtomic(struct: StructInfo, atomic: boolean): StructInfo {
+  if (struct.atomic === atomic) return struct;
+  return Object.create(struct, { atomic: { value: atomic } }) as StructInfo;
 }
 
 function capitalized(name: string): string {
@@ -108,7 +109,7 @@ export function fieldOf(text: string, structs: StructSource): FieldInfo {
   return {
     name: name!,
     go: extra.g ?? capitalized(name!),
-    type: typeOf(type!, { list: extra.l, atomicMap: flags.includes('a') }, structs),
+    type: typeOf(type!, { list: extra.l, atomic: /[ag]/.test(flags) ? flags.includes('a') : undefined }, structs),
     omitEmpty: flags.includes('o'),
     pointer: flags.includes('p'),
     number: Number(numbered!.slice(digits)),

@@ -83,3 +83,5 @@ export function hasStruct(definitionName: string): boolean {
 export function structNames(): readonly string[] {
   return [...index().keys()];
 }
+
+export const OBJECT_META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';

@@ -25,6 +25,7 @@ function schemaOf(sources, struct, field) {
   if (atomicMap) mapType = 'atomic';
   if (listType !== undefined && listType !== 'atomic') out.list = listType === 'set' ? 'set' : keys.join('+');
   if (mapType === 'atomic') out.atomic = true;
+  if (applied?.type?.elementRelationship === 'separable') out.granular = true;
   if (
     applied !== undefined &&
     'default' in applied &&
@@ -52,7 +53,8 @@ function fieldText(sources, struct, field) {
     (field.omitEmpty ? 'o' : '') +
     (field.pointer ? 'p' : '') +
     (schema.required ? 'r' : '') +
-    (schema.atomic ? 'a' : '');
+    (schema.atomic ? 'a' : '') +
+    (schema.granular ? 'g' : '');
   const parts = [field.json, field.type, `${flags}${field.number ?? 0}`];
   if (field.go !== capitalized(field.json)) parts.push(`g=${field.go}`);
   if (field.embedded?.length) parts.push(`e=${field.embedded.join('+')}`);

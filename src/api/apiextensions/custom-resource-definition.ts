@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -5,6 +6,7 @@ import { defineKind } from '../generic.ts';
 import { CREATED_AT, NAME } from '../shared/columns.ts';
 import type { Json } from '../shared/json.ts';
 import { keepOld, takeAllButStatus, validateImmutable } from '../shared/transitions.ts';
+import { validateApproval } from './approval.ts';
 import { validateNameForms } from './names.ts';
 import { validateDefinition } from './validation.ts';
 
@@ -37,9 +39,36 @@ function rememberStored(draft: Draft): void {
 const established = (object: KubeObject): boolean =>
   (object.status?.conditions ?? []).some((c: Json) => c.type === 'Established' && c.status === 'True');
 
+function isCertificate(pem: string): boolean {
+  try {
+    return new X509Certificate(pem).raw.length > 0;
+  } catch {
+    return false;
+  }
+}
+
+/** The `caBundle` of the conversion webhook, if it has one that holds no certificate. */
+function brokenAuthority({ spec }: KubeObject): string | undefined {
+  const bundle: string | undefined = spec.conversion?.webhook?.clientConfig?.caBundle;
+  const blocks = Buffer.from(bundle ?? '', 'base64')
+    .toString()
+    .match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g);
+  return blocks?.some(isCertificate) ? undefined : bundle;
+}
+
+/** A placeholder may stay, but an established CRD cannot be given one. */
+function validateAuthority(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
+  const bundle = brokenAuthority(object);
+  if (bundle === undefined || brokenAuthority(old) !== undefined) return;
+  const why = 'unable to load root certificates: unable to parse bytes as PEM block';
+  errors.invalid('spec.conversion.webhookClientConfig.caBundle', bundle, why);
+}
+
 function validateUpdate(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   validateDefinition(object, errors);
+  validateApproval(object, old, errors);
   if (established(old)) {
+    validateAuthority(object, old, errors);
     validateImmutable(object.spec.scope, old.spec.scope, 'spec.scope', errors);
     validateImmutable(object.spec.names?.kind, old.spec.names?.kind, 'spec.names.kind', errors);
   }
@@ -60,7 +89,6 @@ export const customResourceDefinition = defineKind({
   metadataOnUpdate: ['change'],
   generation: true,
   unconditionalUpdate: false,
-  resetFields: { status: [['metadata'], ['spec']] },
   defaults,
   create: {
     prepare(draft) {
@@ -77,6 +105,7 @@ export const customResourceDefinition = defineKind({
       if (object.metadata.generateName)
         errors.invalid('metadata.generateName', object.metadata.generateName, NAME_RULE);
       validateDefinition(object, errors);
+      validateApproval(object, null, errors);
     },
   },
   update: {

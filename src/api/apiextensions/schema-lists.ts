@@ -57,19 +57,17 @@ function validateMapKeys(schema: Json, field: string, errors: FieldErrors): void
 /** A key that an item may lack must have a default, else two items could not be told apart. */
 function validateKeyPresence(schema: Json, keys: readonly string[], field: string, errors: FieldErrors): void {
   const { items } = schema;
-  if (items.nullable === true) {
-    errors.forbidden(`${field}.items.nullable`, 'cannot be nullable when x-kubernetes-list-type is map');
-  }
   for (const key of keys) {
     const property = items.properties?.[key];
     const at = `${field}.items.properties[${key}]`;
-    if (property?.default === undefined && !(items.required ?? []).includes(key)) {
+    if (property === undefined) continue;
+    if (property.default === undefined && !(items.required ?? []).includes(key)) {
       errors.required(
         `${at}.default`,
         'this property is in x-kubernetes-list-map-keys, so it must have a default or be a required property',
       );
     }
-    if (property?.nullable === true) {
+    if (property.nullable === true) {
       errors.forbidden(`${at}.nullable`, 'this property is in x-kubernetes-list-map-keys, so it cannot be nullable');
     }
   }
@@ -94,6 +92,8 @@ export function validateListExtensions(schema: Json, field: string, errors: Fiel
   if (isArray && listType === 'set' && schema.items !== undefined)
     validateSetItems(schema.items, `${field}.items`, errors);
   if (!LIST_TYPES.includes(listType)) notOneOf(`${field}.x-kubernetes-list-type`, listType, LIST_TYPES, errors);
+  if ((listType === 'map' || listType === 'set') && schema.items?.nullable === true)
+    errors.forbidden(`${field}.items.nullable`, `cannot be nullable when x-kubernetes-list-type is ${listType}`);
   if (listType === 'map') validateMapKeys(schema, field, errors);
   else if (keys.length > 0) {
     errors.invalid(

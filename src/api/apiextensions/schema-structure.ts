@@ -50,7 +50,7 @@ function validateNested(schema: Json, field: string, either: boolean, errors: Fi
   validateConstraints(schema, field, either, errors);
   for (const [keyword, wanted] of Object.entries(STRUCTURE_ONLY)) {
     const value = schema[keyword];
-    if (value === undefined || value === '' || value === false || value === null) continue;
+    if (value === undefined || value === null || (value === false && keyword !== 'default')) continue;
     errors.forbidden(`${field}.${keyword}`, `must be ${wanted} to be structural`);
   }
   for (const [name, property] of Object.entries<Json>(schema.properties ?? {})) {
@@ -73,7 +73,7 @@ function validateMetadata(schema: Json, field: string, root: boolean, errors: Fi
   const at = `${field}.properties[metadata]`;
   if (metadata.type !== 'object') errors.invalid(`${at}.type`, metadata.type ?? '', 'must be object');
   if (!root) return;
-  const { type: _type, description: _description, default: _default, properties = {}, ...rest } = metadata;
+  const { type: _type, default: _default, properties = {}, ...rest } = metadata;
   const others = Object.keys(properties).filter((name) => name !== 'name' && name !== 'generateName');
   if (others.length > 0 || Object.keys(rest).length > 0) {
     errors.forbidden(
@@ -128,7 +128,7 @@ function validateNode(schema: Json, field: string, level: Level, errors: FieldEr
   const root = level === 'root';
   if (isSchema(schema.items)) validateNode(schema.items, `${field}.items`, 'item', errors);
   for (const [name, property] of Object.entries<Json>(schema.properties ?? {})) {
-    if (!root || name !== 'metadata') validateNode(property, `${field}.properties[${name}]`, 'field', errors);
+    validateNode(property, `${field}.properties[${name}]`, 'field', errors);
   }
   if (schema.additionalProperties !== undefined && root) {
     errors.forbidden(`${field}.additionalProperties`, 'must not be used at the root');
@@ -153,13 +153,7 @@ function validateDeclared(constraint: Json, declared: Json, from: string, field:
     validateDeclared(constraint.items, declared.items, `${from}.items`, `${field}.items`, errors);
   for (const [name, property] of Object.entries<Json>(constraint.properties ?? {})) {
     const at = `.properties[${name}]`;
-    validateDeclared(
-      property,
-      declared.properties?.[name] ?? declared.additionalProperties,
-      from + at,
-      field + at,
-      errors,
-    );
+    validateDeclared(property, declared.properties?.[name], from + at, field + at, errors);
   }
 }
 

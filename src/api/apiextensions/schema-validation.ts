@@ -1,4 +1,5 @@
 import type { FieldErrors } from '../../schema/field-errors.ts';
+import { fieldsSentEmpty, wasSentEmpty } from '../../schema/sent-empty.ts';
 import { validateDefaults } from '../../schema/structural/defaults.ts';
 import type { Schema } from '../../schema/structural/schema.ts';
 import type { Json } from '../shared/json.ts';
@@ -13,7 +14,8 @@ function validateKeywords(schema: Json, field: string, errors: FieldErrors): voi
   const { type = '' } = schema;
   if (type !== '' && !TYPES.includes(type)) errors.notSupported(`${field}.type`, type, TYPES);
   for (const keyword of UNSUPPORTED) {
-    if (schema[keyword] !== undefined) errors.forbidden(`${field}.${keyword}`, `${keyword} is not supported`);
+    const sent = schema[keyword] !== undefined || (keyword === 'dependencies' && wasSentEmpty(schema, keyword));
+    if (sent) errors.forbidden(`${field}.${keyword}`, `${keyword} is not supported`);
   }
   if (type === 'null') {
     errors.forbidden(`${field}.type`, 'type cannot be set to null, use nullable as an alternative');
@@ -32,22 +34,38 @@ function validateKeywords(schema: Json, field: string, errors: FieldErrors): voi
   }
 }
 
-/** Keywords, list types and texts of rules of a node and of all below it; `meta` names the type or metadata around. */
-function validateNode(schema: Json, field: string, meta: string, errors: FieldErrors): void {
-  if (schema.default !== undefined && meta !== '') {
-    errors.forbidden(`${field}.default`, `must not be set in top-level ${meta}`);
-  }
+/** What the nodes above a node rule out in it. */
+interface Around {
+  /** It is, or is inside, the `apiVersion`, `kind` or `metadata` of a resource. */
+  readonly inMeta: boolean;
+  /** Where it is, if it can have no default there. */
+  readonly noDefault: string;
+}
+
+function aroundProperty(schema: Json, name: string, root: boolean, around: Around): Around {
+  const isResource = root || schema['x-kubernetes-embedded-resource'] === true;
+  if (!isResource || !['apiVersion', 'kind', 'metadata'].includes(name)) return around;
+  return { inMeta: true, noDefault: root ? `in top-level ${name}` : around.noDefault };
+}
+
+/** Keywords, list types and texts of rules of a node and of all below it. */
+function validateNode(schema: Json, field: string, around: Around, errors: FieldErrors): void {
+  if (schema.default !== undefined && around.noDefault !== '')
+    errors.forbidden(`${field}.default`, `must not be set ${around.noDefault}`);
   validateKeywords(schema, field, errors);
+  if (around.inMeta && schema['x-kubernetes-embedded-resource'] === true)
+    errors.forbidden(`${field}.x-kubernetes-embedded-resource`, 'must not be used inside of resource meta');
   if (isSchema(schema.additionalProperties)) {
-    validateNode(schema.additionalProperties, `${field}.additionalProperties`, meta, errors);
+    const noDefault = around.inMeta ? 'inside additionalProperties applying to object metadata' : around.noDefault;
+    validateNode(schema.additionalProperties, `${field}.additionalProperties`, { ...around, noDefault }, errors);
   }
   const root = field.endsWith('openAPIV3Schema');
-  for (const [name, property] of Object.entries<Json>(schema.properties ?? {})) {
-    const own = root && ['apiVersion', 'kind', 'metadata'].includes(name) ? name : meta;
-    validateNode(property, `${field}.properties[${name}]`, own, errors);
-  }
-  for (const [sub, at] of junctors(schema, field)) validateNode(sub, at, meta, errors);
-  if (isSchema(schema.items)) validateNode(schema.items, `${field}.items`, meta, errors);
+  for (const [name, property] of Object.entries<Json>(schema.properties ?? {}))
+    validateNode(property, `${field}.properties[${name}]`, aroundProperty(schema, name, root, around), errors);
+  for (const [sub, at] of junctors(schema, field)) validateNode(sub, at, around, errors);
+  for (const [name, definition] of Object.entries<Json>(schema.definitions ?? {}))
+    validateNode(definition, `${field}.definitions[${name}]`, around, errors);
+  if (isSchema(schema.items)) validateNode(schema.items, `${field}.items`, around, errors);
   if (schema['x-kubernetes-preserve-unknown-fields'] === false) {
     errors.invalid(`${field}.x-kubernetes-preserve-unknown-fields`, false, 'must be true or undefined');
   }
@@ -58,6 +76,7 @@ function validateNode(schema: Json, field: string, meta: string, errors: FieldEr
 /** A keyword anywhere in the schema that rules out judging its structure. */
 function foreignKeyword(schema: Json): string | undefined {
   if (Array.isArray(schema.items)) return 'items';
+  if (schema['x-kubernetes-preserve-unknown-fields'] === false) return 'x-kubernetes-preserve-unknown-fields';
   const below = [
     schema.items,
     schema.additionalProperties,
@@ -79,7 +98,7 @@ export function validateRootWithStatus(schema: Json, field: string, errors: Fiel
   if (schema.type && schema.type !== 'object')
     errors.invalid(`${field}.type`, schema.type, `only "object" is allowed as the type ${when}`);
   else {
-    const keyword = Object.keys(schema).find((each) => NOT_AT_ROOT.test(each));
+    const keyword = [...Object.keys(schema), ...fieldsSentEmpty(schema)].find((each) => NOT_AT_ROOT.test(each));
     if (keyword !== undefined) errors.invalid(field, schema, `${keyword} is not allowed ${when}`);
   }
 }
@@ -95,7 +114,7 @@ export function validateSchema(schema: Json, field: string, errors: FieldErrors)
   if (foreign === undefined) validateStructure(schema, field, errors);
   if (foreign === undefined && errors.list.length === before) validateDefaults(schema as Schema, field, errors);
   const sound = foreign === undefined && errors.list.length === before;
-  validateNode(schema, field, '', errors);
+  validateNode(schema, field, { inMeta: false, noDefault: '' }, errors);
   if (sound) validateRules(schema, field, errors);
   if (foreign !== undefined && errors.list.length === before)
     errors.invalid(field, '', `OpenAPIV3Schema '${foreign.replace('$', '')}' is not supported`);

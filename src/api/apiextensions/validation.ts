@@ -132,9 +132,14 @@ function validateVersion(versions: readonly Json[], i: number, errors: FieldErro
       validateRootWithStatus(schema, `${at}.openAPIV3Schema`, errors);
     validateSchema(schema, `${at}.openAPIV3Schema`, errors);
   }
-  const selectable = schema === undefined ? null : once('selectableFields');
+  const selectable = version.selectableFields === undefined ? null : once('selectableFields');
   if (selectable !== null) {
-    validateSelectable(version.selectableFields ?? [], schema, `${selectable}.selectableFields`, errors);
+    const at = `${selectable}.selectableFields`;
+    // Upstream looks for the schema only in the place where the selectable fields are.
+    if (schema !== undefined && selectable === fieldOf(versions, 'schema', i))
+      validateSelectable(version.selectableFields, schema, at, errors);
+    else if (selectable === 'spec') errors.invalid(at, '', 'may only be set when validations.schema is included');
+    else errors.invalid(at, '', 'may only be set when `version.schema.openAPIV3Schema` is not included');
   }
   const subresources = once('subresources');
   if (subresources !== null) validateSubresources(version.subresources, subresources, errors);
@@ -153,7 +158,7 @@ function validateVersionNames(versions: readonly Json[], errors: FieldErrors): v
   if (versions.filter((version) => version.storage === true).length !== 1) {
     errors.invalid('spec.versions', versions, 'must have exactly one version marked as storage version');
   }
-  const messages = versions.length === 0 ? [] : dns1035Label(versions[0].name ?? '');
+  const messages = versions[0]?.name ? dns1035Label(versions[0].name) : [];
   if (messages.length > 0) errors.invalid('spec.version', versions[0].name, messages.join(','));
 }
 

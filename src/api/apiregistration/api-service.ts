@@ -76,7 +76,12 @@ export const apiService = defineKind({
     validate: (object, _old, errors) => validate(object, errors),
   },
   status: {
-    prepare: takeStatusAlone,
+    prepare(draft, old) {
+      const { deletionTimestamp } = draft.metadata;
+      takeStatusAlone(draft, old);
+      // Unlike other kinds, it leaves this one for validation to refuse.
+      if (deletionTimestamp !== undefined) draft.metadata.deletionTimestamp = deletionTimestamp;
+    },
     validate(object, _old, errors) {
       eachItem(object.status?.conditions, 'status.conditions', ({ status }, at) =>
         optionalOneOf(status, ['True', 'False', 'Unknown'], `${at}.status`, errors),

@@ -109,7 +109,7 @@ export const cronJob: KindDefinition = defineKind({
     warnings: (object) => [...nameWarnings(object), ...warnings(object)],
   },
   update: { prepare: takeAllButStatus, validate, warnings },
-  status: { prepare: takeStatusOnly },
+  status: { prepare: takeStatusOnly, metadataOnUpdate: [] },
   columns: [
     NAME,
     text('Schedule', (object) => object.spec.schedule),

@@ -40,7 +40,6 @@ export const job: KindDefinition = defineKind({
   plural: 'jobs',
   categories: ['all'],
   namespaced: true,
-  metadataOnUpdate: ['change'],
   generation: true,
   gatedFields: TEMPLATE_GATES,
   defaultPropagation: 'Orphan',

@@ -120,7 +120,7 @@ export const certificateSigningRequest = defineKind({
   plural: 'certificatesigningrequests',
   shortNames: ['csr'],
   namespaced: false,
-  nameRule: () => [],
+  nameRule: 'path',
   create: { prepare: stampRequester, validate },
   update: {
     prepare(draft, old) {

@@ -47,7 +47,6 @@ export const namespace = defineKind({
   namespaced: false,
   verbs: ['create', 'delete', 'get', 'list', 'patch', 'update', 'watch'],
   nameRule: 'label',
-  metadataOnUpdate: ['change'],
   returnsDeleted: true,
   defaults,
   create: {
@@ -75,6 +74,7 @@ export const namespace = defineKind({
       kind: 'Namespace',
       verbs: ['update'],
       strategy: {
+        metadataOnUpdate: ['change'],
         prepare: (draft, old) => keepOld(draft, old, 'status'),
         validate(object, _old, errors) {
           for (const [i, name] of (object.spec?.finalizers ?? []).entries()) {

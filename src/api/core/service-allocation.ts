@@ -159,7 +159,10 @@ export class ServiceAllocator {
       fillFamilies(draft, old);
       this.#fillIps(draft, old, taken);
     }
-    if (needsNodePort(service)) this.#fillNodePorts(draft, old, taken);
+    if (needsNodePort(service)) {
+      if (old === null) this.#fillNodePorts(draft, taken);
+      else this.#updateNodePorts(draft, old, taken);
+    }
     if (needsHealthCheckPort(service)) this.#fillHealthCheckPort(draft, old, taken);
   }
 
@@ -196,32 +199,34 @@ export class ServiceAllocator {
     taken.push(() => this.#ips.release(value));
   }
 
-  /** Ports of one number and several protocols share a node port. */
-  #fillNodePorts(draft: Draft, old: KubeObject | null, taken: (() => void)[]): void {
+  /** In a new Service, ports of one number and several protocols share a node port, and no others may. */
+  #fillNodePorts(draft: Draft, taken: (() => void)[]): void {
     const ports: ServicePort[] = draft.spec.ports ?? [];
-    const mine = ownNodePorts(old);
-    const allocates = allocatesNodePorts(draft as KubeObject);
     const byPort = new Map<number, number>();
     for (const [i, port] of ports.entries()) {
-      const asked = port.nodePort ?? 0;
-      if (asked === 0 && !allocates) continue;
+      if (!port.nodePort && !allocatesNodePorts(draft)) continue;
       const shared = byPort.get(port.port);
-      const wanted = asked !== 0 ? asked : (shared ?? this.#askedFor(ports, port.port, mine));
-      port.nodePort = wanted === 0 ? this.#nextPort(taken) : wanted;
-      if (wanted !== 0) this.#takePort(draft, `spec.ports[${i}].nodePort`, wanted, mine, taken);
-      mine.add(port.nodePort);
+      const asked = port.nodePort || shared || ports.find((each) => each.port === port.port && each.nodePort)?.nodePort;
+      if (asked && asked !== shared) this.#takePort(draft, i, asked, taken);
+      port.nodePort = asked || this.#nextPort(taken);
       byPort.set(port.port, shared ?? port.nodePort);
     }
   }
 
-  #askedFor(ports: readonly ServicePort[], number: number, mine: ReadonlySet<number>): number {
-    const asked = ports.find((port) => port.port === number && (port.nodePort ?? 0) !== 0)?.nodePort ?? 0;
-    return mine.has(asked) ? 0 : asked;
+  /** An update gives each port without a node port one of its own. */
+  #updateNodePorts(draft: Draft, old: KubeObject, taken: (() => void)[]): void {
+    const ports: ServicePort[] = draft.spec.ports ?? [];
+    const mine = ownNodePorts(old);
+    for (const [i, port] of ports.entries()) {
+      if (port.nodePort && !mine.has(port.nodePort)) this.#takePort(draft, i, port.nodePort, taken);
+      if (port.nodePort) mine.add(port.nodePort);
+      else if (allocatesNodePorts(draft)) port.nodePort = this.#nextPort(taken);
+    }
   }
 
-  #takePort(draft: Draft, field: string, port: number, mine: ReadonlySet<number>, taken: (() => void)[]): void {
-    const problem = mine.has(port) ? null : this.#tryPort(port, taken);
-    if (problem !== null) throw invalid(draft, field, port, problem);
+  #takePort(draft: Draft, index: number, port: number, taken: (() => void)[]): void {
+    const problem = this.#tryPort(port, taken);
+    if (problem !== null) throw invalid(draft, `spec.ports[${index}].nodePort`, port, problem);
   }
 
   /** Takes a port, or says why it cannot be taken. */

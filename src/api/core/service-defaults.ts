@@ -2,6 +2,7 @@ import { deepEqual } from '../../base/json.ts';
 import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import {
+  allocatesNodePorts,
   needsClusterIp,
   needsHealthCheckPort,
   needsNodePort,
@@ -52,7 +53,7 @@ export function carryAllocated(draft: Draft, old: KubeObject): void {
     if ((spec.clusterIPs ?? []).length === 0) spec.clusterIPs = before.clusterIPs;
   }
   normalizeClusterIps(draft, old);
-  if (needsNodePort(old) && needsNodePort(draft)) carryNodePorts(spec.ports ?? [], before.ports ?? []);
+  if (allocatesNodePorts(old) && allocatesNodePorts(draft)) carryNodePorts(spec.ports ?? [], before.ports ?? []);
   if (needsHealthCheckPort(old) && needsHealthCheckPort(draft) && !spec.healthCheckNodePort) {
     spec.healthCheckNodePort = before.healthCheckNodePort;
   }

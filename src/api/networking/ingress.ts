@@ -132,7 +132,6 @@ export const ingress = defineKind({
   plural: 'ingresses',
   shortNames: ['ing'],
   namespaced: true,
-  metadataOnUpdate: ['change'],
   generation: true,
   create: {
     prepare(draft) {

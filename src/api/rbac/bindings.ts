@@ -74,7 +74,7 @@ function binding(kind: string, plural: string, namespaced: boolean): KindDefinit
     kind,
     plural,
     namespaced,
-    nameRule: 'path',
+    nameRule: pathSegment,
     createOnUpdate: true,
     defaults,
     create: { validate },

@@ -1,3 +1,4 @@
+import { pathSegment } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
@@ -10,7 +11,7 @@ import { validateRules } from './rules.ts';
 const COMMON = {
   group: 'rbac.authorization.k8s.io',
   version: 'v1',
-  nameRule: 'path',
+  nameRule: pathSegment,
   createOnUpdate: true,
   columns: [NAME, CREATED_AT],
 } as const;

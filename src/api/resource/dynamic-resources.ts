@@ -114,7 +114,6 @@ export const resourceClaimTemplate = defineKind({
   plural: 'resourceclaimtemplates',
   namespaced: true,
   defaults: (draft) => defaultClaimRequests(draft.spec?.spec),
-  metadataOnUpdate: ['change'],
   create: { validate: validateTemplate },
   update: {
     validate(object, old, errors, context) {

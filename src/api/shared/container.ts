@@ -1,5 +1,6 @@
 import { portName } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
+import { holdsSentEmpty, wasSent } from '../../schema/sent-empty.ts';
 import { eachItem, invalidEach, notOneOf, validateDnsLabel, validatePort } from './checks.ts';
 import { validateEnv, validateEnvFrom } from './env.ts';
 import type { Json } from './json.ts';
@@ -212,8 +213,10 @@ export function validateEphemeralContainers(
     const target: string = container.targetContainerName ?? '';
     if (target !== '' && !otherNames.has(target)) errors.add('notFound', `${at}.targetContainerName`, target);
     for (const name of FORBIDDEN_IN_EPHEMERAL) {
-      const value = container[name];
-      if (value !== undefined && (name !== 'resources' || Object.keys(value).length > 0))
+      const { resources = {} } = container;
+      if (
+        name === 'resources' ? Object.keys(resources).length > 0 || holdsSentEmpty(resources) : wasSent(container, name)
+      )
         errors.forbidden(`${at}.${name}`, NOT_EPHEMERAL);
     }
     const mounts: readonly Json[] = container.volumeMounts ?? [];

@@ -1,6 +1,7 @@
 import { dns1123Subdomain } from '../../base/names.ts';
 import { compareQuantity } from '../../base/quantity.ts';
 import { type FieldErrors, quote } from '../../schema/field-errors.ts';
+import { fieldsSentEmpty } from '../../schema/sent-empty.ts';
 import { invalidEach, notOneOf, validateAnnotations, validateDnsLabel, validateLabels } from './checks.ts';
 import { validateClaimSpec } from './claim-spec.ts';
 import { VOLUME_FIELDS, validateFieldRef, validateResourceFieldRef } from './downward-api.ts';
@@ -147,7 +148,7 @@ const CLAIM_METADATA: ReadonlySet<string> = new Set(['annotations', 'labels']);
 export function validateTemplateMetadata(metadata: Json, field: string, errors: FieldErrors): void {
   validateAnnotations(metadata?.annotations, `${field}.annotations`, errors);
   validateLabels(metadata?.labels, `${field}.labels`, errors);
-  for (const name in metadata)
+  for (const name of [...Object.keys(metadata ?? {}), ...fieldsSentEmpty(metadata)])
     if (!CLAIM_METADATA.has(name)) errors.forbidden(`${field}.${name === 'uid' ? 'uID' : name}`, 'cannot be set');
 }
 

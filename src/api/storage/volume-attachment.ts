@@ -64,6 +64,7 @@ export const volumeAttachment = defineKind({
   },
   status: {
     prepare: takeStatusAlone,
+    metadataOnUpdate: ['itself'],
     validate: (object, _old, errors) => validate(object, errors),
   },
   resetFields: { status: [['metadata'], ['spec']] },

@@ -8,7 +8,7 @@ import { groupVersion, type KubeObject } from '../../schema/object.ts';
 import { fillDefaults, prune } from '../../schema/structural/prune.ts';
 import type { Schema } from '../../schema/structural/schema.ts';
 import { validateObject } from '../../schema/structural/validate-object.ts';
-import { structOf } from '../../schema/structure.ts';
+import { OBJECT_META, structOf } from '../../schema/structure.ts';
 import { type ServedKind, serveKind } from '../registry.ts';
 import type { ConversionWebhook } from './conversion.ts';
 import type { CustomKind } from './custom-kind.ts';
@@ -43,7 +43,6 @@ interface PrinterColumn {
 }
 
 const OPEN: Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
-const OBJECT_META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 const AGE: PrinterColumn = { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' };
 
 function cellOf(column: PrinterColumn): Column['cell'] {

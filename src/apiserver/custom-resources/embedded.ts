@@ -1,4 +1,3 @@
-import { eachItem } from '../../api/shared/checks.ts';
 import type { JsonRecord } from '../../base/json.ts';
 import { isRecord } from '../../base/json.ts';
 import { dns1035Label } from '../../base/names.ts';
@@ -8,10 +7,8 @@ import { validateMetadata } from '../../schema/metadata.ts';
 import type { KubeObject, ObjectMeta } from '../../schema/object.ts';
 import type { Schema } from '../../schema/structural/schema.ts';
 import { valueSchema } from '../../schema/structural/schema.ts';
-import { structOf } from '../../schema/structure.ts';
+import { OBJECT_META, structOf } from '../../schema/structure.ts';
 import { errorText } from '../resources/decoding.ts';
-
-const OBJECT_META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 
 type Visit = (resource: JsonRecord, path: string) => void;
 
@@ -71,10 +68,5 @@ export function validateEmbedded(resource: JsonRecord, path: string, errors: Fie
   const found = new FieldErrors();
   const rules = { namespaced: metadata.namespace !== undefined, nameRule: 'path', anyFinalizers: true } as const;
   validateMetadata({ apiVersion: '', kind: '', metadata }, rules, found);
-  eachItem(metadata.managedFields, 'metadata.managedFields', ({ operation = '', fieldsType }, at) => {
-    if (operation !== 'Apply' && operation !== 'Update')
-      found.invalid(`${at}.operation`, operation, 'must be `Apply` or `Update`');
-    if (fieldsType && fieldsType !== 'FieldsV1') found.invalid(`${at}.fieldsType`, fieldsType, 'must be `FieldsV1`');
-  });
   errors.list.push(...found.list.map((error) => ({ ...error, field: `${path}.${error.field}` })));
 }

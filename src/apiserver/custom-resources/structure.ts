@@ -1,5 +1,5 @@
 import { keepsUnknown, type Schema, valueSchema } from '../../schema/structural/schema.ts';
-import { structOf } from '../../schema/structure.ts';
+import { OBJECT_META, structOf } from '../../schema/structure.ts';
 import type { FieldInfo, StructInfo, TypeRef } from '../../schema/types.ts';
 
 const ANY: TypeRef = { kind: 'scalar', scalar: 'any', go: 'interface {}' };
@@ -22,7 +22,6 @@ const SCALARS: Readonly<Record<string, TypeRef>> = {
   number: { kind: 'scalar', scalar: 'float64', go: 'float64' },
   boolean: { kind: 'scalar', scalar: 'boolean', go: 'bool' },
 };
-const OBJECT_META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 
 function typeOf(schema: Schema): TypeRef {
   if (schema['x-kubernetes-int-or-string'] === true) return ANY;

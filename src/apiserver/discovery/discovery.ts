@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { acceptClauses, notAcceptable } from '../http/negotiation.ts';
+import { acceptClauses, mediaOf, notAcceptable } from '../http/negotiation.ts';
 import type { KindRegistry } from '../registry.ts';
 import { type ServedGroup, servedGroups } from './groups.ts';
 import { type RemoteGroups, type RemoteVersion, remoteGroups, remoteResources } from './remote.ts';
@@ -19,14 +19,9 @@ type Wanted = 'aggregated' | 'plain';
 /** Which form a client asked for: the first clause that can be served (k8s.io/apiserver pkg/endpoints/discovery). */
 function wanted(accept: string | undefined, canAggregate: boolean): Wanted {
   if (accept === undefined || accept === '') return 'plain';
-  for (const { media, params } of acceptClauses(accept)) {
-    const plain =
-      media === 'application/json' ||
-      media === '*/*' ||
-      media === 'application/*' ||
-      media === 'application/yaml' ||
-      media === 'application/vnd.kubernetes.protobuf';
-    if (!plain) continue;
+  for (const clause of acceptClauses(accept)) {
+    if (mediaOf(clause) === null) continue;
+    const { params } = clause;
     const as = params.get('as');
     if (as === undefined && !params.has('v') && !params.has('g')) return 'plain';
     const known =
@@ -88,7 +83,7 @@ export class Discovery {
     const root = parts.length === 1 && (parts[0] === 'api' || parts[0] === 'apis');
     const make = this.#maker(parts, host);
     if (make === null) return null;
-    const form = wanted(accept, root);
+    const form = wanted(accept, root && path !== '/apis/');
     const key = `${form} ${parts.join('/')} ${root && parts[0] === 'api' ? host : ''}`;
     let document = this.#documents.get(key);
     if (document === undefined) {

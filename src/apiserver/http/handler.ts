@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
+import { pathSegment } from '../../base/names.ts';
 import { quote } from '../../schema/field-errors.ts';
 import type { UserInfo } from '../../schema/kind.ts';
 import { badRequest, forbidden, isStatus, StatusError } from '../../schema/status.ts';
@@ -184,12 +185,12 @@ export class RequestHandler {
 const isOutOfScope = ({ definition }: ServedKind, { namespace, verb }: RequestInfo): boolean =>
   definition.namespaced ? namespace === '' && verb !== 'list' && verb !== 'watch' : namespace !== '';
 
-/** No object can have a `/` or `%` in its name, and upstream says that instead of not finding it. */
+/** A name must be a path segment, and upstream says so instead of not finding the object. */
 function blameName(error: unknown): unknown {
   const name = isStatus(error, 'NotFound') ? error.status.details?.name : undefined;
-  const [character] = /[/%]/.exec(name ?? '') ?? [];
-  if (name === undefined || character === undefined) return error;
-  return badRequest(`Name parameter invalid: ${quote(name)}: may not contain '${character}'`);
+  const messages = pathSegment(name ?? '');
+  if (name === undefined || messages.length === 0) return error;
+  return badRequest(`Name parameter invalid: ${quote(name)}: ${messages.join(';')}`);
 }
 
 const isLongRunning = ({ verb, subresource }: RequestInfo): boolean =>

@@ -1,8 +1,9 @@
 import { keyId, type TokenIssuer } from '../authentication/service-account-tokens.ts';
 
 const CONFIGURATION = '/.well-known/openid-configuration';
-const KEYS = '/openid/v1/jwks';
-export const ISSUER_PATHS: readonly string[] = [CONFIGURATION, KEYS];
+export const KEYS_PATH = '/openid/v1/jwks';
+export const KEYS_TYPE = 'application/jwk-set+json';
+export const ISSUER_PATHS: readonly string[] = [CONFIGURATION, KEYS_PATH];
 
 interface IssuerPage {
   readonly contentType: string;
@@ -19,14 +20,14 @@ export function issuerPage(
   if (plain === CONFIGURATION) {
     const configuration = {
       issuer,
-      jwks_uri: `https://${host}${KEYS}`,
+      jwks_uri: `https://${host}${KEYS_PATH}`,
       response_types_supported: ['id_token'],
       subject_types_supported: ['public'],
       id_token_signing_alg_values_supported: [algorithm],
     };
     return { contentType: 'application/json', body: JSON.stringify(configuration) };
   }
-  if (plain !== KEYS) return null;
+  if (plain !== KEYS_PATH) return null;
   const key = { use: 'sig', kid: keyId(publicKey), alg: algorithm, ...publicKey.export({ format: 'jwk' }) };
-  return { contentType: 'application/jwk-set+json', body: JSON.stringify({ keys: [key] }) };
+  return { contentType: KEYS_TYPE, body: JSON.stringify({ keys: [key] }) };
 }

@@ -20,7 +20,7 @@ const MEDIA: Readonly<Record<string, Format['media']>> = {
   'application/*': 'json',
   '*/*': 'json',
 };
-const ACCEPTED = 'application/json, application/yaml, application/vnd.kubernetes.protobuf';
+const ENCODINGS = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf'];
 const TRANSFORMS: ReadonlySet<string> = new Set(['Table', 'PartialObjectMetadata', 'PartialObjectMetadataList']);
 
 interface AcceptClause {
@@ -57,12 +57,8 @@ export function acceptClauses(header: string): readonly AcceptClause[] {
   return sorted;
 }
 
-export function notAcceptable(early = false): StatusError {
-  const message = early
-    ? `406: Not Acceptable\n\nAvailable representations: ${ACCEPTED}`
-    : `only the following media types are accepted: ${ACCEPTED}`;
-  return early ? new StatusError(406, 'NotAcceptable', message, {}) : new StatusError(406, 'NotAcceptable', message);
-}
+export const notAcceptable = (): StatusError =>
+  new StatusError(406, 'NotAcceptable', `only the following media types are accepted: ${ENCODINGS.join(', ')}`);
 
 /** What an endpoint can respond with. */
 interface Offer {
@@ -75,10 +71,27 @@ interface Offer {
 
 const EVERYTHING: Offer = { tables: true, protobuf: true };
 
-function formatOf(clause: AcceptClause, { tables, protobuf }: Offer): Format | null {
+/** The encoding that a clause asks for; null if there is none such. */
+export function mediaOf(clause: AcceptClause): Format['media'] | null {
   const media = Object.hasOwn(MEDIA, clause.media) ? MEDIA[clause.media]! : null;
   const stream = clause.params.get('stream') ?? '';
-  if (media === null || (stream !== '' && (stream !== 'watch' || media === 'yaml'))) return null;
+  return stream === '' || (stream === 'watch' && media !== 'yaml') ? media : null;
+}
+
+/** Upstream's router refuses an Accept header that lists neither one of the route's types nor the full wildcard. */
+export function checkRouted(accept: string | undefined, types: readonly string[] = ENCODINGS): void {
+  if (!accept || acceptClauses(accept).some(({ media }) => media === '*/*' || types.includes(media))) return;
+  throw new StatusError(
+    406,
+    'NotAcceptable',
+    `406: Not Acceptable\n\nAvailable representations: ${types.join(', ')}`,
+    {},
+  );
+}
+
+function formatOf(clause: AcceptClause, { tables, protobuf }: Offer): Format | null {
+  const media = mediaOf(clause);
+  if (media === null) return null;
   const as = clause.params.get('as');
   const pretty = clause.params.get('pretty') === '1';
   if (as === undefined) {
@@ -103,13 +116,10 @@ function firstFormat(clauses: readonly AcceptClause[], offer: Offer): Format | n
 /** The first acceptable way to answer (k8s.io/apiserver pkg/endpoints/handlers/negotiation). Throws NotAcceptable when there is none. */
 export function negotiate(accept: string | undefined, offer = EVERYTHING): Format {
   if (accept === undefined || accept === '' || accept === 'application/json' || accept === '*/*') return PLAIN_JSON;
-  const clauses = acceptClauses(accept);
-  const routed = clauses.some(
-    ({ media }) => MEDIA[media] !== undefined && (offer.wildcards === true || media !== 'application/*'),
-  );
-  const format = routed ? firstFormat(clauses, offer) : null;
-  if (format !== null) return format;
-  throw notAcceptable(!routed);
+  if (offer.wildcards !== true) checkRouted(accept);
+  const format = firstFormat(acceptClauses(accept), offer);
+  if (format === null) throw notAcceptable();
+  return format;
 }
 
 /** Form of an answer that has every one, errors for instance; JSON where none is acceptable. */

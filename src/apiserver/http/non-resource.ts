@@ -8,9 +8,9 @@ import type { MetricsPages } from '../metrics/server-metrics.ts';
 import type { KindRegistry, ServedKind } from '../registry.ts';
 import { readBody } from './exchange.ts';
 import { health, type Wellbeing } from './health.ts';
-import { ISSUER_PATHS, issuerPage } from './issuer-pages.ts';
+import { ISSUER_PATHS, issuerPage, KEYS_PATH, KEYS_TYPE } from './issuer-pages.ts';
 import { sendBody } from './list-body.ts';
-import { negotiate, wantsPretty } from './negotiation.ts';
+import { checkRouted, negotiate, wantsPretty } from './negotiation.ts';
 import type { OpenApiHandler } from './open-api.ts';
 import type { ApiRequest } from './request.ts';
 import { notAllowed, sendValue } from './resource-handler.ts';
@@ -60,7 +60,13 @@ export class NonResourceHandler {
     }
     const procedure = exchange.method === 'POST' ? this.#procedures.get(path) : undefined;
     if (procedure !== undefined) return this.#call(request, procedure);
-    if (exchange.method !== 'GET' && this.#isReadOnly(path)) throw notAllowed();
+    if (this.#isRouted(path)) {
+      if (exchange.method !== 'GET') throw notAllowed();
+      checkRouted(
+        exchange.headers.accept,
+        path.startsWith('/api') ? undefined : [path === KEYS_PATH ? KEYS_TYPE : 'application/json'],
+      );
+    }
     if (path === '/version' || path === '/version/') {
       exchange.respond(200, request.headers('application/json'), Buffer.from(JSON.stringify(VERSION, null, 2)));
     } else if (path === '/metrics' || path === OBJECT_METRICS) {
@@ -74,12 +80,13 @@ export class NonResourceHandler {
     else if (!this.#answerForIssuer(request)) this.#discover(request);
   }
 
-  /** Upstream refuses other methods than GET on these paths, and ignores the method on the rest. */
-  #isReadOnly(path: string): boolean {
+  /** Upstream's router checks the method and the Accept header on these paths only. */
+  #isRouted(path: string): boolean {
     const [root = '', group, version, ...rest] = path.split('/').filter((part) => part !== '');
     if (ISSUER_PATHS.includes(path)) return true;
     if (root === 'version') return group === undefined;
     if (root === 'api') return version === undefined && (group ?? 'v1') === 'v1';
+    if (root === 'apis' && group === 'apiregistration.k8s.io' && version === undefined) return true;
     const served = ({ custom, definition }: ServedKind): boolean =>
       custom === null && definition.group === group && definition.version === version;
     return root === 'apis' && rest.length === 0 && this.#kinds.all().some(served);

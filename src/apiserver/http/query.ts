@@ -1,5 +1,6 @@
 import { parseGoDuration } from '../../base/time.ts';
 import { FieldErrors, invalidStatus } from '../../schema/field-errors.ts';
+import { MAX_MANAGER, validateManager } from '../../schema/metadata.ts';
 import { badRequest } from '../../schema/status.ts';
 import type { FieldValidation } from '../call.ts';
 import { queryFlag } from '../request-info.ts';
@@ -9,7 +10,6 @@ import type { ListQuery } from '../resources/list-options.ts';
 import { queryInt } from '../streaming/query.ts';
 
 const VALIDATIONS = ['', 'Ignore', 'Strict', 'Warn'];
-const MAX_MANAGER = 128;
 
 const flag = (query: URLSearchParams, name: string): boolean | undefined =>
   query.has(name) ? queryFlag(query.get(name)) : undefined;
@@ -38,15 +38,6 @@ export interface WriteQuery {
 
 type OptionsKind = 'CreateOptions' | 'UpdateOptions' | 'PatchOptions';
 
-function checkManager(manager: string, errors: FieldErrors): void {
-  if (Buffer.byteLength(manager) > MAX_MANAGER) errors.tooLong('fieldManager', MAX_MANAGER);
-  const bad = [...manager].findIndex((char) => !/[\p{L}\p{M}\p{N}\p{P}\p{S} ]/u.test(char));
-  if (bad >= 0) {
-    const at = [...manager][bad]!.codePointAt(0)!.toString(16).toUpperCase().padStart(4, '0');
-    errors.invalid('fieldManager', manager, `invalid character U+${at} (at position ${bad})`);
-  }
-}
-
 /** dryRun, fieldValidation, fieldManager, force of a write (apimachinery pkg/apis/meta/v1/types.go). Throws Invalid. */
 export function writeQuery(query: URLSearchParams, kind: OptionsKind, apply = false): WriteQuery {
   if (query.size === 0 && !apply) {
@@ -61,7 +52,7 @@ export function writeQuery(query: URLSearchParams, kind: OptionsKind, apply = fa
     if (apply && manager === '') errors.required('fieldManager', 'is required for apply patch');
     if (!apply && force !== undefined) errors.forbidden('force', 'may not be specified for non-apply patch');
   }
-  checkManager(manager, errors);
+  validateManager(manager, 'fieldManager', errors);
   checkDryRun(dryRun, errors);
   if (!VALIDATIONS.includes(validation)) errors.notSupported('fieldValidation', validation, VALIDATIONS);
   if (errors.list.length > 0) throw invalidStatus({ group: 'meta.k8s.io', kind }, '', errors.list);

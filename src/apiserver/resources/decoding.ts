@@ -89,7 +89,11 @@ export function decodeSent(
   const apiVersion = String(json.apiVersion || groupVersion(expected.group, expected.version));
   const kind = String(json.kind || expected.kind);
   const hasSchema = kind === expected.kind && apiVersion.startsWith(`${expected.group}/`);
-  const decoded = decodeRaw(hasSchema ? json : { metadata: json.metadata, status: json.status }, expected, forms);
+  const decoded = decodeRaw(
+    hasSchema ? json : { metadata: json.metadata, ...('status' in json && { status: json.status }) },
+    expected,
+    forms,
+  );
   if (hasSchema) return { ...decoded, draft: Object.assign(decoded.draft, { apiVersion }) };
   return {
     draft: { ...clone(json), ...decoded.draft, apiVersion, kind },

@@ -110,7 +110,7 @@ function checkPreconditions(call: Call, old: KubeObject, deletion: Deletion): vo
 /** Finalizers after the propagation policy had its say. */
 function finalizersFor(call: Call, old: KubeObject, deletion: Deletion): readonly string[] {
   const before = old.metadata.finalizers ?? [];
-  const policy = policyOf(call, before, deletion);
+  const policy = policyOf(call, old, deletion);
   if (policy === null) return before;
   const rest = before.filter((name) => name !== 'orphan' && name !== 'foregroundDeletion');
   const after = policy === 'Background' ? rest : [...rest, policy === 'Orphan' ? 'orphan' : 'foregroundDeletion'];
@@ -131,9 +131,14 @@ function warnOfOrphans(call: Call, { propagationPolicy, orphanDependents }: Dele
     call.warn(ORPHANS_PODS);
 }
 
-function policyOf(call: Call, finalizers: readonly string[], deletion: Deletion): Propagation | null {
+/** Upstream has code of its own for the first DELETE of one CRD, which ignores the propagation policy. */
+const startsCleanup = (call: Call, old: KubeObject): boolean =>
+  call.kind.prefix === DEFINITIONS && call.ofCollection !== true && old.metadata.deletionTimestamp === undefined;
+
+function policyOf(call: Call, old: KubeObject, deletion: Deletion): Propagation | null {
   if (call.kind.stored.definition.kind === 'Event') return 'Background';
-  if (call.kind.prefix === DEFINITIONS && !finalizers.includes(CLEANUP_FINALIZER)) return null;
+  if (startsCleanup(call, old)) return null;
+  const finalizers = old.metadata.finalizers ?? [];
   if (deletion.propagationPolicy !== undefined) return deletion.propagationPolicy;
   if (deletion.orphanDependents !== undefined) return deletion.orphanDependents ? 'Orphan' : 'Background';
   if (finalizers.includes('orphan') || finalizers.includes('foregroundDeletion')) return null;
@@ -201,8 +206,7 @@ async function removeOnce(
     : [...finalizersFor(call, old, deletion), ...cleanupOf(core, call, old)];
   const waits = finalizers.length > 0 || (grace !== null && grace > 0);
   // Upstream removes a CRD only after it has responded, also one without objects.
-  if (!waits && call.kind.prefix === DEFINITIONS)
-    return accepted(deletion, await removeNow(core, call, key, entry, false));
+  if (!waits && startsCleanup(call, old)) return accepted(deletion, await removeNow(core, call, key, entry, false));
   if (!waits) return removeNow(core, call, key, entry, grace !== null);
   return accepted(deletion, await markDeleted(core, call, key, entry, finalizers, grace));
 }
@@ -232,7 +236,7 @@ async function markDeleted(
   const oldGrace = old.metadata.deletionGracePeriodSeconds ?? 0;
   if (before === undefined) {
     metadata.deletionTimestamp = rfc3339(now + (grace ?? 0) * 1000);
-    if (kind.prefix !== NAMESPACES && kind.prefix !== DEFINITIONS) {
+    if (kind.prefix !== NAMESPACES && !startsCleanup(call, old)) {
       metadata.deletionGracePeriodSeconds = grace ?? 0;
       if ((old.metadata.generation ?? 0) > 0) metadata.generation = old.metadata.generation! + 1;
     }

@@ -1,5 +1,6 @@
-import { isRecord } from '../../base/json.ts';
+import { isRecord, type JsonRecord } from '../../base/json.ts';
 import { rfc3339 } from '../../base/time.ts';
+import { decodes } from '../../schema/decode.ts';
 import type { Draft } from '../../schema/kind.ts';
 import { serverSideApply } from '../../schema/managed-fields/server-side-apply.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -14,6 +15,7 @@ import {
   invalidStrategicPatch,
 } from '../../schema/patch/index.ts';
 import { badRequest, conflict, notFound, StatusError } from '../../schema/status.ts';
+import { OBJECT_META, structOf } from '../../schema/structure.ts';
 import type { BodyKind } from '../body-kind.ts';
 import type { Answer, Body, Call } from '../call.ts';
 import type { Core } from '../core.ts';
@@ -141,12 +143,21 @@ export function configurationOf({ body: { json } }: Patch): Record<string, unkno
 const hasNull = (value: unknown): boolean =>
   value === null || (typeof value === 'object' && Object.values(value).some(hasNull));
 
+/** An apply to a custom resource drops a field of the metadata that does not decode, such as a malformed time. */
+function withSoundMetadata(merged: JsonRecord): JsonRecord {
+  const fields = Object.entries(merged.metadata ?? {});
+  const sound = fields.filter(([name, value]) => decodes(structOf(OBJECT_META), { [name]: value }));
+  return { ...merged, metadata: Object.fromEntries(sound) };
+}
+
 /** The result of an apply, decoded. Unlike other writes, an apply does not drop a null from a custom resource. */
-export function appliedDraft(call: Call, target: BodyKind, merged: object, patch: Patch, creates: boolean): Draft {
+export function appliedDraft(call: Call, target: BodyKind, merged: JsonRecord, patch: Patch, creates: boolean): Draft {
   let draft: Draft;
   try {
-    ({ draft } = decodeRaw(merged, target, [], target.custom !== null && hasNull(patch.body.json)));
+    if (target.custom === null) ({ draft } = decodeRaw(merged, target));
+    else ({ draft } = decodeRaw(withSoundMetadata(merged), target, [], hasNull(patch.body.json)));
   } catch (error) {
+    if (target.custom !== null) throw invalidPatch(shownText(merged), errorText(error));
     const type = `${target.group}/${target.version}, Kind=${target.kind}`;
     const why = `unable to convert unstructured object to ${type}: ${errorText(error)}`;
     throw new StatusError(

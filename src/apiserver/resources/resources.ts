@@ -135,7 +135,7 @@ export class Resources {
       await Promise.all(
         listing.entries.slice(i, i + size).map(({ value }) =>
           this.delete(
-            { ...call, name: value.metadata.name ?? '', namespace: value.metadata.namespace ?? '' },
+            { ...call, name: value.metadata.name ?? '', namespace: value.metadata.namespace ?? '', ofCollection: true },
             deletion,
           ).catch((error: unknown) => {
             if (!(error instanceof StatusError) || error.reason !== 'NotFound') throw error;

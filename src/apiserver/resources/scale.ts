@@ -106,7 +106,8 @@ function checkScale(call: Call, scale: Draft, live: KubeObject): void {
     (errors) => {
       // A custom resource has its replicas validated once they are written into it.
       if (call.kind.custom !== null) return;
-      validateMetadata(scale as KubeObject, { namespaced: call.kind.definition.namespaced, nameRule: 'path' }, errors);
+      const { managedFields: _, ...metadata } = scale.metadata;
+      validateMetadata({ ...scale, metadata }, { namespaced: call.kind.definition.namespaced }, errors);
       if (replicas < 0) errors.invalid('spec.replicas', replicas, 'must be greater than or equal to 0');
     },
     { group: 'autoscaling', kind: 'Scale' },

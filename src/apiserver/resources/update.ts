@@ -231,20 +231,16 @@ function contentDiffers(stored: Draft, old: KubeObject): boolean {
   return false;
 }
 
+const AS_CHANGE = ['change'] as const;
+
 function validate(core: Core, call: Call, stored: Draft, old: KubeObject): void {
   const object = stored as unknown as KubeObject;
   const strategy = strategyOf(call);
   const context = strategyContext(core, call.user, call.dryRun);
   validated(call.kind, call.name, (errors) => {
     const { definition } = call.kind;
-    validateMetadataUpdate(
-      object,
-      old,
-      call.subresource === 'status'
-        ? { anyFinalizers: definition.anyFinalizers === true, metadataOnUpdate: ['change'] }
-        : definition,
-      errors,
-    );
+    const metadataOnUpdate = strategy?.metadataOnUpdate ?? (call.subresource === 'status' ? AS_CHANGE : undefined);
+    validateMetadataUpdate(object, old, definition, errors, metadataOnUpdate);
     if (strategy !== undefined && validateType(call.kind, object, errors))
       validateChange(call, strategy, object, old, errors, context);
   });

@@ -25,8 +25,8 @@ export function parseLogOptions(query: URLSearchParams, podName: string): LogOpt
   if (tailLines !== undefined && tailLines < 0)
     errors.invalid('tailLines', tailLines, 'must be greater than or equal to 0');
   if (limitBytes !== undefined && limitBytes < 1) errors.invalid('limitBytes', limitBytes, 'must be greater than 0');
-  if (sinceSeconds !== undefined && sinceTime !== undefined) {
-    errors.forbidden('', 'at most one of `sinceTime` or `sinceSeconds` may be specified');
+  if (sinceSeconds !== undefined && since !== null) {
+    errors.forbidden('[]', 'at most one of `sinceTime` or `sinceSeconds` may be specified');
   } else if (sinceSeconds !== undefined && sinceSeconds < 1) {
     errors.invalid('sinceSeconds', sinceSeconds, 'must be greater than 0');
   }

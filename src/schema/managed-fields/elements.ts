@@ -35,6 +35,13 @@ interface KeyField {
 const MOST_KNOWN = 64;
 const LONGEST_KNOWN = 64;
 
+/** Upstream's OpenAPI gives a string that is always written the empty string as its default. */
+const defaultOf = (field: FieldInfo | undefined): unknown =>
+  field?.default ??
+  (field?.type.kind === 'scalar' && field.type.scalar === 'string' && !field.omitEmpty && !field.pointer
+    ? ''
+    : undefined);
+
 const keyFields = new WeakMap<ListType, readonly KeyField[]>();
 
 function keysOf(type: ListType): readonly KeyField[] {
@@ -44,7 +51,7 @@ function keysOf(type: ListType): readonly KeyField[] {
   const keys = [...type.mapKeys].sort(compareText).map((name) => ({
     name,
     prefix: `${JSON.stringify(name)}:`,
-    default: struct?.byName.get(name)?.default,
+    default: defaultOf(struct?.byName.get(name)),
     known: new Map<string, string>(),
   }));
   keyFields.set(type, keys);

@@ -1,5 +1,5 @@
 import { deepEqual, isRecord, type JsonRecord } from '../../base/json.ts';
-import { decodeObject } from '../decode.ts';
+import { decodes } from '../decode.ts';
 import type { KubeObject, ManagedFieldsEntry } from '../object.ts';
 import { badRequest, StatusError } from '../status.ts';
 import { structOf } from '../structure.ts';
@@ -45,13 +45,8 @@ const KUBECTL = 'kubectl';
 
 /** Upstream takes a malformed list for none, and fails on it later. */
 function isEntryList(value: unknown): boolean {
-  if (!Array.isArray(value) || !value.every(isRecord)) return false;
-  try {
-    for (const entry of value) decodeObject(structOf('io.k8s.apimachinery.pkg.apis.meta.v1.ManagedFieldsEntry'), entry);
-    return true;
-  } catch {
-    return false;
-  }
+  const struct = structOf('io.k8s.apimachinery.pkg.apis.meta.v1.ManagedFieldsEntry');
+  return Array.isArray(value) && value.every((entry) => isRecord(entry) && decodes(struct, entry));
 }
 
 function checkPatch({ patch, kind, apiVersion }: ApplyRequest): void {

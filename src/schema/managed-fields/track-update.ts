@@ -90,6 +90,15 @@ function startingEntries(tracking: UpdateTracking): Entries {
   return requestedEntries(managedFields, live) ?? live;
 }
 
+/** A request cannot add an entry of another API group: its fields would mean nothing here. */
+function withoutForeign(entries: Entries, { before, apiVersion }: UpdateTracking): Entries {
+  const live = before?.metadata.managedFields ?? NO_ENTRIES;
+  if (entries === live) return live;
+  const groupOf = (version = ''): string => version.slice(0, version.indexOf('/') + 1);
+  const known = new Set(live.map((entry) => entry.apiVersion));
+  return entries.filter((entry) => known.has(entry.apiVersion) || groupOf(entry.apiVersion) === groupOf(apiVersion));
+}
+
 /** Books changes on one Update entry, after all entries have lost what changed. */
 export function booked(
   entries: Entries,
@@ -124,8 +133,9 @@ export function booked(
  * found by identity first; entries nobody touched are the same objects as before.
  */
 export function trackUpdate(tracking: UpdateTracking): Entries {
-  const start = startingEntries(tracking);
-  if (start.length === 0 && tracking.before !== null) return NO_ENTRIES;
+  const requested = startingEntries(tracking);
+  if (requested.length === 0 && tracking.before !== null) return NO_ENTRIES;
+  const start = withoutForeign(requested, tracking);
   const changes = ownableChanges(tracking.struct, tracking.before, tracking.after, tracking.reset);
   if (changes.changed === null && changes.removed === null) return inOrder(start);
   return inOrder(capped(booked(start, changes, tracking)));

@@ -3,7 +3,7 @@ import type { Case } from './case.ts';
 import type { Resource } from './catalog.ts';
 import { isSerious } from './compare.ts';
 import { CRDS, CUSTOM_GROUP } from './fixtures.ts';
-import { generateCase } from './generate.ts';
+import { generateCase, type Mix } from './generate.ts';
 import { KNOWN_DIFFERENCES } from './known.ts';
 import { type Group, signatureOf, Tally } from './report.ts';
 import { type CaseResult, type Finding, Lane, PATIENT, type Servers } from './runner.ts';
@@ -44,11 +44,11 @@ export class Campaign {
   /** Once set, no further case starts. */
   interrupted = false;
   readonly #lanes: readonly Lane[];
-  readonly #boost: number;
+  readonly #mix: Mix;
   #underWay = 0;
 
-  constructor(servers: Servers, boost: number) {
-    this.#boost = boost;
+  constructor(servers: Servers, mix: Mix) {
+    this.#mix = mix;
     let serial = 0;
     this.#lanes = Array.from({ length: LANES }, (_, lane) => new Lane(servers, lane, () => serial++));
   }
@@ -71,7 +71,7 @@ export class Campaign {
   }
 
   async runCase(resource: Resource, seed: number, lane = this.#lanes[0]!): Promise<void> {
-    const generated = generateCase(seed, resource, this.#boost, (field) => this.fields.add(field));
+    const generated = generateCase(seed, resource, this.#mix, (field) => this.fields.add(field));
     this.#underWay += generated.steps.length;
     const { codes, findings } = await lane.run(generated);
     this.#underWay -= generated.steps.length;

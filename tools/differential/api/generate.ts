@@ -30,19 +30,29 @@ const FOCUS: Readonly<Record<string, readonly string[]>> = {
 };
 const CONNECTS = /^(log|exec|attach|portforward)$/;
 
+/** How a run departs from the usual mix of requests. */
+export interface Mix {
+  /** Makes rare choices this many times as likely. */
+  readonly boost: number;
+  /** The dotted path of the fields that most edits change; empty for the usual spread. */
+  readonly focus: string;
+}
+
 /** The life of one object: attempts to create it, requests of every verb, and its deletion. */
 class CaseGenerator {
   readonly #dice: Dice;
   readonly #resource: Resource;
+  readonly #focus: string;
   readonly #seed: Json;
   readonly #onField: (field: string) => void;
   readonly #mutators = new Map<string, Mutator>();
   /** A guess at the stored object, so that edits find what earlier ones added. */
   #expected: Json;
 
-  constructor(dice: Dice, resource: Resource, onField: (field: string) => void) {
+  constructor(dice: Dice, resource: Resource, focus: string, onField: (field: string) => void) {
     this.#dice = dice;
     this.#resource = resource;
+    this.#focus = focus;
     this.#onField = onField;
     this.#seed = dice.pick(seedsOf(resource));
     this.#expected = this.#seed;
@@ -109,6 +119,7 @@ class CaseGenerator {
   #edits(endpoint: Endpoint, document: Json): Edit[] {
     const mutator = this.#mutators.get(endpoint.kind) ?? new Mutator(this.#dice, endpoint, this.#onField);
     this.#mutators.set(endpoint.kind, mutator);
+    if (this.#focus !== '') return mutator.edits(document, this.#focus.split('.'));
     const usual = endpoint.shape?.fields.has('spec') && this.#dice.chance(0.6) ? ['spec'] : [];
     return mutator.edits(document, FOCUS[endpoint.subresource] ?? usual);
   }
@@ -225,7 +236,7 @@ class CaseGenerator {
   }
 }
 
-/** The same seed, resource and boost always give the same case. */
-export function generateCase(seed: number, resource: Resource, boost: number, onField: (field: string) => void): Case {
-  return { seed, resource, steps: new CaseGenerator(new Dice(seed, boost), resource, onField).steps() };
+/** The same seed, resource and mix always give the same case. */
+export function generateCase(seed: number, resource: Resource, mix: Mix, onField: (field: string) => void): Case {
+  return { seed, resource, steps: new CaseGenerator(new Dice(seed, mix.boost), resource, mix.focus, onField).steps() };
 }

@@ -1,6 +1,7 @@
 // The one list of known differences. docs/reference/api-differences.md is generated from it.
 import { deepEqual } from '../../../src/base/json.ts';
-import { isFailure, messageOf } from './compare.ts';
+import { isFailure, messageOf, type Outcome } from './compare.ts';
+import type { Json } from './connection.ts';
 import { CUSTOM_GROUP } from './fixtures.ts';
 import type { Finding } from './runner.ts';
 
@@ -16,7 +17,15 @@ const sent = ({ request }: Finding): string => String(request.body ?? '');
 const isCustom = ({ resource }: Finding): boolean => resource.apiVersion.startsWith(CUSTOM_GROUP);
 const isRefused = ({ perdure }: Finding): boolean => perdure.code >= 400 && perdure.code < 500;
 const storesTheSame = ({ upstream, perdure }: Finding): boolean => deepEqual(upstream.stored, perdure.stored);
-const sendsEmptyValue = ({ step }: Finding): boolean => /""|\[\]|\{\}/.test(JSON.stringify(step.body?.edits ?? null));
+
+/** Whether each cause of a refusal is a value that the stored object has in that field. */
+const blamesStoredValues = ({ body, stored }: Outcome): boolean =>
+  body.details?.causes?.every(({ field, message }: Json) => {
+    const [, part = '', name = ''] =
+      /^(metadata|spec)\.(nodeName|labels|annotations|finalizers|generateName)\b/.exec(field) ?? [];
+    const [value] = /(?<=^Invalid value: )"(\\.|[^"\\])*"/.exec(message) ?? [];
+    return value !== undefined && JSON.stringify(stored?.[part]?.[name] ?? null).includes(value);
+  }) === true;
 
 export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
@@ -136,6 +145,17 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       /^error decoding patch/.test(messageOf(perdure)),
   },
   {
+    id: 'custom-create-at-name',
+    request: 'A POST to the URL of one custom object.',
+    upstream: 'Treats it as a POST to the collection, whatever name the URL has.',
+    perdure: '405, as both do for built-in kinds.',
+    matches: (finding) =>
+      isCustom(finding) &&
+      finding.request.method === 'POST' &&
+      /\/(widgets|gadgets)\/[^/?]+\/?(\?|$)/.test(finding.request.path) &&
+      finding.perdure.code === 405,
+  },
+  {
     id: 'custom-scale-apply',
     request: 'An apply to `scale` of a custom resource without `managedFields`, or with some of another version.',
     upstream: '500: it cannot convert the Scale.',
@@ -147,6 +167,17 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       ),
   },
   {
+    id: 'custom-apply-of-bad-metadata',
+    request: 'An apply to a custom resource whose `metadata` has a malformed time or number.',
+    upstream: 'Drops the field, or fails with 500 if it has to convert the object to another version.',
+    perdure: 'Drops the field.',
+    matches: (finding) =>
+      isCustom(finding) &&
+      finding.step.verb === 'apply patch' &&
+      finding.upstream.code === 500 &&
+      /cannot unmarshal .* ObjectMeta\.|parsing time /.test(messageOf(finding.upstream)),
+  },
+  {
     id: 'custom-empty-status',
     request: 'An apply of `status: {}` to a custom resource.',
     upstream: 'Makes it `null`, and fails with 422.',
@@ -155,25 +186,6 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       isCustom(finding) &&
       finding.perdure.code === 200 &&
       /\[status: Invalid value: "null"/.test(messageOf(finding.upstream)),
-  },
-  {
-    id: 'accept-of-fixed-pages',
-    request:
-      'A request for `/api`, `/apis`, `/version` or an OpenID page whose `Accept` header does not name its format.',
-    upstream: '406.',
-    perdure: 'Sends the page.',
-    matches: ({ request, upstream, perdure }) =>
-      /^\/(apis?\/?(\?|$)|(version|openid|\.well-known)\b)/.test(request.path) &&
-      upstream.code === 406 &&
-      perdure.code === 200,
-  },
-  {
-    id: 'api-service-condition',
-    request: 'An apply of an APIService condition without a `type`.',
-    upstream: 'Takes the type to be empty.',
-    perdure: '500, as both do for other kinds.',
-    matches: ({ resource, perdure }) =>
-      resource.kind === 'APIService' && /omits all key fields \["type"\]/.test(messageOf(perdure)),
   },
   {
     id: 'dry-run-addresses',
@@ -206,17 +218,6 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       /StorageError.*ResourceVersion in precondition/.test(messageOf(upstream)),
   },
   {
-    id: 'crd-collection-delete',
-    request: 'A delete of a collection of CRDs with the policy `Orphan` or `Foreground`.',
-    upstream: 'Adds the finalizer for that policy.',
-    perdure: 'Ignores the policy, as both do for a single CRD.',
-    matches: ({ resource, step, perdure, difference }) =>
-      resource.kind === 'CustomResourceDefinition' &&
-      step.verb === 'deletecollection' &&
-      difference.level === 'effect' &&
-      perdure.stored === null,
-  },
-  {
     id: 'type-checking-path',
     request: 'A `fieldRef` in the status of a ValidatingAdmissionPolicy that is not a JSONPath.',
     upstream: '422.',
@@ -233,15 +234,14 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       /^(object does not implement the Object interfaces|you requested Partial)/.test(messageOf(upstream)),
   },
   {
-    id: 'invalid-binding',
-    request: 'An update of a pod, or a stream to it, after a Binding gave it an invalid node name or annotation.',
-    upstream: 'Refuses every update with 422, and a stream with 400.',
-    perdure: 'Accepts updates, and may respond to a stream with 404.',
+    id: 'stored-invalid-value',
+    request:
+      'An update that leaves an invalid node name, label, annotation, finalizer or `generateName` as it is, after a Binding or a write to a subresource stored it.',
+    upstream: '422, until the value is corrected. A stream to a pod with such a node name gets 400.',
+    perdure: 'Does not refuse an update for a value that it does not change. The stream may get 404.',
     matches: ({ resource, upstream, perdure }) =>
-      resource.kind === 'Pod' &&
-      ((/is invalid: (spec\.nodeName|metadata\.annotations): Invalid value/.test(messageOf(upstream)) &&
-        perdure.code === 200) ||
-        (/^Name parameter invalid/.test(messageOf(upstream)) && perdure.code === 404)),
+      (upstream.code === 422 && !isFailure(perdure) && blamesStoredValues(upstream)) ||
+      (resource.kind === 'Pod' && /^Name parameter invalid/.test(messageOf(upstream)) && perdure.code === 404),
   },
   {
     id: 'custom-scale-protobuf',
@@ -264,13 +264,6 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       request.method === 'DELETE' &&
       perdure.stored === null &&
       /"strategy":"Webhook"/.test(JSON.stringify(upstream.stored)),
-  },
-  {
-    id: 'dots-as-prefix',
-    request: 'An RBAC object whose `generateName` is `.` or `..`.',
-    upstream: '422.',
-    perdure: 'Accepts it.',
-    matches: ({ upstream }) => /generateName: Invalid value: "\.\.?": may not be/.test(messageOf(upstream)),
   },
   {
     id: 'crd-status-with-spec',

@@ -18,6 +18,7 @@ const options = new Command('npm run differential:api --')
   .option('--seed <number>', 'seed of the run (default: random)', Number)
   .option('--kinds <pattern>', 'only the kinds that match this regular expression', '.*')
   .option('--boost <factor>', 'make rare parameters, headers and edits this many times as likely', Number, 1)
+  .option('--focus <path>', 'aim most edits at the fields below this path, such as metadata', '')
   .option('--case <seed>', 'replay one case from a report', Number)
   .option('--shrink <groups>', 'number of groups whose example is shrunk, most serious first', Number, 20)
   .parse()
@@ -27,6 +28,7 @@ const options = new Command('npm run differential:api --')
     seed?: number;
     kinds: string;
     boost: number;
+    focus: string;
     case?: number;
     shrink: number;
   }>();
@@ -60,7 +62,7 @@ if (resources.length === 0) throw new Error(`upstream serves no kind that matche
 
 const seed = options.seed ?? randomInt(2 ** 32);
 console.log(`seed ${seed}, kube-apiserver ${(await servers.upstream.get('/version')).gitVersion}`);
-const campaign = new Campaign(servers, options.boost);
+const campaign = new Campaign(servers, options);
 const { tally } = campaign;
 // SIGUSR2 ends the run early with a report.
 process.on('SIGUSR2', () => {

@@ -87,16 +87,21 @@ function showSide(outcome: Outcome, value: unknown, level: Level): string {
 }
 
 function showGroup({ signature, count, kinds, example }: Group): string {
-  const { difference, upstream, perdure, step } = example.finding;
   const { seed, resource } = example.case;
   return [
     `${count} × ${signature} (${[...kinds].join(', ')})`,
     `  replay: --kinds ${resource.kind} --case ${seed}`,
-    ...example.requests.map((request) => `  ${showRequest(request)}`),
+    ...showFinding(example.finding, example.requests),
+  ].join('\n');
+}
+
+function showFinding({ difference, upstream, perdure, step }: Finding, requests: readonly HttpRequest[]): string[] {
+  return [
+    ...requests.map((request) => `  ${showRequest(request)}`),
     ...(step.body?.edits.length ? [`  edits: ${clip(JSON.stringify(step.body.edits))}`] : []),
     `  upstream: ${clip(showSide(upstream, difference.upstream, difference.level))}`,
     `  Perdure:  ${clip(showSide(perdure, difference.perdure, difference.level))}`,
-  ].join('\n');
+  ];
 }
 
 export function showReport(tally: Tally): string {
@@ -105,7 +110,9 @@ export function showReport(tally: Tally): string {
   const codes = [...tally.codes].sort(([a], [b]) => a - b).map(([code, count]) => `${code}: ${count}`);
   return [
     ...LEVELS.toReversed().flatMap((level) => tally.at(level).map((group) => `${showGroup(group)}\n`)),
-    ...tally.unrepeatable.map((finding) => `not repeatable: ${finding.resource.kind} ${signatureOf(finding)}`),
+    ...tally.unrepeatable.map(
+      (finding) => `not repeatable: ${signatureOf(finding)}\n${showFinding(finding, [finding.request]).join('\n')}`,
+    ),
     `${tally.requests} requests; upstream responded ${codes.join(', ')}`,
     ...[...tally.known].sort().map(([id, count]) => `known difference ${id}: ${share(count)}`),
     ...LEVELS.map((level) => `${level}: ${share(total(level))} in ${tally.at(level).length} groups`),

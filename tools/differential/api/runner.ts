@@ -52,18 +52,18 @@ export class Lane {
     const serial = this.#nextSerial();
     const subject = (server: Connection) => new Subject(server, resource, variablesOf(resource, serial, this.#number));
     const subjects = [subject(this.#servers.upstream), subject(this.#servers.perdure)] as const;
-    const perform = (step: Step, wait: number) =>
-      Promise.all([subjects[0].perform(step, wait), subjects[1].perform(step, wait)]);
     const result = { codes: [] as number[], findings: [] as Finding[], requests: [] as HttpRequest[] };
     for (const [index, step] of steps.entries()) {
       if (step.ifAbsent && subjects[0].exists) continue;
-      const request = subjects[0].request(step);
-      let [upstream, perdure] = await perform(step, patience);
+      const [request, toPerdure] = [subjects[0].request(step), subjects[1].request(step)];
+      const perform = (wait: number) =>
+        Promise.all([subjects[0].perform(step, request, wait), subjects[1].perform(step, toPerdure, wait)]);
+      let [upstream, perdure] = await perform(patience);
       let difference = compare(upstream, perdure);
       if (difference?.level === 'response' && step.method === 'GET' && /resourceVersion=|watch/.test(request.path)) {
         // Upstream may have served it from a cache that was behind.
         await pause(100);
-        [upstream, perdure] = await perform(step, PATIENT);
+        [upstream, perdure] = await perform(PATIENT);
         difference = compare(upstream, perdure);
       }
       // Whether a list with a selector has another page depends on the objects of other cases.

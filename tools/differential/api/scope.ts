@@ -27,10 +27,10 @@ export function comparablePart(resource: Resource, step: Step | null, body: Json
   if (body?.kind === 'Status' || body === null) return body;
   // These describe the whole server: its version, health checks, keys and the groups of other cases.
   if (step?.verb === 'misdirected' && body.metadata === undefined) return body.kind ?? null;
-  if (/^(CustomResourceDefinition|APIService)$/.test(resource.kind)) return withoutStatus(body);
+  const part = /^(CustomResourceDefinition|APIService)$/.test(resource.kind) ? withoutStatus(body) : body;
   // With a selector, whether a last, empty page follows depends on the objects of other cases.
-  if (isRecord(body.metadata) && step?.query.some(([name]) => name === 'labelSelector' || name === 'fieldSelector')) {
-    return { ...body, metadata: { ...body.metadata, continue: undefined } };
+  if (isRecord(part.metadata) && step?.query.some(([name]) => name === 'labelSelector' || name === 'fieldSelector')) {
+    return { ...part, metadata: { ...part.metadata, continue: undefined } };
   }
-  return body;
+  return part;
 }

@@ -55,9 +55,8 @@ export class Subject {
   }
 
   /** Sends a step, and reads the object back after any request that may write. `patience` scales all waiting. */
-  async perform(step: Step, patience: number): Promise<Outcome> {
+  async perform(step: Step, request: HttpRequest, patience: number): Promise<Outcome> {
     const watch = step.verb === 'watch';
-    const request = this.request(step);
     const response = await this.#server.send(request, watch ? 50 * patience : undefined);
     const body = decodeBody(response, watch);
     if (step.verb === 'list') this.#variables.continue = body?.metadata?.continue ?? '';
