@@ -40,8 +40,9 @@ function isEmptyRecord(value: unknown): boolean {
 
 function dropRule(field: FieldInfo): (value: unknown) => boolean {
   if (!field.omitEmpty) return never;
-  if (field.pointer) return never;
   const { type } = field;
+  if (type.kind === 'scalar' && isUnion(type.go)) return (value) => value === null;
+  if (field.pointer) return never;
   if (type.kind === 'list') return (value) => (value as unknown[]).length === 0;
   if (type.kind === 'map') return isEmptyRecord;
   if (type.kind === 'struct') return never;

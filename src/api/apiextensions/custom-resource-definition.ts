@@ -26,11 +26,12 @@ function defaults(draft: Draft): void {
   if (webhook && !webhook.clientConfig && !webhook.conversionReviewVersions?.length) delete spec.conversion.webhook;
   const service = spec.conversion.webhook?.clientConfig?.service;
   if (service !== undefined && service !== null) service.port ??= HTTPS_PORT;
+  if (!draft.status?.storedVersions?.length) rememberStored(draft);
 }
 
 /** The storage version counts as stored from the moment it is one. */
 function rememberStored(draft: Draft): void {
-  const stored: string[] = draft.status.storedVersions ?? [];
+  const stored: string[] = draft.status?.storedVersions ?? [];
   const version = draft.spec.versions?.find((each: Json) => each.storage === true);
   if (version !== undefined && !stored.includes(version.name)) stored.push(version.name);
   if (stored.length > 0) draft.status = { ...draft.status, storedVersions: stored };
@@ -59,7 +60,8 @@ function brokenAuthority({ spec }: KubeObject): string | undefined {
 /** A placeholder may stay, but an established CRD cannot be given one. */
 function validateAuthority(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   const bundle = brokenAuthority(object);
-  if (bundle === undefined || brokenAuthority(old) !== undefined) return;
+  if (bundle === undefined || object.spec.conversion.strategy !== 'Webhook' || brokenAuthority(old) !== undefined)
+    return;
   const why = 'unable to load root certificates: unable to parse bytes as PEM block';
   errors.invalid('spec.conversion.webhookClientConfig.caBundle', bundle, why);
 }
@@ -119,8 +121,8 @@ export const customResourceDefinition = defineKind({
   status: {
     prepare(draft, old) {
       keepOld(draft, old, 'spec');
-      draft.status ??= {};
-      if (!draft.status.storedVersions?.length) rememberStored(draft);
+      // Upstream sets the default again when it reads the object back.
+      if (!draft.status?.storedVersions?.length) rememberStored(draft);
     },
     validate: ({ status }, _old, errors) =>
       validateNameForms(status?.acceptedNames ?? {}, 'status.acceptedNames', errors),

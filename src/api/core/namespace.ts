@@ -85,6 +85,6 @@ export const namespace = defineKind({
     },
   },
   resetFields: { finalize: [['status']] },
-  selectableFields: { 'status.phase': (o) => o.status?.phase ?? '', name: (o) => o.metadata.name ?? '' },
+  selectableFields: { 'status.phase': (o) => o.status?.phase ?? '' },
   columns: [NAME, text('Status', (o) => o.status?.phase ?? ''), AGE],
 });

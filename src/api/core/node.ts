@@ -86,6 +86,11 @@ function validateReported(object: KubeObject, errors: FieldErrors): void {
 
 function validateStatus(object: KubeObject, errors: FieldErrors): void {
   validateReported(object, errors);
+  validateAddresses(object, errors);
+}
+
+/** Upstream checks them in every update, but not in a create. */
+function validateAddresses(object: KubeObject, errors: FieldErrors): void {
   const seen: unknown[] = [];
   for (const [i, address] of (object.status?.addresses ?? []).entries()) {
     if (seen.some((other) => deepEqual(other, address))) {
@@ -97,6 +102,7 @@ function validateStatus(object: KubeObject, errors: FieldErrors): void {
 
 function validateUpdate(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   validate(object, errors);
+  validateAddresses(object, errors);
   if (object.spec?.externalID !== old.spec?.externalID) errors.forbidden('spec.externalID', 'may not be updated');
   const had: readonly string[] = old.spec?.podCIDRs ?? [];
   if (had.length > 0 && !deepEqual(had, object.spec?.podCIDRs ?? [])) {

@@ -1,6 +1,6 @@
 import { rfc3339 } from '../../base/time.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
-import { gated } from '../../schema/gated-fields.ts';
+import { dropGatedFields, gated } from '../../schema/gated-fields.ts';
 import type { Draft, StrategyContext } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { defineKind } from '../generic.ts';
@@ -124,6 +124,14 @@ export const resourceClaimTemplate = defineKind({
   columns: [NAME, AGE],
 });
 
+const SLICE_GATES = [
+  gated('DRANodeAllocatableResources', 'spec.devices.*.nodeAllocatableResourceMappings'),
+  gated(
+    'DRAListTypeAttributes',
+    ...['bools', 'ints', 'strings', 'versions'].map((list) => `spec.devices.*.attributes.*.${list}`),
+  ),
+];
+
 export const resourceSlice = defineKind({
   ...COMMON,
   kind: 'ResourceSlice',
@@ -131,18 +139,19 @@ export const resourceSlice = defineKind({
   namespaced: false,
   generation: true,
   metadataOnUpdate: ['change'],
-  gatedFields: [
-    gated('DRANodeAllocatableResources', 'spec.devices.*.nodeAllocatableResourceMappings'),
-    gated(
-      'DRAListTypeAttributes',
-      ...['bools', 'ints', 'strings', 'versions'].map((list) => `spec.devices.*.attributes.*.${list}`),
-    ),
-  ],
-  create: { prepare: stampTaints, validate: validateSlice },
+  create: {
+    prepare(draft, context) {
+      stampTaints(draft, context);
+      dropGatedFields(SLICE_GATES, context.gates, draft, null);
+    },
+    validate: validateSlice,
+  },
   update: {
     prepare(draft, old, context) {
       stampTaints(draft, context);
+      // Unlike in other kinds, a field that is then dropped counts as a change.
       carryGeneration(draft, old);
+      dropGatedFields(SLICE_GATES, context.gates, draft, old);
     },
     validate(object, old, errors) {
       validateSlice(object, errors);

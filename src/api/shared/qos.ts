@@ -14,10 +14,10 @@ function sum(totals: Map<string, Quantity | string>, name: string, amount: strin
 
 /**
  * QoS class of a pod's spec: Guaranteed when every container limits CPU and memory and the sums of requests and
- * limits agree, BestEffort when none asks for either, Burstable else. Resources of the pod itself go before.
+ * limits agree, BestEffort when none asks for either, Burstable else. Resources of the pod itself go before, even empty ones.
  */
 export function qosClass(spec: Json): 'Guaranteed' | 'Burstable' | 'BestEffort' {
-  const podLevel = spec.resources?.requests !== undefined || spec.resources?.limits !== undefined;
+  const podLevel = spec.resources !== undefined;
   const holders: readonly Json[] = podLevel ? [spec] : [...(spec.containers ?? []), ...(spec.initContainers ?? [])];
   const requests = new Map<string, Quantity | string>();
   const limits = new Map<string, Quantity | string>();

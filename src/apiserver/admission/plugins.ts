@@ -9,7 +9,7 @@ import { namespaceLifecycle } from './namespace-lifecycle.ts';
 import { persistentVolumeClaimResize } from './persistent-volume-claim-resize.ts';
 import type { AdmissionPlugin } from './plugin.ts';
 import { podSecurity } from './pod-security.ts';
-import { priority } from './priority.ts';
+import { priority, singleDefaultPriority } from './priority.ts';
 import { rbacEscalation } from './rbac-escalation.ts';
 import { resourceQuota } from './resource-quota.ts';
 import { runtimeClass } from './runtime-class.ts';
@@ -26,6 +26,7 @@ const DEFAULT_PLUGINS: readonly AdmissionPlugin[] = [
   taintNodesByCondition,
   podSecurity,
   priority,
+  singleDefaultPriority,
   defaultTolerationSeconds,
   defaultStorageClass,
   storageObjectInUseProtection,

@@ -61,3 +61,20 @@ export const priority: AdmissionPlugin = {
     if (old?.spec?.preemptionPolicy !== undefined) object!.spec.preemptionPolicy ??= old.spec.preemptionPolicy;
   },
 };
+
+/** Refuses a second class that is the global default. */
+export const singleDefaultPriority: AdmissionPlugin = {
+  name: 'Priority',
+  resources: ['priorityclasses'],
+  operations: ['CREATE', 'UPDATE'],
+  validate(attributes) {
+    const { kind, name, object, operation } = attributes;
+    const current = object!.globalDefault === true ? globalDefault(attributes)?.metadata.name : undefined;
+    if (current === undefined || (operation === 'UPDATE' && current === name)) return;
+    throw forbidden(
+      kind.subject,
+      name,
+      `PriorityClass ${current} is already marked as default. Only one default can exist`,
+    );
+  },
+};

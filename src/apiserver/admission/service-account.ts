@@ -1,7 +1,8 @@
+import type { Json } from '../../api/shared/json.ts';
 import { nameSuffix, type Random } from '../../base/random.ts';
 import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { badRequest, forbidden } from '../../schema/status.ts';
+import { forbidden } from '../../schema/status.ts';
 import { lookup } from '../core.ts';
 import type { AdmissionPlugin, Attributes } from './plugin.ts';
 
@@ -60,6 +61,23 @@ function mountToken(pod: Draft, random: Random): void {
   if (present === undefined) spec.volumes = [...(spec.volumes ?? []), apiAccessVolume(name)];
 }
 
+const SECRET_FIELDS = /^(secret|secretName|secretRef|secretKeyRef|nodePublishSecretRef|imagePullSecrets)$/;
+/** Maps whose keys are the user's own. */
+const FREE_MAPS = /^(metadata|nodeSelector|matchLabels|volumeAttributes|options|limits|requests|overhead)$/;
+
+const namesSecret = (value: unknown): boolean =>
+  typeof value === 'object' &&
+  value !== null &&
+  Object.entries(value).some(([key, inner]) => SECRET_FIELDS.test(key) || (!FREE_MAPS.test(key) && namesSecret(inner)));
+
+/** A node creates a mirror pod, and must not gain access to anything by that. */
+function mirrorProblem({ spec }: Draft): string | null {
+  if (spec.serviceAccountName) return 'reference service accounts';
+  if (namesSecret(spec)) return 'reference secrets';
+  const sources: readonly Json[] = (spec.volumes ?? []).flatMap((volume: Json) => volume.projected?.sources ?? []);
+  return sources.some((source) => source.serviceAccountToken) ? 'use ServiceAccountToken volume projections' : null;
+}
+
 /** Every pod acts as a service account of its namespace, and gets its token. */
 export const serviceAccount: AdmissionPlugin = {
   name: 'ServiceAccount',
@@ -68,8 +86,9 @@ export const serviceAccount: AdmissionPlugin = {
   admit(attributes) {
     const pod = attributes.object!;
     if (pod.metadata.annotations?.[MIRROR] !== undefined) {
-      if ((pod.spec.serviceAccountName ?? '') !== '')
-        throw badRequest('a mirror pod may not reference service accounts');
+      const problem = mirrorProblem(pod);
+      if (problem !== null)
+        throw forbidden(attributes.kind.subject, attributes.name, `a mirror pod may not ${problem}`);
       return;
     }
     pod.spec ??= {};

@@ -147,8 +147,14 @@ function strategies(
   return {
     create: { validate: (object, errors) => check(object, undefined, errors) },
     update,
-    ...(hasStatus ? { status: { prepare: takeStatusWithoutMetadata, validate: update.validate! } } : {}),
+    ...(hasStatus ? { status: { prepare: takeStatus, validate: update.validate! } } : {}),
   };
+}
+
+function takeStatus(draft: Draft, old: KubeObject): void {
+  takeStatusWithoutMetadata(draft, old);
+  // Validation lets an unchanged value pass, and null is the same as none.
+  if (draft.status === null && old.status === undefined) delete draft.status;
 }
 
 /** Any change outside metadata counts, of status only where there is no status subresource. */

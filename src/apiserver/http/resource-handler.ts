@@ -268,6 +268,7 @@ export class ResourceHandler {
     }
     const format = formatFor(kind, request);
     const asIs = format.transform === null || (answer.foreign === true && answer.columns === undefined);
+    const include = format.transform === 'Table' ? includeObjectOf(request.query) : '';
     if (format.media === 'json' && !format.pretty && asIs) {
       const body = answer.bytes ?? Buffer.from(`${JSON.stringify(answer.object)}\n`);
       sendBody(request.exchange, request.headers(JSON_TYPE), answer.code, body);
@@ -275,7 +276,6 @@ export class ResourceHandler {
     }
     if (!asIs) refuseMisfit(kind, format, false);
     const now = this.#resources.core.clock.now();
-    const include = format.transform === 'Table' ? includeObjectOf(request.query) : '';
     const { columns } = answer;
     const shown = columns === undefined ? kind.definition : { columns };
     const value: unknown = asIs ? answer.object : transformObject(shown, answer.object, format, include, now);

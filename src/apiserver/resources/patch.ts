@@ -59,7 +59,7 @@ export function patchedDraft(call: Call, target: BodyKind, live: KubeObject, pat
   const refuse = (why: string): StatusError =>
     patch.kind === 'strategic' ? invalidStrategicPatch(patch.body.json, why) : invalidPatch(shownText(json), why);
   const strategic = patch.kind === 'strategic';
-  if (!strategic && isRecord(json)) checkPatchedType(call, target, json, refuse);
+  if (!strategic && isRecord(json)) checkPatchedType(call, target, json, patch, refuse);
   let decoded: ReturnType<typeof decodeRaw>;
   try {
     decoded = decodeSent(json, target);
@@ -81,6 +81,7 @@ function checkPatchedType(
   call: Call,
   target: BodyKind,
   json: Record<string, unknown>,
+  patch: Patch,
   refuse: (why: string) => StatusError,
 ): void {
   const apiVersion = groupVersion(target.group, target.version);
@@ -93,11 +94,7 @@ function checkPatchedType(
   // Without a version, upstream decodes into its internal type, where it finds no name.
   if (isOwnKind && version === '') {
     const fields = Object.keys(json).filter((key) => key !== 'kind' && key !== 'apiVersion');
-    judgeStrict(
-      fields.map((key) => `unknown field "${key}"`),
-      call,
-      refuse,
-    );
+    judgeStrict([...patch.body.strictErrors, ...fields.map((key) => `unknown field "${key}"`)], call, refuse);
     throw nameless(call.name);
   }
   throw refuse(

@@ -67,7 +67,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     id: 'panic',
     request:
-      'A CRD with `selectableFields` and an unsupported schema keyword, a strategic merge patch whose merge key is an object, or protobuf for a custom resource.',
+      'An invalid request that crashes the handler in upstream, such as a CRD with `selectableFields` and an unsupported schema keyword, or a strategic merge patch whose merge key is an object.',
     upstream: 'Panics and closes the connection.',
     perdure: 'Refuses it with a 4xx code.',
     matches: (finding) => finding.upstream.code === 0 && isRefused(finding) && storesTheSame(finding),
@@ -154,6 +154,17 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       finding.request.method === 'POST' &&
       /\/(widgets|gadgets)\/[^/?]+\/?(\?|$)/.test(finding.request.path) &&
       finding.perdure.code === 405,
+  },
+  {
+    id: 'custom-protobuf-body',
+    request: 'A custom resource sent as protobuf.',
+    upstream: 'Panics, or with `fieldValidation=Ignore` responds with 400.',
+    perdure: '415.',
+    matches: (finding) =>
+      isCustom(finding) &&
+      /protobuf/.test(finding.request.headers?.['content-type'] ?? '') &&
+      isFailure(finding.upstream) &&
+      finding.perdure.code === 415,
   },
   {
     id: 'custom-scale-apply',
@@ -264,16 +275,6 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       request.method === 'DELETE' &&
       perdure.stored === null &&
       /"strategy":"Webhook"/.test(JSON.stringify(upstream.stored)),
-  },
-  {
-    id: 'crd-status-with-spec',
-    request: 'A write to `status` of a CRD that clears `storedVersions` and renames the storage version.',
-    upstream: 'Records the name from the request.',
-    perdure: 'Records the name from the stored CRD.',
-    matches: ({ request, step, difference }) =>
-      /\/status\b/.test(request.path) &&
-      difference.where.includes('storedVersions') &&
-      JSON.stringify(step.body?.edits ?? null).includes('["spec"'),
   },
   {
     id: 'rules-of-administrator',

@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { deepEqual } from '../../../src/base/json.ts';
 import type { Case, Step } from './case.ts';
 import type { Resource } from './catalog.ts';
-import { compare, type Difference, type Outcome } from './compare.ts';
+import { compare, type Difference, isFailure, type Outcome } from './compare.ts';
 import type { Connection, HttpRequest } from './connection.ts';
 import { Subject } from './subject.ts';
 import { variablesOf } from './variables.ts';
@@ -72,7 +72,8 @@ export class Lane {
       result.requests.push(request);
       if (difference === null) continue;
       result.findings.push({ resource, step, index, request, difference, upstream, perdure });
-      if (!deepEqual(upstream.stored, perdure.stored) || upstream.written !== perdure.written) break;
+      const oneWrote = step.method !== 'GET' && isFailure(upstream) !== isFailure(perdure);
+      if (oneWrote || !deepEqual(upstream.stored, perdure.stored) || upstream.written !== perdure.written) break;
     }
     await Promise.all(subjects.map((each) => each.remove()));
     return result;

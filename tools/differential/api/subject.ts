@@ -12,6 +12,8 @@ import { substitute, type Variables } from './variables.ts';
 /** Controllers inside the API server write to these after each change. */
 const RECONCILED = /^(CustomResourceDefinition|APIService)$/;
 const SETTLE_MS = 40;
+/** Upstream can take seconds to remove a CRD. */
+const TRANSIT_MS = 8000;
 const CRD_CLEANUP = 'customresourcecleanup.apiextensions.k8s.io';
 
 /** Whether the API server has yet to establish or to remove this CRD. */
@@ -83,7 +85,7 @@ export class Subject {
       await pause(SETTLE_MS * patience);
       this.#live = await this.#server.get(this.#path);
     }
-    for (let i = 0; i < 50 && isInTransit(this.#live); i++) {
+    for (let waited = 0; waited < TRANSIT_MS && isInTransit(this.#live); waited += SETTLE_MS) {
       await pause(SETTLE_MS);
       this.#live = await this.#server.get(this.#path);
     }

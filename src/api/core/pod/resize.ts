@@ -32,11 +32,17 @@ function prepare(draft: Draft, old: KubeObject): void {
   takeSpecAlone(draft, old, spec);
 }
 
-/** What a resize cannot change: everything but CPU and memory. */
+/** The amounts that a resize cannot change: all but CPU and memory. */
 function fixedPart(resources: Json): Json {
   const others = ({ cpu: _cpu, memory: _memory, ...rest }: Json = {}): Json => rest;
-  return [others(resources?.limits), others(resources?.requests), resources?.claims];
+  return [others(resources?.limits), others(resources?.requests)];
 }
+
+/** Upstream leaves the new claims out of the comparison, so it refuses a container that already has some. */
+const isResizeOf = (now: Json, before: Json): boolean =>
+  deepEqual(fixedPart(now.resources), fixedPart(before.resources)) &&
+  deepEqual(now.resizePolicy, before.resizePolicy) &&
+  before.resources?.claims === undefined;
 
 function validateNoneRemoved(now: Json, before: Json, what: string, field: string, errors: FieldErrors): void {
   for (const list of AMOUNTS) {
@@ -51,7 +57,7 @@ function validatePodLevel(now: Json, before: Json, errors: FieldErrors): void {
     return;
   }
   validateNoneRemoved(now, before, 'pod-level resource', 'spec.resources', errors);
-  if (!deepEqual(fixedPart(now), fixedPart(before)))
+  if (!deepEqual(fixedPart(now), fixedPart(before)) || (before === undefined && Object.keys(now).length === 0))
     errors.forbidden('spec', 'only cpu and memory resources are mutable at pod-level');
 }
 
@@ -92,12 +98,12 @@ function validate(object: KubeObject, old: KubeObject, errors: FieldErrors): voi
     eachItem(old.spec[list], `spec.${list}`, (before, at, i) => {
       const { resources } = spec[list][i];
       validateNoneRemoved(resources, before.resources, 'resource', `${at}.resources`, errors);
-      if (deepEqual(fixedPart(resources), fixedPart(before.resources))) return;
+      if (isResizeOf(spec[list][i], before)) return;
       if (list === 'containers') errors.forbidden('spec', 'only cpu and memory resources are mutable');
       else errors.forbidden(at, 'only cpu and memory resources for init or sidecar containers are mutable');
     });
   }
 }
 
-/** pods/resize: CPU and memory of a pod and its containers, and how they take a change (KEP-1287). */
+/** pods/resize: CPU and memory of a pod and its containers (KEP-1287). */
 export const podResize: UpdateStrategy = { prepare, validate };
