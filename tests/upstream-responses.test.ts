@@ -7,8 +7,12 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { systemRandom } from '../src/base/random.ts';
 import { issue } from '../src/cluster/pki/certificate.ts';
 import { Connection } from '../tools/differential/api/connection.ts';
+import { CRDS, CUSTOM_GROUP } from '../tools/differential/api/fixtures.ts';
 import { startApiServer, upstreamPrograms } from '../tools/differential/api-server.ts';
 import { testServer } from './support/test-server.ts';
+import { CHANGES } from './upstream-responses/changes.ts';
+import { CUSTOM } from './upstream-responses/custom.ts';
+import { LIMITS } from './upstream-responses/limits.ts';
 import { OBJECTS } from './upstream-responses/objects.ts';
 import { perform } from './upstream-responses/probe.ts';
 import { REQUESTS } from './upstream-responses/requests.ts';
@@ -51,12 +55,17 @@ async function startPerdure() {
   return () => server.close();
 }
 
-beforeAll(() => (upstream ? startUpstream(upstream) : startPerdure()), 180_000);
+beforeAll(async () => {
+  const stop = await (upstream ? startUpstream(upstream) : startPerdure());
+  await connection.write('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', CRDS[0]);
+  await connection.getOnceServed(`/apis/${CUSTOM_GROUP}/v1/widgets`);
+  return stop;
+}, 180_000);
 afterAll(() => {
   if (upstream) writeFileSync(file, [...recorded].map((entry) => `${JSON.stringify(entry)}\n`).join(''));
 });
 
-it.for(Object.entries({ ...REQUESTS, ...OBJECTS }))('%s', async ([title, probe]) => {
+it.for(Object.entries({ ...REQUESTS, ...OBJECTS, ...LIMITS, ...CHANGES, ...CUSTOM }))('%s', async ([title, probe]) => {
   const summary = await perform(connection, title, probe);
   if (upstream) recorded.set(title, summary);
   expect(summary).toEqual(recorded.get(title));

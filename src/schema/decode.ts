@@ -25,8 +25,8 @@ interface FieldPlan {
   readonly decode: Decoder;
   /** True for a decoded value Go would leave out. */
   readonly dropped: (value: unknown) => boolean;
-  /** A list, a map or bytes, which Go can hold both as nil and as empty. */
-  readonly nilable: boolean;
+  /** A list or a map. */
+  readonly collection: boolean;
   /** Null for a field that is left out when zero. */
   readonly zero: (() => unknown) | null;
 }
@@ -132,7 +132,7 @@ function planOf(field: FieldInfo, tellsEmpty: boolean): FieldPlan {
     decode: decoderOf(type),
     // Empty managedFields ask for the books to be reset: they must not look like absent ones (KEP-555).
     dropped: (collection && tellsEmpty) || field.name === 'managedFields' ? never : dropRule(field),
-    nilable: collection || (type.kind === 'scalar' && type.scalar === 'bytes'),
+    collection,
     zero: field.omitEmpty ? null : pointer ? () => null : () => zeroOfType(type),
   };
 }
@@ -200,7 +200,7 @@ function decodeStruct(plan: StructPlan, value: JsonRecord): JsonRecord {
     const field = fields[i]!;
     const decoded = field.decode(value[field.name]);
     if (!field.dropped(decoded)) out[field.name] = decoded;
-    else if (field.nilable) noteSentEmpty(out, field.name);
+    else if (field.collection) noteSentEmpty(out, field.name);
   }
   while (due < always.length) {
     const field = fields[always[due++]!]!;

@@ -1,4 +1,4 @@
-// Decoding drops an optional list, map or byte string that is empty, as storage does. A few of upstream's rules run
+// Decoding drops an optional list or map that is empty, as storage does. A few of upstream's rules run
 // before that, and tell an empty value from an absent one; they ask here.
 
 const emptyFields = new WeakMap<object, readonly string[]>();

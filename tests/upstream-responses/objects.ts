@@ -131,7 +131,7 @@ export const OBJECTS: Readonly<Record<string, Probe>> = {
   }),
   'ResourceSlice: two places': spec('ResourceSlice', { allNodes: true, devices: [{ name: '_' }] }),
   'Lease: a finalizer without a domain': { kind: 'Lease', with: { metadata: { finalizers: ['a'] } } },
-  'LimitRange: no name': { kind: 'LimitRange', with: { metadata: { name: null } } },
+  'LimitRange: no name': { kind: 'LimitRange', with: { metadata: { name: null } }, beside: {} },
   'ReplicationController: an unused generateName': {
     kind: 'ReplicationController',
     with: { metadata: { generateName: 'A' } },

@@ -23,12 +23,20 @@ function checkPolicy({ spec }: Draft, old: Json, errors: FieldErrors): void {
   }
 }
 
+/** A Service that prefers two families keeps what it got, whatever else changes. */
+const keepsPreferredFamilies = (spec: Json, old: Json): boolean =>
+  spec.ipFamilyPolicy === 'PreferDualStack' &&
+  ['ipFamilyPolicy', 'type', 'clusterIP', 'clusterIPs', 'ipFamilies'].every((field) =>
+    deepEqual(spec[field], old[field]),
+  );
+
 /**
  * Fills `ipFamilyPolicy` and `ipFamilies` of a Service with a cluster IP, in a cluster that has only IPv4 (KEP-563).
  * @throws StatusError 422 for what such a cluster cannot give
  */
 export function fillFamilies(draft: Draft, old: KubeObject | null): void {
   const { spec } = draft;
+  if (old !== null && keepsPreferredFamilies(spec, old.spec)) return;
   const errors = new FieldErrors();
   const refuseIfAny = (): void => {
     if (errors.list.length > 0)

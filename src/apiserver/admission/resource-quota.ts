@@ -29,19 +29,21 @@ function listText(usage: Usage, names: readonly string[]): string {
   return names.map((name) => `${name}=${canonicalQuantity(usage[name] ?? '0')}`).join(',');
 }
 
-/** Containers must say how much they take of what a quota limits. */
+/** Containers must say how much they take of what a quota limits, unless the pod does. */
 function checkMentioned(quota: KubeObject, attributes: Attributes): void {
   if (attributes.kind.definition.plural !== 'pods' || attributes.operation !== 'CREATE') return;
+  const { containers = [], initContainers = [], resources } = attributes.object!.spec ?? {};
+  if (resources?.requests !== undefined || resources?.limits !== undefined) return;
   const hard: Usage = quota.spec?.hard ?? {};
   const missing: string[] = [];
   for (const name of Object.keys(hard).sort()) {
     const bare = name.replace(/^(requests|limits)\./, '');
     if (!COMPUTE.includes(bare)) continue;
     const kind = name.startsWith('limits.') ? 'limits' : 'requests';
-    const lacking = (attributes.object!.spec?.containers ?? [])
+    const lacking = [...containers, ...initContainers]
       .filter((c: { resources?: Record<string, Usage> }) => c.resources?.[kind]?.[bare] === undefined)
       .map((c: { name: string }) => c.name);
-    if (lacking.length > 0) missing.push(`${name} for: ${lacking.join(',')}`);
+    if (lacking.length > 0) missing.push(`${name} for: ${lacking.sort().join(',')}`);
   }
   if (missing.length === 0) return;
   throw forbidden(

@@ -34,8 +34,6 @@ function weightOf({ kind, paths, verbs }: Resource): number {
 
 const knownAs = (finding: Finding) => KNOWN_DIFFERENCES.find((known) => known.matches(finding));
 
-const upTo = (whole: Case, { index }: Finding): Case => ({ ...whole, steps: whole.steps.slice(0, index + 1) });
-
 /** Generates cases, runs them, and collects their differences. */
 export class Campaign {
   readonly tally = new Tally();
@@ -78,7 +76,7 @@ export class Campaign {
     this.tally.count(codes);
     for (const finding of findings) {
       const known = knownAs(finding);
-      const example = { case: upTo(generated, finding), finding, requests: [finding.request] };
+      const example = { case: { ...generated, steps: finding.steps }, finding, requests: [finding.request] };
       const isNew = isSerious(finding.difference.level) && !this.tally.groups.has(signatureOf(finding));
       if (known !== undefined) this.tally.known.set(known.id, (this.tally.known.get(known.id) ?? 0) + 1);
       else if (isNew && !(await this.#repeats(lane, example.case, finding, PATIENT)))
@@ -91,7 +89,7 @@ export class Campaign {
   async #repeats(lane: Lane, candidate: Case, finding: Finding, patience = 1): Promise<CaseResult | null> {
     const result = await lane.run(candidate, patience);
     const last = result.findings.at(-1);
-    return last?.index === candidate.steps.length - 1 && signatureOf(last) === signatureOf(finding) ? result : null;
+    return last?.steps.length === candidate.steps.length && signatureOf(last) === signatureOf(finding) ? result : null;
   }
 
   async shrinkExample(group: Group): Promise<void> {

@@ -7,6 +7,7 @@ import { Mutator } from './mutate.ts';
 import { deleteOptionEdits, JSON_PATCH_EXTRAS, METHODS, oddPath, STRATEGIC_EXTRAS } from './oddities.ts';
 import { acceptHeader, contentTypeHeader, labelSelector, queryFor } from './parameters.ts';
 import { seedsOf } from './seeds.ts';
+import { child, type Shape } from './shapes.ts';
 
 const MEDIA: Readonly<Record<Encoding, string>> = {
   json: 'application/json',
@@ -119,7 +120,8 @@ class CaseGenerator {
   #edits(endpoint: Endpoint, document: Json): Edit[] {
     const mutator = this.#mutators.get(endpoint.kind) ?? new Mutator(this.#dice, endpoint, this.#onField);
     this.#mutators.set(endpoint.kind, mutator);
-    if (this.#focus !== '') return mutator.edits(document, this.#focus.split('.'));
+    const focus = this.#focus.split('.');
+    if (focus.reduce<Shape | undefined>(child, endpoint.shape) !== undefined) return mutator.edits(document, focus);
     const usual = endpoint.shape?.fields.has('spec') && this.#dice.chance(0.6) ? ['spec'] : [];
     return mutator.edits(document, FOCUS[endpoint.subresource] ?? usual);
   }

@@ -210,6 +210,16 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       (/<clusterIP>|<nodePort>/.test(String(difference.perdure)) || /provided port is/.test(messageOf(perdure))),
   },
   {
+    id: 'empty-ca-bundle',
+    request: 'An update of a webhook configuration that only adds or removes `caBundle: ""`.',
+    upstream: 'Raises `generation`.',
+    perdure: 'Treats it as no change.',
+    matches: ({ resource, steps, difference }) =>
+      resource.kind.endsWith('WebhookConfiguration') &&
+      difference.where === '.metadata.generation' &&
+      /"caBundle"(:|\],"value":)""/.test(JSON.stringify(steps.map(({ body }) => body?.edits))),
+  },
+  {
     id: 'integer-overflow',
     request: 'A strategic merge patch or an apply with a number that does not fit a 32-bit field.',
     upstream: 'Cuts the number to 32 bits.',

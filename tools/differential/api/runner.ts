@@ -15,8 +15,8 @@ export interface Servers {
 export interface Finding {
   readonly resource: Resource;
   readonly step: Step;
-  /** Of the step in its case. */
-  readonly index: number;
+  /** The steps of its case up to this one. */
+  readonly steps: readonly Step[];
   /** As sent to upstream. */
   readonly request: HttpRequest;
   readonly difference: Difference;
@@ -71,7 +71,15 @@ export class Lane {
       result.codes.push(upstream.code);
       result.requests.push(request);
       if (difference === null) continue;
-      result.findings.push({ resource, step, index, request, difference, upstream, perdure });
+      result.findings.push({
+        resource,
+        step,
+        steps: steps.slice(0, index + 1),
+        request,
+        difference,
+        upstream,
+        perdure,
+      });
       const oneWrote = step.method !== 'GET' && isFailure(upstream) !== isFailure(perdure);
       if (oneWrote || !deepEqual(upstream.stored, perdure.stored) || upstream.written !== perdure.written) break;
     }

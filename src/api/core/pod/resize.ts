@@ -57,7 +57,7 @@ function validatePodLevel(now: Json, before: Json, errors: FieldErrors): void {
     return;
   }
   validateNoneRemoved(now, before, 'pod-level resource', 'spec.resources', errors);
-  if (!deepEqual(fixedPart(now), fixedPart(before)) || (before === undefined && Object.keys(now).length === 0))
+  if (!deepEqual(fixedPart(now), fixedPart(before)))
     errors.forbidden('spec', 'only cpu and memory resources are mutable at pod-level');
 }
 
@@ -103,6 +103,8 @@ function validate(object: KubeObject, old: KubeObject, errors: FieldErrors): voi
       else errors.forbidden(at, 'only cpu and memory resources for init or sidecar containers are mutable');
     });
   }
+  if (errors.list.length === 0 && old.spec.resources === undefined && deepEqual(spec.resources, {}))
+    errors.forbidden('spec', 'only cpu and memory resources are mutable');
 }
 
 /** pods/resize: CPU and memory of a pod and its containers (KEP-1287). */
