@@ -74,6 +74,21 @@ describe('a namespace with a quota', () => {
   });
 });
 
+it('asks init containers for the amounts that it limits, unless the pod sets them itself', async () => {
+  const { client, server } = await testServer();
+  await client.create(quotas, quota({ 'limits.cpu': '9' }));
+  const resources = { limits: { cpu: '1' } };
+  const spec = {
+    containers: [{ name: 'main', image: 'a', resources }],
+    initContainers: [{ name: 'first', image: 'a' }],
+  };
+  await expect(client.create(pods, { metadata: { name: 'a' }, spec })).rejects.toThrow(
+    'must specify limits.cpu for: first',
+  );
+  await client.create(pods, { metadata: { name: 'a' }, spec: { ...spec, resources } });
+  await server.close();
+});
+
 describe('writes at the same moment', () => {
   const pod = (name: string) => ({ metadata: { name }, spec: { containers: [{ name: 'c', image: 'store:v1' }] } });
   const outcomes = async (writes: readonly Promise<unknown>[]): Promise<string> =>

@@ -1,5 +1,6 @@
 // Requests on which the differential test once found a difference, with what kube-apiserver v1.36.3 responded.
 // With PERDURE_UPSTREAM=DIRECTORY (etcd and kube-apiserver), the requests go to upstream and are recorded anew.
+import { generateKeyPairSync } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -43,7 +44,10 @@ async function startUpstream(binaries: string) {
 }
 
 async function startPerdure() {
-  const { server } = await testServer();
+  const keys = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const { server } = await testServer({
+    tokenIssuer: { issuer: 'https://kubernetes.default.svc', algorithm: 'ES256', ...keys },
+  });
   const around = { nowMs: 1_750_000_000_000, serial: systemRandom.bytes(16) };
   const { certificate, key } = issue(
     { commonName: 'localhost', names: ['127.0.0.1'], use: 'server', days: 36_500 },

@@ -50,8 +50,9 @@ export interface Answer {
   readonly code: number;
   readonly object: KubeObject;
   readonly bytes: Buffer | null;
-  /** Other than the resource's own kind: a Table can only be made of it with `columns`. */
-  readonly foreign?: boolean;
+  /** It is a Status, which has no other form. */
+  readonly isStatus?: boolean;
+  /** For a Table of another kind than the resource's own. */
   readonly columns?: readonly Column[];
 }
 

@@ -79,8 +79,8 @@ const roundedUp =
   };
 
 /** Keys come out in byte order, as Go writes maps. */
-function mapDecoder(type: Extract<TypeRef, { kind: 'map' }>): Decoder {
-  const element = type.go === 'v1.ResourceList' ? roundedUp(decoderOf(type.value)) : decoderOf(type.value);
+function mapDecoder(type: Extract<TypeRef, { kind: 'map' }>, rounds = type.go === 'v1.ResourceList'): Decoder {
+  const element = rounds ? roundedUp(decoderOf(type.value)) : decoderOf(type.value);
   // Storage gives empty bytes back for a null in a map, so that the data of a Secret holds texts only.
   const bytes = type.value.kind === 'scalar' && type.value.scalar === 'bytes';
   return (value) => {
@@ -129,9 +129,9 @@ function planOf(field: FieldInfo, tellsEmpty: boolean): FieldPlan {
   const pointer = field.pointer;
   return {
     name: field.name,
-    decode: decoderOf(type),
-    // Empty managedFields ask for the books to be reset: they must not look like absent ones (KEP-555).
-    dropped: (collection && tellsEmpty) || field.name === 'managedFields' ? never : dropRule(field),
+    // Rounding is a default, and RuntimeClass has none.
+    decode: field.name === 'podFixed' && type.kind === 'map' ? mapDecoder(type, false) : decoderOf(type),
+    dropped: collection && tellsEmpty ? never : dropRule(field),
     collection,
     zero: field.omitEmpty ? null : pointer ? () => null : () => zeroOfType(type),
   };

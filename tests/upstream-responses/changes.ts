@@ -40,6 +40,24 @@ export const CHANGES: Readonly<Record<string, Probe>> = {
     { metadata: { name: '$name' }, immutable: true, binaryData: {} },
     { with: { immutable: true, data: null } },
   ),
+  'empty: managedFields of a template': ask(
+    'StatefulSet',
+    'PATCH',
+    { spec: { template: { metadata: { managedFields: [] } } } },
+    generation,
+  ),
+  'empty: managedFields in a patch': ask(
+    'ConfigMap',
+    'PATCH',
+    { metadata: { managedFields: [] } },
+    { show: 'metadata.managedFields' },
+  ),
+  'empty: managedFields in an update': ask(
+    'ConfigMap',
+    'PUT',
+    { metadata: { name: '$name', managedFields: [] } },
+    { show: 'metadata.managedFields' },
+  ),
   'empty: overhead': spec('Pod', { overhead: {} }),
   'empty: claims of a pod': spec('Pod', { resources: { claims: [] } }),
   'empty: resources of a pod': spec(
@@ -167,6 +185,17 @@ export const CHANGES: Readonly<Record<string, Probe>> = {
   'delete: an invalid includeObject': ask('ConfigMap', 'DELETE ?includeObject=a', undefined, {
     headers: { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' },
   }),
+  'RuntimeClass: overhead below a thousandth': {
+    kind: 'RuntimeClass',
+    with: { overhead: { podFixed: { cpu: '100u' } } },
+    show: 'overhead',
+  },
+  'Accept: a token as a list': ask(
+    'ServiceAccount',
+    'POST /token',
+    {},
+    { headers: { accept: 'application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io' } },
+  ),
   'Accept: a stream of discovery': accept('/apis/apps/v1', 'application/json;stream=a'),
   'Accept: the version as YAML': accept('/version', 'application/yaml'),
   'Accept: a partial wildcard for the core versions': accept('/api', 'application/*'),

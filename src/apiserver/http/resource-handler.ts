@@ -267,7 +267,7 @@ export class ResourceHandler {
       if (warning !== null) request.warnings.add(warning);
     }
     const format = formatFor(kind, request);
-    const asIs = format.transform === null || (answer.foreign === true && answer.columns === undefined);
+    const asIs = format.transform === null || answer.isStatus === true;
     const include = format.transform === 'Table' ? includeObjectOf(request.query) : '';
     if (format.media === 'json' && !format.pretty && asIs) {
       const body = answer.bytes ?? Buffer.from(`${JSON.stringify(answer.object)}\n`);

@@ -20,7 +20,7 @@ export const BINDING = new BodyKind({ group: '', version: 'v1', kind: 'Binding' 
 export const SUCCESS = { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success' };
 
 export function successStatus(code: number): Answer {
-  return { code, object: { ...SUCCESS, code } as unknown as KubeObject, bytes: null, foreign: true };
+  return { code, object: { ...SUCCESS, code } as unknown as KubeObject, bytes: null, isStatus: true };
 }
 
 /** Topology labels a pod takes over from its node at binding (plugin PodTopologyLabels). */

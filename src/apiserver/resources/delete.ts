@@ -297,7 +297,7 @@ async function removeNow(
     } else await core.store.settled(core.store.pendingRevision);
   }
   if (kind.definition.returnsDeleted === true) return { code: 200, object: toServed(kind, gone), bytes: null };
-  return { code: 200, object: deletedStatus(call, old) as unknown as KubeObject, bytes: null, foreign: true };
+  return { code: 200, object: deletedStatus(call, old) as unknown as KubeObject, bytes: null, isStatus: true };
 }
 
 /** A graceful deletion whose time has come. */

@@ -2,6 +2,7 @@ import { rfc3339 } from '../../base/time.ts';
 import type { Draft } from '../../schema/kind.ts';
 import { trackUpdate } from '../../schema/managed-fields/track-update.ts';
 import type { KubeObject, ManagedFieldsEntry } from '../../schema/object.ts';
+import { wasSentEmpty } from '../../schema/sent-empty.ts';
 import type { Call } from '../call.ts';
 import type { Core } from '../core.ts';
 
@@ -33,6 +34,7 @@ export function bookUpdate(core: Core, call: Call, draft: Draft, before: KubeObj
     subresource: call.subresource,
     now: rfc3339(core.clock.now()),
     reset: resetPaths(call),
+    requested: wasSentEmpty(draft.metadata, 'managedFields') ? [] : undefined,
   });
   if (managedFields.length === 0) delete draft.metadata.managedFields;
   else draft.metadata.managedFields = call.subresource === 'scale' ? managedFields.map(untimed) : managedFields;

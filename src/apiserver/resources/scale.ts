@@ -35,7 +35,7 @@ const COLUMNS: readonly Column[] = [
 ];
 
 function answerOf(object: KubeObject, mapping: ScaleMapping): Answer {
-  return { code: 200, object: scaleOf(object, mapping), bytes: null, foreign: true, columns: COLUMNS };
+  return { code: 200, object: scaleOf(object, mapping), bytes: null, columns: COLUMNS };
 }
 
 function mappingOf(call: Call): ScaleMapping {

@@ -126,5 +126,5 @@ export async function issueToken(core: Core, authentication: Authentication, cal
     spec: { audiences, expirationSeconds: seconds, boundObjectRef: spec.boundObjectRef ?? null },
     status: { token, expirationTimestamp: rfc3339(shown * 1000) },
   };
-  return { code: 201, object: object as unknown as KubeObject, bytes: null, foreign: true };
+  return { code: 201, object: object as unknown as KubeObject, bytes: null };
 }

@@ -51,7 +51,7 @@ export function update(core: Core, call: Call, body: Body): Promise<Answer> {
   return change(core, call, (live) => {
     checkUid(call, draft, live);
     const fresh = copyDecoded(draft);
-    fresh.metadata = { ...draft.metadata };
+    fresh.metadata = copyDecoded(draft.metadata);
     if (!back) call.kind.definition.defaults?.(fresh);
     return fresh;
   });

@@ -24,6 +24,7 @@ const blamesStoredValues = ({ body, stored }: Outcome): boolean =>
     const [, part = '', name = ''] =
       /^(metadata|spec)\.(nodeName|labels|annotations|finalizers|generateName)\b/.exec(field) ?? [];
     const [value] = /(?<=^Invalid value: )"(\\.|[^"\\])*"/.exec(message) ?? [];
+    if (field === 'metadata.nodeSwapStatus.capacity') return stored?.status.nodeInfo.swap?.capacity <= 0;
     return value !== undefined && JSON.stringify(stored?.[part]?.[name] ?? null).includes(value);
   }) === true;
 
@@ -231,11 +232,11 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     id: 'delete-of-last-finalizer',
     request: 'A delete with a `resourceVersion` precondition whose propagation policy removes the last finalizer.',
-    upstream: 'Removes the finalizer, then fails its own precondition with 409.',
+    upstream: 'Fails the precondition with 409, although the version is current.',
     perdure: 'Deletes the object.',
     matches: ({ request, upstream, perdure }) =>
       request.method === 'DELETE' &&
-      !isFailure(perdure) &&
+      (perdure.stored === null || !isFailure(perdure)) &&
       /StorageError.*ResourceVersion in precondition/.test(messageOf(upstream)),
   },
   {
@@ -257,7 +258,7 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     id: 'stored-invalid-value',
     request:
-      'An update that leaves an invalid node name, label, annotation, finalizer or `generateName` as it is, after a Binding or a write to a subresource stored it.',
+      'An update that keeps an invalid value that a Binding or a write to a subresource stored: a node name, label, annotation, finalizer, `generateName` or swap capacity.',
     upstream: '422, until the value is corrected. A stream to a pod with such a node name gets 400.',
     perdure: 'Does not refuse an update for a value that it does not change. The stream may get 404.',
     matches: ({ resource, upstream, perdure }) =>
