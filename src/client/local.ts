@@ -116,7 +116,7 @@ export class LocalClient implements Client {
     const answer = await this.#resources.delete(call, deletionOf(options ?? {}));
     const turn = nextTurn(this.#resources.core.clock);
     if (turn !== null) await turn;
-    return answer.foreign === true ? null : answer.object;
+    return answer.isStatus === true ? null : answer.object;
   }
 
   /** One commit answers many writes, and each answer is followed by more work: not all of it before others are heard. */

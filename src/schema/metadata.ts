@@ -2,7 +2,7 @@ import { compareText, deepEqual } from '../base/json.ts';
 import { byteLength, dns1123Label, dns1123Subdomain, labelValue, pathSegment, qualifiedName } from '../base/names.ts';
 import { FieldErrors } from './field-errors.ts';
 import type { KindDefinition, NameRule } from './kind.ts';
-import type { KubeObject, OwnerReference } from './object.ts';
+import type { KubeObject, ManagedFieldsEntry, OwnerReference } from './object.ts';
 
 /** Bytes of all annotation keys and values together. */
 export const MAX_ANNOTATION_BYTES = 256 * 1024;
@@ -113,18 +113,22 @@ export function validateManager(manager: string, field: string, errors: FieldErr
   errors.invalid(field, manager, `invalid character U+${code} (at position ${bad.index})`);
 }
 
-/** Entries whose names `old` has are accepted, because earlier releases stored any. */
+function validateEntry(entry: ManagedFieldsEntry, at: string, errors: FieldErrors): void {
+  const { manager = '', operation = '', fieldsType, subresource = '' } = entry;
+  if (operation !== 'Apply' && operation !== 'Update')
+    errors.invalid(`${at}.operation`, operation, 'must be `Apply` or `Update`');
+  if (fieldsType && fieldsType !== 'FieldsV1') errors.invalid(`${at}.fieldsType`, fieldsType, 'must be `FieldsV1`');
+  validateManager(manager, `${at}.manager`, errors);
+  if (byteLength(subresource) > MAX_SUBRESOURCE) errors.tooLong(`${at}.subresource`, MAX_SUBRESOURCE);
+}
+
+/** The entries of a manager that `old` has are accepted, because earlier releases stored any name. */
 function validateManagedFields({ metadata }: KubeObject, old: KubeObject | null, errors: FieldErrors): void {
-  const stored = old?.metadata.managedFields ?? [];
-  for (const [i, { manager, operation = '', fieldsType, subresource }] of (metadata.managedFields ?? []).entries()) {
-    if (stored.some((entry) => entry.manager === manager && entry.subresource === subresource)) continue;
-    const at = `metadata.managedFields[${i}]`;
-    if (operation !== 'Apply' && operation !== 'Update')
-      errors.invalid(`${at}.operation`, operation, 'must be `Apply` or `Update`');
-    if (fieldsType && fieldsType !== 'FieldsV1') errors.invalid(`${at}.fieldsType`, fieldsType, 'must be `FieldsV1`');
-    validateManager(manager ?? '', `${at}.manager`, errors);
-    if (byteLength(subresource ?? '') > MAX_SUBRESOURCE) errors.tooLong(`${at}.subresource`, MAX_SUBRESOURCE);
-  }
+  if (metadata.managedFields === undefined || metadata.managedFields === old?.metadata.managedFields) return;
+  const stored = new Set(old?.metadata.managedFields?.map(({ manager }) => manager));
+  metadata.managedFields.forEach((entry, i) => {
+    if (!stored.has(entry.manager)) validateEntry(entry, `metadata.managedFields[${i}]`, errors);
+  });
 }
 
 function validateCommon(object: KubeObject, errors: FieldErrors): void {

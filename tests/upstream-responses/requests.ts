@@ -69,6 +69,11 @@ export const REQUESTS: Readonly<Record<string, Probe>> = {
     request: 'POST /token',
     body: { spec: { boundObjectRef: { kind: 'Pod' } } },
   },
+  'a token bound to a pod of a malformed version': {
+    kind: 'ServiceAccount',
+    request: 'POST /token',
+    body: { spec: { boundObjectRef: { apiVersion: '/a', kind: 'Pod', name: 'gone' } } },
+  },
   'a binding for a name with a slash': ask('POST //api/v1/namespaces/default/bindings', {
     body: { metadata: { name: 'a/b' }, target: { name: 'n' } },
   }),

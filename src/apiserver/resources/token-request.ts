@@ -33,7 +33,9 @@ function boundObject(
   ref: { apiVersion?: string; kind?: string; name?: string; uid?: string },
 ): BoundObject {
   const { apiVersion = '', kind = '' } = ref;
-  const plural = apiVersion.includes('/') || !Object.hasOwn(BINDABLE, kind) ? undefined : BINDABLE[kind];
+  // A malformed apiVersion names no group.
+  const hasGroup = /^[^/]+\/[^/]*$/.test(apiVersion);
+  const plural = hasGroup || !Object.hasOwn(BINDABLE, kind) ? undefined : BINDABLE[kind];
   if (plural === undefined)
     throw badRequest(
       `cannot bind token to object of type ${apiVersion.includes('/') ? '' : '/'}${apiVersion}, Kind=${kind}`,
