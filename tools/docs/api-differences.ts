@@ -9,7 +9,7 @@ export const apiDifferencesPage = (): string =>
       ['ID', 'Request', 'Upstream', 'Perdure'],
       KNOWN_DIFFERENCES.map(({ id, request, upstream, perdure }) => [code(id), request, upstream, perdure]),
     ),
-    'The list is not complete: a fresh run of 100,000 requests finds about 15 more that differ in status code or effect, all of them malformed or unusual so far. With seed 3263238497, another 1.1 % differed only in details of the response, `managedFields`, causes or warnings, and 3.9 % only in wording.',
+    'A run of 100,000 requests with seed 4268684320 found no other difference in effect, status code or reason. In it, 0.8 % of the requests differed only in details of the response, `managedFields`, causes or warnings, and 3.9 % only in wording. Such a run is a sample: rarer requests may still differ.',
     'Messages can differ in wording, most often where upstream prints one of its Go structs. An update of an object that an earlier release stored is not refused for an invalid value that it leaves unchanged.',
     '## Not compared',
     [
@@ -19,6 +19,7 @@ export const apiDifferencesPage = (): string =>
       '- The content of pages about the whole server, such as `/version` and `/healthz`.',
       '- Whether a list with a selector ends with an empty page.',
       '- ComponentStatus, `proxy` subresources, streams to nodes, and the effect of webhooks and admission policies.',
+      '- Rules between objects of different kinds, such as a LimitRange or a ResourceQuota and a pod. Only single recorded cases cover them.',
       '- Requests of other users than an administrator.',
     ].join('\n'),
   ]);

@@ -4,6 +4,7 @@ import { isFailure, messageOf, type Outcome } from './compare.ts';
 import type { Json } from './connection.ts';
 import { CUSTOM_GROUP } from './fixtures.ts';
 import type { Finding } from './runner.ts';
+import { CRD_CLEANUP } from './subject.ts';
 
 interface KnownDifference {
   readonly id: string;
@@ -17,6 +18,8 @@ const sent = ({ request }: Finding): string => String(request.body ?? '');
 const isCustom = ({ resource }: Finding): boolean => resource.apiVersion.startsWith(CUSTOM_GROUP);
 const isRefused = ({ perdure }: Finding): boolean => perdure.code >= 400 && perdure.code < 500;
 const storesTheSame = ({ upstream, perdure }: Finding): boolean => deepEqual(upstream.stored, perdure.stored);
+
+const awaitsCleanup = ({ stored }: Outcome): boolean => stored?.metadata?.finalizers?.includes(CRD_CLEANUP) === true;
 
 /** Whether each cause of a refusal is a value that the stored object has in that field. */
 const blamesStoredValues = ({ body, stored }: Outcome): boolean =>
@@ -277,15 +280,15 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
       finding.upstream.code === 406,
   },
   {
-    id: 'crd-with-broken-conversion',
-    request: 'A delete of a CRD whose conversion webhook cannot be set up.',
-    upstream: 'The CRD stays Terminating.',
-    perdure: 'Deletes it, if it has no objects.',
-    matches: ({ resource, request, upstream, perdure }) =>
-      resource.kind === 'CustomResourceDefinition' &&
+    id: 'crd-cleanup',
+    request: 'A delete of a CRD that has no objects.',
+    upstream: 'Now and then keeps its cleanup finalizer for longer than the test waits, which is 8 seconds.',
+    perdure: 'Needs no such finalizer.',
+    matches: ({ request, upstream, perdure }) =>
       request.method === 'DELETE' &&
-      perdure.stored === null &&
-      /"strategy":"Webhook"/.test(JSON.stringify(upstream.stored)),
+      awaitsCleanup(upstream) &&
+      !awaitsCleanup(perdure) &&
+      upstream.code === perdure.code,
   },
   {
     id: 'rules-of-administrator',

@@ -14,7 +14,7 @@ const RECONCILED = /^(CustomResourceDefinition|APIService)$/;
 const SETTLE_MS = 40;
 /** Upstream can take seconds to remove a CRD. */
 const TRANSIT_MS = 8000;
-const CRD_CLEANUP = 'customresourcecleanup.apiextensions.k8s.io';
+export const CRD_CLEANUP = 'customresourcecleanup.apiextensions.k8s.io';
 
 /** Whether the API server has yet to establish or to remove this CRD. */
 const isInTransit = (live: Json): boolean =>
