@@ -72,7 +72,7 @@ export const CHANGES: Readonly<Record<string, Probe>> = {
   'empty: finalizers in a template': spec('ResourceClaimTemplate', { metadata: { finalizers: [] } }),
   'empty: counters beside devices': spec('ResourceSlice', { sharedCounters: [], devices: [{ name: 'a' }] }),
   'empty: sinceTime beside sinceSeconds': ask('Pod', 'GET /log?sinceSeconds=1&sinceTime='),
-  'apply: a null key': apply('Pod', 'v1', { spec: { imagePullSecrets: [{ name: null }] } }),
+  'apply: a null key': apply('ServiceAccount', 'v1', { secrets: [{ name: null }] }),
   'apply: a list for an int-or-string': apply('Service', 'v1', { spec: { ports: [{ port: 80, targetPort: [] }] } }),
   'apply: one field of a claimRef': apply(
     'PersistentVolume',

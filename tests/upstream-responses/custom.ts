@@ -119,9 +119,9 @@ export const CUSTOM: Readonly<Record<string, Probe>> = {
     'second.example.com',
     {},
     {
-      before: [['DELETE']],
+      before: [['DELETE'], ['PATCH', { metadata: held }]],
       request: 'DELETE ?propagationPolicy=Foreground',
-      show: 'metadata.deletionGracePeriodSeconds',
+      show: 'metadata.finalizers',
     },
     held,
   ),
