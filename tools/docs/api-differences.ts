@@ -11,6 +11,7 @@ export const apiDifferencesPage = (): string =>
     ),
     'A run of 100,000 requests with seed 4268684320 found no other difference in effect, status code or reason. In it, 0.8 % of the requests differed only in details of the response, `managedFields`, causes or warnings, and 3.9 % only in wording. Such a run is a sample: rarer requests may still differ.',
     'Messages can differ in wording, most often where upstream prints one of its Go structs. An update of an object that an earlier release stored is not refused for an invalid value that it leaves unchanged.',
+    "Three more differences are known from upstream's source. A quota is not charged when an update moves a pod into the `Terminating` scope. The annotation `kubernetes.io/enforce-mountable-secrets` has no effect. A quantity that is rewritten in another unit, such as `1Gi` to `1073741824`, counts as a change.",
     '## Not compared',
     [
       '- Values that each server chooses: UIDs, resource versions, times, tokens, generated names, addresses and ports.',
