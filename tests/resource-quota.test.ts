@@ -89,6 +89,20 @@ it('asks init containers for the amounts that it limits, unless the pod sets the
   await server.close();
 });
 
+it('charges a whole pod when an update moves it into the scope of a quota', async () => {
+  const { client, server } = await testServer();
+  await client.create(quotas, { ...quota({}), spec: { hard: { pods: '1' }, scopes: ['Terminating'] } });
+  const spec = { containers: [{ name: 'main', image: 'a' }] };
+  const withDeadline = (pod, activeDeadlineSeconds) =>
+    client.update(pods, { ...pod, spec: { ...pod.spec, activeDeadlineSeconds } });
+  const a = await client.create(pods, { metadata: { name: 'a' }, spec });
+  const b = await client.create(pods, { metadata: { name: 'b' }, spec });
+  // The second update finds the pod in the scope already, and costs nothing.
+  await withDeadline(await withDeadline(a, 60), 30);
+  await expect(withDeadline(b, 60)).rejects.toThrow('requested: pods=1, used: pods=1, limited: pods=1');
+  await server.close();
+});
+
 describe('writes at the same moment', () => {
   const pod = (name: string) => ({ metadata: { name }, spec: { containers: [{ name: 'c', image: 'store:v1' }] } });
   const outcomes = async (writes: readonly Promise<unknown>[]): Promise<string> =>

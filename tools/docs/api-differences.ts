@@ -9,9 +9,9 @@ export const apiDifferencesPage = (): string =>
       ['ID', 'Request', 'Upstream', 'Perdure'],
       KNOWN_DIFFERENCES.map(({ id, request, upstream, perdure }) => [code(id), request, upstream, perdure]),
     ),
-    'A run of 100,000 requests with seed 4268684320 found no other difference in effect, status code or reason. In it, 0.8 % of the requests differed only in details of the response, `managedFields`, causes or warnings, and 3.9 % only in wording. Such a run is a sample: rarer requests may still differ.',
+    'A run of 100,000 requests with seed 4268684320 found no other difference in effect, status code or reason; `crd-cleanup` was listed after that run. In it, 0.8 % of the requests differed only in details of the response, `managedFields`, causes or warnings, and 3.9 % only in wording. Such a run is a sample: rarer requests may still differ.',
     'Messages can differ in wording, most often where upstream prints one of its Go structs. An update of an object that an earlier release stored is not refused for an invalid value that it leaves unchanged.',
-    "Three more differences are known from upstream's source. A quota is not charged when an update moves a pod into the `Terminating` scope. The annotation `kubernetes.io/enforce-mountable-secrets` has no effect. A quantity that is rewritten in another unit, such as `1Gi` to `1073741824`, counts as a change.",
+    "An ephemeral container that uses a secret against `kubernetes.io/enforce-mountable-secrets` is refused with 403; upstream responds with 500. One more difference is inferred from upstream's source and was not observed in a run: Perdure can take a quantity that is rewritten in another unit, such as `1Gi` to `1073741824`, for a change.",
     '## Not compared',
     [
       '- Values that each server chooses: UIDs, resource versions, times, tokens, generated names, addresses and ports.',
@@ -20,7 +20,7 @@ export const apiDifferencesPage = (): string =>
       '- The content of pages about the whole server, such as `/version` and `/healthz`.',
       '- Whether a list with a selector ends with an empty page.',
       '- ComponentStatus, `proxy` subresources, streams to nodes, and the effect of webhooks and admission policies.',
-      '- Rules between objects of different kinds, such as a LimitRange or a ResourceQuota and a pod. Only single recorded cases cover them.',
+      '- Rules between objects of different kinds, such as a LimitRange or a ResourceQuota and a pod. Only individual tests cover them.',
       '- Requests of other users than an administrator.',
     ].join('\n'),
   ]);

@@ -2,7 +2,6 @@ import { byteLength } from '../../base/names.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { eachItem, oneOf, optionalOneOf, repeats, validateLabelName } from '../shared/checks.ts';
-import { text } from '../shared/columns.ts';
 import { validateConditions } from '../shared/conditions.ts';
 import type { Json } from '../shared/json.ts';
 import { validateSubdomain } from '../shared/validation.ts';

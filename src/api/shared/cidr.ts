@@ -1,5 +1,5 @@
 import type { Cidr } from '../../base/ip.ts';
-import { cidrContains, formatV4, parseCidr, parseIp } from '../../base/ip.ts';
+import { cidrContains, parseCidr, parseIp } from '../../base/ip.ts';
 import type { FieldErrors } from '../../schema/field-errors.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { formatIp, validateIp } from './ip.ts';

@@ -11,11 +11,12 @@ const NOTHING: readonly Booking[] = [];
 /** Pods can grow in place; nothing else of a subresource is charged. */
 const RESIZE = 'resize';
 
-function delta(attributes: Attributes): Usage {
+/** What a write adds to a quota's usage: all of an object that was not in its scope before, else the growth. */
+function delta(attributes: Attributes, quota: KubeObject): Usage {
   const { definition } = attributes.kind;
   const nowMs = attributes.core.clock.now();
   const next = usageOf(definition, attributes.object as unknown as KubeObject, nowMs);
-  if (attributes.old === null) return next;
+  if (attributes.old === null || !isInScope(quota, definition, attributes.old)) return next;
   const out: Usage = {};
   const before = usageOf(definition, attributes.old, nowMs);
   for (const [name, amount] of Object.entries(next)) {
@@ -101,10 +102,9 @@ export const resourceQuota: AdmissionPlugin = {
     const quotas = quotasOf(core, namespace).filter(({ value }) =>
       isInScope(value, kind.definition, attributes.object as unknown as KubeObject),
     );
-    const asked = delta(attributes);
     for (const { value } of quotas) checkMentioned(value, attributes);
     return quotas.flatMap((quota): Booking[] => {
-      const used = charged(quota.value, asked, attributes);
+      const used = charged(quota.value, delta(attributes, quota.value), attributes);
       return used === null ? [] : [() => book(core, quota, used)];
     });
   },

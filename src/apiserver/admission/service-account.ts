@@ -4,6 +4,7 @@ import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { forbidden } from '../../schema/status.ts';
 import { lookup } from '../core.ts';
+import { unlistedSecretProblem } from './mountable-secrets.ts';
 import type { AdmissionPlugin, Attributes } from './plugin.ts';
 
 const MOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -81,9 +82,10 @@ function mirrorProblem({ spec }: Draft): string | null {
 /** Every pod acts as a service account of its namespace, and gets its token. */
 export const serviceAccount: AdmissionPlugin = {
   name: 'ServiceAccount',
-  resources: ['pods'],
-  operations: ['CREATE'],
+  resources: ['pods', 'pods/ephemeralcontainers'],
+  operations: ['CREATE', 'UPDATE'],
   admit(attributes) {
+    if (attributes.operation !== 'CREATE') return;
     const pod = attributes.object!;
     if (pod.metadata.annotations?.[MIRROR] !== undefined) {
       const problem = mirrorProblem(pod);
@@ -99,5 +101,14 @@ export const serviceAccount: AdmissionPlugin = {
     if ((pod.spec.imagePullSecrets ?? []).length === 0 && (account.imagePullSecrets ?? []).length > 0) {
       pod.spec.imagePullSecrets = account.imagePullSecrets;
     }
+  },
+  validate(attributes) {
+    const { operation, subresource, object } = attributes;
+    if (operation !== 'CREATE' && subresource !== 'ephemeralcontainers') return;
+    const { serviceAccountName, ephemeralContainers } = object!.spec;
+    if (!serviceAccountName) return;
+    const added = operation === 'CREATE' ? object!.spec : { ephemeralContainers };
+    const problem = unlistedSecretProblem(added, accountOf(attributes, serviceAccountName));
+    if (problem !== null) throw forbidden(attributes.kind.subject, attributes.name, problem);
   },
 };

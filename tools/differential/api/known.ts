@@ -106,8 +106,8 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
   {
     id: 'eviction-options',
     request: 'An eviction with invalid `deleteOptions`.',
-    upstream: 'Looks for the pod and adds the `DisruptionTarget` condition before it refuses.',
-    perdure: '422 at once, and changes nothing.',
+    upstream: 'Adds the `DisruptionTarget` condition before it refuses.',
+    perdure: 'Refuses without changing the pod.',
     matches: ({ request, upstream, perdure }) =>
       /\/eviction\b/.test(request.path) &&
       isFailure(upstream) &&

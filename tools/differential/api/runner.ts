@@ -47,7 +47,7 @@ export class Lane {
     this.#nextSerial = nextSerial;
   }
 
-  /** Stops at the first request after which the servers hold different objects. */
+  /** Stops at the first request that only one server accepts, or after which they hold different objects. */
   async run({ resource, steps }: Case, patience = 1): Promise<CaseResult> {
     const serial = this.#nextSerial();
     const subject = (server: Connection) => new Subject(server, resource, variablesOf(resource, serial, this.#number));

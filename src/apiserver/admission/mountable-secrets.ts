@@ -1,0 +1,44 @@
+import type { Json } from '../../api/shared/json.ts';
+import type { KubeObject } from '../../schema/object.ts';
+
+const ENFORCE = 'kubernetes.io/enforce-mountable-secrets';
+/** What Go's strconv.ParseBool reads as true. */
+const TRUE = /^(1|t|T|true|True|TRUE)$/;
+const CONTAINER_LISTS = {
+  initContainers: 'init container',
+  containers: 'container',
+  ephemeralContainers: 'ephemeral container',
+};
+
+/** The secrets that a pod's volumes and variables use, each with a description of the use. */
+function* secretUses(spec: Json): Generator<readonly [secret: string | undefined, use: string]> {
+  for (const { secret } of spec.volumes ?? []) if (secret) yield [secret.secretName, 'volume with'];
+  for (const [list, noun] of Object.entries(CONTAINER_LISTS)) {
+    for (const { name, env = [], envFrom = [] } of spec[list] ?? []) {
+      for (const variable of env) {
+        const ref = variable.valueFrom?.secretKeyRef;
+        if (ref) yield [ref.name, `${noun} ${name} with envVar ${variable.name} referencing`];
+      }
+      for (const { secretRef } of envFrom) {
+        if (secretRef) yield [secretRef.name, `${noun} ${name} with envFrom referencing`];
+      }
+    }
+  }
+}
+
+const namesOf = (references: readonly Json[] = []): Set<string> => new Set(references.map(({ name = '' }) => name));
+
+/** Why a service account that enforces its lists of secrets refuses a pod spec, or null. As upstream, ignores projected volumes. */
+export function unlistedSecretProblem(spec: Json, account: KubeObject): string | null {
+  if (!TRUE.test(account.metadata.annotations?.[ENFORCE] ?? '')) return null;
+  const refusal = `is not allowed because service account ${account.metadata.name} does not reference that`;
+  const mountable = namesOf(account.secrets as Json[] | undefined);
+  for (const [secret = '', use] of secretUses(spec)) {
+    if (!mountable.has(secret)) return `${use} secret.secretName="${secret}" ${refusal} secret`;
+  }
+  const pullable = namesOf(account.imagePullSecrets as Json[] | undefined);
+  for (const [index, { name = '' }] of (spec.imagePullSecrets ?? []).entries()) {
+    if (!pullable.has(name)) return `imagePullSecrets[${index}].name="${name}" ${refusal} imagePullSecret`;
+  }
+  return null;
+}
