@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -128,4 +128,11 @@ it('takes the proxy and the CAs from the environment unless the cluster names th
     certificateAuthority: expect.stringContaining('COMPANY'),
   });
   expect((await load({}, { 'proxy-url': 'socks5://own' }, { ...env, NO_PROXY: '*' })).proxyUrl).toBe('socks5://own');
+});
+
+it('reads UTF-16, as Windows PowerShell writes it', async () => {
+  const expected = await load(null);
+  const path = join(home, 'config');
+  writeFileSync(path, `\ufeff${readFileSync(path, 'utf8')}`, 'utf16le');
+  expect(JSON.stringify(await loadKubeconfig({ env: { KUBECONFIG: path } }))).toBe(JSON.stringify(expected));
 });

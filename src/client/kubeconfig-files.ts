@@ -7,6 +7,7 @@ import { systemAuthorities } from './http-system-ca.ts';
 import { type Connection, connectionOf } from './kubeconfig.ts';
 import { runCredentialPlugin } from './kubeconfig-plugin.ts';
 import { type Fields, parseFields, Section } from './kubeconfig-section.ts';
+import { readText } from './manifests/read-text.ts';
 
 const LISTS = ['clusters', 'users', 'contexts'] as const;
 /** Fields of clusters and users that name files, relative to their kubeconfig. */
@@ -59,7 +60,7 @@ async function merged(paths: readonly string[]): Promise<Fields> {
   let current: string | undefined;
   for (const path of present) {
     try {
-      const config = new Section('', await parseFields(readFileSync(path, 'utf8')));
+      const config = new Section('', await parseFields(readText(readFileSync(path))));
       current ??= config.text('current-context');
       for (const list of LISTS) {
         const known = new Set(lists[list].map(({ name }) => name));

@@ -30,10 +30,11 @@ export class ImageCatalog {
   }
 
   /** Says every way to have an image. */
-  missing({ normalised, repository }: ImageReference): RuntimeError {
+  missing({ normalised, repository }: ImageReference, namesake?: string): RuntimeError {
     return new RuntimeError(
       'ErrImagePull',
       `image "${normalised}" is not in the local store, and pulling is disabled: ` +
+        (namesake === undefined ? '' : `use "${namesake}", which is in the store, `) +
         'load it with "perdure image load FILE", or enable pulling with "perdure up --pull". Alternatively, ' +
         `map it to a host binary in ${this.#userFile} (images: [{match: "${repository}:*", command: [...]}]), or start with --runtime simulated`,
     );

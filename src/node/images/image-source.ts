@@ -52,7 +52,13 @@ export class ImageSource {
     if (asked) return this.#resolved(await this.#registries!.pull(reference, request), reference, false);
     if (known !== null) return { ...known.image, standIn: await describeStandIn(text, known.entry.standIn!) };
     if (policy === 'Never') throw new RuntimeError('ErrImageNeverPull', `image "${text}" is not present`);
-    throw this.#unpinned(reference) ?? this.#catalog.missing(reference);
+    throw this.#unpinned(reference) ?? this.#catalog.missing(reference, this.#namesake(reference));
+  }
+
+  /** The same name and tag under another registry: podman saves `orders:1` as `localhost/orders:1`. */
+  #namesake({ normalised }: ImageReference): string | undefined {
+    const tail = normalised.slice(normalised.lastIndexOf('/'));
+    return this.#store?.list().find(({ name }) => name.endsWith(tail))?.name;
   }
 
   /** The name is here, and was added without the digest that a manifest pins it to. */

@@ -41,7 +41,7 @@ export const isReadOnly = (command: string): boolean => /^kubectl (-n \S+ )?(log
 export interface ClusterFlags {
   /** How to invoke kubectl: `kubectl --context prod`. */
   readonly kubectl?: string;
-  /** The options for `perdure up` and `down`, with a leading space: ` --data-dir DIR`. */
+  /** The options for `perdure up`, `down` and `image load`, with a leading space: ` --data-dir DIR`. */
   readonly dataDir?: string;
   /** The options for the other perdure commands, likewise: ` --context prod`. */
   readonly reach?: string;
@@ -52,4 +52,4 @@ export const forCluster = (command: string, { kubectl: own = 'kubectl', dataDir 
   command
     .replace(/^kubectl\b/, () => own)
     .replace(/(\| |\$\()kubectl\b/, (_, before: string) => before + own)
-    .replace(/^perdure (?:up|down)\b/, (start) => start + dataDir);
+    .replace(/^perdure (?:up|down|image load)\b/, (start) => start + dataDir);

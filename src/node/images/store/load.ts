@@ -68,7 +68,7 @@ async function ofLayout(files: Files, index: { readonly manifests?: unknown }): 
       const text = JSON.stringify({ manifests });
       const { id, configuration, layers, through } = await imageForHost(
         text,
-        { manifest: read, config: read },
+        { manifest: read, config: read, has: async (digest) => (await textOf(files, blob(digest))) !== null },
         name ?? 'the image',
       );
       const sources = layers.map(({ digest }) => blob(digest));

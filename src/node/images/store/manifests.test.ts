@@ -42,6 +42,17 @@ describe('imageForHost', () => {
     await expect(find({ manifests })).rejects.toThrow('app:1 is for windows/amd64, linux/s390x, and');
   });
 
+  it('names the platforms that an archive contains, if it only lists that of this host', async () => {
+    const manifests = [
+      { digest: `sha256:${'0'.repeat(64)}`, ...on(ARCHITECTURE) },
+      stored(image('s390x'), on('s390x')),
+    ];
+    const documents = { manifest: read, config: read, has: async (digest: string) => blobs.has(digest) };
+    await expect(imageForHost(JSON.stringify({ manifests }), documents, 'app:1')).rejects.toThrow(
+      'is for linux/s390x, and',
+    );
+  });
+
   it('names what it cannot read, and searches only so far', async () => {
     await expect(find({ schemaVersion: 1, fsLayers: [] })).rejects.toThrow('schema 1');
     await expect(find({ config: stored({}, { mediaType: 'text/chart' }) })).rejects.toThrow('text/chart');

@@ -22,6 +22,8 @@ interface Manifest {
 interface Documents {
   manifest(digest: string): Promise<string>;
   config(digest: string): Promise<string>;
+  /** An archive may list every platform of an image and contain only some. Default: true. */
+  has?(digest: string): Promise<boolean>;
 }
 
 interface HostImage {
@@ -71,6 +73,15 @@ async function imageOf({ config, layers, ...manifest }: Partial<Manifest>, docum
   return { id: config.digest, configuration, layers: blobs };
 }
 
+/** If none is present, the archive is damaged, and reading the first reports that. */
+async function presentAmong(entries: readonly Descriptor[], documents: Documents): Promise<readonly Descriptor[]> {
+  if (documents.has === undefined || entries.length > MOST_MANIFESTS) return entries;
+  const present: Descriptor[] = [];
+  for (const entry of entries)
+    if (!DIGEST.test(entry.digest) || (await documents.has(entry.digest))) present.push(entry);
+  return present.length === 0 ? entries : present;
+}
+
 /** `text` is the manifest or index that `name` stands for. Throws Error that says why there is no such image. */
 export async function imageForHost(text: string, documents: Documents, name: string): Promise<HostImage> {
   const others = new Set<string>();
@@ -87,9 +98,8 @@ export async function imageForHost(text: string, documents: Documents, name: str
         return null;
       }
     }
-    const entries = manifest.manifests.filter(
-      (entry: Descriptor | null) => typeof entry === 'object' && entry !== null,
-    );
+    const all = manifest.manifests.filter((entry: Descriptor | null) => typeof entry === 'object' && entry !== null);
+    const entries = await presentAmong(all, documents);
     const wanted = checked(candidates(entries), name);
     // Attestations have the platform unknown/unknown.
     for (const entry of entries)

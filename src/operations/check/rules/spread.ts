@@ -8,6 +8,30 @@ import type { Target } from '../target.ts';
 
 const HOST_LABEL = 'kubernetes.io/hostname';
 
+interface Term {
+  readonly labelSelector?: LabelSelector;
+  readonly namespaces?: readonly string[];
+  readonly namespaceSelector?: LabelSelector;
+}
+
+function spreadTerms({ spec }: Target): readonly Term[] {
+  const antiAffinity = spec.affinity?.podAntiAffinity;
+  return [
+    ...(spec.topologySpreadConstraints ?? []),
+    ...(antiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
+    ...(antiAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(
+      ({ podAffinityTerm }) => podAffinityTerm,
+    ),
+  ];
+}
+
+/** Of a namespace's labels only its name is known, so a selector on the others is taken to match. */
+function coversNamespace({ namespaces = [], namespaceSelector }: Term, namespace: string): boolean {
+  if (namespaces.includes(namespace)) return true;
+  if (namespaceSelector === undefined) return namespaces.length === 0;
+  return (namespaceSelector.matchLabels?.['kubernetes.io/metadata.name'] ?? namespace) === namespace;
+}
+
 export const noSpread = check({
   id: 'no-spread',
   severity: 'risk',
@@ -18,9 +42,8 @@ export const noSpread = check({
   },
   overriddenBy: ['admission'],
   find(target) {
-    const { spec, replicas, database, set, world } = target;
-    const isSpread = (spec.topologySpreadConstraints ?? []).length > 0 || spec.affinity?.podAntiAffinity !== undefined;
-    if (replicas < 2 || database === null || isSpread) return null;
+    const { replicas, database, set, world } = target;
+    if (replicas < 2 || database === null || spreadTerms(target).length > 0) return null;
     const topologySpreadConstraints = [ZONE_LABEL, HOST_LABEL].map((topologyKey) => ({
       maxSkew: 1,
       topologyKey,
@@ -51,15 +74,11 @@ export const spreadOfOthers = check({
   find(target) {
     const { spec, set, replicas } = target;
     const constraints = spec.topologySpreadConstraints ?? [];
-    const antiAffinity = spec.affinity?.podAntiAffinity;
-    const terms: readonly { readonly labelSelector?: LabelSelector }[] = [
-      ...constraints,
-      ...(antiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
-      ...(antiAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(
-        ({ podAffinityTerm }) => podAffinityTerm,
-      ),
-    ];
-    const selectsOwn = terms.some(({ labelSelector }) => selects(labelSelector, set.spec.template.metadata?.labels));
+    const terms = spreadTerms(target);
+    const selectsOwn = terms.some(
+      (term) =>
+        coversNamespace(term, target.namespace) && selects(term.labelSelector, set.spec.template.metadata?.labels),
+    );
     if (replicas < 2 || terms.length === 0 || selectsOwn) return null;
     return {
       ...(constraints.length > 0
@@ -79,7 +98,12 @@ export const spreadOfOthers = check({
               () => "no anti-affinity term selects the StatefulSet's own pods, so they can all run on one node",
             ),
           }),
-      ways: [editSet(target, `select the labels ${JSON.stringify(set.spec.selector?.matchLabels ?? {})}`)],
+      ways: [
+        editSet(
+          target,
+          `select the labels ${JSON.stringify(set.spec.selector?.matchLabels ?? {})} in the StatefulSet's own namespace`,
+        ),
+      ],
     };
   },
 });

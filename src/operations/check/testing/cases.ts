@@ -369,6 +369,25 @@ export const CASES: readonly CheckCase[] = [
     set: inTemplate({ topologySpreadConstraints: [] }),
   },
   {
+    check: 'no-spread',
+    severity: 'risk',
+    set: inTemplate({ topologySpreadConstraints: [], affinity: { podAntiAffinity: {} } }),
+  },
+  {
+    check: 'spread-of-others',
+    severity: 'risk',
+    set: inTemplate({
+      topologySpreadConstraints: [],
+      affinity: {
+        podAntiAffinity: {
+          requiredDuringSchedulingIgnoredDuringExecution: [
+            { labelSelector: {}, namespaces: ['other'], topologyKey: 'kubernetes.io/hostname' },
+          ],
+        },
+      },
+    }),
+  },
+  {
     check: 'spread-of-others',
     severity: 'warning',
     reason: 'SpreadSelectsOtherPods',

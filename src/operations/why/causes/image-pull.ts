@@ -5,7 +5,7 @@ import { type Fix, fix } from '../../base/finding.ts';
 import type { Pod } from '../../base/observed.ts';
 import { reason } from '../../base/reason.ts';
 import { shortName } from '../../base/subject.ts';
-import { detail } from '../../base/text.ts';
+import { detail, shellQuote } from '../../base/text.ts';
 import { templateFix } from '../fixes.ts';
 
 const REASONS = [
@@ -20,6 +20,9 @@ const REASONS = [
 
 /** No registry is contacted in these cases, so credentials do not help. */
 const NEVER_PULLED: readonly string[] = ['InvalidImageName', 'ErrImageNeverPull'];
+
+/** What a Perdure node reports when it may not contact the registry. */
+const LOCAL_ONLY = /in the local store/;
 
 /** A container's image cannot be pulled. */
 export const imagePull = cause({
@@ -61,7 +64,15 @@ export const imagePull = cause({
         ...templateFix(pod, world, 'correct the image', (workload) =>
           kubectl(namespace, 'set', 'image', shortName(workload), `${spec.name}=IMAGE`),
         ),
-        ...(NEVER_PULLED.includes(waiting.reason) ? [] : [pullSecretFix(pod)]),
+        ...(LOCAL_ONLY.test(error)
+          ? [
+              fix(
+                'load the image under the name that the pod uses',
+                `perdure image load FILE --name ${shellQuote(spec.image ?? '')}`,
+              ),
+            ]
+          : []),
+        ...(NEVER_PULLED.includes(waiting.reason) || LOCAL_ONLY.test(error) ? [] : [pullSecretFix(pod)]),
       ],
     };
   },
