@@ -29,7 +29,7 @@ export async function explain(options: ExplainOptions, given: OperationContext):
   const owner = ownerOfAbsentPod(subject, objects);
   if (owner !== undefined) return explain({ subject: `sts/${owner}`, namespace: subject.namespace }, given);
   const data = await unlessCancelled(signal, querySet(subject, objects, context));
-  const observed = data === undefined ? objects : { ...objects, data };
+  const observed = data === undefined ? objects : { ...objects, reports: [data] };
   return forUser(
     () => explainWithChecks(subject, observed, clock.now()),
     () => hint(subject, observed),

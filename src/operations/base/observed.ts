@@ -134,8 +134,8 @@ export interface Observed extends Objects {
   readonly unknownFields?: Readonly<Record<string, readonly string[]>>;
   /** Read from manifests, not from a cluster. The pods are the ones that a successful rollout would create. */
   readonly written?: boolean;
-  /** The roles and positions that a StatefulSet's members report, if they were queried. */
-  readonly data?: SetDataFacts;
+  /** What the members report, for each StatefulSet that was queried. */
+  readonly reports?: readonly SetDataFacts[];
   /** DataPolicies, if the cluster has the CRD. */
   readonly policies?: readonly KubeObject[];
   /** The Leases of `perdure operator` in all namespaces, if the StatefulSet has a policy and the user may list them. */

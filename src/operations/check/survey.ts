@@ -113,16 +113,14 @@ export function survey(
   observed: Observed,
   now: number,
   only: readonly Subject[] = [],
-  reports: readonly SetDataFacts[] = [],
+  reports: readonly SetDataFacts[] = observed.reports ?? [],
 ): Survey {
-  const withoutReports = new World(observed, now);
+  const world = new World({ ...observed, reports }, now);
   const sets = observed.statefulSets
     .map((set) => ({ set, subject: subjectOf('StatefulSet', set) }))
     .filter(({ subject }) => only.length === 0 || only.some((each) => sameSubject(each, subject)));
   let ignored = 0;
-  const findings = sets.flatMap(({ set, subject }) => {
-    const data = reports.find((each) => each.set === subject.name && each.namespace === subject.namespace);
-    const world = data === undefined ? withoutReports : new World({ ...observed, data }, now);
+  const findings = sets.flatMap(({ set }) => {
     const found = findingsFor(set, world).flatMap((finding) => asCheckFinding(finding, set, world) ?? []);
     const skipped = new Set((set.metadata.annotations?.[IGNORE] ?? '').split(/[\s,]+/));
     const reported = found.filter(({ check }) => !skipped.has(check));

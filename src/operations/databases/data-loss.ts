@@ -1,5 +1,6 @@
 import type { Caveat } from '../base/caveat.ts';
 import { changesWithPod, isWithin, type Mount, mountHolding, outlivesPod, overlaps } from '../base/facts/lasting.ts';
+import { reportsOf } from '../base/facts/reports.ts';
 import { filesOf, inlineScript, settingsOf } from '../base/facts/settings.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
 import type { World } from '../base/world.ts';
@@ -29,9 +30,7 @@ const BITNAMI = '/bitnami';
 /** The directory that the members report, where they were queried, takes the place of what the manifest implies. */
 function directoriesIn(database: Database, container: Container, set: StatefulSet, world: World): readonly Directory[] {
   const derived = directoriesOf(database, container, set, world);
-  const { data } = world.observed;
-  const isOwn = data?.set === set.metadata.name && data?.namespace === set.metadata.namespace;
-  const path = isOwn ? data?.members.find(({ directory }) => directory?.startsWith('/'))?.directory : undefined;
+  const path = reportsOf(set, world)?.members.find(({ directory }) => directory?.startsWith('/'))?.directory;
   if (path === undefined) return derived;
   return [{ holds: 'data', path, caveat: undefined }, ...derived.filter(({ holds }) => holds !== 'data')];
 }

@@ -108,7 +108,7 @@ describe('why on a running cluster', () => {
     await cluster.waitFor<KubeObject>(sets, 'web', ({ status }) => status?.currentRevision === status?.updateRevision);
     const trapped = await why('sts/web', space);
     expect(path(trapped.findings[0])).toEqual(['stuck-rollout-trap', 'not-ready']);
-    expect(trapped.findings[0]?.ways[0]?.commands).toEqual(['kubectl -n stuck delete pod web-2']);
+    expect(trapped.findings[0]?.ways[1]?.commands).toEqual(['kubectl -n stuck delete pod web-2']);
 
     await cluster.client.delete(inNamespace(PODS, space), 'web-2');
     await setReady(space, 3);

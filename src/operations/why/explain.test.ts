@@ -57,7 +57,9 @@ for (const [group, cases] of Object.entries(GROUPS)) {
         .map((way) => [way.commands.join('\n'), dataText(way.data)]);
       if (never !== undefined) expect(JSON.stringify(chain)).not.toContain(never);
       for (const [command, data] of ways)
-        expect(offered.filter(([commands]) => commands!.includes(command)).map(([, effect]) => effect)).toContain(data);
+        expect(offered.filter(([commands]) => commands!.includes(command)).map(([, effect]) => effect)).toContainEqual(
+          expect.stringContaining(data),
+        );
     });
   });
 }

@@ -1,6 +1,7 @@
 import type { Cause, Found } from '../base/cause.ts';
 import { isReadOnly } from '../base/commands.ts';
 import { policyOf } from '../base/facts/policy.ts';
+import { reportsOf } from '../base/facts/reports.ts';
 import { controllerSubject, objectsIn } from '../base/facts/workloads.ts';
 import { bySeverity, type Chain, type Finding, isUnsolved, type Severity, stateOf } from '../base/finding.ts';
 import type { Observed } from '../base/observed.ts';
@@ -8,8 +9,8 @@ import { type Subject, sameSubject, subjectKey } from '../base/subject.ts';
 import { World } from '../base/world.ts';
 import { CAUSES, SUBJECT_CAUSES } from './causes/index.ts';
 import { evidenceOf } from './evidence.ts';
+import { isPrecaution, withDataEffects } from './fix-effect.ts';
 import { headline } from './headline.ts';
-import { withRestartEffect } from './restart-effect.ts';
 
 /** The longest chain is CronJob ← Job ← pod ← claim ← node ← budget ← pod. */
 const MAX_DEPTH = 7;
@@ -100,13 +101,13 @@ function toFinding(
     says: found.says.message,
     ...(found.override === undefined ? {} : { override: found.override }),
     ...(found.rule === undefined ? {} : { rule: found.rule }),
-    ways: withRestartEffect(found.ways ?? [], world),
+    ways: withDataEffects(found.ways ?? [], subject.namespace, world),
     because: deeper,
   };
 }
 
 function withReadOnlyFixes(finding: Finding): Finding {
-  const ways = finding.ways.filter(({ commands }) => commands.every(isReadOnly));
+  const ways = finding.ways.filter((way) => way.commands.every(isReadOnly) && !isPrecaution(way));
   return { ...finding, ways, because: finding.because.map(withReadOnlyFixes) };
 }
 
@@ -176,6 +177,7 @@ export function explain(subject: Subject, observed: Observed, now: number): Chai
   const { roots, findings } = analyse(subject, world);
   const evidence = evidenceOf(subject, roots, findings, world);
   const set = subject.kind === 'StatefulSet' ? world.statefulSet(subject.namespace, subject.name) : undefined;
+  const data = set && reportsOf(set, world);
   const status = set && policyOf(set, world)?.status;
   const timeline = status?.phase === 'Settled' ? undefined : status?.timeline?.slice(-MAX_TIMELINE_ENTRIES);
   const unseen = Object.entries(observed.unseen).map(
@@ -187,7 +189,7 @@ export function explain(subject: Subject, observed: Observed, now: number): Chai
     headline: headline(subject, world, findings, evidence),
     findings,
     evidence,
-    ...(observed.data && { data: observed.data }),
+    ...(data && { data }),
     ...(timeline && { timeline }),
     unseen,
   };

@@ -116,7 +116,8 @@ function rulesOf(findings: readonly Finding[], { width, paint }: PrintOptions): 
 
 function distinctFixes(findings: readonly Finding[]): readonly Fix[] {
   const fixes = deepestFirst(findings).flatMap((finding) => finding.ways);
-  return [...new Map(fixes.map((each) => [each.commands.join('\n'), each])).values()];
+  const distinct = [...new Map(fixes.map((each) => [each.commands.join('\n'), each])).values()];
+  return distinct.sort((a, b) => Number(a.data.kind === 'loses') - Number(b.data.kind === 'loses'));
 }
 
 function fixesOf(findings: readonly Finding[], options: PrintOptions): string {

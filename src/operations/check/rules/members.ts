@@ -2,6 +2,7 @@ import { labelSetMatcher } from '../../../schema/selectors.ts';
 import type { Caveat } from '../../base/caveat.ts';
 import { kubectl } from '../../base/commands.ts';
 import { policyOf } from '../../base/facts/policy.ts';
+import { reportsOf } from '../../base/facts/reports.ts';
 import { commandLine, inlineScript, settingsOf } from '../../base/facts/settings.ts';
 import { fix, risk } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
@@ -161,7 +162,7 @@ export const parallelLeader = check({
       return null;
     // If any member can be the leader, OrderedReady would wait forever when it is not the first.
     if (runsPatroni(set) || ELECTS_LEADER.test(JSON.stringify(spec))) return null;
-    const leader = world.observed.data?.members.find(({ role }) => role === 'leader');
+    const leader = reportsOf(set, world)?.members.find(({ role }) => role === 'leader');
     if (leader !== undefined && leader.name !== firstPod(target)) return null;
     if (partnersOf(set, world).length > 0 || policyOf(set, world) !== undefined) return null;
     return {

@@ -1,10 +1,11 @@
 // Checks of what the members report when they are queried, and of the DataPolicy that queries them.
+
 import { logsOf } from '../../base/commands.ts';
 import { policySpec } from '../../base/data-policy.ts';
 import { ordinalIn } from '../../base/facts/owner.ts';
 import { policyOf } from '../../base/facts/policy.ts';
+import { reportsOf } from '../../base/facts/reports.ts';
 import { fix } from '../../base/finding.ts';
-import type { SetDataFacts } from '../../base/member-facts.ts';
 import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
 import { PROFILES } from '../../databases/index.ts';
@@ -15,13 +16,8 @@ import { profileFor } from '../../members/select.ts';
 import { objectionToHealth } from '../../members/verdicts.ts';
 import { editSet } from '../fixes.ts';
 import { check } from '../rule.ts';
-import type { Target } from '../target.ts';
 
 const source = 'docs/why.md, members that keep data';
-
-function reportsOf({ world: { observed }, name, namespace }: Target): SetDataFacts | undefined {
-  return observed.data?.set === name && observed.data.namespace === namespace ? observed.data : undefined;
-}
 
 export const noLeader = check({
   id: 'no-leader',
@@ -29,7 +25,7 @@ export const noLeader = check({
   summary: 'Every member reports that it is a follower',
   rule: { text: 'Followers can be Ready and serve reads while no member accepts writes.', source },
   find(target) {
-    const { members = [] } = reportsOf(target) ?? {};
+    const { members = [] } = reportsOf(target.set, target.world) ?? {};
     if (members.length < Math.max(1, target.replicas) || partnersOf(target.set, target.world).length > 0) return null;
     if (members.some(({ role }) => role !== 'follower')) return null;
     return {
@@ -51,7 +47,7 @@ export const memberLags = check({
     source,
   },
   find(target) {
-    const data = reportsOf(target);
+    const data = reportsOf(target.set, target.world);
     if (data?.members.filter(({ role }) => role === 'leader').length !== 1 || data.verdicts === true) return null;
     const policy = policyOf(target.set, target.world);
     const maxLag = policy === undefined ? 0 : policySpec(policy).maxLag;
@@ -75,7 +71,8 @@ export const memberUnhealthy = check({
   summary: 'The database reports a member as unhealthy or recovering',
   rule: { text: 'A pod can be Ready while its member is out of the cluster, out of sync or still recovering.', source },
   find(target) {
-    const own = reportsOf(target)?.members.filter(({ name }) => ordinalIn(target.set, name) >= 0) ?? [];
+    const own =
+      reportsOf(target.set, target.world)?.members.filter(({ name }) => ordinalIn(target.set, name) >= 0) ?? [];
     const members = own.flatMap((member) => {
       const why = objectionToHealth(member);
       return why === null ? [] : [{ name: member.name, cause: { ...why } }];
@@ -101,7 +98,9 @@ export const memberSilent = check({
   rule: { text: 'A member that does not respond counts neither as a copy nor as a vote.', source },
   find(target) {
     const silent =
-      reportsOf(target)?.members.filter(({ role, healthy }) => role === null && healthy === undefined) ?? [];
+      reportsOf(target.set, target.world)?.members.filter(
+        ({ role, healthy }) => role === null && healthy === undefined,
+      ) ?? [];
     if (silent.length === 0) return null;
     return {
       says: reason(
@@ -123,7 +122,7 @@ export const votersLeft = check({
   },
   find(target) {
     const { set, world } = target;
-    const data = reportsOf(target);
+    const data = reportsOf(target.set, target.world);
     if (!data?.votes) return null;
     const voters = Math.max(0, ...data.members.map((member) => member.voters ?? 0));
     const members = Math.max(data.members.length, totalReplicas([set, ...partnersOf(set, world)]));

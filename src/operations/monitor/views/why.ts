@@ -73,7 +73,11 @@ export function whyView(subject: Subject, context: ViewContext): Explanation | u
     ...(isOfOtherWorkload && { deployments: NOT_WATCHED, daemonSets: NOT_WATCHED, jobs: NOT_WATCHED }),
   };
   const data = kind === 'StatefulSet' ? answers.peek(`${namespace}/${name}`) : undefined;
-  const chain = explain(subject, { ...objects, unseen, ...(logs && { logs }), ...(data && { data }) }, world.now);
+  const chain = explain(
+    subject,
+    { ...objects, unseen, ...(logs && { logs }), ...(data && { reports: [data] }) },
+    world.now,
+  );
   return {
     subject,
     health: diagnosisOf(chain.findings, unseen).health,

@@ -50,7 +50,7 @@ export const claimPlace = cause({
     if (member !== undefined)
       ways.push(
         fix(
-          `discard this copy: ${member.pod} starts elsewhere on an empty volume and must resync from its peers or a backup`,
+          `discard this copy: ${member.pod} starts elsewhere on an empty volume`,
           replaceClaim(namespace, name, member.pod),
           losesData(`pvc ${name}${retained ? ` (its volume ${volume.metadata.name} is retained)` : ''}`),
         ),

@@ -7,7 +7,9 @@ import { type Fix, fix, losesData, risk } from '../../base/finding.ts';
 import type { PersistentVolume, PersistentVolumeClaim } from '../../base/observed.ts';
 import { reason } from '../../base/reason.ts';
 import { ageText } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
 import { replaceClaim } from '../fixes.ts';
+import { threatToPeers } from '../losses.ts';
 
 export const RECREATED_RULE = {
   text: 'A StatefulSet recreates a missing claim from its template, with an empty volume. Kubernetes keeps no record that the claim once held data.',
@@ -19,12 +21,15 @@ export function recoveryFixes(
   claim: PersistentVolumeClaim,
   member: string,
   earlier: PersistentVolume | undefined,
+  world: World,
 ): Fix[] {
   const { namespace = '', name = '' } = claim.metadata;
+  const set = memberOfClaim(namespace, name, world)?.set;
+  const threat = set && threatToPeers(set, [member], world);
   const verify = fix(
-    `verify that ${member} has resynced from its peers before you change the StatefulSet`,
+    `verify that ${threat === undefined ? `${member} has its data again` : 'every member has the data'} before you change the StatefulSet`,
     kubectl(namespace, 'logs', member, '--tail=50'),
-    risk('one copy of the data is missing until then'),
+    risk(threat ?? 'one copy of the data is missing until then'),
   );
   if (earlier === undefined)
     return [
@@ -66,7 +71,7 @@ export const claimRecreated = cause({
         (p) => `the claim was deleted and recreated empty ${ageText(p.ageMs)} ago`,
       ),
       rule: RECREATED_RULE,
-      ways: recoveryFixes(claim, member.pod, found.earlier),
+      ways: recoveryFixes(claim, member.pod, found.earlier, world),
     };
   },
 });

@@ -57,7 +57,7 @@ export const claimTerminating = cause({
           fix(
             'delete the pod; a StatefulSet recreates it with a new, empty claim',
             deletePod(namespace, user.metadata.name ?? ''),
-            retained ? risk('the member starts empty; the old volume is retained') : losesData(`pvc ${name}`),
+            retained ? risk('the member starts empty') : losesData(`pvc ${name}`),
           ),
         ],
         next: terminating.slice(0, 1).map((pod) => subjectOf('Pod', pod)),

@@ -1,4 +1,5 @@
 import { cause } from '../../base/cause.ts';
+import { reportsOf } from '../../base/facts/reports.ts';
 import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
 import { neededMembers } from '../../members/may-stop.ts';
@@ -7,8 +8,9 @@ import { neededMembers } from '../../members/may-stop.ts';
 export const mayNotStop = cause({
   id: 'may-not-stop',
   kind: 'StatefulSet',
-  applies(set, { observed: { data } }) {
-    if (data === undefined || data.set !== set.metadata.name || data.namespace !== set.metadata.namespace) return null;
+  applies(set, world) {
+    const data = reportsOf(set, world);
+    if (data === undefined) return null;
     const needed = neededMembers(data);
     const [first] = needed;
     if (first === undefined) return null;

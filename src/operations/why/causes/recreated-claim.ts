@@ -27,7 +27,7 @@ export const recreatedClaim = cause({
           `claim ${p.claim} of ${p.pod} was deleted and recreated empty ${ageText(p.ageMs)} ago${p.others.length === 0 ? '' : `; so ${plural(p.others, 'was', 'were')} ${listed(p.others)}`}`,
       ),
       rule: RECREATED_RULE,
-      ways: recoveryFixes(claim, member, earlier),
+      ways: recoveryFixes(claim, member, earlier, world),
     };
   },
 });

@@ -1,4 +1,5 @@
 import { cause } from '../../base/cause.ts';
+import { reportsOf } from '../../base/facts/reports.ts';
 import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
 
@@ -6,8 +7,9 @@ import { listed } from '../../base/text.ts';
 export const severalLeaders = cause({
   id: 'several-leaders',
   kind: 'StatefulSet',
-  applies(set, { observed: { data } }) {
-    if (data === undefined || data.set !== set.metadata.name || data.namespace !== set.metadata.namespace) return null;
+  applies(set, world) {
+    const data = reportsOf(set, world);
+    if (data === undefined) return null;
     const all = data.members.filter(({ role }) => role === 'leader');
     // Each shard has its own leader.
     const contested = all.find((one) => all.some((other) => other !== one && other.shard === one.shard));

@@ -14,7 +14,7 @@ export interface Case {
   readonly says: string;
   /** Text that must not appear anywhere in the explanation. */
   readonly never?: string;
-  /** Fixes that the causes on the path must offer: part of the command, and its effect on data. */
+  /** Fixes that the causes on the path must offer: part of the command, and part of its effect on data. */
   readonly ways?: readonly (readonly [command: string, data: string])[];
 }
 

@@ -74,7 +74,7 @@ export const SET_DATA_CASES: readonly Case[] = [
   {
     name: 'a leader whose newest data no follower has',
     subject: web,
-    world: { ...healthy(), data: reported(['leader', 1, 5000], ['follower', 1, 4000], ['follower', 1, 4000]) },
+    world: { ...healthy(), reports: [reported(['leader', 1, 5000], ['follower', 1, 4000], ['follower', 1, 4000])] },
     path: ['may-not-stop'],
     state: 'fine',
     reason: 'MemberNotSafeToStop',
@@ -83,7 +83,7 @@ export const SET_DATA_CASES: readonly Case[] = [
   {
     name: 'a former leader that does not know of the new one',
     subject: web,
-    world: { ...healthy(), data: reported(['leader', 1, 5000], ['leader', 2, 6000], ['follower', 2, 6000]) },
+    world: { ...healthy(), reports: [reported(['leader', 1, 5000], ['leader', 2, 6000], ['follower', 2, 6000])] },
     path: ['several-leaders'],
     state: 'warned',
     reason: 'MultipleLeaders',

@@ -1,0 +1,82 @@
+import { ordinalIn } from '../base/facts/owner.ts';
+import { claimsOf, isReady } from '../base/facts/pod-facts.ts';
+import { claimsOfMember, setFacts } from '../base/facts/set-facts.ts';
+import { podsOfWorkload, WORKLOAD_KINDS } from '../base/facts/workloads.ts';
+import type { PersistentVolumeClaim, Pod } from '../base/observed.ts';
+import { type Subject, shortKind } from '../base/subject.ts';
+import type { World } from '../base/world.ts';
+
+/** What a command sets off, directly or through controllers. A list is absent if the command does nothing of the kind. */
+interface Targets {
+  /** Pods that are deleted and come back. */
+  readonly replaced?: readonly Pod[];
+  /** Pods that are deleted for good. */
+  readonly removed?: readonly Pod[];
+  /** Pods whose processes stop, and whose volumes stay. */
+  readonly restarted?: readonly Pod[];
+  readonly claims?: readonly PersistentVolumeClaim[];
+}
+
+/** A kubectl command: its namespace, verb, kind, name and remaining arguments. */
+const COMMAND =
+  /^kubectl (?:-n (\S+) )?(annotate|delete|drain|taint|edit|patch|scale|set \w+|rollout (?:restart|undo|resume)) (?:(\w+)[ /])?(\w[\w.-]*)(.*)$/s;
+
+/** The parts of a patch that start or release a rollout. */
+const ROLLS_OUT = /template"|\/template\/|partition|RollingUpdate|Recreate|paused/;
+
+function workloadTargets(workload: Subject, verb: string, rest: string, world: World): Targets {
+  if (workload.kind === 'CronJob' || rest.includes('--cascade=orphan')) return {};
+  const pods = podsOfWorkload(workload, world);
+  const set = workload.kind === 'StatefulSet' ? world.statefulSet(workload.namespace, workload.name) : undefined;
+  const removing = (removed: readonly Pod[], when: 'whenDeleted' | 'whenScaled'): Targets => ({
+    removed,
+    claims:
+      set?.spec.persistentVolumeClaimRetentionPolicy?.[when] === 'Delete'
+        ? removed.flatMap(({ metadata }) => claimsOfMember(setFacts(set, world), metadata.name ?? '', world))
+        : [],
+  });
+  if (verb === 'annotate')
+    return rest.includes('stuck-rollout=') ? { replaced: pods.filter((pod) => !isReady(pod)) } : {};
+  if (verb === 'delete') return removing(pods, 'whenDeleted');
+  if (verb !== 'scale' && (verb !== 'patch' || ROLLS_OUT.test(rest))) return { replaced: pods };
+  const replicas = Number(/replicas(?:=|":)(\d+)/.exec(rest)?.[1]);
+  if (Number.isNaN(replicas)) return {};
+  // Other controllers may remove any of their pods.
+  if (set === undefined) return { removed: replicas < pods.length ? pods : [] };
+  const end = (set.spec.ordinals?.start ?? 0) + replicas;
+  return removing(
+    pods.filter(({ metadata }) => ordinalIn(set, metadata.name ?? '') >= end),
+    'whenScaled',
+  );
+}
+
+function commandTargets(command: string, world: World): Targets {
+  const { pods } = world.observed;
+  if (command.startsWith('perdure down')) return { restarted: pods };
+  const [, namespace = '', verb = '', kind, name = '', rest = ''] = COMMAND.exec(command) ?? [];
+  const emptiesNode = verb === 'drain' || (kind === 'node' && (verb === 'delete' || rest.endsWith(':NoExecute')));
+  if (emptiesNode) return { replaced: pods.filter(({ spec }) => spec.nodeName === name) };
+  const names = verb === 'delete' ? [name, ...rest.split(' ')] : [];
+  if (kind === 'pod' && verb === 'delete')
+    return { replaced: names.flatMap((each) => world.pod(namespace, each) ?? []) };
+  if (kind === 'pvc') return { claims: names.flatMap((each) => world.claim(namespace, each) ?? []) };
+  const workloadKind = WORKLOAD_KINDS.find((each) => shortKind(each) === kind);
+  return workloadKind === undefined ? {} : workloadTargets({ kind: workloadKind, namespace, name }, verb, rest, world);
+}
+
+/** The pods and the bound claims that go when the commands of a fix are run. */
+export function targetsOf(commands: readonly string[], world: World) {
+  const all = commands.map((command) => commandTargets(command, world));
+  const pods = (list: 'replaced' | 'removed' | 'restarted'): Pod[] => all.flatMap((each) => each[list] ?? []);
+  const deleted = [...new Set([...pods('replaced'), ...pods('removed')])];
+  // A claim that was deleted while in use lasts only as long as its pod.
+  const released = deleted.flatMap((pod) => claimsOf(pod, world)).filter(({ metadata }) => metadata.deletionTimestamp);
+  const claims = new Set([...all.flatMap((each) => each.claims ?? []), ...released]);
+  return {
+    deletesPods: all.some(({ replaced, removed }) => (replaced ?? removed) !== undefined),
+    deleted,
+    removed: pods('removed'),
+    stopped: [...new Set([...deleted, ...pods('restarted')])],
+    claims: [...claims].filter(({ spec, status }) => spec.volumeName && status.phase !== 'Pending'),
+  };
+}

@@ -1,0 +1,114 @@
+import { expect, it } from 'vitest';
+import { dataText, fix } from '../base/finding.ts';
+import type { Observed } from '../base/observed.ts';
+import { ago, changed, claim, container, healthy, NOW, pod, set, volume } from '../base/testing/objects.ts';
+import { World } from '../base/world.ts';
+import { reporting } from '../check/testing/live-cases.ts';
+import { explain } from './explain.ts';
+import { withDataEffects } from './fix-effect.ts';
+import { replaceClaim } from './fixes.ts';
+
+/** web-1 runs with its claim above the image's VOLUME. The template and the other pods are correct. */
+function misplaced(part: object = {}): Observed {
+  const containers = [
+    container({ env: [], volumeMounts: [{ name: 'data', mountPath: '/var/lib/postgresql' }], ...part }),
+  ];
+  return changed(healthy(), { pods: [pod(1, { spec: { containers } })] });
+}
+
+const dataOf = (commands: readonly string[], observed: Observed) =>
+  withDataEffects([fix('', commands)], 'shop', new World(observed, NOW)).at(-1)!.data;
+
+const effectOf = (command: string, observed: Observed): string => dataOf([command], observed).kind;
+
+it.each([
+  ['kubectl -n shop delete pod web-1', 'loses'],
+  ['kubectl -n shop delete pod web-0 web-1 --force', 'loses'],
+  ['kubectl -n shop rollout restart sts/web', 'loses'],
+  ['kubectl -n shop set image sts/web db=IMAGE', 'loses'],
+  [`kubectl -n shop patch sts web -p '{"spec":{"template":{}}}'`, 'loses'],
+  ['kubectl -n shop delete sts web', 'loses'],
+  ['kubectl drain n1 --ignore-daemonsets', 'loses'],
+  ['kubectl delete node n1', 'loses'],
+  ['kubectl taint node n1 key=value:NoExecute', 'loses'],
+  ['kubectl -n shop scale sts web --replicas=1', 'loses'],
+  ['kubectl -n shop scale sts web --replicas=2', 'keeps'],
+  [`kubectl -n shop patch sts web -p '{"spec":{"replicas":5}}'`, 'keeps'],
+  ['kubectl drain n0 --ignore-daemonsets', 'keeps'],
+  ['kubectl -n shop delete pod web-0', 'keeps'],
+  ['kubectl -n other delete pod web-1', 'keeps'],
+  ['kubectl -n shop delete sts web --cascade=orphan', 'keeps'],
+  [`kubectl -n shop patch sts web -p '{"spec":{"revisionHistoryLimit":10}}'`, 'keeps'],
+  ['kubectl -n shop logs web-1', 'keeps'],
+])('labels "%s" as %s data', (command, effect) => {
+  expect(effectOf(command, misplaced())).toBe(effect);
+  expect(effectOf(command, healthy())).toBe('keeps');
+});
+
+it('labels an unconfirmed loss as a risk', () => {
+  expect(effectOf('kubectl -n shop delete pod web-1', misplaced({ envFrom: [{ secretRef: { name: 'db' } }] }))).toBe(
+    'risk',
+  );
+});
+
+it('applies to the fixes that `why` offers, and puts no loss first', () => {
+  const statefulSets = [set({ spec: { template: { spec: { containers: [container({ image: 'postgres' })] } } } })];
+  const effects = (observed: Observed) =>
+    explain({ kind: 'StatefulSet', namespace: 'shop', name: 'web' }, changed(observed, { statefulSets }), NOW)
+      .findings.find(({ cause }) => cause === 'floating-image')
+      ?.ways.map(({ data }) => data.kind);
+  expect([effects(healthy()), effects(misplaced())]).toEqual([['keeps'], ['keeps', 'loses']]);
+});
+
+const RESTART = 'kubectl -n shop rollout restart sts/web';
+const REDIS = { containers: [container({ image: 'redis:7.2.8', args: [], env: [] })] };
+
+it.each([
+  [true, 'keeps'],
+  [false, 'loses'],
+  [null, 'risk'],
+  [undefined, 'risk'],
+])('labels a restart of Redis that reports persistent=%s as %s', (persistent, effect) => {
+  const redis = changed(healthy(), { pods: [0, 1, 2].map((ordinal) => pod(ordinal, { spec: REDIS })) });
+  const saved = { persistent: true };
+  const reports =
+    persistent === undefined ? [] : reporting(false, { role: 'leader', persistent }, saved, saved).reports;
+  expect(effectOf(RESTART, { ...redis, reports })).toBe(effect);
+});
+
+it('counts the claims that go with the pods', () => {
+  const terminating = changed(healthy(), { claims: [claim(1, { metadata: { deletionTimestamp: ago(5) } })] });
+  const volumes = [volume(1, { spec: { persistentVolumeReclaimPolicy: 'Retain' } })];
+  expect(effectOf(RESTART, terminating)).toBe('loses');
+  expect(effectOf(RESTART, changed(terminating, { volumes }))).toBe('risk');
+  expect(effectOf('kubectl -n shop delete pod web-0', terminating)).toBe('keeps');
+  const statefulSets = [set({ spec: { persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } } })];
+  expect(effectOf('kubectl -n shop scale sts web --replicas=2', changed(healthy(), { statefulSets }))).toBe('loses');
+});
+
+it.each(['pods', 'claims'])('does not promise to keep data if the %s could not be read', (list) => {
+  expect(effectOf(RESTART, { ...healthy(), [list]: [], unseen: { [list]: 'forbidden' } })).toBe('risk');
+});
+
+it.each([
+  ['redis:7.2.8', 'loses'],
+  ['example/app:1', 'risk'],
+])('labels a rollout of %s in a Deployment on an emptyDir as %s', (image, effect) => {
+  const ownedBy = (kind: string) => ({ ownerReferences: [{ kind, name: 'cache', uid: kind, controller: true }] });
+  const named = (uid: string) => ({ name: 'cache', namespace: 'shop', uid });
+  const spec = { containers: [container({ image, args: [] })], volumes: [{ name: 'data', emptyDir: {} }] };
+  const observed = changed(healthy(), {
+    deployments: [{ metadata: named('Deployment') } as never],
+    replicaSets: [{ metadata: { ...named('ReplicaSet'), ...ownedBy('Deployment') } } as never],
+    pods: [pod(7, { metadata: ownedBy('ReplicaSet'), spec })],
+  });
+  expect(effectOf(`kubectl -n shop patch deploy cache -p '{"spec":{"template":{}}}'`, observed)).toBe(effect);
+});
+
+it('names the peers that a discarded copy can empty, unless another member is known to lead', () => {
+  const discard = (reports: NonNullable<Observed['reports']>): string =>
+    dataText(dataOf(replaceClaim('shop', 'data-web-0', 'web-0'), { ...healthy(), reports }));
+  expect(discard([])).toContain('web-1 and web-2');
+  expect(discard(reporting(false, { role: 'leader' }, {}, {}).reports)).toContain('web-1 and web-2');
+  expect(discard(reporting(false, {}, { role: 'leader' }, {}).reports)).not.toContain('web-2');
+});

@@ -1,0 +1,101 @@
+import { kubectl } from '../base/commands.ts';
+import { memberOfClaim, setOf } from '../base/facts/owner.ts';
+import { claimNames } from '../base/facts/pod-facts.ts';
+import { setFacts } from '../base/facts/set-facts.ts';
+import { type DataEffect, type Fix, fix, losesData, risk } from '../base/finding.ts';
+import type { PersistentVolumeClaim, Pod } from '../base/observed.ts';
+import { listed, namesOf } from '../base/text.ts';
+import type { World } from '../base/world.ts';
+import { targetsOf } from './command-targets.ts';
+import { SPLIT_BRAIN_RISK } from './fixes.ts';
+import { type Fate, fateOfFiles, fateOfMemory, threatToPeers, whyNeeded } from './losses.ts';
+
+const about = (objects: readonly (Pod | PersistentVolumeClaim)[], text: (names: string) => string): string[] =>
+  objects.length === 0 ? [] : [text(listed(namesOf(objects)))];
+
+/** The effect that the cause declared, plus everything else that the commands set off. What is not known to be kept is a risk. */
+function effectOf({ commands, data: declared }: Fix, world: World): DataEffect {
+  const { deletesPods, deleted, removed, stopped, claims } = targetsOf(commands, world);
+  const files = new Map(deleted.map((pod) => [pod, fateOfFiles(pod, world)]));
+  const memory = new Map(
+    stopped.map((pod) => [pod, files.get(pod) === 'lost' ? 'kept' : fateOfMemory(pod, world)] as const),
+  );
+  const those = (fates: ReadonlyMap<Pod, Fate>, fate: Fate): Pod[] => stopped.filter((pod) => fates.get(pod) === fate);
+  const isRetained = ({ spec }: PersistentVolumeClaim): boolean =>
+    world.volume(spec.volumeName)?.spec.persistentVolumeReclaimPolicy === 'Retain';
+  // A cause that declares a loss names the claims itself.
+  const unnamed = declared.kind === 'loses' ? [] : claims;
+  const losses = [
+    ...(declared.kind === 'loses' ? [declared.what] : []),
+    ...about(
+      unnamed.filter((claim) => !isRetained(claim)),
+      (names) => `pvc ${names}, which this deletes`,
+    ),
+    ...about(those(files, 'lost'), (names) => `${names}, which is not on a persistent volume`),
+    ...about(those(memory, 'lost'), (names) => `${names}, which is not saved to disk`),
+  ];
+  const emptied = [
+    ...[...those(files, 'lost'), ...those(memory, 'lost')].map((pod) => ({
+      set: setOf(pod, world),
+      pod: pod.metadata.name ?? '',
+    })),
+    ...claims.flatMap(({ metadata }) => memberOfClaim(metadata.namespace ?? '', metadata.name ?? '', world) ?? []),
+  ].filter(({ pod }) => !namesOf(removed).includes(pod));
+  const threats = [...new Set(emptied.flatMap(({ set }) => set ?? []))].flatMap((set) => {
+    const returning = setFacts(set, world).members.filter(({ name }) =>
+      emptied.some((each) => each.set === set && each.pod === name),
+    );
+    return (
+      threatToPeers(
+        set,
+        returning.map(({ name }) => name),
+        world,
+      ) ?? []
+    );
+  });
+  const needed = stopped.flatMap((pod) => {
+    const set = setOf(pod, world);
+    const why = set && whyNeeded(set, pod.metadata.name ?? '', world);
+    return why === undefined ? [] : `${pod.metadata.name} cannot be stopped safely now: ${why}`;
+  });
+  const unread = world.sees('claims') ? [] : deleted.filter((pod) => claimNames(pod).length > 0);
+  const risks = [
+    ...about(unnamed.filter(isRetained), (names) => `this deletes pvc ${names}, and only the volume is retained`),
+    ...about(
+      those(files, 'unknown'),
+      (names) => `the data of ${names} may not be on a persistent volume, and would then be lost`,
+    ),
+    ...about(
+      those(memory, 'unknown'),
+      (names) => `the data of ${names} may not be saved to disk, and would then be lost`,
+    ),
+    ...about(unread, (names) => `the claims of ${names} could not be read, so the effect on them is unknown`),
+    ...(deletesPods && !world.sees('pods')
+      ? ['the pods could not be read, so the effect on their data is unknown']
+      : []),
+    ...threats,
+    ...needed.slice(0, 1),
+  ];
+  if (losses.length + risks.length === 0) return declared;
+  const rest = [...(declared.kind === 'risk' ? [declared.what] : []), ...risks];
+  return losses.length > 0 ? losesData([losses.join(', and of '), ...rest].join('; ')) : risk(rest.join('; '));
+}
+
+const LOOK_FIRST = 'before you risk data, see which pods and claims there are, and back up what you need';
+
+/** Whether `withDataEffects` added this fix in front of the others. */
+export const isPrecaution = ({ does }: Fix): boolean => does === LOOK_FIRST;
+
+/** Labels each fix with its effect on data. Those that can lose data come last, and never first. */
+export function withDataEffects(ways: readonly Fix[], namespace: string, world: World): readonly Fix[] {
+  const ranked = ways
+    .map((way) => {
+      const data = effectOf(way, world);
+      const mayLose = data !== way.data || data === SPLIT_BRAIN_RISK;
+      return { way: { ...way, data }, rank: data.kind === 'loses' ? 2 : mayLose ? 1 : 0 };
+    })
+    .sort((a, b) => a.rank - b.rank);
+  const labelled = ranked.map(({ way }) => way);
+  if (!ranked[0]?.rank || world.observed.written) return labelled;
+  return [fix(LOOK_FIRST, kubectl(namespace, 'get', 'pods,pvc', ...(namespace === '' ? ['-A'] : []))), ...labelled];
+}

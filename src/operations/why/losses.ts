@@ -1,0 +1,90 @@
+// What is lost when pods and claims go, from the pods' volumes and from what the members report.
+import { policySpec } from '../base/data-policy.ts';
+import { mountHolding, outlivesPod, withPodSpec } from '../base/facts/lasting.ts';
+import { setOf } from '../base/facts/owner.ts';
+import { policyOf } from '../base/facts/policy.ts';
+import { reportOf, reportsOf } from '../base/facts/reports.ts';
+import { setFacts } from '../base/facts/set-facts.ts';
+import type { Pod, StatefulSet } from '../base/observed.ts';
+import { listed } from '../base/text.ts';
+import type { World } from '../base/world.ts';
+import { dataLossOf } from '../databases/data-loss.ts';
+import { partnersOf, roleOf } from '../databases/roles.ts';
+import { neededMembers } from '../members/may-stop.ts';
+
+/** A pod as the template of a StatefulSet, which is the form in which databases are recognised. */
+export function asSet(pod: Pod, world: World): StatefulSet {
+  const set = setOf(pod, world) ?? ({ metadata: pod.metadata, spec: { template: {} } } as StatefulSet);
+  return withPodSpec(set, pod);
+}
+
+/** A pod that never started has no data to lose. */
+const hasRun = ({ status }: Pod): boolean =>
+  status.containerStatuses?.some(
+    ({ state, lastState }) => (state?.running ?? state?.terminated ?? lastState?.terminated) !== undefined,
+  ) ?? false;
+
+const isRunning = ({ status }: Pod): boolean => status.containerStatuses?.some(({ state }) => state?.running) ?? false;
+
+export type Fate = 'kept' | 'lost' | 'unknown';
+
+/** What becomes of the files of a pod that is deleted while its claims stay. */
+export function fateOfFiles(pod: Pod, world: World): Fate {
+  if (!hasRun(pod)) return 'kept';
+  const set = asSet(pod, world);
+  if (roleOf(set, world) !== null) {
+    const loss = dataLossOf(set, world);
+    if (loss === null) return 'kept';
+    return loss.storage === 'unknown' || loss.caveat !== undefined ? 'unknown' : 'lost';
+  }
+  const directory = reportOf(pod, world)?.directory;
+  if (directory === undefined)
+    return pod.spec.volumes?.some((each) => each.emptyDir ?? each.ephemeral) ? 'unknown' : 'kept';
+  const mounts = pod.spec.containers.flatMap((container) => mountHolding(directory, container) ?? []);
+  return mounts.some(({ name }) => outlivesPod(name, set)) ? 'kept' : 'lost';
+}
+
+/** What becomes of the data that a pod holds in memory when its processes stop. */
+export function fateOfMemory(pod: Pod, world: World): Fate {
+  if (!isRunning(pod) || world.observed.written) return 'kept';
+  const persistent = reportOf(pod, world)?.persistent;
+  if (typeof persistent === 'boolean') return persistent ? 'kept' : 'lost';
+  const database = roleOf(asSet(pod, world), world);
+  return persistent === null || (database?.storesData && database.storage.oftenEphemeral) ? 'unknown' : 'kept';
+}
+
+/** Why the database cannot do without this member now. */
+export function whyNeeded(set: StatefulSet, member: string, world: World): string | undefined {
+  const data = reportsOf(set, world);
+  const needed = data && neededMembers(data, policySpec(policyOf(set, world)).maxLag);
+  const why = needed?.find(({ name }) => name === member)?.why;
+  return why && world.quoteInline(why.message);
+}
+
+/**
+ * What the other members stand to lose if these come back empty. Undefined only if there are no others, or if the reports show a
+ * leader among them and the database can do without these.
+ */
+export function threatToPeers(set: StatefulSet, emptied: readonly string[], world: World): string | undefined {
+  const peers = [set, ...partnersOf(set, world)]
+    .flatMap((each) => setFacts(each, world).members.map(({ name }) => name))
+    .filter((name) => !emptied.includes(name));
+  if (peers.length === 0) return undefined;
+  const data = reportsOf(set, world);
+  const members = data?.members ?? [];
+  const leaders = members.filter(({ role }) => role === 'leader');
+  const isCovered = (name: string): boolean => {
+    const own = members.find((each) => each.name === name);
+    if (own?.role === 'leader' || whyNeeded(set, name, world) !== undefined) return false;
+    return leaders.some((leader) => peers.includes(leader.name) && leader.shard === own?.shard);
+  };
+  const exposed = emptied.filter((name) => !isCovered(name));
+  if (exposed.length === 0) return undefined;
+  const database = roleOf(set, world);
+  // Voters do not elect an empty member, and without a leader nothing is copied from it.
+  if (data?.votes || database?.votes || database?.hasLeader === false)
+    return `${listed(exposed)} may hold data that no other member has`;
+  const leader = leaders.find(({ name }) => exposed.includes(name));
+  const who = leader ? `${leader.name} is the leader` : `${listed(exposed)} may be the leader or the only current copy`;
+  return `${who}, and an empty leader can empty ${listed(peers)} too`;
+}
