@@ -27,6 +27,7 @@ it.each([
   ['postgres://db.shop:5432/shop', 'postgres://db.copy:5432/shop'],
   ['$(SERVICE).shop.svc $SERVICE.shop.svc', '$(SERVICE).copy.svc $SERVICE.copy.svc'],
   ['--archive-mode=always', '--archive-mode=off'],
+  ...['$(MODE)', '$MODE', 'ON'].map((value) => [`archive_mode=${value} -c`, 'archive_mode=off -c']),
   ...['shop', 'other-db.shop.svc', 'db.shop.example.com', 'db.shop-2.svc'].map((text) => [text, text]),
 ])('in a copy %s is %s', (text, expected) => {
   const [set, settings, secret] = moved([

@@ -76,6 +76,6 @@ export const postgresqlBackup: BackupProfile = {
     load: onFiles([loadWal]),
     keptBy: 'wal_keep_size',
   },
-  // The command line takes precedence over postgresql.auto.conf.
-  rewrite: [{ match: `(archive[_-]mode=["']?)(?:on|always|true|yes|1)\\b`, to: '$1off' }],
+  // The command line takes precedence over postgresql.auto.conf. The value may come from a variable.
+  rewrite: [{ match: String.raw`(archive[_-]mode=["']?)(?:\$\([^()]*\)|\$\{[^{}]*\}|\$?\w+)`, to: '$1off' }],
 };
