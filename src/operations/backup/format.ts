@@ -150,6 +150,8 @@ export interface Contents {
   readonly objects?: readonly Counted[];
   /** For a profile that cannot count: the output of its `read` before and after the copy. */
   readonly read?: readonly Reading[];
+  /** What a restore does not bring back as it was. Such a backup is never verified. */
+  readonly altered?: string;
   /** Why nothing was recorded. */
   readonly unknown?: string;
 }
@@ -162,6 +164,8 @@ export interface Counted {
   readonly atLeast: number | null;
   /** Nothing was written during the copy, so the backup holds exactly `count`. */
   readonly exact?: true;
+  /** Of its values, if none changed during the copy. */
+  readonly checksum?: string;
 }
 
 export interface Reading extends Measured {

@@ -12,11 +12,17 @@ const MAX_OBJECTS = 5000;
 
 const numberOf = (text: string | undefined): number | null => (/^\d+$/.test(text ?? '') ? Number(text) : null);
 
-/** Rows of `NAME [COUNT [AT-LEAST [exact]]]`; of two with one name the later counts. */
+/** Rows of `NAME [COUNT [AT-LEAST [exact [CHECKSUM]]]]`; of two with one name the later counts. */
 export function countedIn(rows: readonly (readonly string[])[]): readonly Counted[] {
-  const entries = rows.map(([name = '', count, atLeast = count ?? '0', exact]): [string, Counted] => [
+  const entries = rows.map(([name = '', count, atLeast = count ?? '0', exact, checksum]): [string, Counted] => [
     name,
-    { name, count: numberOf(count), atLeast: numberOf(atLeast), ...(exact === 'exact' && { exact: true as const }) },
+    {
+      name,
+      count: numberOf(count),
+      atLeast: numberOf(atLeast),
+      ...(exact === 'exact' && { exact: true as const }),
+      ...(checksum && { checksum }),
+    },
   ]);
   return [...new Map(entries).values()];
 }
@@ -56,6 +62,25 @@ export function compareCounts(expected: readonly Counted[], restored: readonly C
     result: 'passed',
     detail: `${counted(required.length, 'object')} with ${total} rows or keys${rest}${unproven}`,
   };
+}
+
+/** Null if the source recorded nothing about its values. With clients, a difference may be their doing. */
+export function compareValues(
+  { objects = [], altered }: Contents,
+  restored: readonly Counted[],
+  hasClients: boolean,
+): Outcome | null {
+  if (altered !== undefined) return { result: 'unknown', detail: `the backup does not preserve ${altered}` };
+  const found = new Map(restored.map(({ name, checksum }) => [name, checksum]));
+  const expected = objects.filter(({ checksum }) => checksum !== undefined);
+  if (expected.length === 0) return null;
+  const differing = expected.filter(({ name, checksum }) => found.get(name) !== checksum).map(({ name }) => name);
+  if (differing.length === 0)
+    return { result: 'passed', detail: `the checksums of ${counted(expected.length, 'object')} match` };
+  const detail = `values differ from the source's in ${listed(differing, 5)}`;
+  return hasClients
+    ? { result: 'unknown', detail: `${detail}; clients may have changed them` }
+    : { result: 'failed', detail };
 }
 
 /** For a profile that cannot count: its `read` on the restored database, against the same before and after the copy. */

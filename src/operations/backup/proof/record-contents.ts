@@ -1,4 +1,5 @@
 import type { Context } from '../../base/context.ts';
+import { listed } from '../../base/text.ts';
 import type { Contents, Reading } from '../format.ts';
 import type { Source } from '../source.ts';
 import { rowsOf } from '../transfer/member.ts';
@@ -13,12 +14,18 @@ export async function recordContents(
   survey: Survey | null,
   isWanted: boolean,
 ): Promise<() => Promise<Contents>> {
-  const identity = survey?.identity === undefined ? {} : { identity: survey.identity };
-  if (!isWanted) return async () => ({ ...identity, unknown: 'the backup was taken with --no-counts' });
+  const { identity, altered = [] } = survey ?? {};
+  const surveyed = {
+    ...(identity !== undefined && { identity }),
+    ...(altered.length > 0 && { altered: listed(altered) }),
+  };
+  if (altered.length > 0)
+    context.warn(`this backup cannot be verified, because it does not preserve ${surveyed.altered}`);
+  if (!isWanted) return async () => ({ ...surveyed, unknown: 'the backup was taken with --no-counts' });
   const unknown = (error: unknown): Contents => {
     if (!(error instanceof CommandFailed)) throw error;
     context.warn(`a restore will have nothing to compare with, because the source could not be read: ${error.message}`);
-    return { ...identity, unknown: 'the source could not be read' };
+    return { ...surveyed, unknown: 'the source could not be read' };
   };
   const announce = (): void =>
     context.report({ kind: 'step', step: 'count', description: 'record what the source holds' });
@@ -28,10 +35,10 @@ export async function recordContents(
       announce();
       return member
         .text(count, { state: survey?.state ?? '' })
-        .then((text) => ({ ...identity, ...contentsOf(countedIn(rowsOf(text))) }), unknown);
+        .then((text) => ({ ...surveyed, ...contentsOf(countedIn(rowsOf(text))) }), unknown);
     };
   announce();
   const before: Reading | Contents = await member.run(read).catch(unknown);
   if (!('sha256' in before)) return async () => before;
-  return () => member.run(read).then((after) => ({ ...identity, read: [before, after] }), unknown);
+  return () => member.run(read).then((after) => ({ ...surveyed, read: [before, after] }), unknown);
 }

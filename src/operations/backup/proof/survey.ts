@@ -20,6 +20,8 @@ export interface Survey {
   /** Other files on the volumes that hold its data. */
   readonly others: readonly Placed[];
   readonly missing: readonly Omission[];
+  /** Those of `missing` that make the restored data differ from the source's. */
+  readonly altered: readonly string[];
   /** False: `save` reads some data while it can change. */
   readonly isConsistent: boolean;
   /** The container's mounts without symbolic links, the innermost first. */
@@ -75,7 +77,11 @@ export async function surveyOf(member: Member, command: readonly string[], conta
     uses: placed('uses'),
     others,
     mounts: innermostFirst,
-    missing: [...all('inconsistent'), ...all('missing')].map(([, name = '', reason = '']) => ({ name, reason })),
+    altered: all('altered').map(([, name = '']) => name),
+    missing: [...all('altered'), ...all('inconsistent'), ...all('missing')].map(([, name = '', reason = '']) => ({
+      name,
+      reason,
+    })),
     isConsistent: all('inconsistent').length === 0,
     identity: all('identity')[0]?.[1],
     state: all('state')[0]?.[1] ?? '',

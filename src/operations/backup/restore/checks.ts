@@ -2,7 +2,7 @@ import { OperationError } from '../../base/context.ts';
 import { shortened } from '../../base/text.ts';
 import { containerFor } from '../../members/index.ts';
 import type { Counted } from '../format.ts';
-import { compareCounts, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
+import { compareCounts, compareReadings, compareValues, countedIn, type Outcome } from '../proof/contents.ts';
 import { surveyOf } from '../proof/survey.ts';
 import { type Member, rowsOf } from '../transfer/member.ts';
 import { CommandFailed } from '../transfer/transfer.ts';
@@ -57,8 +57,10 @@ async function runVerifiers(
   member: Member,
 ): Promise<Record<string, number>> {
   const expected: Record<string, number> = {};
+  // A database that was rebuilt from a dump has a sound structure, however many rows it lacks.
+  const proves = stage === 'files' || run.target.commands.keepsPosition === false ? 'bytes' : 'contents';
   for (const { name, command } of (run.target.commands.checks ?? []).filter((each) => each.stage === stage))
-    await check(run, name, stage === 'files' ? 'bytes' : 'contents', async () => {
+    await check(run, name, proves, async () => {
       const rows = rowsOf(await member.text(command, locationsOf(run)));
       const value = (kind: string): string | undefined => rows.find(([first]) => first === kind)?.[1];
       for (const [kind, object = '', count] of rows) if (kind === 'expect') expected[object] = Number(count);
@@ -114,6 +116,8 @@ async function contents(run: DatabaseRun, member: Member): Promise<Outcome> {
     const ofFile = compareCounts(promised, restored);
     const ofSource = compareCounts(recorded?.objects ?? [], restored, !target.test);
     if (ofFile.result === 'failed') return ofFile;
+    const values = ofSource.result === 'failed' ? null : compareValues(recorded ?? {}, restored, !target.test);
+    if (values !== null) return { ...values, detail: `${ofSource.detail}; ${values.detail}` };
     const isFileOnly = promised.length > 0 && (recorded?.objects === undefined || ofSource.result === 'unknown');
     return isFileOnly ? passed('the database holds what the file does; not compared with the source') : ofSource;
   }

@@ -82,7 +82,9 @@ export function resultOf(run: Run): RestoreResult {
   const { context, stored, target, journal, at, found } = run;
   const { namespace, set, test, commands, staysStopped } = target;
   const { startedAt, logPieces, rtoSeconds = 0, safetyCopy } = journal.state;
-  const verified = found.checks.some(({ proves, result }) => proves === 'contents' && result === 'passed');
+  const verified =
+    stored.backup.status.contents?.altered === undefined &&
+    found.checks.some(({ proves, result }) => proves === 'contents' && result === 'passed');
   const stopped =
     staysStopped ?? (commands === undefined && set.spec.replicas === 0 ? 'it is scaled to zero' : undefined);
   const did = stopped === undefined ? (commands === undefined ? 'became Ready' : 'answered') : { stopped };

@@ -1,17 +1,22 @@
 # shellcheck shell=sh disable=SC2154
 # Runs after the copy; $1 holds the counters from before it. No table can have gained more rows since then than the whole server.
 # A restored server is asked without counters.
-queries=$(sql --raw -e "SELECT CONCAT('SELECT CONVERT(0x', HEX($table), ' USING utf8mb4), COUNT(*), ', engine <=> 'InnoDB', ' FROM ', CONVERT($quoted USING utf8mb4), ';') $tables")
-counts=$(printf '%s\n' "$queries" | sql)
-gained=0
+# The checksum is a sum over the rows, so their order does not matter. Adding 0e0 makes a FLOAT print all its digits.
+queries=$(sql --raw -e "SET group_concat_max_len = 16777216;
+  SELECT CONCAT('SELECT CONVERT(0x', MIN(HEX($table)), ' USING utf8mb4), COUNT(*), ', MIN(engine <=> 'InnoDB'), ', IFNULL(SUM(CRC32(CONCAT_WS(0x2c, ',
+    GROUP_CONCAT(IF($dumped, CONCAT('IFNULL(CRC32(', CONVERT($column USING utf8mb4), IF(data_type IN ('float', 'double'), ' + 0e0', ''), '), -1)'), '0')
+      ORDER BY ordinal_position), '))), 0) FROM ', CONVERT(UNHEX(id) USING utf8mb4), ';') $columns GROUP BY id")
+counts=$(printf '%s\n' "SET time_zone = '+00:00', sql_mode = ''; $queries" | sql)
+gained=0 unchanged=true
 if [ -n "$1" ]; then
   activity
-  gained=$((rows - ${1% *}))
-  [ "$renames" = "${1#* }" ] || gained=-1
+  gained=$((rows - ${1%% *}))
+  [ "$renames" = "${1##* }" ] || gained=-1
+  [ "$rows $updates $renames" = "$1" ] || unchanged=''
 fi
-[ -z "$counts" ] || printf '%s\n' "$counts" | while IFS=$tab read -r name count transactional; do
+[ -z "$counts" ] || printf '%s\n' "$counts" | while IFS=$tab read -r name count transactional checksum; do
   if [ "$gained" -lt 0 ] || { [ "$gained" -gt 0 ] && [ "$gained" -ge "$count" ]; }; then row "$name" "$count" -
   elif [ "$transactional" != 1 ]; then row "$name" "$count" 0
-  elif [ "$gained" = 0 ]; then row "$name" "$count" "$count" exact
+  elif [ "$gained" = 0 ]; then row "$name" "$count" "$count" exact ${unchanged:+"$checksum"}
   else row "$name" "$count" $((count - gained)); fi
 done
