@@ -45,6 +45,7 @@ export async function* restic(
   env: Environment,
   args: readonly string[],
   input?: AsyncIterable<Buffer>,
+  onWarnings?: (stderr: string) => void,
 ): AsyncGenerator<Buffer> {
   const { RESTIC_REPOSITORY_FILE: _, ...inherited } = env;
   const child = spawn('restic', args, {
@@ -75,6 +76,7 @@ export async function* restic(
     await feeding;
     if (inputError !== undefined) throw inputError;
     if (status !== 0) throw new ResticFailed(status, await stderr);
+    onWarnings?.(await stderr);
   } finally {
     child.kill('SIGINT');
   }

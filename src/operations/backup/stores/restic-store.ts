@@ -5,7 +5,7 @@ import type { Environment } from '../../../client/http-proxy-url.ts';
 import { NAME } from '../description.ts';
 import { checkSettings, moverAccessTo } from './restic-access.ts';
 import { ResticFailed, restic } from './restic-command.ts';
-import { resticPattern } from './restic-output.ts';
+import { resticErrors, resticPattern } from './restic-output.ts';
 import { type BackupStore, DESCRIPTION, type Draft, type MoverAccess, type Repository } from './store.ts';
 
 const TAG = 'perdure';
@@ -45,6 +45,8 @@ export class ResticStore implements BackupStore, Repository {
   #entries: readonly Entry[] = [];
   #listedAt = Number.NEGATIVE_INFINITY;
   #exists = false;
+  /** Why a listing was incomplete. It is never reset, because a caller may still act on that listing. */
+  #unlisted: string | undefined;
 
   constructor(address: string, env: Environment) {
     checkSettings(address, env);
@@ -53,7 +55,12 @@ export class ResticStore implements BackupStore, Repository {
   }
 
   #stream(args: readonly string[], input?: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
-    return restic(this.#address, this.#env, args, input);
+    // The local cache would hide damaged snapshots, indexes and trees from a reader.
+    const uncached = args.includes('--no-lock') ? ['--no-cache'] : [];
+    return restic(this.#address, this.#env, [...args, ...uncached], input, (stderr) => {
+      // restic skips a snapshot that it cannot load, and exits with 0.
+      if (args[0] === 'snapshots' && /ignoring|could not load/i.test(stderr)) this.#unlisted = resticErrors(stderr);
+    });
   }
 
   /** Waits while another process holds a conflicting lock. `unlock` removes only locks whose process is gone. */
@@ -177,6 +184,10 @@ export class ResticStore implements BackupStore, Repository {
 
   async remove(name: string, files: readonly string[]): Promise<void> {
     const own = (await this.#load()).filter((each) => each.name === name && files.includes(each.file));
+    if (this.#unlisted !== undefined)
+      throw new Error(
+        `${name} is not deleted, because restic could not list every snapshot. Run restic check. ${this.#unlisted}`,
+      );
     await this.#forget(own.filter(({ file }) => file === DESCRIPTION));
     await this.#forget(own.filter(({ file }) => file !== DESCRIPTION));
   }

@@ -11,7 +11,7 @@ supports() { restic help "$1" | grep -q -e "$2"; }
 packs() { restic list packs --no-lock >/mover/listed; sort /mover/listed; }
 check_packs() {
   while read -r pack; do
-    found=$(restic cat pack "$pack" --no-lock </dev/null | sha256sum)
+    found=$(restic cat pack "$pack" --no-lock --no-cache </dev/null | sha256sum)
     [ "${found%% *}" = "$pack" ] || { echo "the repository does not hold pack $pack as it was written" >&2; exit 1; }
   done
 }
