@@ -45,7 +45,7 @@ function sourceOf({ spec, status: { volumes = [], parts } }: BackupResult): stri
 }
 
 export function backupLines(result: BackupResult): readonly string[] {
-  const { path, status, existed, deleted = [], left = [], deletedLogPieces = 0 } = result;
+  const { path, status, existed, deleted = [], left = [], unreplaced = [], deletedLogPieces = 0 } = result;
   const { holdsUntil, inventory, contents } = status;
   const what = inventory === undefined ? 'the log' : scopeOf(result);
   const summary = `${path}: ${storedBytes(result)} bytes from ${sourceOf(result)}, ${what} until ${holdsUntil}`;
@@ -64,6 +64,7 @@ export function backupLines(result: BackupResult): readonly string[] {
     ...(deletedLogPieces > 0
       ? [`deleted ${counted(deletedLogPieces, 'log piece')} from before the remaining backups`]
       : []),
+    ...unreplaced.map((each) => `kept ${each}: newer backups are not known to hold the same data. Delete it when you no longer need it`),
     ...left.map((each) => `left ${each}: it has files that Perdure did not write`),
   ];
 }

@@ -4,7 +4,7 @@ import { backupsIn, type Pruned, prune } from './catalog.ts';
 import { nameAt } from './description.ts';
 import type { Backup } from './format.ts';
 import { Records } from './records.ts';
-import { byAge, hasPassed } from './retention.ts';
+import { byAge, hasPassed, isFromFuture } from './retention.ts';
 import type { SaveOptions, SaveOrder } from './save.ts';
 import { saveClaims } from './save-claims.ts';
 import { saveDatabase } from './save-database.ts';
@@ -105,9 +105,18 @@ export async function takeBackup(
     // Before any member is asked: all that was acknowledged by now is in any copy that starts later.
     const named = await freeName(context, store, name);
     const subject = await find();
-    const listed = unlessSince === undefined ? [] : await backupsIn(store, name).catch(unlessDenied([]));
-    const existing = byAge(listed.map((each) => each.backup)).find(
+    const needsListing = (unlessSince ?? keep ?? keepForMs) !== undefined;
+    const listed = needsListing ? await backupsIn(store, name).catch(unlessDenied([])) : [];
+    const backups = byAge(listed.map((each) => each.backup));
+    const now = context.clock.now();
+    for (const { metadata } of backups.filter((each) => isFromFuture(each, now)))
+      context.warn(
+        `${store.address(metadata.name)} is dated in the future, so it neither counts nor is deleted. Check the clocks`,
+      );
+    const existing = backups.find(
       (each) =>
+        unlessSince !== undefined &&
+        parseTime(each.status.holdsUntil) <= now &&
         each.spec.uid === subject.uid &&
         each.metadata.namespace === namespace &&
         hasPassed(each) &&

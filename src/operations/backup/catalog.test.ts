@@ -126,3 +126,41 @@ it.each([
       .sort((a, b) => b - a),
   ).toEqual(kept);
 });
+
+const onClaim = (uid: string) => ({ inventory: { saved: [], notSaved: [], claimUids: { data: uid } } });
+
+it.for([
+  ['another database', { contents: { identity: 'a' } }, { contents: { identity: 'b' } }],
+  ['a claim that was recreated', onClaim('a'), onClaim('b')],
+  ['claims that it did not record', {}, onClaim('b')],
+  ['a database that is empty now', { contents: { total: 5 } }, { contents: { total: 0 } }],
+  ['a claim that newer ones lack', { volumes: [{ claim: 'uploads', entries: 5 }] }, {}],
+] as const)('keeps the last backup of %s', async ([, before, after]) => {
+  put(1, { status: before });
+  const { metadata } = put(2, { status: before });
+  put(3, { status: after });
+  const { unreplaced } = await prune(await openStore(folder), put(4, { status: after }), 1);
+  expect([days(), unreplaced]).toEqual([[2, 4], [join(folder, metadata.name)]]);
+});
+
+it('keeps the last backup of an application that was installed again', async () => {
+  const all = ['first', 'first', 'second'].map((uid, index) => {
+    put(index + 1, { uid, name: `part-${index}` });
+    return put(index + 1, { status: { parts: [{ name: `part-${index}` }] } });
+  });
+  await prune(await openStore(folder), all[2], 1);
+  expect(days()).toEqual([2, 3]);
+});
+
+it('does not take a damaged backup for the last verified one', async () => {
+  put(1, { verified: true });
+  put(2, { verified: true, status: { bytes: 10 } });
+  await prune(await openStore(folder), put(3), 1);
+  expect(days()).toContain(1);
+});
+
+it('neither counts nor deletes backups from the future', async () => {
+  for (const day of [1, 2, 29, 30]) put(day);
+  await prune(await openStore(folder), put(3), 2);
+  expect(days()).toEqual([2, 3, 29, 30]);
+});

@@ -3,6 +3,7 @@ import { OperationError } from '../base/context.ts';
 import { dataFilesOf, describedIn, isReadable, NAME, snapshotsOf, storedName } from './description.ts';
 import type { Backup } from './format.ts';
 import { pruneLog, type SetOfLog } from './log-pieces.ts';
+import { replaces } from './replaces.ts';
 import { byAge, hasPassed, newestBefore, retentionOf } from './retention.ts';
 import { type BackupStore, DESCRIPTION, isOwnFile } from './stores/store.ts';
 
@@ -107,7 +108,17 @@ export interface Pruned {
   readonly deleted: readonly string[];
   /** Outdated, but kept because they hold files that Perdure did not write. */
   readonly left: readonly string[];
+  /** Old, but kept because they have data that the newer backups lack. */
+  readonly unreplaced: readonly string[];
   readonly deletedLogPieces: number;
+}
+
+/** The backup of each workload that it has; null if one cannot be read. */
+async function workloadsIn(store: BackupStore, backup: Backup): Promise<readonly Backup[] | null> {
+  const { parts } = backup.status;
+  return parts === undefined
+    ? [backup]
+    : Promise.all(parts.map(({ name }) => describedIn(store, name))).catch(() => null);
 }
 
 /** Deletes the outdated backups of the workload that this backup is of. Those that a restore to `since` or later needs stay. */
@@ -124,23 +135,37 @@ export async function prune(
   );
   const backups = same.map(({ backup }) => backup);
   const good = new Set<Backup>();
-  for (const backup of byAge(backups)) {
-    if (!hasPassed(backup) || !(await hasItsSize(store, backup))) continue;
-    good.add(backup);
-    if (good.size >= keep && parseTime(backup.status.holdsUntil) <= since) break;
+  const workloads = new Map<Backup, readonly Backup[] | null>();
+  for (const backup of backups) {
+    workloads.set(backup, await workloadsIn(store, backup));
+    if (hasPassed(backup) && (await hasItsSize(store, backup))) good.add(backup);
   }
-  const { recent, outdated } = retentionOf(backups, keep, (backup) => good.has(backup), since);
+  const fates = retentionOf(backups, {
+    taken: newest,
+    keep,
+    since,
+    isGood: (backup) => good.has(backup),
+    replaces(newer, older) {
+      const parts = workloads.get(older) ?? null;
+      return parts !== null && replaces(workloads.get(newer) ?? [], parts);
+    },
+  });
   const [deleted, left]: [string[], string[]] = [[], []];
   for (const { backup, files } of same) {
-    if (!outdated.includes(backup)) continue;
+    if (fates.get(backup) !== 'outdated') continue;
     const { name } = backup.metadata;
     const isOwn = files.every(isOwnFile);
     if (isOwn) await store.remove(name, files);
     if (isOwn && backup.status.parts !== undefined) await removeParts(store, name);
     (isOwn ? deleted : left).push(store.address(name));
   }
-  // A backup that stays only because it was verified holds back no log: that would grow for as long as tests fail.
-  const deletedLogPieces = await pruneLog(store, spec, recent);
+  const unreplaced = backups.filter((backup) => fates.get(backup) === 'unreplaced');
+  // An old backup holds back no log of the current database, which would grow without limit.
+  const needLog = [
+    ...backups.filter((backup) => fates.get(backup) === 'recent'),
+    ...unreplaced.filter(({ status }) => status.log?.database !== newest.status.log?.database),
+  ];
+  const deletedLogPieces = await pruneLog(store, spec, needLog);
   if ((await removeAbandoned(store, newest)) || deleted.length + deletedLogPieces > 0) await store.repository?.prune();
-  return { deleted, left, deletedLogPieces };
+  return { deleted, left, unreplaced: unreplaced.map((each) => store.address(each.metadata.name)), deletedLogPieces };
 }

@@ -35,3 +35,12 @@ export function namedClaimsOf(set: StatefulSet, claims: readonly KubeObject[]): 
       spec,
     }));
 }
+
+export function claimUidsOf(set: StatefulSet, claims: readonly KubeObject[]): Readonly<Record<string, string>> {
+  const ofMembers = claims.filter(({ metadata }) =>
+    templateNames(set).some((template) => isClaimOf(set, template, metadata.name ?? '')),
+  );
+  return Object.fromEntries(
+    [...ofMembers, ...namedClaimsOf(set, claims)].map(({ metadata }) => [metadata.name, metadata.uid]),
+  );
+}

@@ -124,6 +124,8 @@ export interface Inventory {
   readonly locations?: readonly Location[];
   /** By volumeClaimTemplate: the largest claim that any member had. */
   readonly claimSizes?: Readonly<Record<string, string>>;
+  /** By name: the UIDs of all the workload's claims. Absent in backups of earlier releases. */
+  readonly claimUids?: Readonly<Record<string, string>>;
 }
 
 export interface Omission {

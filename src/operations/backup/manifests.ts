@@ -24,7 +24,7 @@ import {
 } from '../base/data-policy.ts';
 import type { Container, Pod, StatefulSet } from '../base/observed.ts';
 import { DATA_PROFILES } from '../databases/profile.ts';
-import { claimSizesOf, namedClaimsOf, RESTORE_ANNOTATION } from './claims.ts';
+import { claimSizesOf, claimUidsOf, namedClaimsOf, RESTORE_ANNOTATION } from './claims.ts';
 import { withManagersOf } from './field-managers.ts';
 import { isDeployment } from './workload.ts';
 
@@ -80,6 +80,7 @@ interface Manifests {
   readonly manifests: readonly KubeObject[];
   readonly unread: readonly string[];
   readonly claimSizes: Readonly<Record<string, string>>;
+  readonly claimUids: Readonly<Record<string, string>>;
 }
 
 interface Wanted {
@@ -159,7 +160,12 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
     withoutPolicyPartition(set, policies.length > 0),
     ...policies,
   ];
-  return { manifests: objects.map(manifestOf), unread, claimSizes: claimSizesOf(typed, claims) };
+  return {
+    manifests: objects.map(manifestOf),
+    unread,
+    claimSizes: claimSizesOf(typed, claims),
+    claimUids: claimUidsOf(typed, claims),
+  };
 }
 
 export const manifestOf = (object: KubeObject): KubeObject => withManagersOf(object, portable(asWritten(object)));

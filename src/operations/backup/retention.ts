@@ -13,26 +13,45 @@ export const newestBefore = (backups: readonly Backup[], moment: string): Backup
 export const hasPassed = ({ status }: Backup): boolean =>
   status.source !== undefined && (status.readBack === true || status.verifiedAt !== undefined) && !status.testFailedAt;
 
-interface Retention {
-  /** The newest, down to and including the last one that counts. */
-  readonly recent: readonly Backup[];
-  readonly outdated: readonly Backup[];
+/** Clocks of different hosts may differ by this much without being reported. */
+const SKEW_MS = 60_000;
+
+export const isFromFuture = ({ status }: Backup, now: number): boolean => parseTime(status.holdsUntil) > now + SKEW_MS;
+
+interface Rules {
+  /** The backup that was just taken. Those with a later time stay, and do not count. */
+  readonly taken: Backup;
+  readonly keep: number;
+  readonly since: number;
+  isGood(backup: Backup): boolean;
+  replaces(newer: Backup, older: Backup): boolean;
 }
 
-/** Keeps all backups until `keep` good ones are newer, those from `since` on, and always the last verified one. */
+/** `unreplaced`: it is old, but has data that the newer ones lack. `verified`: it is old, but the last verified one of its data. */
+type Fate = 'recent' | 'unreplaced' | 'verified' | 'outdated';
+
+/** A backup is outdated once `keep` good ones that stay replace it, of which one is from `since` or earlier, and one is verified if it is. */
 export function retentionOf(
   backups: readonly Backup[],
-  keep: number,
-  isGood = hasPassed,
-  since = Number.POSITIVE_INFINITY,
-): Retention {
-  const sorted = byAge(backups);
-  const good = sorted.filter(isGood);
+  { taken, keep, since, isGood, replaces }: Rules,
+): ReadonlyMap<Backup, Fate> {
+  const counting: Backup[] = [];
   // A restore to the start of that period needs the last backup before it.
-  const last = good.slice(keep - 1).find(({ status }) => parseTime(status.holdsUntil) <= since);
-  const end = last === undefined ? sorted.length : sorted.indexOf(last) + 1;
-  const verified = sorted.filter(({ status }) => status.verifiedAt !== undefined);
-  // A test can fail for a reason that is not the backup's, so the newest stays either way.
-  const protectedOnes = [verified[0], verified.find(({ status }) => !status.testFailedAt)];
-  return { recent: sorted.slice(0, end), outdated: sorted.slice(end).filter((each) => !protectedOnes.includes(each)) };
+  const areEnough = (newer: readonly Backup[]): boolean =>
+    newer.length >= keep && newer.some(({ status }) => parseTime(status.holdsUntil) <= since);
+  const isVerified = ({ status }: Backup): boolean => status.verifiedAt !== undefined;
+  const fateOf = (backup: Backup): Fate => {
+    if (!areEnough(counting)) return 'recent';
+    const successors = counting.filter((newer) => replaces(newer, backup));
+    if (!areEnough(successors)) return 'unreplaced';
+    return isVerified(backup) && !successors.some(isVerified) ? 'verified' : 'outdated';
+  };
+  const fates = new Map<Backup, Fate>();
+  for (const backup of byAge(backups)) {
+    const fate = fateOf(backup);
+    fates.set(backup, fate);
+    if (fate !== 'outdated' && isGood(backup) && backup.status.holdsUntil <= taken.status.holdsUntil)
+      counting.push(backup);
+  }
+  return fates;
 }

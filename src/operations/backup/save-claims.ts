@@ -41,7 +41,7 @@ export async function saveClaims(
       `it has no data that can be saved: ${plan.omitted[0]?.reason ?? 'it has no PersistentVolumeClaim'}, and ${profile?.backup === undefined ? 'no profile with backup commands matches its images' : 'no member is running'}`,
     );
   const pods = runningPods(set, await podsIn(context, set.metadata.namespace ?? ''));
-  const { manifests, claimSizes, ...read } = await readManifests(context, workload, pods, order);
+  const { manifests, claimSizes, claimUids, ...read } = await readManifests(context, workload, pods, order);
   return writeBackup(context, destination, name, async (write) => {
     const volumes =
       plan.groups.length === 0
@@ -58,7 +58,7 @@ export async function saveClaims(
             covered.map((each) => ({ name: each.name, reason })),
           )
         : copiedVolumes([...volumes, ...covered.map((each) => ({ volume: each.name }))], plan.omitted);
-    const inventory = { ...inventoryOf({ set, survey: null, copied, manifests, ...read }), claimSizes };
+    const inventory = { ...inventoryOf({ set, survey: null, copied, manifests, ...read }), claimSizes, claimUids };
     const totals = totalsOf(
       volumes.map((each) => ({
         bytes: bytesOf(each),

@@ -106,7 +106,7 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
     });
   // The marks are transactions. They stay outside the survey and the count, so that an idle database is seen to be idle.
   const before = await mark();
-  const { manifests, claimSizes, ...read } = await readManifests(context, given, leader.pods, order);
+  const { manifests, claimSizes, claimUids, ...read } = await readManifests(context, given, leader.pods, order);
   const source = await surveySource(context, given);
   const { container, survey } = source;
   const finishContents = await recordContents(context, source, survey, options.counts ?? true);
@@ -130,6 +130,7 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
       inventory: {
         ...inventoryOf({ set, pod: leader.pod, container, survey, copied, manifests, ...read }),
         claimSizes,
+        claimUids,
       },
       consistency: weakest([
         ...volumes.map(({ consistency }) => consistency),

@@ -9,6 +9,7 @@ import { abandonedJournal, type FoundJournal, type JournalKey, journalName } fro
 import { piecesOfLog } from '../log-pieces.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { claimIn } from '../pods/claims.ts';
+import { isFromFuture } from '../retention.ts';
 import { logAfter } from '../stored-log.ts';
 import { type MoverOptions, PENDING_MS } from '../volumes/mover.ts';
 import { resourceOf } from '../workload.ts';
@@ -113,6 +114,8 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
   if (isEdited) context.warn(edited);
   if (backup.status.testFailedAt !== undefined)
     context.warn(`${address} failed its test at ${backup.status.testFailedAt}`);
+  if (!isNamed && isFromFuture(backup, context.clock.now()))
+    context.warn(`${address} is dated in the future, so it may not be the latest backup. To restore another, name it`);
   const isAlone = isNamed && at === undefined;
   const pieces = isAlone ? [] : await logAfter(stored, options.keyFile, at);
   if (isAlone && part === undefined && (await piecesOfLog(stored.store, backup)).length > 0)
