@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, inject, it } from 'vitest';
-import { backup, listBackups, planRestore, restore } from '../src/operations/index.ts';
+import { backup, backupApplication, listBackups, planRestore, restore } from '../src/operations/index.ts';
 import { resources, startCluster, type TestCluster } from '../src/testing/index.ts';
 
 const ROWS = Array.from({ length: 50 }, (_, n) => `row ${n}`);
@@ -437,4 +437,28 @@ describe.each([
     await cluster.client.patch(deployments('default'), 'db', 'merge', { spec: { replicas: 2 } });
     await expect(save({ kind: 'Deployment' })).rejects.toThrow('2 replicas');
   });
+});
+
+it('does not count a claim as saved for a workload that shares it with a database', async () => {
+  const [, db] = manifests({ pod: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] } });
+  const [claim] = db.spec.volumeClaimTemplates.splice(0);
+  const labels = { part: 'shop' };
+  const spec = { ...db.spec, replicas: 1 };
+  await cluster.apply([
+    { apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...claim },
+    { ...db, metadata: { ...db.metadata, labels }, spec },
+    { ...db, metadata: { name: 'web', labels }, spec: { ...spec, replicas: 0 } },
+  ]);
+  await cluster.waitFor(sets('default'), 'db', ({ status }) => status.readyReplicas === 1);
+  await cluster.operate((context) => backupApplication({ namespace: 'default', name: 'db', selector: 'part=shop', store: cluster.store }, context));
+  const { verified, notRestored } = await load({ namespace: 'copy' });
+  expect([verified, notRestored[0].name]).toEqual([false, 'sts/web: volume data (claim data)']);
+});
+
+it('does not let a backup from the future stand in for a new one', async () => {
+  await source();
+  const ahead = (clock) => new Proxy(clock, { get: (_, key) => (key === 'now' ? () => clock.now() + 1e10 : clock[key].bind(clock)) });
+  await save({}, (context) => ({ ...context, clock: ahead(context.clock) }));
+  const { existed, warnings } = await save({ keep: 1, unlessSince: new Date(cluster.now()).toISOString() });
+  expect([existed, warnings, await states()]).toEqual([undefined, [expect.stringContaining('future')], ['Stored', 'Stored']]);
 });

@@ -3,7 +3,7 @@ import { type Backup, bytesOf, weakest } from './format.ts';
 import { podsIn } from './pods/claims.ts';
 import { inventoryOf } from './proof/inventory.ts';
 import { type Volume, volumesOf } from './proof/volumes.ts';
-import { copiedVolumes, endOf, readManifests, type SaveOrder, totalsOf } from './save.ts';
+import { copiedVolumes, endOf, readManifests, type SaveOrder, savedElsewhere, totalsOf } from './save.ts';
 import { describe, type Workload } from './source.ts';
 import { planVolumes } from './volumes/plan.ts';
 import { saveVolumes } from './volumes/save.ts';
@@ -57,7 +57,7 @@ export async function saveClaims(
             [],
             covered.map((each) => ({ name: each.name, reason })),
           )
-        : copiedVolumes([...volumes, ...covered.map((each) => ({ volume: each.name }))], plan.omitted);
+        : new Map([...copiedVolumes(volumes, plan.omitted), ...savedElsewhere(covered, order)]);
     const inventory = { ...inventoryOf({ set, survey: null, copied, manifests, ...read }), claimSizes, claimUids };
     const totals = totalsOf(
       volumes.map((each) => ({

@@ -9,7 +9,7 @@ import { holdsDatabase, inventoryOf, unrestorable } from './proof/inventory.ts';
 import { recordContents } from './proof/record-contents.ts';
 import { type Survey, surveyOf } from './proof/survey.ts';
 import { type Volume, volumesOf } from './proof/volumes.ts';
-import { copiedVolumes, endOf, readManifests, type SaveOrder } from './save.ts';
+import { copiedVolumes, endOf, readManifests, type SaveOrder, savedElsewhere } from './save.ts';
 import { describe, markLog, type Source } from './source.ts';
 import { layoutOf, saveDatabaseFiles } from './volumes/database-files.ts';
 import { MoverUnavailable } from './volumes/mover.ts';
@@ -70,26 +70,30 @@ async function copyDatabase(
 }
 
 /** The claims that the database's own backup does not cover. Where no mover can run, the database is still saved. */
-async function copyOtherClaims(context: Context, source: Surveyed, { options, savedClaims }: SaveOrder, into: Into) {
+async function copyOtherClaims(context: Context, source: Surveyed, order: SaveOrder, into: Into) {
+  const { options, savedClaims } = order;
   const { set, profile, container, survey } = source;
   if (options.volumes === 'none') return { volumes: [], copied: new Map<string, null>() };
   const isElsewhere = ({ persistentVolumeClaim: claim }: Volume): boolean =>
     savedClaims?.has(claim?.claimName ?? '') === true;
   const isCovered = (volume: Volume): boolean => holdsDatabase(container, survey, volume) || isElsewhere(volume);
-  const elsewhere = volumesOf(set, '').flatMap((volume) => (isElsewhere(volume) ? { volume: volume.name } : []));
+  const elsewhere = savedElsewhere(
+    volumesOf(set, '').filter((volume) => !holdsDatabase(container, survey, volume)),
+    order,
+  );
   const plan = await planVolumes(context, { set, profile, options, isCovered, isDatabaseBackup: false });
   try {
     const volumes =
       plan.groups.length === 0
         ? []
         : await inSession(context, set, into.store, options, (session) => saveVolumes(session, plan, into));
-    return { volumes, copied: copiedVolumes([...volumes, ...elsewhere], plan.omitted) };
+    return { volumes, copied: new Map([...elsewhere, ...copiedVolumes(volumes, plan.omitted)]) };
   } catch (error) {
     if (!(error instanceof MoverUnavailable)) throw error;
     context.warn(`only the database is saved, not its other claims: ${error.message}`);
     const unsaved = new Set(plan.groups.flatMap(({ volumes }) => volumes.map(({ volume }) => volume)));
     const omitted = [...unsaved].map((name) => ({ name, reason: 'no mover pod could be started to copy it' }));
-    return { volumes: [], copied: copiedVolumes(elsewhere, [...plan.omitted, ...omitted]) };
+    return { volumes: [], copied: new Map([...elsewhere, ...copiedVolumes([], [...plan.omitted, ...omitted])]) };
   }
 }
 

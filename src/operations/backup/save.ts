@@ -1,4 +1,5 @@
 // What both kinds of backup of a workload share.
+
 import { sha256Hex } from '../../base/hash.ts';
 import { rfc3339 } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -7,6 +8,7 @@ import type { Pod } from '../base/observed.ts';
 import { listed } from '../base/text.ts';
 import type { BackupStatus, Omission, SavedVolume } from './format.ts';
 import { manifestsFor } from './manifests.ts';
+import type { Volume } from './proof/volumes.ts';
 import type { Workload } from './source.ts';
 import type { VolumeOptions } from './volumes/plan.ts';
 import type { Destination } from './write.ts';
@@ -29,8 +31,8 @@ export interface SaveOrder {
   readonly name: string;
   readonly holdsUntil: string;
   readonly options: SaveOptions;
-  /** Claims that another part of the same backup has. */
-  readonly savedClaims?: ReadonlySet<string>;
+  /** Claims that another part of the same backup has: null if it has all files, else why the rest is missing. */
+  readonly savedClaims?: ReadonlyMap<string, string | null>;
 }
 
 /** Rounded up: the backup holds no later write. */
@@ -60,6 +62,13 @@ export function copiedVolumes(saved: readonly Pick<SavedVolume, 'volume'>[], omi
     ...omitted.map(({ name }) => [name, listed(reasons(name))] as const),
   ]);
 }
+
+/** For the inventory: those of these volumes whose claim is in another part, and why files are missing, or null. */
+export const savedElsewhere = (volumes: readonly Volume[], { savedClaims }: SaveOrder) =>
+  volumes.flatMap(({ name, persistentVolumeClaim: claim }) => {
+    const reason = savedClaims?.get(claim?.claimName ?? '');
+    return reason === undefined ? [] : [[name, reason] as const];
+  });
 
 interface Component {
   readonly bytes: number;

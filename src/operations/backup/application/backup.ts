@@ -1,6 +1,7 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, contextOf, failedTo, type OperationContext, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { listed } from '../../base/text.ts';
 import { type BackupOptions, type BackupResult, saveWorkload, takeBackup } from '../backup.ts';
 import { removeParts } from '../catalog.ts';
 import { type Backup, FORMAT_VERSION, type Inventory, type Omission, storedBytes, weakest } from '../format.ts';
@@ -28,6 +29,8 @@ interface Application {
 interface SavedPart {
   readonly workload: Workload;
   readonly backup: Backup;
+  /** Claims that it shares with a database, and whose other files are in no part. */
+  readonly unsavedClaims: readonly string[];
 }
 
 /**
@@ -55,7 +58,7 @@ async function saveParts(
 ): Promise<readonly SavedPart[]> {
   const workloads = await Promise.all(sets.map((set) => workloadOf(context, set as unknown as StatefulSet)));
   const isDatabase = ({ profile }: Workload): boolean => profile?.backup !== undefined;
-  const savedClaims = new Set<string>();
+  const savedClaims = new Map<string, string | null>();
   const parts: SavedPart[] = [];
   const save = async (workload: Workload, purpose: 'part' | 'replica'): Promise<void> => {
     const reference = referenceTo(workload.set);
@@ -65,10 +68,19 @@ async function saveParts(
       purpose === 'part' ? saveWorkload(context, workload, own, purpose) : saveClaims(context, workload, own, purpose);
     const backup = await saving.catch(failedTo(context, reference));
     const { volumes = [], inventory } = backup.status;
-    for (const { claim } of volumes) savedClaims.add(claim);
-    for (const { name, persistentVolumeClaim: claim } of volumesOf(workload.set, ''))
-      if (claim && inventory?.locations?.some(({ volume }) => volume === name)) savedClaims.add(claim.claimName);
-    parts.push({ workload, backup });
+    for (const { claim } of volumes) savedClaims.set(claim, null);
+    const unsavedClaims: string[] = [];
+    for (const { name, persistentVolumeClaim: claim } of workload.set.spec.template.spec.volumes ?? []) {
+      if (claim === undefined) continue;
+      const holdsDatabase = inventory?.locations?.some(({ volume }) => volume === name);
+      if (!holdsDatabase && savedClaims.get(claim.claimName)) unsavedClaims.push(claim.claimName);
+      if (holdsDatabase && !savedClaims.has(claim.claimName))
+        savedClaims.set(
+          claim.claimName,
+          `it shares the claim with ${reference}, and only that database's files are saved`,
+        );
+    }
+    parts.push({ workload, backup, unsavedClaims });
   };
   const replicas = new Map<Workload, Error>();
   for (const workload of workloads.filter(isDatabase))
@@ -122,6 +134,13 @@ async function saveApplication(context: Context, application: Application, order
       sourceBytes: each.status.source?.bytes ?? 0,
       checksum: each.status.sha256,
     }));
+    const unsaved = parts.flatMap(({ workload, unsavedClaims }) =>
+      unsavedClaims.map((claim) => `the files of ${referenceTo(workload.set)} on claim ${claim}`),
+    );
+    if (unsaved.length > 0)
+      context.warn(
+        `this backup lacks ${listed(unsaved)}, which a database also uses. Give each workload its own claim, or pass --volumes only`,
+      );
     const backup: Backup = {
       ...{ apiVersion: 'perdure.dev/v1alpha1', kind: 'Backup', metadata: { name, namespace } },
       spec: { formatVersion: FORMAT_VERSION, statefulSet, uid, method: 'application', profile: '', member: '' },
@@ -134,6 +153,7 @@ async function saveApplication(context: Context, application: Application, order
           format: null,
           ...totalsOf(components),
         },
+        ...(unsaved.length > 0 && { contents: { altered: listed(unsaved) } }),
         readBack: all.every(({ status }) => status.readBack),
         inventory: inventoryOf(application, parts, options.withSecrets ?? false),
         consistency: weakest(all.map(({ status }) => status.consistency)),

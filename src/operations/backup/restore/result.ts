@@ -108,7 +108,10 @@ export function applicationResult(
     ...{ backup, at, test, startedAt, subject: `${namespace}/${backup.spec.statefulSet}` },
     ...{ holdsUntil: backup.status.holdsUntil, rpoFrom: 'description', did: stopped ? { stopped } : 'became Ready' },
     rtoSeconds: Math.max(...parts.map(({ result }) => result.rtoSeconds)),
-    verified: withData.length > 0 && withData.every(({ result }) => result.verified),
+    verified:
+      backup.status.contents?.altered === undefined &&
+      withData.length > 0 &&
+      withData.every(({ result }) => result.verified),
   });
   const checks = parts.flatMap(({ run, result }) =>
     result.checks.map((check) => ({ ...check, detail: `${referenceTo(run.target.set)}: ${check.detail}` })),
