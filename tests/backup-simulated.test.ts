@@ -462,3 +462,54 @@ it('does not let a backup from the future stand in for a new one', async () => {
   const { existed, warnings } = await save({ keep: 1, unlessSince: new Date(cluster.now()).toISOString() });
   expect([existed, warnings, await states()]).toEqual([undefined, [expect.stringContaining('future')], ['Stored', 'Stored']]);
 });
+
+/** A context whose client calls `see` with each object before it is created or applied. */
+const watching = (see) => (context) => ({
+  ...context,
+  client: {
+    ...context.client,
+    create: async (...args) => {
+      see(args[1]);
+      return context.client.create(...args);
+    },
+    patch: async (...args) => {
+      see(args[3]);
+      return context.client.patch(...args);
+    },
+  },
+});
+
+describe('a restore test', () => {
+  it('shares neither network nor volumes with its source, and starts only the database', async () => {
+    const volumeMounts = ['data', 'archive'].map((name) => ({ name, mountPath: `/${name}` }));
+    const containers = [
+      { name: 'db', image: 'db:1', volumeMounts, lifecycle: { postStart: { exec: { command: ['true'] } } } },
+      { name: 'outbox', image: 'outbox:1' },
+    ];
+    await source({ pod: { containers, volumes: [{ name: 'archive', hostPath: { path: '/archive' } }] } });
+    const spec = { podSelector: { matchLabels: { app: 'db' } }, egress: [{}] };
+    await cluster.apply({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'open' }, spec });
+    await save();
+    const written = [];
+    await load({ test: true }, watching((object) => written.push(object)));
+    expect(written.filter(({ kind }) => kind === 'NetworkPolicy')).toMatchObject([{ metadata: { name: 'perdure-restore-test' } }]);
+    expect(JSON.stringify(written.find(({ kind }) => kind === 'StatefulSet').spec)).not.toMatch(/hostPath|outbox|postStart/);
+  });
+
+  it('does not take a spare volume', async () => {
+    await source();
+    await save();
+    const { storageClassName, capacity, accessModes } = (await cluster.client.list(resources.PERSISTENT_VOLUMES)).items[0].spec;
+    const spec = { storageClassName, capacity, accessModes, hostPath: { path: '/spare' } };
+    await cluster.apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'spare' }, spec });
+    await expect(load({ test: true })).rejects.toThrow('existing PersistentVolume spare');
+  });
+});
+
+it('sets a copy apart when it is restored in place in another namespace', async () => {
+  const lifecycle = { preStop: { exec: { command: ['leave', 'db-0.db.default.svc'] } } };
+  await source({ pod: { containers: [{ ...manifests()[1].spec.template.spec.containers[0], lifecycle }] } });
+  await save();
+  await load({ namespace: 'copy', inPlace: true });
+  expect(JSON.stringify((await cluster.client.get(sets('copy'), 'db')).spec)).toContain('db-0.db.copy.svc');
+});

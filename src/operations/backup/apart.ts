@@ -1,3 +1,4 @@
+import { isRecord } from '../../base/json.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
@@ -63,6 +64,16 @@ function addressRules(
 
 type Edit = (text: string, key: string, where: string) => string;
 
+const HANDLERS = ['lifecycle', 'startupProbe', 'readinessProbe', 'livenessProbe'] as const;
+
+/** Edits the commands and hosts of hooks or of a probe. */
+function withAddresses(value: unknown, edit: (text: string) => string, key = ''): unknown {
+  if (typeof value === 'string') return key === 'command' || key === 'host' ? edit(value) : value;
+  if (Array.isArray(value)) return value.map((each) => withAddresses(each, edit, key));
+  if (!isRecord(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([field, each]) => [field, withAddresses(each, edit, field)]));
+}
+
 /** Edits every string that configures a member. */
 export function withTexts(object: KubeObject, edit: Edit): KubeObject {
   const { kind, metadata } = object;
@@ -70,12 +81,17 @@ export function withTexts(object: KubeObject, edit: Edit): KubeObject {
     return withContainers(object, (container) => {
       const { name, command, args, env } = container;
       const word = (text: string): string => edit(text, '', `the command of container ${name}`);
+      const handlers = HANDLERS.filter((field) => container[field] !== undefined).map((field) => [
+        field,
+        withAddresses(container[field], (text) => edit(text, '', `${field} of container ${name}`)),
+      ]);
       const variables = env?.map((each) => {
         const value = edit(each.value ?? '', each.name, `variable ${each.name}`);
         return each.value === undefined ? each : { ...each, value };
       });
       return {
         ...container,
+        ...Object.fromEntries(handlers),
         ...(command && { command: command.map(word) }),
         ...(args && { args: args.map(word) }),
         ...(variables && { env: variables }),

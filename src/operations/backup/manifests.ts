@@ -178,6 +178,11 @@ export const nullIfMissing = (error: unknown): null => {
   throw error;
 };
 
+export function unlessForbidden(error: unknown): null {
+  if (isStatus(error, 'Forbidden')) return null;
+  throw error;
+}
+
 interface Reference {
   readonly kind?: string;
   readonly name: string;

@@ -1,7 +1,6 @@
 import { isRecord } from '../../base/json.ts';
 import { parseTime } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { isStatus } from '../../schema/status.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import { policySpec } from '../base/data-policy.ts';
 import type { StatefulSet } from '../base/observed.ts';
@@ -14,6 +13,7 @@ import { chooseCompression } from './compression.ts';
 import { type Backup, type BackupStatus, type Compression, FORMAT_VERSION } from './format.ts';
 import { findLeader, type Leader } from './leader.ts';
 import type { Mark } from './log.ts';
+import { unlessForbidden } from './manifests.ts';
 import { type BackupStore, openStore } from './stores/index.ts';
 import { type Member, memberOf } from './transfer/member.ts';
 import { isDeployment, resourceOf, type WorkloadKind } from './workload.ts';
@@ -51,12 +51,6 @@ export interface Source extends Workload {
 
 const LEADER_ATTEMPTS = 3;
 
-/** Without its policy's connection settings, a backup uses those that it discovers. */
-function unlessForbidden(error: unknown): null {
-  if (isStatus(error, 'Forbidden')) return null;
-  throw error;
-}
-
 export async function openDestination({ store: given, keyFile, compress }: DestinationOptions): Promise<Destination> {
   const recipients = keyFile === undefined ? null : readKeys(keyFile).recipients;
   const store = typeof given === 'string' ? await openStore(given) : given;
@@ -67,6 +61,7 @@ export async function openDestination({ store: given, keyFile, compress }: Desti
 
 export async function workloadOf({ client }: Context, set: StatefulSet): Promise<Workload> {
   const { namespace = '', name = '' } = set.metadata;
+  // Without its policy's connection settings, a backup uses those that it discovers.
   const policy = isDeployment(set) ? null : await readPolicyOf(client, namespace, name).catch(unlessForbidden);
   const { connection } = policySpec(policy ?? undefined);
   const profile = profileFor(set, await profilesIn(client), connection.container);

@@ -12,6 +12,7 @@ import { mismatch } from '../transfer/receipt.ts';
 import { provideClaim } from './load-volumes.ts';
 import { LOADER, loaderPod, loaderPodName } from './loader.ts';
 import type { DatabaseRun, Run } from './run.ts';
+import { checkBoundVolumes } from './spare-volumes.ts';
 import type { Recovered } from './state.ts';
 import { firstMember, loadedMembers, startingAt } from './storage.ts';
 import type { Target } from './target.ts';
@@ -68,6 +69,7 @@ export async function startLoader(run: DatabaseRun): Promise<void> {
         ({ name, state }) => name === LOADER && state?.running !== undefined,
       ),
   });
+  if (target.test) await checkBoundVolumes(context, target);
 }
 
 export async function loadData(run: DatabaseRun, members = membersOf(run)): Promise<void> {

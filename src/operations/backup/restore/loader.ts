@@ -4,6 +4,7 @@ import { containerFor } from '../../members/index.ts';
 import { isWithin } from '../proof/survey.ts';
 import { volumesOf } from '../proof/volumes.ts';
 import { isDeployment, TEMPLATE_HASH } from '../workload.ts';
+import { neededInitContainers } from './isolation.ts';
 import { firstMember } from './storage.ts';
 import type { DatabaseTarget, Target } from './target.ts';
 
@@ -90,8 +91,7 @@ export function loaderPod(target: Loading): KubeObject {
       spec: { ...common, subdomain: set.spec.serviceName ?? spec.subdomain, initContainers },
     } as KubeObject;
   }
-  // A sidecar is needed only if an init container comes after it.
-  const initContainers = inits.slice(0, inits.findLastIndex(({ restartPolicy }) => restartPolicy !== 'Always') + 1);
+  const initContainers = neededInitContainers(inits);
   const containers = [loaderContainer(target)];
   return { ...pod, spec: { ...common, initContainers, containers, terminationGracePeriodSeconds: 1 } } as KubeObject;
 }

@@ -45,6 +45,10 @@ const placed = ({ objects, namespace }: Target): readonly Placed[] =>
     return target === null ? [] : { target, object };
   });
 
+/** A test must not start without its own NetworkPolicies. */
+const isLeftAlone = ({ test }: Target, { target, object: { kind = '' } }: Placed): boolean =>
+  target.namespace === undefined || (SHARED.includes(kind) && !(test && kind === 'NetworkPolicy'));
+
 /** The objects in which members of such a StatefulSet record their leader. */
 export async function leaderRecords(
   { client }: Context,
@@ -129,7 +133,7 @@ export async function prepare(run: Run): Promise<void> {
   for (const { target: where, object } of placed(target)) {
     context.signal.throwIfAborted();
     const { name = '' } = object.metadata;
-    const isShared = where.namespace === undefined || SHARED.includes(object.kind ?? '');
+    const isShared = isLeftAlone(target, { target: where, object });
     try {
       const exists = (await client.get(where, name).catch(nullIfMissing)) !== null;
       if (isShared && exists) continue;

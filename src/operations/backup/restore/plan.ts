@@ -20,6 +20,7 @@ import { loaderPodName } from './loader.ts';
 import { checkPlace, checkSecrets } from './place.ts';
 import { decideOnLeftovers } from './resume.ts';
 import type { Query, Run } from './run.ts';
+import { checkSpareVolumes } from './spare-volumes.ts';
 import type { RestoreState } from './state.ts';
 import { loadingSteps, type Step, startingSteps } from './steps.ts';
 import { firstMember } from './storage.ts';
@@ -131,7 +132,7 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     keyFile,
   } = options;
   const isTemporary = test && testIn === undefined;
-  const choices = { ...options, namespace, test, isTemporary, withLog: pieces.length > 0, peers: part?.peers };
+  const choices = { ...options, namespace, test, withLog: pieces.length > 0, peers: part?.peers };
   const target = await targetOf(context, stored, choices);
   if (queries.length > 0 && target.commands?.query === undefined)
     throw new OperationError(
@@ -139,6 +140,7 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     );
   await accessFor({ stored });
   if (testIn !== undefined) await checkSetAside(context, testIn);
+  if (test) await checkSpareVolumes(context, target);
 
   const id = [
     backup.metadata.name,

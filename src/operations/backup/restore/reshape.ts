@@ -5,7 +5,6 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
-import { MOVER_LABEL } from '../pods/claims.ts';
 import { volumesOf } from '../proof/volumes.ts';
 import { isWorkload } from '../workload.ts';
 
@@ -67,15 +66,3 @@ export function resized(objects: readonly KubeObject[], sizes: Sizes): readonly 
   }
   return result;
 }
-
-/** In a test, keeps an unknown application from reaching anything outside its namespace but DNS. */
-export const ISOLATION: KubeObject = {
-  apiVersion: 'networking.k8s.io/v1',
-  kind: 'NetworkPolicy',
-  metadata: { name: 'perdure-restore-test' },
-  spec: {
-    podSelector: { matchExpressions: [{ key: MOVER_LABEL, operator: 'DoesNotExist' }] },
-    policyTypes: ['Egress'],
-    egress: [{ to: [{ podSelector: {} }] }, { ports: ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 })) }],
-  },
-};

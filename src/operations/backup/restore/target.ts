@@ -13,11 +13,13 @@ import { type DataProfile, PROFILES, profilesIn } from '../../members/index.ts';
 import { setApart } from '../apart.ts';
 import { type FieldManagers, recordedManagers, withoutManagers } from '../field-managers.ts';
 import type { Backup } from '../format.ts';
+import { claimIn } from '../pods/claims.ts';
 import type { StoredBackup } from '../stored.ts';
 import { isWorkload } from '../workload.ts';
 import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
+import { databaseOnly, enforcesPolicies, isolationPolicies, needsApi, unshared } from './isolation.ts';
 import { renamed } from './rename.ts';
-import { ISOLATION, inClass, resized, type Sizes, sizeFor, withLayout } from './reshape.ts';
+import { inClass, resized, type Sizes, sizeFor, withLayout } from './reshape.ts';
 import { loadedMembers, type Storage, storageOf } from './storage.ts';
 
 /** Marks a namespace in which a test may overwrite and delete. */
@@ -43,8 +45,6 @@ export interface TargetOptions {
 interface Choices extends TargetOptions {
   readonly namespace: string;
   readonly test: boolean;
-  /** The namespace is created for this test. */
-  readonly isTemporary?: boolean;
   readonly withLog?: boolean;
   /** Of a part of an application: the objects of all parts. */
   readonly peers?: readonly KubeObject[] | undefined;
@@ -113,6 +113,38 @@ function underName(
   return result;
 }
 
+/** Another cluster can have a namespace of the same name, but not the same claims. */
+async function isAtSource(context: Context, { metadata, status }: Backup, namespace: string): Promise<boolean> {
+  if (namespace !== metadata.namespace) return false;
+  const claims = Object.entries(status.inventory?.claimUids ?? {});
+  for (const [name, uid] of claims) if ((await claimIn(context, namespace, name))?.metadata.uid === uid) return true;
+  return claims.length === 0;
+}
+
+/** The workload as a test runs it, or why it must not start. `database`: the profile whose own backup is restored. */
+async function confined(
+  context: Context,
+  saved: StatefulSet,
+  database: DataProfile | undefined,
+  { sourceIsGone, start }: Choices,
+): Promise<{ readonly set: StatefulSet; readonly obstacle?: string }> {
+  const { set, removed } = unshared(saved);
+  if (removed.length > 0)
+    context.warn(`the test runs without ${listed(removed, 8)}, which it would share with the source`);
+  if (sourceIsGone || start === false) return { set };
+  const isEnforced = await enforcesPolicies(context);
+  if (isEnforced && !needsApi(database)) return { set };
+  if (database !== undefined) {
+    const alone = databaseOnly(set, database);
+    if (alone.removed.length > 0)
+      context.warn(`the test runs without ${listed(alone.removed, 8)}, because its network may not be isolated`);
+    return alone;
+  }
+  if (isEnforced === false) return { set, obstacle: 'the cluster does not enforce NetworkPolicies' };
+  context.warn('the test is isolated from its source only if the cluster enforces NetworkPolicies');
+  return { set };
+}
+
 /** @throws OperationError if no profile can restore the backup, or the copy could interfere with its source */
 export async function targetOf(
   context: Context,
@@ -140,25 +172,23 @@ export async function targetOf(
     );
 
   const named = underName(context, saved, backup, profile, choices);
+  const replacesSource = inPlace && (await isAtSource(context, backup, namespace));
   const move = { from: metadata.namespace, to: namespace, profile, test, peers };
   const {
     objects,
     changed,
     shares: signs,
-  } = inPlace ? { objects: saved, changed: [], shares: [] } : setApart(named.objects, move);
+  } = replacesSource ? { objects: saved, changed: [], shares: [] } : setApart(named.objects, move);
   const found = objects.find(isWorkload)!;
-  const whole = { ...found, metadata: { ...found.metadata, namespace } } as unknown as StatefulSet;
+  const placed = { ...found, metadata: { ...found.metadata, namespace } } as unknown as StatefulSet;
+  const { set: whole, obstacle } = test
+    ? await confined(context, placed, commands && profile, choices)
+    : { set: placed };
   const isMoved = namespace !== metadata.namespace || found.metadata.name !== spec.statefulSet;
   const hasPeers =
     commands === undefined && isMoved && (status.volumes?.length ?? 0) > 0 && storesPeers(whole, profile);
   const peerAddresses = "its files may have the addresses of the source's members";
-  const staysStopped = !test
-    ? undefined
-    : choices.start === false
-      ? '--no-start'
-      : hasPeers
-        ? peerAddresses
-        : undefined;
+  const staysStopped = !test ? undefined : choices.start === false ? '--no-start' : hasPeers ? peerAddresses : obstacle;
   if (choices.start === false && (!test || commands !== undefined))
     throw new OperationError('--no-start applies only to a test of a backup of volumes');
   const shares = staysStopped === undefined ? [...signs, ...(hasPeers ? [peerAddresses] : [])] : [];
@@ -180,8 +210,11 @@ export async function targetOf(
     throw new OperationError(
       `every member must be loaded before it starts, and ${shared.path} is not on a volumeClaimTemplate. Add one named ${shared.volume} to manifests.yaml, or set replicas to 1 there`,
     );
-  const isolation = choices.isTemporary && commands === undefined ? [ISOLATION] : [];
-  const rest = [...isolation, ...objects.filter((object) => object !== found && !isClaim(object))];
+  const others = objects.filter((object) => object !== found && !isClaim(object));
+  // Policies add up, so the source's would reopen what the test's own closes.
+  const rest = test
+    ? [...isolationPolicies(set, profile), ...others.filter(({ kind }) => kind !== 'NetworkPolicy')]
+    : others;
   const fieldManagers = recordedManagers(manifests);
   return {
     ...chosen,
