@@ -450,17 +450,24 @@ it('does not count a claim as saved for a workload that shares it with a databas
     { ...db, metadata: { name: 'web', labels }, spec: { ...spec, replicas: 0 } },
   ]);
   await cluster.waitFor(sets('default'), 'db', ({ status }) => status.readyReplicas === 1);
-  await cluster.operate((context) => backupApplication({ namespace: 'default', name: 'db', selector: 'part=shop', store: cluster.store }, context));
+  await cluster.operate((context) =>
+    backupApplication({ namespace: 'default', name: 'db', selector: 'part=shop', store: cluster.store }, context),
+  );
   const { verified, notRestored } = await load({ namespace: 'copy' });
   expect([verified, notRestored[0].name]).toEqual([false, 'sts/web: volume data (claim data)']);
 });
 
 it('does not let a backup from the future stand in for a new one', async () => {
   await source();
-  const ahead = (clock) => new Proxy(clock, { get: (_, key) => (key === 'now' ? () => clock.now() + 1e10 : clock[key].bind(clock)) });
+  const ahead = (clock) =>
+    new Proxy(clock, { get: (_, key) => (key === 'now' ? () => clock.now() + 1e10 : clock[key].bind(clock)) });
   await save({}, (context) => ({ ...context, clock: ahead(context.clock) }));
   const { existed, warnings } = await save({ keep: 1, unlessSince: new Date(cluster.now()).toISOString() });
-  expect([existed, warnings, await states()]).toEqual([undefined, [expect.stringContaining('future')], ['Stored', 'Stored']]);
+  expect([existed, warnings, await states()]).toEqual([
+    undefined,
+    [expect.stringContaining('future')],
+    ['Stored', 'Stored'],
+  ]);
 });
 
 /** A context whose client calls `see` with each object before it is created or applied. */
@@ -488,18 +495,31 @@ describe('a restore test', () => {
     ];
     await source({ pod: { containers, volumes: [{ name: 'archive', hostPath: { path: '/archive' } }] } });
     const spec = { podSelector: { matchLabels: { app: 'db' } }, egress: [{}] };
-    await cluster.apply({ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'open' }, spec });
+    await cluster.apply({
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'NetworkPolicy',
+      metadata: { name: 'open' },
+      spec,
+    });
     await save();
     const written = [];
-    await load({ test: true }, watching((object) => written.push(object)));
-    expect(written.filter(({ kind }) => kind === 'NetworkPolicy')).toMatchObject([{ metadata: { name: 'perdure-restore-test' } }]);
-    expect(JSON.stringify(written.find(({ kind }) => kind === 'StatefulSet').spec)).not.toMatch(/hostPath|outbox|postStart/);
+    await load(
+      { test: true },
+      watching((object) => written.push(object)),
+    );
+    expect(written.filter(({ kind }) => kind === 'NetworkPolicy')).toMatchObject([
+      { metadata: { name: 'perdure-restore-test' } },
+    ]);
+    expect(JSON.stringify(written.find(({ kind }) => kind === 'StatefulSet').spec)).not.toMatch(
+      /hostPath|outbox|postStart/,
+    );
   });
 
   it('does not take a spare volume', async () => {
     await source();
     await save();
-    const { storageClassName, capacity, accessModes } = (await cluster.client.list(resources.PERSISTENT_VOLUMES)).items[0].spec;
+    const { storageClassName, capacity, accessModes } = (await cluster.client.list(resources.PERSISTENT_VOLUMES))
+      .items[0].spec;
     const spec = { storageClassName, capacity, accessModes, hostPath: { path: '/spare' } };
     await cluster.apply({ apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name: 'spare' }, spec });
     await expect(load({ test: true })).rejects.toThrow('existing PersistentVolume spare');
@@ -512,4 +532,50 @@ it('sets a copy apart when it is restored in place in another namespace', async 
   await save();
   await load({ namespace: 'copy', inPlace: true });
   expect(JSON.stringify((await cluster.client.get(sets('copy'), 'db')).spec)).toContain('db-0.db.copy.svc');
+});
+
+describe('a restore in place', () => {
+  const LATER = [...ROWS, 'later'];
+  beforeEach(async () => {
+    const annotations = { 'simulate.perdure.dev/init-duration': '30s' };
+    const [service, set] = manifests({ annotations, pod: { volumes: [{ name: 'data', emptyDir: {} }] } });
+    await cluster.apply([service, { ...set, spec: { ...set.spec, volumeClaimTemplates: [] } }]);
+    await ready('default');
+    (await cluster.pod('db-0').rows()).push(...ROWS);
+    await save();
+    (await cluster.pod('db-0').rows()).push('later');
+  });
+
+  it('stops nothing if an object would be rejected, or the manifests are damaged', async () => {
+    const before = await cluster.client.get(sets('default'), 'db');
+    const reject = watching(({ kind }) => {
+      if (kind === 'Service') throw new Error('denied');
+    });
+    await expect(load({ inPlace: true }, reject)).rejects.toThrow('Service db would be rejected');
+    edit('db:1', 'db:?');
+    await expect(load({ inPlace: true })).rejects.toThrow('edited or damaged');
+    expect(await cluster.client.get(sets('default'), 'db')).toEqual(before);
+  });
+
+  it.for(['clear', 'load', 'check'])('returns to the previous data if step %s fails', async (failing) => {
+    let hasFailed = false;
+    const onProgress = ({ step }) => {
+      if (step !== failing || hasFailed) return;
+      hasFailed = true;
+      throw new Error('planted');
+    };
+    await expect(load({ inPlace: true }, (context) => ({ ...context, onProgress }))).rejects.toThrow('planted');
+    await ready('default');
+    expect(await cluster.pod('db-0').rows()).toEqual(LATER);
+  });
+
+  it('names a safety copy with the previous data, wherever a first run was killed', async () => {
+    for (let count = 1; await killedAt(count, { inPlace: true }); count += 7) {
+      const { safetyCopy } = await load({ inPlace: true });
+      expect(await cluster.pod('db-0').rows()).toEqual(ROWS);
+      await load({ backup: { store: cluster.store, name: safetyCopy.match(/db-before.*/)[0] }, inPlace: true });
+      await ready('default');
+      expect(await cluster.pod('db-0').rows(), `request ${count}`).toEqual(LATER);
+    }
+  });
 });

@@ -1,7 +1,6 @@
 import { rfc3339 } from '../../../base/time.ts';
 import { NAMESPACES } from '../../../client/resources.ts';
 import { type Context, uncancellable } from '../../base/context.ts';
-import { shellQuote } from '../../base/text.ts';
 import { Journal } from '../journal.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { Records } from '../records.ts';
@@ -34,6 +33,8 @@ export class Execution {
   readonly #run: Run;
   readonly #steps: Step[];
   #hasBegun = false;
+  /** The names of the steps that have begun. */
+  readonly #begun = new Set<string>();
   #sweep: (() => Promise<void>) | undefined;
   /** A step has failed that the backup may be to blame for. */
   hasJudged = false;
@@ -73,6 +74,7 @@ export class Execution {
       const step = this.#steps.shift()!;
       context.signal.throwIfAborted();
       this.#announce(step);
+      this.#begun.add(step.name);
       await step.run(this.#run).catch((error: unknown) => {
         this.hasJudged = step.judgesBackup === true && !context.signal.aborted && !(error instanceof MoverUnavailable);
         throw context.signal.aborted ? context.signal.reason : error;
@@ -101,7 +103,8 @@ export class Execution {
     // In place, the Services and configuration are needed by whatever is restored next.
     const created = journal.state.created.filter(({ target: where }) => !target.inPlace || where.resource === 'pods');
     await rollBack(context, target, { ...journal.state, created });
-    await journal.release(false);
+    // The next run has to know which copy holds the data that was replaced.
+    await journal.release(this.safetyCopy !== undefined);
     if (ownsNamespace)
       await context.client
         .delete(NAMESPACES, target.namespace)
@@ -109,24 +112,34 @@ export class Execution {
         .catch((error: Error) => context.warn(`namespace ${target.namespace} is left behind: ${error.message}`));
   }
 
-  /** Deletes what was created, unless clients may have written to it. */
-  async abort(): Promise<void> {
-    const { context, target, journal } = this.#run;
+  /** The address of the backup that has what a restore in place has stopped or replaced. */
+  get safetyCopy(): string | undefined {
+    const { safetyCopy, replaced } = this.#run.journal.state;
+    return safetyCopy ?? (replaced?.filesSuffice === 'never' ? replaced.databaseCopy : undefined);
+  }
+
+  /** Deletes what was created, unless clients may have written to it. Returns a value if the safety copy should be restored now. */
+  async abort(): Promise<Run['undoes']> {
+    const { context, target, journal, stored, undoes } = this.#run;
     const { namespace, set, commands } = target;
-    const { safetyCopy } = journal.state;
-    if (!this.#hasBegun) return;
-    if (journal.lost.signal.aborted) await journal.release(true);
-    else if (!(await this.#mayHaveClients())) await this.#cleanUp();
-    else {
-      await journal.release(true);
-      context.warn(
-        `${namespace}/${set.metadata.name} is left ${commands === undefined ? 'as it is' : 'with one member'}, since clients may have written to it. The same command resumes the restore; --no-verify skips the checks of its contents.`,
-      );
+    if (!this.#hasBegun) return undefined;
+    if (journal.lost.signal.aborted) return void (await journal.release(true));
+    const canUndo =
+      undoes === undefined &&
+      journal.state.replaced !== undefined &&
+      this.#begun.has('safety-copy') &&
+      ![undefined, stored.address].includes(this.safetyCopy);
+    if (!(await this.#mayHaveClients())) {
+      await this.#cleanUp();
+      return canUndo ? (this.#begun.has('clear') ? 'unused' : 'used') : undefined;
     }
-    if (safetyCopy !== undefined)
-      context.warn(
-        `to return to the data from before this restore: perdure restore ${shellQuote(safetyCopy)} --in-place`,
-      );
+    await journal.release(true);
+    // By the last step, the restored data has passed its checks.
+    if (canUndo && !context.signal.aborted && !this.#begun.has('finish')) return 'used';
+    context.warn(
+      `${namespace}/${set.metadata.name} is left ${commands === undefined ? 'as it is' : 'with one member'}, since clients may have written to it. The same command resumes the restore; --no-verify skips the checks of its contents.`,
+    );
+    return undefined;
   }
 
   /** After the last step. A test is cleaned up. */

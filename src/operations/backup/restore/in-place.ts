@@ -1,23 +1,25 @@
 // The steps that make room for a restore on the claims of an existing workload.
+
+import { quantityValue } from '../../../base/quantity.ts';
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError, uncancellable } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { listed } from '../../base/text.ts';
-import { freeName } from '../backup.ts';
 import type { Backup } from '../format.ts';
+import type { FoundJournal } from '../journal.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { podsIn, usersOf } from '../pods/claims.ts';
 import { until, untilGone } from '../pods/wait.ts';
 import { volumesOf } from '../proof/volumes.ts';
-import { hasPassed } from '../retention.ts';
-import { saveClaims } from '../save-claims.ts';
-import { openDestination } from '../source.ts';
 import { wipe } from '../volumes/commands.ts';
 import { claimsFor } from '../volumes/select.ts';
 import { podsOf, referenceTo, resourceOf } from '../workload.ts';
 import { withMovers } from './load-volumes.ts';
+import { checkAccepted } from './place.ts';
+import { TRUSTED_MS } from './resume.ts';
 import type { Run } from './run.ts';
+import { saveFiles, saveRunningDatabase } from './safety-copy.ts';
+import type { RestoreState } from './state.ts';
 import type { Target } from './target.ts';
 
 const STOP_MS = 30 * 60_000;
@@ -41,8 +43,32 @@ async function replacedClaims({ client }: Context, { set, namespace, volumes }: 
 
 const nameOf = ({ metadata }: KubeObject): string => metadata.name ?? '';
 
-/** @throws OperationError if the workload cannot be replaced safely */
-export async function checkInPlace(context: Context, target: Target, backup: Backup): Promise<void> {
+/** The length of a backup only estimates the room that it needs, so a claim that is as large as the source's always passes. */
+function checkRoom({ set, volumes, storage }: Target, { status }: Backup, claim: KubeObject): void {
+  const name = nameOf(claim);
+  const volume = volumesOf(set, '').find((each) => claimsFor(set, each, [claim]).length > 0)?.name ?? '';
+  const saved = volumes.find((each) => each.claim === name)?.saved;
+  const hasDatabase = status.inventory?.locations?.every((each) => each.volume === volume);
+  const ofDatabase = hasDatabase ? (status.databaseFiles?.fileBytes ?? status.source?.bytes) : undefined;
+  const bytes = saved?.archive?.source.bytes ?? saved?.restic?.fileBytes ?? ofDatabase ?? 0;
+  const original =
+    storage.claimSizes[volume] ??
+    [...storage.newClaims, ...storage.otherClaims].find((each) => nameOf(each) === name)?.spec.resources.requests
+      .storage;
+  const size = claim.status?.capacity?.storage;
+  if (size !== undefined && original !== undefined && quantityValue(size) < Math.min(bytes, quantityValue(original)))
+    throw new OperationError(
+      `claim ${name} has ${size}, too little for the backup's ${bytes} bytes. Expand it first. Nothing was changed`,
+    );
+}
+
+/** `isLeftOver`: what an abandoned restore left, and this one removes first. @throws OperationError if the workload cannot be replaced safely */
+export async function checkInPlace(
+  context: Context,
+  target: Target,
+  backup: Backup,
+  isLeftOver: (object: KubeObject) => boolean,
+): Promise<void> {
   if (backup.spec.method === undefined && backup.status.inventory?.locations === undefined)
     throw new OperationError(
       'the backup does not record which claims hold its data, so it cannot be restored in place',
@@ -55,38 +81,66 @@ export async function checkInPlace(context: Context, target: Target, backup: Bac
     );
   const pods = await podsIn(context, target.namespace);
   const own = current === null ? [] : podsOf(current, pods);
-  for (const claim of await replacedClaims(context, target, backup)) {
-    const other = usersOf(nameOf(claim), pods).find((pod) => !own.includes(pod));
+  const claims = await replacedClaims(context, target, backup);
+  for (const claim of claims) {
+    checkRoom(target, backup, claim);
+    const other = usersOf(nameOf(claim), pods).find(
+      (pod) => !own.includes(pod) && !isLeftOver(pod as unknown as KubeObject),
+    );
     if (other !== undefined)
       throw new OperationError(
         `pod ${other.metadata.name} also uses claim ${nameOf(claim)}. Stop it first. Nothing was changed`,
       );
   }
+  if (current !== null || claims.length > 0) await checkAccepted(context, target);
 }
 
-async function saveSafetyCopy(run: Run, set: StatefulSet, claims: readonly KubeObject[]): Promise<void> {
-  const { context, stored, target, journal, keyFile, moverImage, patienceMs: pendingTimeoutMs } = run;
-  const destination = await openDestination({ store: stored.store, keyFile });
-  const named = await freeName(context, stored.store, `${set.metadata.name}-before-restore`);
-  const withSecrets = target.objects.some(({ kind }) => kind === 'Secret');
-  const order = { destination, ...named, options: { moverImage, pendingTimeoutMs, withSecrets } };
-  const copy = await saveClaims(context, { set, profile: target.profile }, order, 'safety-copy');
-  const missing = claims.map(nameOf).filter((name) => !copy.status.volumes?.some(({ claim }) => claim === name));
-  if (missing.length > 0) throw new Error(`it does not have ${listed(missing)}`);
-  if (!hasPassed(copy)) throw new Error('it could not be read back');
-  await journal.save({ safetyCopy: stored.store.address(named.name) });
+/** An interrupted restore's way back, unless a workload may have been in service on the claims since. */
+export async function inheritedFrom(
+  context: Context,
+  target: Target,
+  { state, updatedAt }: FoundJournal<RestoreState>,
+): Promise<Pick<RestoreState, 'safetyCopy' | 'replaced'>> {
+  const current = await currentOf(context, target);
+  const isRecreated = current !== null && current.metadata.uid !== state.replaced?.uid;
+  if (!isRecreated || context.clock.now() - updatedAt <= TRUSTED_MS) return state;
+  if (state.safetyCopy !== undefined)
+    context.warn(`the data from before an earlier, unfinished restore is in ${state.safetyCopy}`);
+  return {};
 }
 
-/** Stops the workload, and copies its claims. If that fails, it is started again. */
+/** Records the workload before it is stopped. What an interrupted run recorded stands, unless that workload has been started again. */
+async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
+  const { context, journal, undoes } = run;
+  const { replaced } = journal.state;
+  const { uid } = current.metadata;
+  const { replicas = 1 } = current.spec;
+  // What an unfinished restore has started may be too broken to save, and must not block the way back.
+  const isUnfinished = undoes !== undefined || (replaced !== undefined && replaced.uid !== uid);
+  const saved = await saveRunningDatabase(run, current).catch((error: Error) => {
+    if (!isUnfinished || context.signal.aborted) throw error;
+    return void context.warn('the database of the unfinished restore could not be saved, so only its files are');
+  });
+  if (saved?.databaseCopy !== undefined)
+    context.warn(`the database as it ran before the stop is in ${saved.databaseCopy}`);
+  if (isUnfinished || (replaced !== undefined && replicas === 0)) return;
+  await journal.save({ replaced: { uid, replicas, ...saved }, safetyCopy: undefined });
+}
+
+/** Saves a running database, stops the workload, and copies its claims. If that fails, it is started again. */
 export async function stopAndCopy(run: Run): Promise<void> {
-  const { context, target, stored } = run;
+  const { context, target, stored, journal, undoes } = run;
   const { namespace, set } = target;
   const current = await currentOf(context, target);
   const claims = await replacedClaims(context, target, stored.backup);
   if (current === null && claims.length === 0) return;
-  await run.journal.acquire();
-  const scale = ({ client }: Context, replicas: number): Promise<unknown> =>
-    client.patch(workloadsOf(target), set.metadata.name ?? '', 'merge', { spec: { replicas } });
+  await journal.acquire();
+  if (current !== null) await recordReplaced(run, current);
+  const { replaced, safetyCopy: earlier } = journal.state;
+  const replicas = replaced?.replicas ?? (current ?? set).spec.replicas ?? 1;
+  const stoppedAt = context.clock.monotonic();
+  const scale = ({ client }: Context, count: number): Promise<unknown> =>
+    client.patch(workloadsOf(target), set.metadata.name ?? '', 'merge', { spec: { replicas: count } });
   if (current !== null) await scale(context, 0).catch(failedTo(context, `${referenceTo(set)} could not be stopped`));
   try {
     const isStopped = async (): Promise<boolean> => {
@@ -96,10 +150,20 @@ export async function stopAndCopy(run: Run): Promise<void> {
       );
     };
     await until(context, `${referenceTo(set)} has stopped`, isStopped, STOP_MS);
-    if (claims.length > 0) await saveSafetyCopy(run, current ?? set, claims);
+    if (undoes === 'unused') return;
+    const stopped = current ?? set;
+    const graceMs = 1000 * (stopped.spec.template.spec.terminationGracePeriodSeconds ?? 30);
+    const hasShutDown = stopped.spec.replicas !== 0 && context.clock.monotonic() - stoppedAt < graceMs;
+    const files = await saveFiles(run, { ...stopped, spec: { ...stopped.spec, replicas } }, claims.map(nameOf));
+    const filesSuffice =
+      replaced?.filesSuffice === 'always' || (replaced?.filesSuffice === 'after-shutdown' && hasShutDown);
+    const safetyCopy = earlier ?? (filesSuffice ? files : (replaced?.databaseCopy ?? files));
+    if (safetyCopy !== files && claims.length > 0)
+      context.warn(`the files that this run found on the claims are in ${files}`);
+    await journal.save({ safetyCopy });
   } catch (error) {
-    if (current !== null) await scale(uncancellable(context), current.spec.replicas ?? 1);
-    failedTo(context, 'no data was changed, because the safety copy failed')(error);
+    if (current !== null) await scale(uncancellable(context), replicas);
+    failedTo(context, 'no claim was changed, because the safety copy failed')(error);
   }
 }
 

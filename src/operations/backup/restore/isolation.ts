@@ -12,7 +12,7 @@ const ISOLATION = 'perdure-restore-test';
 /** Network plugins differ in whether an address rule matches the API server, so it is allowed by port. */
 const API_PORTS = [443, 6443, 8443];
 
-function egressPolicy(name: string, podSelector: object | undefined, egress: readonly object[]): KubeObject {
+function egressPolicy(name: string, podSelector: object | null, egress: readonly object[]): KubeObject {
   return {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',

@@ -12,7 +12,7 @@ import { targetOf } from '../../../client/target-of.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { labelSelectorMatcher } from '../../../schema/selectors.ts';
 import { isStatus } from '../../../schema/status.ts';
-import { type Context, OperationError } from '../../base/context.ts';
+import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { DATA_POLICIES } from '../../base/data-policy.ts';
 import { DATA_PROFILES } from '../../databases/profile.ts';
 import { isStateOf } from '../apart.ts';
@@ -110,6 +110,22 @@ export async function checkSecrets({ client }: Context, { namespace, set, object
       throw new OperationError(
         `it needs Secret ${secret}, which is not in the backup. Nothing was changed. Back up with --with-secrets, or create it in the target namespace (for a test, that of --test-in).`,
       );
+}
+
+/** A dry run of the workload and of the objects that `prepare` replaces. @throws OperationError if the API rejects one */
+export async function checkAccepted(context: Context, target: Target): Promise<void> {
+  const { client } = context;
+  const { namespace, set } = target;
+  const rejected = ({ kind, metadata }: KubeObject) =>
+    failedTo(context, `nothing was changed, because ${kind} ${metadata.name} would be rejected`);
+  const options = { fieldManager: FIELD_MANAGER, force: true, dryRun: true };
+  for (const { target: where, object } of placed(target).filter((each) => !isLeftAlone(target, each)))
+    await client.patch(where, object.metadata.name ?? '', 'apply', object, undefined, options).catch(rejected(object));
+  const workload = set as unknown as KubeObject;
+  await client.create({ ...resourceOf(set), namespace }, workload, { dryRun: true }).catch((error: Error) => {
+    // Both come after validation, and are caused by the workload that will be deleted.
+    if (!isStatus(error, 'AlreadyExists') && !String(error).includes('exceeded quota')) rejected(workload)(error);
+  });
 }
 
 /** Creates the namespace, the journal, and all objects that the pods need. */

@@ -14,7 +14,7 @@ import { logAfter } from '../stored-log.ts';
 import { type MoverOptions, PENDING_MS } from '../volumes/mover.ts';
 import { resourceOf } from '../workload.ts';
 import { type BackupChoice, type FoundBackup, findBackup } from './find.ts';
-import { checkInPlace } from './in-place.ts';
+import { checkInPlace, inheritedFrom } from './in-place.ts';
 import { accessFor } from './load-volumes.ts';
 import { loaderPodName } from './loader.ts';
 import { checkPlace, checkSecrets } from './place.ts';
@@ -46,6 +46,7 @@ export interface Request extends FoundBackup {
   readonly namespace: string;
   readonly test: boolean;
   readonly startedAt: string;
+  readonly undoes?: Run['undoes'];
 }
 
 export interface Plan {
@@ -112,6 +113,10 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
   const { backup, address, isEdited } = stored;
   const edited = `${address}/manifests.yaml was edited or damaged after the backup`;
   if (isEdited && test) throw new OperationError(edited);
+  if (isEdited && options.inPlace)
+    throw new OperationError(
+      `${edited}. Nothing was changed. If you edited it, remove manifestsSha256 from backup.yaml`,
+    );
   if (isEdited) context.warn(edited);
   if (backup.status.testFailedAt !== undefined)
     context.warn(`${address} failed its test at ${backup.status.testFailedAt}`);
@@ -156,12 +161,26 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     (isMarked(object, abandoned.journal.state.token) ||
       (abandoned.journal.state.test && object.metadata.name === firstMember(target.set)));
   if (resumed === undefined) {
-    await (target.inPlace ? checkInPlace(context, target, backup) : checkPlace(context, target, isLeftOver));
+    await (target.inPlace
+      ? checkInPlace(context, target, backup, isLeftOver)
+      : checkPlace(context, target, isLeftOver));
     await checkSecrets(context, target);
   }
 
   const token = nameSuffix(context.random, 12);
-  const state = resumed ?? { token, id, path: address, test, startedAt, logPieces: pieces.length, created: [] };
+  const { safetyCopy, replaced } =
+    target.inPlace && journal !== null ? await inheritedFrom(context, target, journal) : {};
+  const state: RestoreState = resumed ?? {
+    token,
+    id,
+    path: address,
+    test,
+    startedAt,
+    logPieces: pieces.length,
+    created: [],
+    safetyCopy,
+    replaced,
+  };
   const found = { checks: [...(state.checks ?? [])] };
   const ownsNamespace = isTemporary && (part?.isFirst ?? true);
   const run = {
@@ -176,6 +195,7 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     patienceMs,
     moverImage,
     keyFile,
+    undoes: request.undoes,
     found,
   };
   return {

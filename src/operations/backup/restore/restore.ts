@@ -1,5 +1,6 @@
 import { rfc3339 } from '../../../base/time.ts';
-import { type Context, contextOf, type OperationContext } from '../../base/context.ts';
+import { type Context, contextOf, type OperationContext, uncancellable } from '../../base/context.ts';
+import { shellQuote } from '../../base/text.ts';
 import type { Omission } from '../format.ts';
 import { Records } from '../records.ts';
 import { CLEAN_UP, Execution, recordTest, testPassed, UNDO } from './execution.ts';
@@ -71,6 +72,31 @@ export async function restore(options: RestoreOptions, given: OperationContext):
   }
 }
 
+/** Restores the safety copy of a failed restore in place, and returns whether that succeeded. */
+async function putBack(
+  context: Context,
+  { stored: { store }, options, undoes }: Request,
+  safetyCopy: string,
+): Promise<boolean> {
+  const { keyFile, moverImage, pendingTimeoutMs } = options;
+  const name = safetyCopy.replace(/.*[/:\\]/, '');
+  // An earlier run may have used another store.
+  const backup = store.address(name) === safetyCopy ? { store, name } : safetyCopy;
+  context.report({ kind: 'step', step: 'put-back', description: `the restore failed: return to ${safetyCopy}` });
+  try {
+    const request = {
+      ...(await requestOf(context, { backup, inPlace: true, keyFile, moverImage, pendingTimeoutMs })),
+      undoes,
+    };
+    await execute(context, request, await plansOf(context, request));
+    context.warn(`the restore failed, and the workload has its previous data again, from ${safetyCopy}`);
+    return true;
+  } catch (error) {
+    context.warn(`the return to the previous data failed too: ${(error as Error).message}`);
+    return false;
+  }
+}
+
 /** All data is loaded before any workload starts, and all have started before any must be Ready: they may need each other. */
 async function execute(context: Context, request: Request, plans: readonly Plan[]): Promise<RestoreResult> {
   const { stored, test, options } = request;
@@ -83,7 +109,18 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
     if (test && executions.some(({ hasJudged }) => hasJudged))
       await recordTest(context, stored, { testFailedAt: rfc3339(context.clock.now()) }).catch(() => {});
     // The first owns the namespace of a test.
-    for (const each of executions.toReversed()) await each.abort();
+    for (const each of executions.toReversed()) {
+      const undoes = await each.abort();
+      const { safetyCopy } = each;
+      if (
+        safetyCopy === undefined ||
+        (undoes && (await putBack(uncancellable(context), { ...request, undoes }, safetyCopy)))
+      )
+        continue;
+      context.warn(
+        `to return to the data from before this restore: perdure restore ${shellQuote(safetyCopy)} --in-place`,
+      );
+    }
     throw error;
   }
   const results: RestoreResult[] = [];

@@ -90,7 +90,13 @@ export function resultOf(run: Run): RestoreResult {
   const did = stopped === undefined ? (commands === undefined ? 'became Ready' : 'answered') : { stopped };
   const subject = `${namespace}/${set.metadata.name}`;
   return {
-    ...{ path: stored.address, namespace, logPieces, checks: found.checks, ...(safetyCopy && { safetyCopy }) },
+    ...{
+      path: stored.address,
+      namespace,
+      logPieces,
+      checks: found.checks,
+      ...(safetyCopy && safetyCopy !== stored.address && { safetyCopy }),
+    },
     ...summaryOf({ backup: stored.backup, at, test, subject, did, startedAt, rtoSeconds, verified, ...heldBy(run) }),
     ...(test && found.bytesRead !== undefined && { bytesRead: found.bytesRead }),
     warnings: context.warnings,

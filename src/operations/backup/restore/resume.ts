@@ -17,7 +17,7 @@ export interface Leftovers {
 type Decision = 'resume' | 'roll-back' | 'ignore' | 'unfinished';
 
 /** After this long someone may have used the claims of an abandoned restore for real data. */
-const TRUSTED_MS = 3_600_000;
+export const TRUSTED_MS = 3_600_000;
 
 /** `id`: which data the new restore is for. */
 export function decideOnLeftovers(

@@ -27,6 +27,8 @@ export interface Run {
   readonly patienceMs: number;
   readonly moverImage: string | undefined;
   readonly keyFile: string | undefined;
+  /** It undoes a failed restore in place. `unused`: no client has seen that restore's data, so it is not saved. */
+  readonly undoes?: 'used' | 'unused' | undefined;
   readonly journal: Journal<RestoreState>;
   /** Filled in by the steps. */
   readonly found: { checks: Check[]; member?: string; received?: number | null; bytesRead?: number };

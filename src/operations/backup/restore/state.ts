@@ -24,5 +24,17 @@ export interface RestoreState extends JournalState {
   readonly expected?: Readonly<Record<string, number>>;
   readonly rtoSeconds?: number;
   /** Of a restore in place: the backup of what it replaced. */
-  readonly safetyCopy?: string;
+  readonly safetyCopy?: string | undefined;
+  readonly replaced?: Replaced | undefined;
+}
+
+/** The workload that a restore in place has begun to replace. Later runs inherit this and `safetyCopy`. */
+export interface Replaced {
+  readonly uid: string | undefined;
+  /** Before it was stopped. */
+  readonly replicas: number;
+  /** The address of the database's own backup, from just before it was stopped. */
+  readonly databaseCopy?: string;
+  /** `never`: its claims do not hold its data. `after-shutdown`: only if it had the time to write them. */
+  readonly filesSuffice?: 'always' | 'after-shutdown' | 'never';
 }

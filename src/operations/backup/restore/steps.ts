@@ -128,7 +128,7 @@ export function loadingSteps(planned: Planned): readonly Step[] {
     },
     ...when(inPlace, {
       name: 'safety-copy',
-      description: `stop ${referenceTo(set)}, and save its claims as they are`,
+      description: `stop ${referenceTo(set)}, and save its data as it is`,
       run: stopAndCopy,
     }),
     ...when(inPlace, {
