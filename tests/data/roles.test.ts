@@ -105,7 +105,7 @@ it('stand in the status with all facts, asked no more often than the policy says
   const said = { version: '1', format: '1', observedAt };
   expect((await db.status()).members).toEqual([
     { name: 'db-0', role: 'leader', lagReceived: 0, lagApplied: 0, mayStop: false, ...said },
-    { name: 'db-1', role: 'follower', lagReceived: 700, lagApplied: 700, mayStop: true, ...said },
+    { name: 'db-1', role: 'follower', lagReceived: 700, lagApplied: 700, mayStop: false, ...said },
     { name: 'db-2', silent: 'no answer within 5 s', observedAt },
   ]);
   db.dataOf('db-1').lag = 900;

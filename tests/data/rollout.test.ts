@@ -138,7 +138,7 @@ it('is not Settled from the moment of a change, however rarely members are asked
   db = await DataWorld.start({ policy: { labelRoles: true, observeSeconds: 300 } });
   await db.setImage(2);
   await db.pass(1000);
-  expect((await db.status()).conditions).toMatchObject([{ type: 'Settled', status: 'False' }]);
+  expect((await db.status()).conditions[0]).toMatchObject({ type: 'Settled', status: 'False' });
 });
 
 it('starts no image on data of a format that it was never seen with', async () => {

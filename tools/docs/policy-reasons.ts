@@ -1,5 +1,6 @@
 import type { Param, Reason } from '../../src/operations/base/reason.ts';
 import { needed } from '../../src/operations/members/may-stop.ts';
+import { trouble } from '../../src/operations/members/reasons.ts';
 import { verdicts } from '../../src/operations/members/verdicts.ts';
 import { gate, health, progress } from '../../src/operations/policy/reasons.ts';
 import { code, page, plain, table } from './markdown.ts';
@@ -9,7 +10,9 @@ const EXAMPLES: Readonly<Record<string, Param>> = {
   ...{ member: 'db-1', by: 'db-0', from: 'db-0', to: 'db-1', candidate: 'db-1', name: 'db', namespace: 'shop' },
   ...{ leaders: ['db-0', 'db-1'], outdated: ['db-0'], candidates: ['db-1'], behind: ['db-1'], unknown: ['db-2'] },
   ...{ term: 4, latestTerm: 5, lag: 8192, amount: 8192, unit: 'bytes', attempts: 3, soakMs: 10_000 },
-  seconds: 3600,
+  ...{ seconds: 3600, fact: 'link', source: 'old-db', leader: 'db-0', count: 1, examples: ['queue orders'] },
+  ...{ identity: '7301', leaderIdentity: '7455', expected: '7455', position: 120, items: 0, highest: 900 },
+  ...{ needed: 1, connected: 0, setting: 'synchronous_standby_names' },
   ...{ responding: 2, current: 2, voters: 4, quorum: 3, hasFollowers: true, automatic: true, overridden: false },
   ...{ image: 'postgres:16', format: '17', imageFormats: ['16'], members: ['db-0'], replicas: 3, directory: '/data' },
   ...{ profile: 'postgresql', revision: 'db-6f7d9c', user: 'admin', action: 'Evict' },
@@ -43,7 +46,7 @@ export const policyReasonsPage = (): string =>
     "`cause` is the database's own reason, with `reason`, `params` and `message`. `operation` is the name of a [long action](../data-policies.md#long-actions).",
     '## Holds and denials',
     'In these messages, "it" is the subject.',
-    tableOf(health, verdicts, needed, gate),
+    tableOf(health, trouble, verdicts, needed, gate),
     '## Progress',
     tableOf(progress),
   ]);

@@ -31,6 +31,9 @@ spec:
           type: string
           jsonPath: .status.message
           priority: 1
+        - name: Health
+          type: string
+          jsonPath: .status.health.state
       schema:
         openAPIV3Schema:
           description: Makes rollouts, drains and scale-downs of a database's StatefulSets replication-aware.
@@ -220,6 +223,115 @@ spec:
                     followedUp:
                       description: Whether the profile's afterStart was started for the new pod.
                       type: boolean
+                approval:
+                  description: What the latest permit relied on. It stays after the permit has ended.
+                  type: object
+                  properties:
+                    member:
+                      description: The name of the pod.
+                      type: string
+                    reason:
+                      description: As in the permit.
+                      type: string
+                    time:
+                      description: When the permit was granted.
+                      type: string
+                      format: date-time
+                    evidence:
+                      description: The facts that were read, for up to 50 members. An override has none.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          member:
+                            description: The member that they are about.
+                            type: string
+                          observedAt:
+                            description: When they were read.
+                            type: string
+                            format: date-time
+                          facts:
+                            description: The known facts, by their names in a DataProfile, and whether the pod was Ready.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                    notChecked:
+                      description: Which of identity, link, writes, commit and soleCopies were not read for every member.
+                      type: array
+                      items:
+                        type: string
+                health:
+                  description: The assessment of the database, as perdure why makes it.
+                  type: object
+                  properties:
+                    state:
+                      description: healthy, degraded, failing or unknown.
+                      type: string
+                    problems:
+                      description: Up to 20 problems and unknown facts, the most severe first.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          severity:
+                            description: blocking, warning or risk.
+                            type: string
+                          member:
+                            description: The name of the pod, if the problem is about one.
+                            type: string
+                          reason:
+                            description: The message as a stable CamelCase code, such as MemberLagging.
+                            type: string
+                          params:
+                            description: The names and figures in the message.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          message:
+                            description: The problem, for people.
+                            type: string
+                    notChecked:
+                      description: What the profile does not report.
+                      type: array
+                      items:
+                        type: string
+                    observedAt:
+                      description: The time of the query that last changed the assessment.
+                      type: string
+                      format: date-time
+                history:
+                  description: The data last seen on each shard's leader. A leader that comes back without it holds every disruption.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      shard:
+                        description: The shard, if the database has several.
+                        type: string
+                      setUid:
+                        description: The UID of the StatefulSet. The record ends with it.
+                        type: string
+                      member:
+                        description: The name of the pod.
+                        type: string
+                      identity:
+                        description: The ID of the data set, such as the system identifier.
+                        type: string
+                      term:
+                        description: Its term.
+                        type: number
+                      position:
+                        description: The highest position seen.
+                        type: number
+                      items:
+                        description: For Redis, the number of keys without an expiry.
+                        type: number
+                      observedAt:
+                        description: When this was recorded.
+                        type: string
+                        format: date-time
+                      lost:
+                        description: "Set while the leader does not have this data: reason, params and message."
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
                 action:
                   description: The long action in progress. While it exists, no other member is disrupted.
                   type: object
@@ -395,19 +507,19 @@ spec:
                         description: The command that overrides the hold once.
                         type: string
                 conditions:
-                  description: Settled is true when nothing is left to do. ServicesKept is true when the role Services exist.
+                  description: Settled is true when nothing is left to do. ServicesKept is true when the role Services exist. Healthy is true when every member answered and the database has no problem.
                   type: array
                   items:
                     type: object
                     properties:
                       type:
-                        description: Settled or ServicesKept.
+                        description: Settled, ServicesKept or Healthy.
                         type: string
                       status:
-                        description: True or False.
+                        description: True or False. Healthy can also be Unknown.
                         type: string
                       reason:
-                        description: For Settled, the phase. For ServicesKept, Kept or Failed.
+                        description: For Settled, the phase. For ServicesKept, Kept or Failed. For Healthy, the reason of the most severe problem.
                         type: string
                       message:
                         description: Details for people.

@@ -98,6 +98,9 @@ spec:
                         enum:
                           - member
                           - any
+                      leaderOnly:
+                        description: Send it only to a member that an earlier query found to be the leader.
+                        type: boolean
                       facts:
                         description: How to extract facts from the response. {member} is the name of the pod. See docs/write-a-profile.md for the keys.
                         type: object

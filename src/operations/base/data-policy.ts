@@ -1,11 +1,15 @@
 import { compareText, isRecord } from '../../base/json.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
-import { type Params, reason } from './reason.ts';
+import type { KnownData } from './member-facts.ts';
+import { type Params, type Reason, reason } from './reason.ts';
 
 export const DATA_POLICIES: ResourceId = { group: 'perdure.dev', version: 'v1alpha1', resource: 'datapolicies' };
 
 /** On a DataPolicy: the pod that may bypass the gates once, the StatefulSet whose next change may, or the action to abandon. */
 export const OVERRIDE_ANNOTATION = 'perdure.dev/let-go';
+
+/** The override that accepts the leader's present data in place of what the policy remembers. No object can have this name. */
+export const ACCEPT_DATA = 'acceptData';
 
 /** On a StatefulSet: the partition that its DataPolicy last wrote. */
 export const PARTITION_ANNOTATION = 'perdure.dev/partition';
@@ -159,6 +163,29 @@ export interface TimelineEntry extends StoredReason {
   readonly says: string;
 }
 
+export const HEALTH_STATES = ['healthy', 'degraded', 'failing', 'unknown'] as const;
+export type DataHealth = (typeof HEALTH_STATES)[number];
+
+/** The assessment of the database, as of the query that last changed it. */
+export interface HealthStatus {
+  readonly state: DataHealth;
+  readonly problems: readonly (Reason & {
+    readonly severity: 'blocking' | 'warning' | 'risk';
+    readonly member?: string;
+  })[];
+  readonly notChecked?: readonly string[];
+  readonly observedAt: string;
+}
+
+/** What the latest permit relied on. */
+export interface Approval {
+  readonly member: string;
+  readonly reason: Permit['reason'];
+  readonly time: string;
+  readonly evidence: readonly { readonly member: string; readonly observedAt: string; readonly facts: Params }[];
+  readonly notChecked?: readonly string[];
+}
+
 /** Waiting: every pod is up to date, but a disrupted member is not back yet. */
 export type Phase = 'Settled' | 'Updating' | 'Waiting' | 'Held' | 'Paused';
 
@@ -168,6 +195,9 @@ export interface PolicyStatus extends StoredReason {
   /** The revision that the members run, or are being updated to. */
   readonly revision?: string;
   readonly permit?: Permit;
+  readonly approval?: Approval;
+  readonly health?: HealthStatus;
+  readonly history?: readonly KnownData[];
   readonly action?: ActionStatus;
   /** The profile's `afterRollout` is still to run. */
   readonly afterRolloutDue?: boolean;

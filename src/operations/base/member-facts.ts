@@ -1,3 +1,4 @@
+import type { Fact } from './fact.ts';
 import type { Reason } from './reason.ts';
 
 /** The database's answer to a question about a member. */
@@ -13,8 +14,100 @@ export const YES: DatabaseVerdict = { value: true };
 /** True without an objection, otherwise false with it. */
 export const unless = (why: Reason | null | undefined): DatabaseVerdict => (why == null ? YES : { value: false, why });
 
+/** Which data a member holds. Positions are comparable only within one identity. */
+export interface Identity {
+  readonly id: string;
+  /**
+   * What the ID names. `data`, the default: a data set, on all members and for life. `stream`: a replication stream, which the members
+   * share until their leader restarts (Redis). `server`: one member's data directory, so members differ (MySQL).
+   */
+  readonly of?: 'data' | 'stream' | 'server';
+  /** A position that decreases only if writes are lost. */
+  readonly position?: number;
+  /** The stream that this one continues, and the position at which it forked. */
+  readonly parent?: { readonly id: string; readonly until: number };
+  /** How many items without an expiry it holds. This shows a loss where the ID does not survive a restart. */
+  readonly items?: number;
+  /** True only if it is known to hold no data at all. */
+  readonly empty?: boolean;
+}
+
+/** A follower's replication connection. */
+export interface Link {
+  /** The host that it replicates from, as the database names it. */
+  readonly source?: string;
+  /** The member that this is. Null: none of them. Absent if the profile cannot tell. */
+  readonly upstream?: string | null;
+  readonly receiving: boolean;
+  readonly applying: boolean;
+  /** It is configured to apply with a delay. */
+  readonly delayed?: boolean;
+  /** The database's explanation, if it does not receive or apply. */
+  readonly detail?: string;
+}
+
+/** Whether a member accepts writes now. It is read without writing. */
+export interface Writes {
+  /** Null if it does. */
+  readonly refusal: Reason | null;
+  /** The refusal concerns a part of the data that may be read-only on purpose. */
+  readonly partial?: boolean;
+}
+
+/** The replicas that a leader's commits wait for. */
+export interface Commit {
+  readonly needed: number;
+  /** Those that can acknowledge one now: pod names, or any other text for replicas outside the StatefulSets. */
+  readonly by: readonly string[];
+  /** The setting that requires them. */
+  readonly setting: string;
+  /** With too few, the leader soon continues asynchronously instead of blocking. */
+  readonly fallsBack?: boolean;
+}
+
+/** What exists only on one member, such as queues or partitions. */
+export interface SoleCopies {
+  readonly count: number;
+  readonly examples: readonly string[];
+}
+
+export const soleCopiesOf = (names: readonly string[]): SoleCopies => ({
+  count: names.length,
+  examples: names.slice(0, 3),
+});
+
+/** The facts that prove a disruption safe. */
+export interface SafetyValues {
+  readonly identity: Identity;
+  readonly link: Link;
+  readonly writes: Writes;
+  readonly commit: Commit;
+  readonly soleCopies: SoleCopies;
+}
+
+export type SafetyFact = keyof SafetyValues;
+export const SAFETY_FACTS: readonly SafetyFact[] = ['identity', 'link', 'writes', 'commit', 'soleCopies'];
+
+/** A fact is absent only if the profile never reports it, or it does not apply to the member's role. */
+type SafetyFacts = { readonly [Name in SafetyFact]?: Fact<SafetyValues[Name]> };
+
+/** The data that a DataPolicy last saw on a leader. */
+export interface KnownData {
+  readonly shard?: string;
+  /** The UID of the StatefulSet. One that is created again, as by a restore, starts without a history. */
+  readonly setUid: string;
+  readonly member: string;
+  readonly identity: string;
+  readonly term?: number;
+  readonly position?: number;
+  readonly items?: number;
+  readonly observedAt: string;
+  /** Set while the leader does not have this data. `leader` is its name, term and identity. */
+  readonly lost?: Reason & { readonly leader: string };
+}
+
 /** What a member reports about itself. Null: unknown, which never counts as healthy. */
-export interface MemberFacts {
+export interface MemberFacts extends SafetyFacts {
   readonly name: string;
   readonly role: 'leader' | 'follower' | null;
   /** Increases with each leader change. */
@@ -37,6 +130,10 @@ export interface MemberFacts {
   readonly directory?: string;
   /** How far it is behind its leader in the profile's unit, if positions cannot tell. */
   readonly lag?: number;
+  /** How far its log extends past that of its leader, which was queried after it. */
+  readonly ahead?: number;
+  /** What makes it keep old log files: PostgreSQL's replication slots. */
+  readonly retained?: readonly { readonly name: string; readonly bytes: number; readonly active: boolean }[];
   /** The part of the data that it leads or follows, if the database has several leaders. */
   readonly shard?: string;
   /** It is part of the cluster, serves, and has caught up. It does not depend on the health of other members. */
@@ -47,6 +144,8 @@ export interface MemberFacts {
   readonly mayStop?: DatabaseVerdict;
   /** Its pod can be deleted for good: it holds nothing that the others need. The profile's `drain` makes this true. */
   readonly mayLeave?: DatabaseVerdict;
+  /** A step of its drain was cut short. The next step only repairs that, and runs even while other members are unhealthy. */
+  readonly interrupted?: boolean;
   /** The profile to use instead, for an image that runs in several modes. */
   readonly profile?: string;
   /** When it was queried, in milliseconds since the epoch. */
@@ -66,4 +165,10 @@ export interface SetDataFacts {
   /** The other StatefulSets of the same database, whose members are included. */
   readonly partners?: readonly string[];
   readonly members: readonly MemberFacts[];
+  /** The members that should exist, but have no running pod. */
+  readonly absent?: readonly string[];
+  /** The safety facts that this kind of database has, but the profile does not report. */
+  readonly notChecked?: readonly SafetyFact[];
+  /** The DataPolicy's record of the data, compared with these reports. */
+  readonly history?: readonly KnownData[];
 }

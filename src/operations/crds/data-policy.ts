@@ -100,6 +100,43 @@ const status = object('What the policy is doing.', {
     wellSince: time('When the member became healthy again.'),
     followedUp: flag("Whether the profile's afterStart was started for the new pod."),
   }),
+  approval: object('What the latest permit relied on. It stays after the permit has ended.', {
+    member: text('The name of the pod.'),
+    reason: text('As in the permit.'),
+    time: time('When the permit was granted.'),
+    evidence: listOf('The facts that were read, for up to 50 members. An override has none.', {
+      member: text('The member that they are about.'),
+      observedAt: time('When they were read.'),
+      facts: freeForm('The known facts, by their names in a DataProfile, and whether the pod was Ready.'),
+    }),
+    notChecked: strings('Which of identity, link, writes, commit and soleCopies were not read for every member.'),
+  }),
+  health: object('The assessment of the database, as perdure why makes it.', {
+    state: text('healthy, degraded, failing or unknown.'),
+    problems: listOf('Up to 20 problems and unknown facts, the most severe first.', {
+      severity: text('blocking, warning or risk.'),
+      member: text('The name of the pod, if the problem is about one.'),
+      reason: reason.reason,
+      params: reason.params,
+      message: text('The problem, for people.'),
+    }),
+    notChecked: strings('What the profile does not report.'),
+    observedAt: time('The time of the query that last changed the assessment.'),
+  }),
+  history: listOf(
+    "The data last seen on each shard's leader. A leader that comes back without it holds every disruption.",
+    {
+      shard: text('The shard, if the database has several.'),
+      setUid: text('The UID of the StatefulSet. The record ends with it.'),
+      member: text('The name of the pod.'),
+      identity: text('The ID of the data set, such as the system identifier.'),
+      term: number('Its term.'),
+      position: number('The highest position seen.'),
+      items: number('For Redis, the number of keys without an expiry.'),
+      observedAt: time('When this was recorded.'),
+      lost: freeForm('Set while the leader does not have this data: reason, params and message.'),
+    },
+  ),
   action: object('The long action in progress. While it exists, no other member is disrupted.', {
     name: text('beforeStop, afterStart, drain, cancelDrain, afterLeave or afterRollout.'),
     profile: text('The profile that runs it.'),
@@ -155,11 +192,13 @@ const status = object('What the policy is doing.', {
   }),
   conditions: {
     ...listOf(
-      'Settled is true when nothing is left to do. ServicesKept is true when the role Services exist.',
+      'Settled is true when nothing is left to do. ServicesKept is true when the role Services exist. Healthy is true when every member answered and the database has no problem.',
       {
-        type: text('Settled or ServicesKept.'),
-        status: text('True or False.'),
-        reason: text('For Settled, the phase. For ServicesKept, Kept or Failed.'),
+        type: text('Settled, ServicesKept or Healthy.'),
+        status: text('True or False. Healthy can also be Unknown.'),
+        reason: text(
+          'For Settled, the phase. For ServicesKept, Kept or Failed. For Healthy, the reason of the most severe problem.',
+        ),
         message: text('Details for people.'),
         lastTransitionTime: time('When the status last changed.'),
       },
@@ -180,6 +219,7 @@ export const DATA_POLICY_CRD = crd({
     { name: 'Away', type: 'string', jsonPath: '.status.permit.member' },
     { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' },
     { name: 'Message', type: 'string', jsonPath: '.status.message', priority: 1 },
+    { name: 'Health', type: 'string', jsonPath: '.status.health.state' },
   ],
   schema: object("Makes rollouts, drains and scale-downs of a database's StatefulSets replication-aware.", {
     spec,

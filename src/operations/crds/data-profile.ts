@@ -172,6 +172,7 @@ const spec = object(
           sendTo: sendTo(
             'any sends it to one member that responds, and only once for all members unless it contains {member}. Default: member.',
           ),
+          leaderOnly: flag('Send it only to a member that an earlier query found to be the leader.'),
           facts: mapOf(
             'How to extract facts from the response. {member} is the name of the pod. See docs/write-a-profile.md for the keys.',
             extraction,

@@ -1,6 +1,7 @@
 // A built-in profile whose queries or actions need logic is a driver. DataProfile objects are compiled to the same interface.
 import type { ActionName, Connection } from '../base/data-policy.ts';
-import type { MemberFacts } from '../base/member-facts.ts';
+import { type Unknown, unknown } from '../base/fact.ts';
+import type { MemberFacts, SafetyFact, SafetyValues } from '../base/member-facts.ts';
 import type { Container, Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 
@@ -52,11 +53,17 @@ export interface Session {
   pause(): Promise<void>;
 }
 
+/** Null: the fact does not apply to this member, as an identity to an arbiter. */
+type SafetyReport = { readonly [Name in SafetyFact]?: SafetyValues[Name] | Unknown | null };
+
 /** What is known about one member. An omitted fact is unknown. */
-export interface Report extends Partial<Omit<MemberFacts, 'name' | 'at'>> {
+export interface Report extends Partial<Omit<MemberFacts, 'name' | 'at' | SafetyFact>>, SafetyReport {
   /** Replaces the profile's unit, if that depends on the database's settings. */
   readonly unit?: string;
 }
+
+/** The safety facts of a running server that is not in the cluster. It may restart, but its volume could hold anything. */
+export const outside = (why: string): Report => ({ identity: null, writes: null, soleCopies: unknown(why) });
 
 /** The subject of an action. Everything here is stored in the policy's status, so it survives a restart of the operator. */
 export interface Task {
@@ -93,6 +100,16 @@ export interface Driver {
   observe(session: Session): Promise<Readonly<Record<string, Report>>>;
   readonly actions?: Readonly<Partial<Record<ActionName, Action>>>;
 }
+
+/** A member's responses to the queries of a profile, in their order; an Error for a query that failed. */
+export interface Responses {
+  readonly peer: Peer;
+  readonly answers: readonly unknown[];
+}
+
+/** Whether a host name or address is that of a member's pod. A Service's is not. */
+export const isHostOf = (host: string, { name, pod }: Peer): boolean =>
+  host.split('.')[0] === name || host === pod.status?.podIP;
 
 /** Asks one member after another until one responds: Ready members first, and leaving ones last. */
 export async function askAny<T>(members: readonly Peer[], ask: (member: Peer) => Promise<T>): Promise<T> {

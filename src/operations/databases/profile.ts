@@ -1,19 +1,26 @@
 import { isRecord } from '../../base/json.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import type { ActionName, Connection } from '../base/data-policy.ts';
+import type { SafetyFact } from '../base/member-facts.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
 import type { BackupProfile } from './backup-profile.ts';
-import type { Driver, Session } from './driver.ts';
+import type { Driver, Report, Responses, Session } from './driver.ts';
 
 export const DATA_PROFILES: ResourceId = { group: 'perdure.dev', version: 'v1alpha1', resource: 'dataprofiles' };
 
 /** Selects the profile of a StatefulSet whose image names match none. */
 export const PROFILE_ANNOTATION = 'perdure.dev/data-profile';
 
+export const SAFETY_FACT_NAMES = [
+  ...(['identity', 'source', 'receiving', 'applying'] as const),
+  ...(['writable', 'writableReason', 'replicasNeeded', 'soleCopies'] as const),
+] as const;
+
 export const FACT_NAMES = [
   ...(['role', 'term', 'received', 'applied', 'lag', 'shard', 'version', 'format', 'voters', 'id'] as const),
   ...(['learner', 'persistent', 'directory', 'profile', 'healthy', 'recovering', 'mayStop', 'mayLeave'] as const),
   ...(['healthyReason', 'recoveringReason', 'mayStopReason', 'mayLeaveReason'] as const),
+  ...SAFETY_FACT_NAMES,
 ] as const;
 
 export type FactName = (typeof FACT_NAMES)[number];
@@ -51,6 +58,8 @@ export interface Request {
 interface Observation extends Request {
   /** `any`: a question to the cluster, which any member can answer. `{member}` is the pod that the facts are about. */
   readonly sendTo?: 'member' | 'any';
+  /** Sent only to a member that an earlier query found to be the leader. */
+  readonly leaderOnly?: boolean;
   readonly facts: Readonly<Partial<Record<FactName, Extraction>>>;
 }
 
@@ -80,6 +89,12 @@ export interface DataProfile {
   readonly observe: readonly Observation[];
   /** Built-in profiles only: replaces `observe`. */
   readonly driver?: Driver;
+  /** Built-in profiles only: adds the facts that `observe` cannot extract. It gets the members that answered the first query. */
+  readonly derive?: (own: Responses, all: readonly Responses[]) => Report;
+  /** Built-in profiles only: the safety facts that `driver` or `derive` reports. If one is then missing, it is unknown. */
+  readonly reports?: readonly SafetyFact[];
+  /** Built-in profiles only: an answer that has a role, but lacks one of these, counts as no answer. */
+  readonly requires?: readonly ('term' | 'received' | 'voters')[];
   /** Built-in profiles only: of those with the same images, the first that matches is used. Default: it matches. */
   readonly matches?: (container: Container, set: StatefulSet) => boolean;
   /** Built-in profiles only: runs beside `observe`, and names the profile to use instead, if any. It must not reject. */

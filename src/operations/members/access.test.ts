@@ -69,7 +69,8 @@ describe('a declared profile', () => {
     });
     const data = await query({ profile: own, transport });
     expect(data.members.map((member) => shownLags(member, data).received)).toEqual([0, 4, null]);
-    expect([0, 5].map((maxLag) => mayStop(data.members[0], data, maxLag))).toEqual([false, true]);
+    const known = { ...data, members: data.members.slice(0, 2) };
+    expect([0, 5].map((maxLag) => mayStop(data.members[0], known, maxLag))).toEqual([false, true]);
   });
 
   it('asks a question to the cluster once, of a member that responds', async () => {

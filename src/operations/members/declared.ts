@@ -1,10 +1,21 @@
 // The driver of a profile that is plain data.
+
 import type { DatabaseVerdict } from '../base/member-facts.ts';
 import { type Reason, reason } from '../base/reason.ts';
 import { shortened } from '../base/text.ts';
-import { type Action, askAny, type Driver, type Peer, type Report, type Session } from '../databases/driver.ts';
+import {
+  type Action,
+  askAny,
+  type Driver,
+  isHostOf,
+  type Peer,
+  type Report,
+  type Responses,
+  type Session,
+} from '../databases/driver.ts';
 import type { DataProfile, DeclaredAction, Extraction, FactName, Request } from '../databases/profile.ts';
 import { extract } from './extract.ts';
+import { declares } from './facts.ts';
 import { filled, send, sendAction } from './request.ts';
 import { MemberTimeout } from './transport.ts';
 
@@ -49,24 +60,90 @@ function reportOf(found: Found): Report {
   };
 }
 
+interface Observed extends Responses {
+  readonly found: Found;
+  readonly silent: string | undefined;
+}
+
+/** The safety facts of a DataProfile. One whose value could not be extracted is left out, and so is unknown. */
+function safetyOf({ found }: Observed, all: readonly Observed[], profile: DataProfile): Report {
+  const { identity: id, source, writableReason } = found;
+  const [position, needed, count] = [
+    numberOf(found.received),
+    numberOf(found.replicasNeeded),
+    numberOf(found.soleCopies),
+  ];
+  const [receiving, writable] = [booleanOf(found.receiving), booleanOf(found.writable)];
+  const applying = declares(profile, 'applying') ? booleanOf(found.applying) : receiving;
+  const upstream = source ? all.find((each) => isHostOf(source, each.peer) || each.found.id === source) : undefined;
+  const hasLink = receiving !== null && applying !== null && (!receiving || source || !declares(profile, 'source'));
+  const by = all
+    .filter(
+      (each) => each.found.role === 'follower' && (each.found.receiving === 'true' || !declares(profile, 'receiving')),
+    )
+    .map(({ peer }) => peer.name);
+  return {
+    ...(id && { identity: { id, ...(position !== null && { position }) } }),
+    ...(hasLink && { link: { receiving, applying, ...(source && { source, upstream: upstream?.peer.name ?? null }) } }),
+    ...(writable !== null && { writes: { refusal: writable ? null : quoted(writableReason || 'it gives no reason') } }),
+    ...(needed !== null && { commit: { needed, by, setting: 'the configuration' } }),
+    ...(count !== null && { soleCopies: { count, examples: [] } }),
+  };
+}
+
+const unanswered = (facts: object, { message }: Error): Found =>
+  Object.fromEntries(
+    ['healthy', 'mayStop', 'mayLeave']
+      .filter((name) => name in facts)
+      .flatMap((name) => [
+        [name, 'false'],
+        [`${name}Reason`, `the query for the fact ${name} failed: ${message}`],
+      ]),
+  );
+
 type AskCluster = (request: Request) => Promise<unknown>;
 
-async function observeMember(member: Peer, { observe }: DataProfile, session: Session, askCluster: AskCluster) {
+async function observeMember(
+  peer: Peer,
+  profile: DataProfile,
+  session: Session,
+  askCluster: AskCluster,
+): Promise<Observed> {
   // If the query for it fails, it is unknown rather than unreported.
-  const found: Found = observe.some(({ facts }) => 'persistent' in facts) ? { persistent: null } : {};
+  const found: Found = declares(profile, 'persistent') ? { persistent: null } : {};
+  const answers: unknown[] = [];
+  const objections: Found = {};
   let silent: string | undefined;
-  for (const query of observe) {
+  for (const query of profile.observe) {
+    if (query.leaderOnly === true && found.role !== 'leader') continue;
     try {
-      const { facts, sendTo, ...request } = filled(query, { member: member.name });
-      const answer = await (sendTo === 'any' ? askCluster(request) : send(request, member, session));
+      const { facts, sendTo, ...request } = filled(query, { member: peer.name });
+      const answer = await (sendTo === 'any' ? askCluster(request) : send(request, peer, session));
       for (const [name, extraction] of Object.entries(facts)) found[name as FactName] = extract(answer, extraction);
+      answers.push(answer);
     } catch (error) {
-      silent ??= (error as Error).message;
+      answers.push(error);
+      if (Object.keys(query.facts).length > 0) silent ??= (error as Error).message;
+      // Where a verdict can only object, a failed query must not withdraw the objection.
+      const skipped = error instanceof MemberTimeout ? profile.observe.slice(profile.observe.indexOf(query)) : [query];
+      for (const { facts } of skipped) Object.assign(objections, unanswered(facts, error as Error));
       // Each further query would time out as well.
       if (error instanceof MemberTimeout) break;
     }
   }
-  return [member.name, { ...reportOf(found), ...(silent === undefined ? {} : { silent }) }] as const;
+  const mayObject = profile.verdicts !== true && found.role != null;
+  return { peer, answers, found: mayObject ? { ...objections, ...found } : found, silent };
+}
+
+function reportFrom(own: Observed, all: readonly Observed[], profile: DataProfile): Report {
+  const { found, silent } = own;
+  const answered = all.filter(({ answers: [first] }) => first != null && !(first instanceof Error));
+  return {
+    ...reportOf(found),
+    ...safetyOf(own, all, profile),
+    ...(silent !== undefined && { silent }),
+    ...(answered.includes(own) && profile.derive?.(own, answered)),
+  };
 }
 
 function actionOf(declared: DeclaredAction): Action {
@@ -93,6 +170,8 @@ function actionOf(declared: DeclaredAction): Action {
 
 export function driverOf(profile: DataProfile): Driver {
   if (profile.driver !== undefined) return profile.driver;
+  // Some members are queried again, and are then related to the others' earlier answers.
+  const latest = new Map<string, Observed>();
   return {
     async observe(session) {
       const asked = new Map<string, Promise<unknown>>();
@@ -105,8 +184,12 @@ export function driverOf(profile: DataProfile): Driver {
           );
         return asked.get(key)!;
       };
-      const reports = session.members.map((member) => observeMember(member, profile, session, askCluster));
-      return Object.fromEntries(await Promise.all(reports));
+      const observed = await Promise.all(
+        session.members.map((each) => observeMember(each, profile, session, askCluster)),
+      );
+      for (const each of observed) latest.set(each.peer.name, each);
+      const all = [...latest.values()];
+      return Object.fromEntries(observed.map((each) => [each.peer.name, reportFrom(each, all, profile)]));
     },
     actions: Object.fromEntries(Object.entries(profile.actions ?? {}).map(([name, each]) => [name, actionOf(each)])),
   };

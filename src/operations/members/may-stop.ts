@@ -1,7 +1,12 @@
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import { type Reason, reasons } from '../base/reason.ts';
 import { counted, listed } from '../base/text.ts';
+import { isDisconnected, whyBroken, whyNotHealthy, whySplit } from './health.ts';
+import { whyDataLost } from './history.ts';
+import { factUnknown, isEmpty, lagsOf, leaderOf, leadersIn, newestTerm, whyDiverged } from './lineage.ts';
 import { objectionToStop } from './verdicts.ts';
+
+export { lagsOf, shownLags } from './lineage.ts';
 
 type Quorum = { responding: number; voters: number; quorum: number };
 
@@ -11,6 +16,8 @@ export const needed = reasons({
     `it holds the only ${p.amount === undefined ? 'known copy of the data' : `copy of the last ${p.amount} ${p.unit}`}${p.unknown.length === 0 ? '' : `; the state of ${listed(p.unknown)} is unknown`}`,
   DivergedWrites: (_: Record<string, never>) =>
     'it is one of several leaders and may hold writes that no other member has',
+  NeededForCommits: (p: { leader: string; needed: number; connected: number; setting: string }) =>
+    `${p.setting} on ${p.leader} requires ${counted(p.needed, 'replica')} for each commit, and without it there would be ${p.connected}`,
   QuorumLost: (p: Quorum) =>
     `only ${p.responding} of ${counted(p.voters, 'voter')} respond, and the quorum is ${p.quorum}`,
   NeededForQuorum: (p: Quorum) =>
@@ -24,59 +31,92 @@ interface Needed {
   readonly why: Reason;
 }
 
-const newestTerm = (members: readonly MemberFacts[]): number => Math.max(0, ...members.map(({ term }) => term ?? 0));
-
-/**
- * The lag behind the leader or, without one, behind the longest log of the latest term. Null if unknown. Members are not queried at
- * the same instant: a follower queried after its leader may seem to be ahead, and is no yardstick for the others.
- */
-export function lagsOf(
-  member: MemberFacts,
-  { members, verdicts }: SetDataFacts,
-): { readonly received: number | null; readonly applied: number | null } {
-  if (verdicts === true) return { received: member.lag ?? null, applied: member.lag ?? null };
-  const term = newestTerm(members);
-  const newest = members.filter((each) => (each.term ?? term) === term && each.received !== null);
-  const leaders = newest.filter(({ role }) => role === 'leader');
-  const longest = Math.max(0, ...(leaders.length > 0 ? leaders : newest).map(({ received }) => received ?? 0));
-  const behind = (position: number | null): number | null =>
-    position === null ? null : Math.max(0, longest - position);
-  return { received: behind(member.received), applied: behind(member.applied) };
+/** Why the leader could not commit without a member, during its restart or after its removal. */
+export function whyCommitsNeed(name: string, data: SetDataFacts, purpose: 'restart' | 'removal'): Reason | null {
+  const leader = leaderOf(data.members.find((each) => each.name === name) ?? {}, data);
+  if (leader?.commit === undefined || leader.name === name) return null;
+  if (!leader.commit.known) return factUnknown(leader, 'commit', leader.commit);
+  const { by, fallsBack, ...rule } = leader.commit.value;
+  const connected = by.filter((each) => each !== name).length;
+  if (connected >= rule.needed || (purpose === 'restart' && (fallsBack === true || !by.includes(name)))) return null;
+  return needed.NeededForCommits({ leader: leader.name, connected, ...rule });
 }
 
-/** The lags to show. Followers whose leader is unknown may all be equally far behind. */
-export const shownLags = (member: MemberFacts, data: SetDataFacts): ReturnType<typeof lagsOf> =>
-  data.votes || data.verdicts === true || data.members.some(({ role }) => role === 'leader')
-    ? lagsOf(member, data)
-    : { received: null, applied: null };
+/** The members that hold the only known copy of some data, or that the quorum needs. */
+export const irreplaceable = (data: SetDataFacts, maxLag: number): readonly Needed[] =>
+  data.verdicts === true ? [] : data.votes ? neededVoters(data, maxLag) : onlyCopies(data, maxLag);
 
 /**
- * The members that may not stop now, because they hold the only known copy of some data or the quorum needs them.
+ * The members that are known to be needed now: for their data, for the quorum or for commits.
  * A member whose state is unknown counts neither as a copy nor as a voter. A copy may be up to `maxLag` behind.
  */
 export function neededMembers(data: SetDataFacts, maxLag = 0): readonly Needed[] {
-  const objections = data.members.flatMap((member) => {
-    const why = objectionToStop(member);
-    return why === null ? [] : [{ name: member.name, why }];
+  const computed = irreplaceable(data, maxLag);
+  return data.members.flatMap((member) => {
+    const { name } = member;
+    const why = [
+      objectionToStop(member),
+      computed.find((each) => each.name === name)?.why,
+      whyDiverged(member, data),
+      whyCommitsNeed(name, data, 'restart'),
+    ].find((each) => each != null && each.reason !== 'FactUnknown');
+    return why == null ? [] : [{ name, why }];
   });
-  if (data.verdicts === true) return objections;
-  const computed = data.votes ? neededVoters(data, maxLag) : onlyCopies(data, maxLag);
-  return [...objections, ...computed.filter(({ name }) => !objections.some((each) => each.name === name))];
 }
 
-/** Whether one member may stop now. Null if it does not report its state. */
+/** Two disconnected followers of a known leader do not hold each other, or neither could be restarted to repair it. */
+export const areBothDisconnected = (
+  one: MemberFacts | undefined,
+  other: MemberFacts | undefined,
+  data: SetDataFacts,
+): boolean =>
+  leadersIn(data).length === 1 &&
+  [one, other].every((each) => each && isDisconnected(each) && whyDiverged(each, data) === null);
+
+function mayBeLastInSync(member: MemberFacts, data: SetDataFacts, maxLag: number): boolean {
+  if (
+    member.role === 'leader' ||
+    whyNotHealthy(member, data, maxLag)?.reason === 'MemberLagging' ||
+    isDisconnected(member)
+  )
+    return false;
+  return !data.members.some(
+    (each) => each !== member && each.role === 'follower' && whyNotHealthy(each, data, maxLag) === null,
+  );
+}
+
+/** Why the state of another member keeps this one from stopping. Lag alone does so only for the last follower that is in sync. */
+export function whyOtherObjects(
+  member: MemberFacts,
+  other: MemberFacts,
+  data: SetDataFacts,
+  maxLag: number,
+): Reason | null {
+  if (other === member || areBothDisconnected(member, other, data)) return null;
+  if (data.votes) return other.learner === true ? null : whyBroken(other, data);
+  const why = whyNotHealthy(other, data, maxLag);
+  return why?.reason === 'MemberLagging' && !mayBeLastInSync(member, data, maxLag) ? null : why;
+}
+
+/** Whether one member may stop now, as far as the members' reports go. Null if a fact is missing. */
 export function mayStop(member: MemberFacts, data: SetDataFacts, maxLag = 0): boolean | null {
   const { name, role, received, term, persistent } = member;
   if (objectionToStop(member) !== null) return false;
-  if (data.verdicts === true) return member.mayStop?.value ?? null;
-  if (role === null || (!data.votes && received === null)) return null;
-  if (neededMembers(data, maxLag).some((each) => each.name === name)) return false;
+  if (data.verdicts === true ? member.mayStop === undefined : role === null) return null;
+  if (whyDataLost(data) || whySplit(data) || neededMembers(data, maxLag).some((each) => each.name === name))
+    return false;
+  if (whyDiverged(member, data) || whyCommitsNeed(name, data, 'restart')) return null;
+  if (data.verdicts === true) return true;
+  if (!data.votes && received === null && data.members.length > 1) return null;
+  if (data.absent?.length || data.members.some((other) => whyOtherObjects(member, other, data, maxLag))) return false;
   // A leader without a term has no failover: it returns as the leader, with whatever it has persisted.
-  return role === 'leader' && term === null && !data.votes && persistent !== undefined ? persistent : true;
+  const returnsAsLeader = role === 'leader' && term === null && !data.votes;
+  return returnsAsLeader && persistent !== undefined ? persistent : true;
 }
 
 /** Whether a voter could acknowledge the next write. One whose database reports no positions is taken to be current. */
 function isCurrent(member: MemberFacts, data: SetDataFacts, maxLag: number): boolean {
+  if (whyBroken(member, data) !== null) return false;
   const term = newestTerm(data.members);
   const { received } = lagsOf(member, data);
   if (received === null) return data.members.every((other) => other.received === null);
@@ -110,19 +150,25 @@ function onlyCopies(data: SetDataFacts, maxLag: number): readonly Needed[] {
   const leaders = members.filter(({ role }) => role === 'leader');
   if (members.length < 2) return [];
   if (leaders.length > 1) return leaders.map(({ name }) => ({ name, why: needed.DivergedWrites({}) }));
-  // A follower cannot be ahead of its leader; it only seems so if it was queried later. Without a leader the longest log counts.
+  // Without a leader the longest log counts.
   const term = newestTerm(members);
   const [leader] = leaders.filter((each) => (each.term ?? term) === term && each.received !== null);
   return (leader === undefined ? members : [leader]).flatMap((member): Needed[] => {
     const { received, name } = member;
     const others = members.filter((other) => other !== member);
     // Writes that only a member of an older term has were already discarded by the failover.
-    if (received === null || received === 0 || (member.term ?? 0) < newestTerm(others)) return [];
+    if (received === null || isEmpty(member) || (member.term ?? 0) < newestTerm(others)) return [];
     // Logs of different terms diverge at an unknown point, so an older one is no copy.
-    const known = others.filter((other) => other.received !== null && (other.term ?? 0) >= (member.term ?? 0));
+    const isCopy = (other: MemberFacts): boolean =>
+      other.received !== null &&
+      (other.term ?? 0) >= (member.term ?? 0) &&
+      (leader === undefined || whyBroken(other, data) === null);
+    const known = others.filter(isCopy);
     const next = Math.max(0, ...known.map((other) => other.received ?? 0));
     if (known.length > 0 && next + maxLag >= received) return [];
-    const unknown = others.filter((other) => !known.includes(other)).map((other) => other.name);
+    const unknown = others
+      .filter((other) => !known.includes(other) && other.link?.known !== true)
+      .map((other) => other.name);
     return [
       { name, why: needed.OnlyCopy({ ...(known.length === 0 ? {} : { amount: received - next }), unit, unknown }) },
     ];

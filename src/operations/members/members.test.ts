@@ -128,7 +128,15 @@ describe('facts', () => {
     [
       'patroni',
       { role: 'primary', server_version: 150018, xlog: { location: 50331648 }, timeline: 1 },
-      { role: 'leader', term: '1', received: '50331648', applied: '50331648', version: '150018', format: '15' },
+      {
+        role: 'leader',
+        term: '1',
+        received: '50331648',
+        applied: '50331648',
+        version: '150018',
+        identity: null,
+        format: '15',
+      },
     ],
     [
       'patroni',
@@ -138,12 +146,20 @@ describe('facts', () => {
         xlog: { received_location: 50331648, replayed_location: 50331000, replayed_timestamp: null, paused: false },
         timeline: 1,
       },
-      { role: 'follower', term: '1', received: '50331648', applied: '50331000', version: '150018', format: '15' },
+      {
+        role: 'follower',
+        term: '1',
+        received: '50331648',
+        applied: '50331000',
+        version: '150018',
+        identity: null,
+        format: '15',
+      },
     ],
     [
       'zookeeper',
       { version: '3.8.0-x, built on 2024-12-29 17:54 UTC', server_state: 'leader', quorum_size: 3 },
-      { role: 'leader', version: '3.8.0', voters: '3' },
+      { role: 'leader', version: '3.8.0', voters: '3', learner: null },
     ],
     [
       'redis',
@@ -167,8 +183,24 @@ describe('facts', () => {
     ],
     [
       'etcd',
-      { header: { member_id: '7' }, leader: '8', isLearner: true, raftTerm: '2', raftIndex: '9', version: '3.5.21' },
-      { role: null, term: '2', received: '9', applied: null, version: '3.5.21', id: '7', learner: 'true' },
+      {
+        header: { member_id: '7', cluster_id: '5' },
+        leader: '8',
+        isLearner: true,
+        raftTerm: '2',
+        raftIndex: '9',
+        version: '3.5.21',
+      },
+      {
+        role: null,
+        term: '2',
+        received: '9',
+        applied: null,
+        version: '3.5.21',
+        id: '7',
+        identity: '5',
+        learner: 'true',
+      },
     ],
   ])('are read from what %s answers', (name, answer, facts) => {
     const [ask] = PROFILES.find((profile) => profile.name === name)!.observe;
@@ -188,14 +220,14 @@ describe('facts', () => {
         return JSON.stringify({ role: metadata.name === 'web-0' ? 'leader' : 'follower', term: 1, received });
       },
     };
-    const profile = profileFor(set(), PROFILES)!;
+    const profile = { ...profileFor(set(), PROFILES), reports: [] };
     const found = await queryMembers(set(), [pod(0), pod(1), pod(2)], profile, transport, () => NOW);
     expect(asked).toEqual(['web-0 db sh', 'web-1 db sh', 'web-2 db sh', 'web-1 db sh']);
     expect(found.members.map(({ received }) => received)).toEqual([500, 500, null]);
     expect(memberTable(found, NOW + 2000).split('\n')).toEqual([
       '  MEMBER  ROLE      TERM  LAG RECEIVED  LAG APPLIED  VERSION  MAY STOP  AGE',
-      '  web-0   leader    1     0             ?            ?        yes       2s',
-      '  web-1   follower  1     0             ?            ?        yes       2s',
+      '  web-0   leader    1     0             ?            ?        no        2s',
+      '  web-1   follower  1     0             ?            ?        no        2s',
       '  web-2   ?         ?     ?             ?            ?        ?         2s',
       '  web-2: no answer within 5 s',
     ]);

@@ -50,6 +50,8 @@ export async function querySet(
 ): Promise<SetDataFacts | undefined> {
   const found = await accessTo(subject, observed, context);
   if (found === undefined) return undefined;
-  const { queryDatabase } = await import('./index.ts');
-  return queryDatabase(found.access, () => context.clock.now(), found.profiles);
+  const { queryDatabase, withHistory } = await import('./index.ts');
+  const data = await queryDatabase(found.access, () => context.clock.now(), found.profiles);
+  const stored = policyFor(subject.namespace, subject.name, observed.policies ?? [])?.status?.history;
+  return stored === undefined ? data : withHistory(data, stored, observed.statefulSets);
 }

@@ -1,25 +1,16 @@
 import type { ActionName } from '../base/data-policy.ts';
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { Pod, StatefulSet } from '../base/observed.ts';
-import type { Peer, Report, Session, Step, Task } from '../databases/driver.ts';
+import type { Driver, Peer, Report, Session, Step, Task } from '../databases/driver.ts';
 import { PROFILES } from '../databases/index.ts';
 import type { DataProfile, Request } from '../databases/profile.ts';
 import { driverOf } from './declared.ts';
+import { declares, factsOf, notCheckedBy } from './facts.ts';
 import { filled, sendAction } from './request.ts';
-import { type DatabaseAccess, openSession, type RunningSet } from './session.ts';
+import { absentFrom, type DatabaseAccess, openSession, type RunningSet } from './session.ts';
 import type { MemberTransport } from './transport.ts';
 
 type Reports = Readonly<Record<string, Report>>;
-
-export const UNKNOWN = {
-  role: null,
-  term: null,
-  received: null,
-  applied: null,
-  version: null,
-  format: null,
-  voters: null,
-} as const;
 
 /** A follower that has not reached the leader's position after this many queries is lagging. */
 const MAX_REQUERIES = 8;
@@ -53,16 +44,33 @@ async function observe(profile: DataProfile, session: Session): Promise<Reports>
     for (const { name } of behind) reports[name] = again[name]!;
     behind = behind.filter(isBehind);
   }
-  return reports;
+  return profile.votes || profile.driver !== undefined ? reports : withAhead(reports, driver, session);
+}
+
+/** A follower that was queried after its leader may seem to be ahead. It really is if it is ahead of the leader's next answer too. */
+async function withAhead(reports: Reports, driver: Driver, session: Session): Promise<Reports> {
+  const [leader, second] = session.members.filter(({ name }) => reports[name]?.role === 'leader');
+  if (leader === undefined || second !== undefined) return reports;
+  const aheadOf = ({ received: end, term }: Report) =>
+    Object.entries(reports).flatMap(([name, report]) => {
+      const { role, received } = report;
+      const isAhead =
+        role === 'follower' && (report.term ?? term) === term && received != null && end != null && received > end;
+      return isAhead ? [[name, { ...report, ahead: received - end }] as const] : [];
+    });
+  if (aheadOf(reports[leader.name]!).length === 0) return reports;
+  const { [leader.name]: again = {} } = await driver.observe({ ...session, members: [leader] });
+  if (again.role !== 'leader' || again.received == null) return { ...reports, [leader.name]: again };
+  return { ...reports, ...Object.fromEntries(aheadOf(again)) };
 }
 
 /** Stands for the end of the leader's log where a database reports only lags. */
 const END_OF_LOG = 2 ** 40;
 
 /** Gives positions to members that report only a lag, for example in seconds. */
-function withPositions(members: readonly MemberFacts[], { verdicts, observe: queries }: DataProfile) {
-  const hasOnlyLag = queries.some(({ facts }) => 'lag' in facts) && members.every(({ received }) => received === null);
-  if (verdicts === true || !hasOnlyLag) return members;
+function withPositions(members: readonly MemberFacts[], profile: DataProfile) {
+  const hasOnlyLag = declares(profile, 'lag') && members.every(({ received }) => received === null);
+  if (profile.verdicts === true || !hasOnlyLag) return members;
   return members.map((member) => {
     const lag = member.role === 'leader' ? 0 : member.lag;
     return lag === undefined ? member : { ...member, received: END_OF_LOG - lag, applied: END_OF_LOG - lag };
@@ -97,10 +105,8 @@ export async function queryDatabase(
   if (other !== undefined)
     return queryDatabase({ ...access, profile: { ...other, connection: profile.connection } }, now, others);
   const related = relatedSets(access, reports);
-  const members = namesIn(related).map((name) => {
-    const { unit: _, ...facts } = reports[name] ?? {};
-    return { name, ...UNKNOWN, ...facts, at: now() };
-  });
+  const members = namesIn(related).map((name) => factsOf(name, reports[name] ?? {}, profile, now()));
+  const [absent, notChecked] = [related.flatMap(absentFrom), notCheckedBy(profile, members)];
   const unit = Object.values(reports).find((report) => report.unit !== undefined)?.unit ?? profile.unit;
   const { name: set = '', namespace = '' } = sets[0].set.metadata;
   return {
@@ -108,6 +114,8 @@ export async function queryDatabase(
     ...(profile.verdicts === true && { verdicts: true }),
     ...(related.length > 1 && { partners: related.slice(1).map((each) => each.set.metadata.name ?? '') }),
     members: withPositions(members, profile),
+    ...(absent.length > 0 && { absent }),
+    ...(notChecked.length > 0 && { notChecked }),
   };
 }
 

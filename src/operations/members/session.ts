@@ -30,12 +30,21 @@ export interface DatabaseAccess {
 /** An action may have to wait for other members. */
 const ACTION_TIMEOUT_SECONDS = 30;
 
-function peersOf({ set, pods }: RunningSet, profile: DataProfile) {
-  // A Deployment that is backed up has neither ordinals nor this field.
-  const isStatefulSet = set.spec.updateStrategy !== undefined;
-  const facts = isStatefulSet
+/** A Deployment that is backed up has neither ordinals nor an update strategy. */
+const factsOfSet = ({ set, pods }: RunningSet) =>
+  set.spec.updateStrategy !== undefined
     ? setFacts(set, new World({ ...NOTHING_OBSERVED, statefulSets: [set], pods }, 0))
     : { members: [], condemned: [] as readonly Pod[], updateRevision: '' };
+
+/** The names of the members that should exist but have no running pod. */
+export const absentFrom = (running: RunningSet): readonly string[] =>
+  factsOfSet(running)
+    .members.filter(({ pod }) => pod === null)
+    .map(({ name }) => name);
+
+function peersOf(running: RunningSet, profile: DataProfile): readonly Peer[] {
+  const { set, pods } = running;
+  const facts = factsOfSet(running);
   const members = pods.map((pod): Peer => {
     const container = containerFor(set, profile);
     if (container === undefined)
@@ -50,8 +59,7 @@ function peersOf({ set, pods }: RunningSet, profile: DataProfile) {
       outdated: facts.updateRevision !== '' && revisionLabel(pod) !== facts.updateRevision,
     };
   });
-  const byOrdinal = members.toSorted((a, b) => a.name.length - b.name.length || (a.name < b.name ? -1 : 1));
-  return { members: byOrdinal, absent: facts.members.filter(({ pod }) => pod === null).map(({ name }) => name) };
+  return members.toSorted((a, b) => a.name.length - b.name.length || (a.name < b.name ? -1 : 1));
 }
 
 /** A database may quote what it was sent. */
@@ -69,10 +77,9 @@ export async function openSession(access: DatabaseAccess, purpose: 'query' | 'ac
   const seconds = connection.timeoutSeconds ?? profile.timeoutSeconds;
   const limit = purpose === 'action' ? Math.max(seconds ?? 0, ACTION_TIMEOUT_SECONDS) : seconds;
   const timeoutMs = limit === undefined ? undefined : limit * 1000;
-  const peers = sets.map((set) => peersOf(set, profile));
   return {
-    members: peers.flatMap(({ members }) => members),
-    absent: peers.flatMap(({ absent }) => absent),
+    members: sets.flatMap((set) => peersOf(set, profile)),
+    absent: sets.flatMap(absentFrom),
     connection,
     credentials,
     maxLag,

@@ -1,7 +1,8 @@
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import { ageText } from '../base/text.ts';
+import { whyBroken } from './health.ts';
 import { mayStop, shownLags } from './may-stop.ts';
-import { objectionToHealth } from './verdicts.ts';
+import { responds } from './verdicts.ts';
 
 /** Makes a member's text safe for a terminal: one short line without control characters. */
 const plain = (text: string): string =>
@@ -53,7 +54,7 @@ export function memberTable(data: SetDataFacts, now: number): string {
   const lines = table.map((row) => `  ${row.map((cell, column) => cell.padEnd(widths[column]!)).join('  ')}`.trimEnd());
   const notes = data.members.flatMap((member) => {
     if (member.silent !== undefined) return [`  ${member.name}: ${plain(member.silent)}`];
-    const why = objectionToHealth(member);
+    const why = responds(member) ? whyBroken(member, data) : null;
     return why === null ? [] : [`  ${plain(why.message)}`];
   });
   return [...lines, ...notes].join('\n');

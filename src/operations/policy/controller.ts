@@ -6,7 +6,14 @@ import { keyOf, splitKey } from '../../client/meta.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { DATA_POLICIES, type DataPolicy, OVERRIDE_ANNOTATION, type Phase, setsOf } from '../base/data-policy.ts';
+import {
+  ACCEPT_DATA,
+  DATA_POLICIES,
+  type DataPolicy,
+  OVERRIDE_ANNOTATION,
+  type Phase,
+  setsOf,
+} from '../base/data-policy.ts';
 import type { Reason } from '../base/reason.ts';
 import { reconcileQueue } from '../base/reconcile-queue.ts';
 import { whyContested, whyMixed } from './conflicts.ts';
@@ -158,7 +165,12 @@ export class DataPolicies {
     const { policy, snapshot: objects } = target;
     const { labelRoles, observeMs } = objects.spec;
     const needs = needsAnswers(objects);
-    const queries = needs || labelRoles || isMemberStatusOutdated(objects) || this.#untilIdleQuery(key, objects) <= 0;
+    const queries =
+      needs ||
+      labelRoles ||
+      objects.override === ACCEPT_DATA ||
+      isMemberStatusOutdated(objects) ||
+      this.#untilIdleQuery(key, objects) <= 0;
     const waitMs = this.#remaining(key, observeMs);
     if (needs && objects.status.phase === 'Settled') {
       // Querying takes time, and `kubectl wait` may follow `kubectl set image` at once.

@@ -2,6 +2,7 @@ import type { ActionStatus } from '../base/data-policy.ts';
 import type { SetFacts } from '../base/facts/set-facts.ts';
 import { shortened } from '../base/text.ts';
 import type { Step } from '../databases/driver.ts';
+import { NOT_RUNNING, UNKNOWN } from '../members/facts.ts';
 import {
   credentialsIn,
   type DataProfile,
@@ -12,7 +13,6 @@ import {
   runStep,
   type SetDataFacts,
 } from '../members/index.ts';
-import { UNKNOWN } from '../members/query.ts';
 import type { DatabaseAccess } from '../members/session.ts';
 import type { Switchover } from './decision.ts';
 import type { PolicyTarget, ReaderOptions } from './reader.ts';
@@ -54,7 +54,7 @@ export class DatabaseClient {
     // Their state is as unknown as that of a running member that does not respond.
     const down = allMembers(withPartnersOf(data, snapshot))
       .filter(({ name }) => !queried.has(name))
-      .map(({ name }) => ({ ...UNKNOWN, name, at: clock.now(), silent: 'the pod is not running' }));
+      .map(({ name }) => ({ ...UNKNOWN, name, at: clock.now(), silent: NOT_RUNNING }));
     return { ...data, members: [...data.members, ...down] };
   }
 

@@ -1,15 +1,17 @@
 import { parseTime } from '../../base/time.ts';
-import { IDLE_PARTITION, type Permit } from '../base/data-policy.ts';
+import { ACCEPT_DATA, IDLE_PARTITION, type Permit } from '../base/data-policy.ts';
 import { isTerminating } from '../base/facts/pod-facts.ts';
 import type { Member } from '../base/facts/set-facts.ts';
 import type { Reason } from '../base/reason.ts';
 import { hasAction } from '../members/query.ts';
 import { checkAction } from './action-state.ts';
 import { afterRollout, awaitAction, prepare } from './actions.ts';
+import { withoutProfile } from './data-gates.ts';
 import {
   type Decision,
   type DecisionBase,
   held,
+  holdingWith,
   isSwitchover,
   lapsed,
   overdue,
@@ -49,7 +51,7 @@ export function decide(snapshot: PolicySnapshot): Decision {
   const next = overrideUsed
     ? { ...nextStep({ ...snapshot, override: undefined }, state, base), overrideUsed }
     : nextStep(snapshot, state, base);
-  const decision = withSafePartition(next, snapshot);
+  const decision = withAcceptedData(withSafePartition(next, snapshot), snapshot);
   // Whatever happens to the permit, it must keep track of the other members that are down.
   const [first, ...others] = state.permit?.beside ?? [];
   if (first === undefined) return decision;
@@ -60,6 +62,16 @@ export function decide(snapshot: PolicySnapshot): Decision {
       permit === undefined
         ? permitFor(first, null, 'Stop', snapshot, others)
         : { ...permit, beside: [first, ...others] },
+  };
+}
+
+/** `withAnswers` has already replaced the history. */
+function withAcceptedData(decision: Decision, { override, data, facts }: PolicySnapshot): Decision {
+  if (override !== ACCEPT_DATA || data === null) return decision;
+  return {
+    ...decision,
+    overrideUsed: true,
+    events: [about(facts.name, progress.DataAccepted({})), ...decision.events],
   };
 }
 
@@ -174,6 +186,9 @@ function finish(snapshot: PolicySnapshot, base: DecisionBase, state: PermitState
     const why = about(next.name, progress.NextStatefulSet({ name: next.name }));
     return { ...done, ...raised, phase: 'Updating', why, requeueMs: 1 };
   }
+  const missing = snapshot.profile === undefined ? withoutProfile(snapshot) : undefined;
+  if (missing?.reason === 'ProfileNotFound')
+    return { ...holdingWith(about(name, missing), snapshot, done), ...raised, requeueMs: snapshot.spec.observeMs };
   const why = about(name, progress.UpToDate({ replicas: members.length, revision }));
   return { ...(afterRollout(snapshot, done) ?? { ...done, phase: 'Settled', why }), ...raised };
 }

@@ -4,11 +4,13 @@ import type { PolicyStatus } from '../base/data-policy.ts';
 import type { Member } from '../base/facts/set-facts.ts';
 import { type Reason, reason as reasonOf } from '../base/reason.ts';
 import { shownLags } from '../members/may-stop.ts';
+import { trouble } from '../members/reasons.ts';
 import { backupGate } from './backup-gate.ts';
+import { databaseGate, restartGate } from './data-gates.ts';
 import { isSwitchover, type Switchover } from './decision.ts';
 import { formatBarrier } from './format-barrier.ts';
 import { quorumGate, roleGate } from './gates.ts';
-import { gate, health as healthReasons, progress } from './reasons.ts';
+import { gate, progress } from './reasons.ts';
 import { allMembers } from './sets.ts';
 import { type PolicySnapshot, reportOf, whyUnhealthy } from './snapshot.ts';
 import { stopGate } from './verdict-gates.ts';
@@ -33,11 +35,12 @@ const KINDS: Readonly<Partial<Record<Gate['kind'], RegExp>>> = {
   format: /^Image/,
   backup: /^BackupRequired$/,
   leader: /^(PausedBefore|Switchover|NoSwitchoverCandidate$|PossibleLeader|Leader)/,
-  quorum: /^(NoLeader$|MultipleLeaders$|Quorum|NeededForQuorum$|Stop|OnlyCopy$|DivergedWrites$)/,
-  health: /^(Member|PodMissing$|NoProfile$)/,
+  quorum: /^(NoLeader$|MultipleLeaders$|Quorum|NeededFor|Stop|OnlyCopy$|DivergedWrites$)/,
+  health:
+    /^(Member|PodMissing$|NoProfile$|ProfileNotFound$|Replication|WrongUpstream$|IdentityDiffers$|AheadOfLeader$|FactUnknown$|ReadyButStateUnknown$)/,
 };
 const NEEDS_INTERVENTION =
-  /^(Image|PausedBefore|SwitchoverUnsupported$|SwitchoverLimitReached$|PossibleLeader|Leader|MultipleLeaders$|NoProfile$|MemberPositionUnknown$)/;
+  /^(Image|PausedBefore|SwitchoverUnsupported$|SwitchoverLimitReached$|PossibleLeader|Leader|MultipleLeaders$|NoProfile$|ProfileNotFound$|MemberPositionUnknown$|IdentityDiffers$|AheadOfLeader$|WrongUpstream$)/;
 
 const switchoverNeeded = ({ to }: Switchover): Reason =>
   reasonOf('SwitchoverNeeded', { to }, (p) => `it is the leader, so the policy first requests a switchover to ${p.to}`);
@@ -87,7 +90,7 @@ function memberGates(next: Member, snapshot: PolicySnapshot): readonly Gate[] {
   // From the numbers: for a member that is not Ready, `whyUnhealthy` does not get as far as its lag.
   const lagging =
     data !== null && value !== undefined && value > spec.maxLag
-      ? healthReasons.MemberLagging({ member: others[lags.indexOf(value)]!.name, lag: value, unit: data.unit })
+      ? trouble.MemberLagging({ member: others[lags.indexOf(value)]!.name, lag: value, unit: data.unit })
       : null;
   return [health, { kind: 'lag', ...outcome(lagging, isKnown), value, limit: spec.maxLag, unit: data?.unit }];
 }
@@ -107,7 +110,10 @@ function withStatus(gates: readonly Gate[], next: Member, status: PolicyStatus):
 export function gateList(next: Member, snapshot: PolicySnapshot): readonly Gate[] {
   const { data, spec, now, verifiedUntil, status } = snapshot;
   const isKnown = data !== null;
-  const stop = isKnown && next.pod !== null ? stopGate(next.pod, snapshot, 'Update') : null;
+  const stop =
+    isKnown && next.pod !== null
+      ? (databaseGate(snapshot) ?? stopGate(next.pod, snapshot, 'Update') ?? restartGate(next.pod, snapshot))
+      : null;
   const role = isKnown ? roleGate(next, snapshot) : null;
   const backup: Gate = {
     kind: 'backup',

@@ -3,13 +3,17 @@ import type { Member } from '../base/facts/set-facts.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
-import { lagsOf, neededMembers, withoutQuorum } from '../members/may-stop.ts';
+import { whyBroken } from '../members/health.ts';
+import { areBothDisconnected, irreplaceable, lagsOf, withoutQuorum } from '../members/may-stop.ts';
+import { trouble } from '../members/reasons.ts';
+import { objectionToStop } from '../members/verdicts.ts';
 import { backupGate } from './backup-gate.ts';
+import { databaseGate, restartGate, withoutProfile } from './data-gates.ts';
 import type { GateResult, Switchover } from './decision.ts';
 import { outdatedOf } from './fence.ts';
 import { formatBarrier } from './format-barrier.ts';
 import { gate, health, progress, unlessDowntimeAllowed } from './reasons.ts';
-import { lossOnRestart } from './restart-loss.ts';
+import { lossIfLeader, lossOnRestart } from './restart-loss.ts';
 import { allMembers } from './sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnavailable, whyUnhealthy } from './snapshot.ts';
 import { stopGate } from './verdict-gates.ts';
@@ -28,10 +32,19 @@ export const canSwitchOver = (leader: string, snapshot: PolicySnapshot): boolean
 export function updateGate(next: Member, snapshot: PolicySnapshot): GateResult {
   const leaving = snapshot.facts.condemned[0]?.metadata.name;
   if (leaving !== undefined) return progress.RemovingMember({ member: leaving });
-  const closed = othersGate(next, snapshot) ?? formatBarrier([next.name], snapshot) ?? backupGate(snapshot);
+  const closed =
+    databaseGate(snapshot) ??
+    othersGate(next, snapshot) ??
+    formatBarrier([next.name], snapshot) ??
+    backupGate(snapshot);
   if (closed !== null) return closed;
   const objection = next.pod === null ? null : stopGate(next.pod, snapshot, 'Update');
-  return objection ?? roleGate(next, snapshot);
+  return (
+    objection ??
+    possibleLeaderGate(next, snapshot) ??
+    (next.pod && restartGate(next.pod, snapshot)) ??
+    roleGate(next, snapshot)
+  );
 }
 
 /** What a member's role requires before it is updated. */
@@ -45,18 +58,16 @@ export function roleGate(next: Member, snapshot: PolicySnapshot): GateResult {
 
 /** A Ready member that does not respond may be the leader, if no other member is. */
 function possibleLeaderGate({ name, pod }: Member, snapshot: PolicySnapshot): Reason | null {
-  const { pauseBeforeLeader, allowDataLoss } = snapshot.spec;
-  const report = reportOf(name, snapshot);
-  if (pod === null || !isReady(pod) || report?.role != null || leadersOf(snapshot).length > 0) return null;
-  if (pauseBeforeLeader) return gate.PausedBeforePossibleLeader({});
-  return report?.persistent === null && !allowDataLoss ? gate.PossibleLeaderMayRestartEmpty({}) : null;
+  if (pod === null || snapshot.data?.verdicts === true) return null;
+  const mayLead = isReady(pod) && reportOf(name, snapshot)?.role == null && leadersOf(snapshot).length === 0;
+  return mayLead && snapshot.spec.pauseBeforeLeader ? gate.PausedBeforePossibleLeader({}) : lossIfLeader(pod, snapshot);
 }
 
 /** Lag means nothing without exactly one leader: followers that are equally far behind would all look current. */
 export function singleLeaderGate(snapshot: PolicySnapshot): Reason | null {
   const leaders = leadersOf(snapshot);
   if (snapshot.data?.votes === true || leaders.length === 1) return null;
-  return leaders.length === 0 ? gate.NoLeader({}) : gate.MultipleLeaders({ leaders });
+  return leaders.length === 0 ? trouble.NoLeader({}) : trouble.MultipleLeaders({ leaders });
 }
 
 /** Why the others cannot spare a member. A Ready member may be voting even if it does not respond to us. */
@@ -65,16 +76,19 @@ export function whyNeeded(pod: Pod, data: SetDataFacts, maxLag: number): Reason 
   const report = data.members.find(isIt);
   if (report?.learner === true) return null;
   if (data.votes && isReady(pod) && report?.role == null) return withoutQuorum(data, pod.metadata.name ?? '', maxLag);
-  return neededMembers(data, data.votes ? maxLag : 0).find(isIt)?.why ?? null;
+  return (report && objectionToStop(report)) ?? irreplaceable(data, data.votes ? maxLag : 0).find(isIt)?.why ?? null;
 }
 
 /** Whether all other members are healthy, and are enough without this one. */
 function othersGate(next: Member, snapshot: PolicySnapshot): Reason | null {
   const { name } = next;
   const { data, profile } = snapshot;
-  if (profile === undefined) return gate.NoProfile({});
+  if (profile === undefined) return withoutProfile(snapshot);
   for (const member of allMembers(snapshot)) {
-    const why = member.name === name ? null : whyUnhealthy(member, snapshot);
+    if (member.name === name) continue;
+    const isExcused =
+      data !== null && areBothDisconnected(reportOf(name, snapshot), reportOf(member.name, snapshot), data);
+    const why = (isExcused ? whyUnavailable : whyUnhealthy)(member, snapshot);
     if (why !== null) return why;
   }
   return data === null ? health.MemberNotQueried({ member: name }) : quorumGate(next, snapshot);
@@ -129,7 +143,7 @@ export function switchoverTo(
     .flatMap((member) => (whyUnavailable(member, snapshot) === null ? (reportOf(member.name, snapshot) ?? []) : []))
     .filter((report) => report.role === 'follower' && (report.term ?? term) === term)
     .find((report) => {
-      const applied = data === null ? null : lagsOf(report, data).applied;
+      const applied = data === null || whyBroken(report, data) !== null ? null : lagsOf(report, data).applied;
       return applied !== null && applied <= spec.maxLag;
     });
   return to === undefined ? undefined : { from, to: to.name, ...(to.id == null ? {} : { id: to.id }) };

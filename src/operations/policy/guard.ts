@@ -5,6 +5,7 @@ import { isStatus } from '../../schema/status.ts';
 import { type ActionStatus, DATA_POLICIES, type DataPolicy, type PolicyStatus } from '../base/data-policy.ts';
 import { actionEvent } from './action-state.ts';
 import { type Amendment, amendSetUpdate, type SetUpdate } from './amend.ts';
+import { approvalOf } from './approval.ts';
 import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts';
 import { type Switchover, switchoverFailed, switchoverRequested } from './decision.ts';
 import { indexBySet } from './policy-index.ts';
@@ -121,7 +122,7 @@ export class Guard {
         if (verdict.kind === 'prepare' && !write.dryRun) await this.#prepare(found, verdict.action);
         if (verdict.kind !== 'allowed') throw this.#refuseStop(write, { ...found, snapshot }, verdict);
         if (write.dryRun || (verdict.permit === undefined && verdict.overrideUsed !== true)) return;
-        await this.#grant(found, verdict, write);
+        await this.#grant({ ...found, snapshot }, verdict, write);
         return;
       } catch (error) {
         // Another member may have got the permit in the meantime.
@@ -132,11 +133,12 @@ export class Guard {
 
   /** Stores the permit before the pod is deleted. */
   #grant(
-    { policy }: PolicyTarget,
+    { policy, snapshot }: PolicyTarget,
     verdict: Verdict & { readonly kind: 'allowed' },
     write: GuardedWrite,
   ): Promise<void> {
     const { permit, overrideUsed = false } = verdict;
+    const { history } = snapshot.status;
     const { status = {} } = policy;
     const { name: member = '' } = write.object.metadata;
     const now = this.#options.clock.now();
@@ -148,7 +150,9 @@ export class Guard {
     const waiting = about(member, progress.AwaitingDisruption({ member }));
     const next: PolicyStatus = {
       ...(status.phase === 'Settled' ? withPhase(status, 'Waiting', waiting, now) : status),
-      ...(permit === undefined ? {} : { permit }),
+      ...(permit === undefined ? {} : { permit, approval: approvalOf(permit, snapshot) }),
+      // What the member must come back with. Only the controller records a loss, because a reused answer may predate the history.
+      ...(history?.every(({ lost }) => lost === undefined) && { history }),
       timeline: withEvents(status, [event], now),
     };
     return storeStatus(this.#options.client, policy, next, overrideUsed);

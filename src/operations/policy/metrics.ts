@@ -1,6 +1,6 @@
 import type { MetricLabels, MetricsText } from '../../base/prometheus.ts';
 import { parseTime } from '../../base/time.ts';
-import type { DataPolicy, MemberStatus, PolicyStatus } from '../base/data-policy.ts';
+import { type DataPolicy, HEALTH_STATES, type MemberStatus, type PolicyStatus } from '../base/data-policy.ts';
 
 /** Labels and value. An unknown value has no sample, so it is never taken for 0. */
 type Sample = readonly [MetricLabels, number | boolean | undefined];
@@ -24,6 +24,11 @@ const GAUGES: readonly (readonly [string, string, Samples])[] = [
     'policy_phase',
     'Whether the DataPolicy is in this phase.',
     ({ phase }) => PHASES.map((each) => [{ phase: each }, each === phase]),
+  ],
+  [
+    'database_health',
+    'Whether the database is in this state.',
+    ({ health }) => HEALTH_STATES.map((state) => [{ state }, state === (health?.state ?? 'unknown')]),
   ],
   [
     'policy_held',

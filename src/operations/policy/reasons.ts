@@ -1,7 +1,9 @@
 // Everything a DataPolicy reports. The codes are part of the API: docs/reference/policy-reasons.md lists them.
+
 import type { ActionName } from '../base/data-policy.ts';
 import { type Reason, reason, reasons } from '../base/reason.ts';
 import { counted, listed } from '../base/text.ts';
+import { HOW_TO_QUERY } from '../members/reasons.ts';
 
 /** A reason for the status or the timeline. */
 export interface Statement extends Reason {
@@ -50,21 +52,15 @@ export const health = reasons({
   PodMissing: (p: Member) => `${p.member} has no pod`,
   MemberTerminating: (p: Member) => `${p.member} is terminating`,
   MemberNotReady: (p: Member) => `${p.member} is not Ready`,
+  ScaledToZero: (_: None) => 'the database is scaled to 0',
   MemberNotQueried: (p: Member) => `${p.member} has not been queried yet`,
-  MemberStateUnknown: (p: Member & { error?: string }) =>
-    `${p.member} does not report its state${p.error === undefined ? '' : ` (${p.error})`}`,
-  MemberPositionUnknown: (p: Member) =>
-    `${p.member} reports no replication position, so whether it has caught up is unknown. Its profile needs the fact received, lag or healthy`,
-  MemberTermOutdated: (p: Member & { term: number; latestTerm: number }) =>
-    `${p.member} is in term ${p.term}, but the latest term is ${p.latestTerm}`,
-  MemberLagging: (p: Member & { lag: number; unit: string }) => `${p.member} is ${p.lag} ${p.unit} behind the leader`,
 });
 
 /** Why a member may not be updated, removed or stopped now. "It" is that member. */
 export const gate = reasons({
   NoProfile: (_: None) => 'no DataProfile matches the StatefulSet. Name one in its annotation perdure.dev/data-profile',
-  NoLeader: (_: None) => 'there is no leader. If it runs in another StatefulSet, list both in spec.sets',
-  MultipleLeaders: (p: { leaders: readonly string[] }) => `${listed(p.leaders)} each report being the leader`,
+  ProfileNotFound: (p: { profile: string }) =>
+    `the annotation perdure.dev/data-profile names the profile ${p.profile}, which does not exist. Correct the name, or create the DataProfile`,
   BackupRequired: (p: { seconds: number }) =>
     `rollout.requireBackupSeconds is set, and no backup from the last ${p.seconds} s has passed a restore test`,
   PausedBeforeLeader: (_: None) => 'it is the leader, and rollout.pauseBeforeLeader is set',
@@ -107,7 +103,11 @@ export const gate = reasons({
   PermitInUse: (p: Member) => `only one member may be disrupted at a time, and ${p.member} holds the permit`,
   StillResponding: (_: None) =>
     'it still responds, and could keep writing alongside its replacement. Delete it without --force',
-  ReadyButStateUnknown: (_: None) => 'it is Ready but does not report its state',
+  ReadyButStateUnknown: (p: { error?: string }) =>
+    `it is Ready but does not report its state${detail(p.error)}. ${HOW_TO_QUERY}`,
+  FeedsReplicas: (p: { members: readonly string[] }) =>
+    `it is the upstream of ${listed(p.members)}. Point that replication at a member that remains`,
+  LastPersistentCopy: (_: None) => 'none of the remaining members is known to persist its data',
   ChangingTooFast: (_: None) => 'the pod or its StatefulSet kept changing while the members were queried. Try again',
   ScaleToZeroDeletesVolumes: (_: None) =>
     'scaling to 0 would delete the volumes of all members (persistentVolumeClaimRetentionPolicy.whenScaled is Delete)',
@@ -162,6 +162,7 @@ export const progress = reasons({
   ActionOverridden: (p: OfAction) => `stopped ${activity(p)} by override`,
   DisruptionAllowed: (p: Member & { action: 'Evict' | 'Delete'; user: string; overridden: boolean }) =>
     `${p.user} ${p.action === 'Evict' ? 'evicted' : 'deleted'} ${p.member}${p.overridden ? ' by override' : ''}`,
+  DataAccepted: (_: None) => "accepted the leader's present data by override",
   AwaitingDisruption: (p: Member) => `waiting for ${p.member} to stop`,
   Soaking: (p: Member & { soakMs: number }) => `${p.member} is back and must stay healthy for ${p.soakMs / 1000} s`,
   MemberRecovered: (p: Member) => `${p.member} is healthy again`,
@@ -181,6 +182,14 @@ export const holding = (member: string, action: Action, why: Reason): Reason =>
 /** The next member waits for the one that holds the permit. */
 export const queued = (member: string, action: Action, why: Reason): Reason =>
   inContext(why, { action }, `waiting to ${VERBS[action]} ${member}: ${why.message}`);
+
+/** A removal is held only because the member's data would be deleted with it. */
+export const beforeDeletingData = (why: Reason): Reason =>
+  inContext(
+    why,
+    { deletesData: true },
+    `its data would be deleted, and ${why.message}. Fix that, or keep the data on a claim with persistentVolumeClaimRetentionPolicy.whenScaled: Retain`,
+  );
 
 export const oneAtATime = (why: Reason): Reason =>
   inContext(why, {}, `only one member may be disrupted at a time, and ${why.message}`);

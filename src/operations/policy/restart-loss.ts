@@ -3,9 +3,10 @@ import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { databaseOf, knownImageOf } from '../databases/identify.ts';
 import { containerFor } from '../members/select.ts';
+import { isRunning } from './data-gates.ts';
 import { gate } from './reasons.ts';
 import { allMembers } from './sets.ts';
-import { type PolicySnapshot, reportOf } from './snapshot.ts';
+import { leadersOf, type PolicySnapshot, reportOf } from './snapshot.ts';
 
 /** Whether files at this path of the database container outlive the pod. Null if that depends on an image that we do not know. */
 function outlivesPod(directory: string, pod: Pod, { facts, profile }: PolicySnapshot): boolean | null {
@@ -33,4 +34,11 @@ export function lossOnRestart(pod: Pod, snapshot: PolicySnapshot): Reason | null
   const isKept = directory?.startsWith('/') ? outlivesPod(directory, pod, snapshot) : true;
   if (persistent === null || isKept === null) return gate.LeaderPersistenceUnknown({ hasFollowers });
   return isKept ? null : gate.LeaderDataNotOnVolume({ hasFollowers, directory: directory ?? '' });
+}
+
+/** The same for a running member that does not respond. It may be the leader if no other member is, with its data only in memory. */
+export function lossIfLeader(pod: Pod, snapshot: PolicySnapshot): Reason | null {
+  const { role, persistent } = reportOf(pod.metadata.name ?? '', snapshot) ?? {};
+  const mayLead = role === null && leadersOf(snapshot).length === 0 && isRunning(pod, snapshot);
+  return mayLead && persistent === null && !snapshot.spec.allowDataLoss ? gate.PossibleLeaderMayRestartEmpty({}) : null;
 }

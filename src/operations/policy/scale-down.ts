@@ -1,6 +1,7 @@
 import { isTerminating } from '../base/facts/pod-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import { awaitAction, drain } from './actions.ts';
+import { databaseGate, departureGate, withoutProfile } from './data-gates.ts';
 import {
   type Decision,
   type DecisionBase,
@@ -14,7 +15,7 @@ import {
 } from './decision.ts';
 import { canSwitchOver, singleLeaderGate, switchoverTo, whyNeeded } from './gates.ts';
 import type { PermitState } from './permit.ts';
-import { about, gate, progress, queued } from './reasons.ts';
+import { about, gate, health, progress, queued } from './reasons.ts';
 import { allMembers, isStopped } from './sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnhealthy } from './snapshot.ts';
 import { leaveGate } from './verdict-gates.ts';
@@ -58,8 +59,12 @@ export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: D
       events: [...base.events, about(name, progress.RemovalOverridden({ member: name }))],
     };
   const closed = removalGate(pod, snapshot);
+  // An interrupted batch can be what makes the database unhealthy, and only the drain can finish it.
+  const mustRepair = base.action?.name === 'drain' && reportOf(name, snapshot)?.interrupted === true;
   if (closed === null) return drain(name, snapshot, base) ?? removeVoter(name, snapshot, unapproved) ?? approved;
-  return isSwitchover(closed) ? switchingOver(closed, base) : held(name, 'Remove', closed, snapshot, base);
+  return isSwitchover(closed)
+    ? switchingOver(closed, base)
+    : held(name, 'Remove', closed, snapshot, { ...base, ...(mustRepair && { step: true }) });
 }
 
 /**
@@ -116,7 +121,7 @@ function removeVoter(name: string, snapshot: PolicySnapshot, removing: Decision)
  * unless it has restarted and its start script has added it again.
  */
 export function recheckRemoval(pod: Pod, snapshot: PolicySnapshot): GateResult {
-  const objection = leaveGate(pod.metadata.name ?? '', snapshot);
+  const objection = databaseGate(snapshot) ?? leaveGate(pod.metadata.name ?? '', snapshot);
   if (objection !== null || snapshot.profile?.verdicts === true) return objection;
   if (snapshot.profile?.leave === undefined) return removalGate(pod, snapshot);
   const { voters = 0, others = 0 } = votersOf(pod.metadata.name ?? '', snapshot) ?? {};
@@ -127,12 +132,15 @@ export function recheckRemoval(pod: Pod, snapshot: PolicySnapshot): GateResult {
 export function removalGate(pod: Pod, snapshot: PolicySnapshot): GateResult {
   const { data, profile } = snapshot;
   const name = pod.metadata.name ?? '';
-  if (profile === undefined) return null;
+  if (profile === undefined) return withoutProfile(snapshot);
+  const closed = databaseGate(snapshot);
+  if (closed !== null) return closed;
   for (const member of allMembers(snapshot)) {
     const why = whyUnhealthy(member, snapshot);
     if (why !== null) return why;
   }
-  if (profile.verdicts === true) return null;
+  if (data === null) return health.MemberNotQueried({ member: name });
+  if (profile.verdicts === true) return departureGate(pod, data, snapshot);
   const leaderless = singleLeaderGate(snapshot);
   if (leaderless !== null) return leaderless;
   if (votersOf(name, snapshot)?.voters === 0) return gate.VotersUnknown({});
@@ -140,9 +148,9 @@ export function removalGate(pod: Pod, snapshot: PolicySnapshot): GateResult {
     const switchover = canSwitchOver(name, snapshot) ? switchoverTo(name, allMembers(snapshot), snapshot) : undefined;
     if (switchover !== undefined) return switchover;
     // Voters elect a new leader themselves.
-    if (data?.votes !== true) return gate.LeaderCannotLeave({ candidate: allMembers(snapshot)[0]?.name ?? '' });
+    if (!data.votes) return gate.LeaderCannotLeave({ candidate: allMembers(snapshot)[0]?.name ?? '' });
   }
-  // It leaves the membership first, which lowers the quorum.
-  if (profile.leave !== undefined) return null;
-  return whyNeeded(pod, data!, snapshot.spec.maxLag);
+  // With `leave` it is first taken out of the membership, which lowers the quorum.
+  const needed = profile.leave === undefined ? whyNeeded(pod, data, snapshot.spec.maxLag) : null;
+  return needed ?? departureGate(pod, data, snapshot);
 }

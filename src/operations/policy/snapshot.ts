@@ -5,9 +5,8 @@ import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import type { DataProfile } from '../databases/profile.ts';
-import { lagsOf } from '../members/may-stop.ts';
+import { whyNotHealthy } from '../members/health.ts';
 import { containerFor } from '../members/select.ts';
-import { errorOf, objectionToHealth } from '../members/verdicts.ts';
 import { health, type Statement } from './reasons.ts';
 
 /** What the API server holds about a StatefulSet and its policy. */
@@ -70,18 +69,7 @@ export function whyUnhealthy(of: Member, snapshot: PolicySnapshot): Reason | nul
   if (unavailable !== null) return unavailable;
   const report = reportOf(member, snapshot);
   if (data === null || report === undefined) return health.MemberNotQueried({ member });
-  const objection = objectionToHealth(report);
-  if (objection !== null) return objection;
-  const { role, received, term, silent, healthy } = report;
-  const unknown = health.MemberStateUnknown({ member, ...errorOf(report) });
-  if (data.verdicts === true) return healthy === undefined ? unknown : null;
-  if (role === null) return unknown;
-  if (received === null && !data.votes)
-    return silent === undefined ? health.MemberPositionUnknown({ member }) : unknown;
-  const latestTerm = Math.max(...data.members.map((each) => each.term ?? 0));
-  if (term !== null && term < latestTerm) return health.MemberTermOutdated({ member, term, latestTerm });
-  const lag = lagsOf(report, data).received;
-  return lag !== null && lag > spec.maxLag ? health.MemberLagging({ member, lag, unit: data.unit }) : null;
+  return whyNotHealthy(report, data, spec.maxLag);
 }
 
 export const leadersOf = ({ data }: PolicySnapshot): readonly string[] =>

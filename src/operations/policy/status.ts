@@ -1,5 +1,7 @@
 import { rfc3339 } from '../../base/time.ts';
 import {
+  ACCEPT_DATA,
+  type HealthStatus,
   type ObservedFormat,
   type Phase,
   type PolicyStatus,
@@ -7,11 +9,14 @@ import {
   withOverrideHint,
 } from '../base/data-policy.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
-import type { Decision } from './decision.ts';
+import { whyDataLost, withHistory } from '../members/history.ts';
+import { approvalOf } from './approval.ts';
+import { type Decision, overrideCommand } from './decision.ts';
 import { leadersAfter } from './failovers.ts';
 import { formatBarrier } from './format-barrier.ts';
+import { healthAfter, healthWithoutQuery, historyAfter } from './health.ts';
 import { membersAfter } from './members.ts';
-import type { Statement } from './reasons.ts';
+import { about, type Statement } from './reasons.ts';
 import { leaderAfter } from './roles.ts';
 import { governedMembers, isStopped } from './sets.ts';
 import { imageOf, type ObjectSnapshot, type PolicySnapshot, reportOf, withPartnersOf } from './snapshot.ts';
@@ -39,24 +44,54 @@ function learnedFormats(snapshot: PolicySnapshot): readonly ObservedFormat[] {
   return [...known.values()].slice(-MAX_IMAGES);
 }
 
+/** Compares the reports with the stored history. A cache that may lose its data has none. */
+function compared(data: SetDataFacts, { facts, partners = [], status, spec, override }: ObjectSnapshot): SetDataFacts {
+  const sets = [facts, ...partners.map((each) => each.facts)].map(({ set }) => set);
+  return spec.allowDataLoss ? data : withHistory(data, override === ACCEPT_DATA ? [] : (status.history ?? []), sets);
+}
+
 /** Adds what the members reported. */
-export function withAnswers(objects: ObjectSnapshot, data: SetDataFacts | null, now: number): PolicySnapshot {
-  if (data === null) return { ...objects, data, now };
+export function withAnswers(objects: ObjectSnapshot, answers: SetDataFacts | null, now: number): PolicySnapshot {
+  if (answers === null)
+    return {
+      ...objects,
+      data: null,
+      now,
+      status: withHealth(objects.status, healthWithoutQuery({ ...objects, now }), now),
+    };
+  const data = compared(answers, objects);
   const other =
     data.profile === objects.profile?.name ? undefined : objects.profiles?.find(({ name }) => name === data.profile);
   const profile = other === undefined ? objects.profile : { ...other, connection: objects.spec.connection };
   const snapshot: PolicySnapshot = { ...withPartnersOf(data, objects), profile, data, now };
-  const { leaders, events: changes } = leadersAfter(snapshot.status, data);
+  const { leaders, events } = leadersAfter(snapshot.status, data);
+  const loss = objects.status.history?.some(({ lost }) => lost) ? null : whyDataLost(data);
+  const changes =
+    loss === null ? events : [...events, about(objects.facts.name, loss, overrideCommand(objects, ACCEPT_DATA))];
   const leader = snapshot.spec.labelRoles ? leaderAfter(snapshot.status.leader, data) : undefined;
   const learned = {
     formats: learnedFormats(snapshot),
     members: membersAfter(snapshot, data),
     ...{ profile: data.profile, unit: data.unit },
     ...(leader && { leader }),
+    ...((data.history ?? objects.status.history) && { history: historyAfter(snapshot, data) }),
     ...((leaders.length > 0 || snapshot.status.leaders !== undefined) && { leaders }),
     ...(changes.length > 0 && { timeline: withEvents(snapshot.status, changes, now) }),
   };
-  return { ...snapshot, changes, status: { ...snapshot.status, ...learned } };
+  return {
+    ...snapshot,
+    changes,
+    status: withHealth({ ...snapshot.status, ...learned }, healthAfter(snapshot, data), now),
+  };
+}
+
+/** Sets the assessment, and the condition that summarizes it. */
+function withHealth(status: PolicyStatus, health: HealthStatus | undefined, now: number): PolicyStatus {
+  if (health === undefined) return status;
+  const { state, problems } = health;
+  const { reason = 'Healthy', message = '' } = (state === 'healthy' ? undefined : problems[0]) ?? {};
+  const holds = state === 'unknown' ? null : state === 'healthy';
+  return { ...status, health, conditions: withCondition(status, 'Healthy', holds, reason, message, now) };
 }
 
 /** Sets the phase, its reason, and the condition that `kubectl wait` uses. */
@@ -70,12 +105,12 @@ export function withPhase(before: PolicyStatus, phase: Phase, why: Statement | u
 function withCondition(
   { conditions = [] }: PolicyStatus,
   type: string,
-  holds: boolean,
+  holds: boolean | null,
   reason: string,
   message: string,
   now: number,
 ) {
-  const status = holds ? 'True' : 'False';
+  const status = holds === null ? 'Unknown' : holds ? 'True' : 'False';
   const last = conditions.find((each) => each.type === type);
   const next = {
     type,
@@ -84,7 +119,9 @@ function withCondition(
     message,
     lastTransitionTime: last?.status === status ? last.lastTransitionTime : rfc3339(now),
   };
-  return last === undefined ? [...conditions, next] : conditions.map((each) => (each === last ? next : each));
+  const all = last === undefined ? [...conditions, next] : conditions.map((each) => (each === last ? next : each));
+  // Scripts read the other conditions by their index.
+  return all.toSorted((a, b) => Number(a.type === 'Healthy') - Number(b.type === 'Healthy'));
 }
 
 const SERVICES_KEPT = 'ServicesKept';
@@ -133,10 +170,15 @@ export function statusAfter(snapshot: PolicySnapshot, decision: Decision): Polic
   const isSameStep = revision === status.revision && (permit === undefined || switchover !== undefined);
   const switchovers = (isSameStep ? handOvers : 0) + (switchover === undefined ? 0 : 1);
   const timeline = withEvents(status, events, now);
+  const isNew =
+    permit !== undefined &&
+    permit.uid !== '' &&
+    (permit.uid !== status.permit?.uid || permit.since !== status.permit.since);
   return {
     ...withPhase(kept, phase, why, now),
     ...(revision === undefined ? {} : { revision }),
     ...(permit === undefined ? {} : { permit }),
+    ...(isNew && { approval: approvalOf(permit, snapshot) }),
     ...(action === undefined ? {} : { action }),
     ...((decision.afterRolloutDue ?? afterRolloutDue) === true && { afterRolloutDue: true }),
     ...(switchovers === 0 ? {} : { handOvers: switchovers }),

@@ -252,7 +252,7 @@ it('updates no member by the permit of a scale-down that was cancelled', () => {
   expect(judge(snapshot, 2, { byController: true }).why).toMatchObject({ reason: 'AwaitingTurn' });
 });
 
-it('stops a voter that is Ready and does not respond only where the others are a majority', () => {
+it('holds a voter that is Ready and does not respond', () => {
   const next = (...pods) => {
     const change = { spec: { replicas: pods.length }, status: { updateRevision: NEW } };
     return decide(see({ profile: ETCD, change, pods, members: { [pods.at(-1).metadata.name]: { role: null } } }));
@@ -261,7 +261,7 @@ it('stops a voter that is Ready and does not respond only where the others are a
     reason: 'QuorumLost',
     params: { responding: 1, voters: 2, quorum: 2 },
   });
-  expect(next(pod(0), pod(1), pod(2)).permit.member).toBe('web-2');
+  expect(next(pod(0), pod(1), pod(2)).why.reason).toBe('ReadyButStateUnknown');
   expect(next(pod(0), pod(1, unready(60))).permit.member, 'the update may fix it').toBe('web-1');
   const silent = { profile: { ...ETCD, leave: undefined }, members: { 'web-1': { role: null } } };
   expect(decide(see({ ...silent, replicas: 1, pods: [pod(0), pod(1)] })).why).toMatchObject({ reason: 'QuorumLost' });

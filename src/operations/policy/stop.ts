@@ -2,15 +2,17 @@ import { type ActionStatus, type Permit, withoutOverrideHint } from '../base/dat
 import { isDone, isReady, isTerminating, revisionLabel } from '../base/facts/pod-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
-import { neededMembers } from '../members/may-stop.ts';
-import { responds } from '../members/verdicts.ts';
+import { whyDataLost } from '../members/history.ts';
+import { irreplaceable, whyOtherObjects } from '../members/may-stop.ts';
+import { errorOf, responds } from '../members/verdicts.ts';
 import { drainGate, preparationOf } from './actions.ts';
+import { databaseGate, restartGate, withoutProfile } from './data-gates.ts';
 import { type GateResult, isStale, isSwitchover, permitFor, type Switchover } from './decision.ts';
 import { formatBarrier } from './format-barrier.ts';
 import { canSwitchOver, switchoverTo, updateGate } from './gates.ts';
 import { stillDown } from './permit.ts';
-import { gate, health, oneAtATime } from './reasons.ts';
-import { lossOnRestart } from './restart-loss.ts';
+import { gate, oneAtATime } from './reasons.ts';
+import { lossIfLeader, lossOnRestart } from './restart-loss.ts';
 import { isVoter, recheckRemoval, removalGate } from './scale-down.ts';
 import { allMembers, governedMembers, isStopped } from './sets.ts';
 import {
@@ -51,11 +53,6 @@ function isBroken(pod: Pod, snapshot: ObjectSnapshot & Partial<PolicySnapshot>):
   const isOut = isDone(pod) || (!isReady(pod) && !isTerminating(pod));
   return !facts.condemned.includes(pod) && isOut && isDown(pod, { data }) && !isPreparing;
 }
-
-/** Whether members that are not Ready may report that they serve, or are recovering. */
-const knowsBetter = ({ profile }: ObjectSnapshot): boolean =>
-  profile?.driver !== undefined ||
-  profile?.observe.some(({ facts }) => 'healthy' in facts || 'recovering' in facts) === true;
 
 /** The stored action, if this pod has to wait for it. */
 function actionInTheWay(pod: Pod, { status: { action } }: ObjectSnapshot): Reason | undefined {
@@ -101,12 +98,25 @@ const otherUnavailable = (pod: Pod, snapshot: ObjectSnapshot): Reason | undefine
     (member) => (member.pod === pod ? null : whyUnavailable(member, snapshot)) ?? [],
   )[0];
 
-/** A member on a node that has just died is still Ready for most of a minute. */
-function otherUnresponsive(name: string, snapshot: PolicySnapshot): string | undefined {
-  return allMembers(snapshot).find((member) => {
-    const report = reportOf(member.name, snapshot);
-    return member.name !== name && report?.role == null && report?.learner !== true;
-  })?.name;
+/** Readiness is not enough: a member stays Ready without replicating, and for most of a minute after its node has died. */
+function otherUnhealthy(name: string, snapshot: PolicySnapshot): Reason | null {
+  const { data, spec } = snapshot;
+  const own = reportOf(name, snapshot);
+  for (const member of allMembers(snapshot).filter((each) => each.name !== name)) {
+    const other = reportOf(member.name, snapshot);
+    const why =
+      data && own && other && !data.verdicts
+        ? whyOtherObjects(own, other, data, spec.maxLag)
+        : whyUnhealthy(member, snapshot);
+    if (why !== null) return oneAtATime(why);
+  }
+  return null;
+}
+
+/** A pod that is not Ready serves no clients, but its server may still hold data in memory, or acknowledge commits. */
+function unreadyGate(pod: Pod, snapshot: PolicySnapshot): Reason | null {
+  const objection = stopGate(pod, snapshot, 'Stop') ?? restartGate(pod, snapshot) ?? lossOnRestart(pod, snapshot);
+  return objection ?? lossIfLeader(pod, snapshot);
 }
 
 /** The verdict that follows from the API objects alone. Null if the members must be queried. */
@@ -125,11 +135,13 @@ export function judgeWithoutQuery(
   const { permit } = status;
   if (isTerminating(pod) && !force) return ALLOWED;
   const own = permitOf(pod, snapshot);
-  if (own !== undefined && (!force || (own.reason === 'LetGo' && !isTerminating(pod))) && !isStale(own, snapshot))
+  if (own?.reason === 'LetGo' && !isTerminating(pod)) return ALLOWED;
+  const down = facts.condemned.includes(pod) ? undefined : otherUnavailable(pod, snapshot);
+  // The controller has just queried the members for this permit. An eviction that is retried is judged again.
+  if (own !== undefined && own.reason !== 'Stop' && !force && !isStale(own, snapshot) && down === undefined)
     return ALLOWED;
   if (isBroken(pod, snapshot)) {
-    const isPlain =
-      replacementImages(pod, snapshot).length === 0 && !(pod.status.phase === 'Running' && knowsBetter(snapshot));
+    const isPlain = replacementImages(pod, snapshot).length === 0 && pod.status.phase !== 'Running';
     return profile === undefined || isPlain ? allow(pod, snapshot) : null;
   }
   if (!isTerminating(pod) && own === undefined) {
@@ -146,10 +158,10 @@ export function judgeWithoutQuery(
     if (holder !== undefined) return refused(gate.PermitInUse({ member: holder }));
     const busy = actionInTheWay(pod, snapshot);
     if (busy !== undefined) return refused(busy);
-    const down = facts.condemned.includes(pod) ? undefined : otherUnavailable(pod, snapshot);
-    if (down !== undefined) return refused(oneAtATime(down));
   }
-  return profile === undefined ? allow(pod, snapshot) : null;
+  if (isTerminating(pod)) return profile === undefined ? allow(pod, snapshot) : null;
+  if (down !== undefined) return refused(oneAtATime(down));
+  return profile === undefined ? refused(withoutProfile(snapshot)) : null;
 }
 
 /** Whether a member may stop now, given what all members report. */
@@ -161,7 +173,7 @@ export function judgeStop(pod: Pod, snapshot: PolicySnapshot, request: StopReque
   const { data, facts, spec } = snapshot;
   const [barrier] = replacementImages(pod, snapshot).flatMap((image) => formatBarrier([name], snapshot, image) ?? []);
   if (barrier !== undefined) return refused(barrier);
-  if (isBroken(pod, snapshot)) return verdictOf(stopGate(pod, snapshot, 'Stop'), pod, snapshot);
+  if (isBroken(pod, snapshot)) return verdictOf(unreadyGate(pod, snapshot), pod, snapshot);
   if (request.force) {
     if (responds(report)) return refused(gate.StillResponding({}));
     // No response does not prove that it has stopped: our own connection may be what failed.
@@ -180,19 +192,13 @@ export function judgeStop(pod: Pod, snapshot: PolicySnapshot, request: StopReque
   const isExposed = next !== undefined && !facts.onDelete && facts.members.indexOf(next) >= facts.partition;
   const isUpdate = purpose === 'Update' || (request.byController && isExposed && mayBeOutdated(pod, snapshot));
   if (next !== undefined && isUpdate) return restart(updateGate(next, snapshot), pod, snapshot);
-  const objection = stopGate(pod, snapshot, 'Stop');
+  const objection = (data && whyDataLost(data)) ?? stopGate(pod, snapshot, 'Stop');
   if (objection !== null) return refused(objection);
-  if (data?.verdicts === true) {
-    const [why] = allMembers(snapshot).flatMap(
-      (member) => (member.pod === pod ? null : whyUnhealthy(member, snapshot)) ?? [],
-    );
-    return restart(why === undefined ? null : oneAtATime(why), pod, snapshot);
-  }
-  if (data === null || report?.role == null) return refused(gate.ReadyButStateUnknown({}));
-  const needed = neededMembers(data, spec.maxLag).find((each) => each.name === name);
-  if (needed !== undefined) return refused(needed.why);
-  const unresponsive = otherUnresponsive(name, snapshot);
-  if (unresponsive !== undefined) return refused(oneAtATime(health.MemberStateUnknown({ member: unresponsive })));
+  if (data === null || (data.verdicts !== true && report?.role == null))
+    return refused(gate.ReadyButStateUnknown(errorOf(report)));
+  const needed = irreplaceable(data, spec.maxLag).find((each) => each.name === name);
+  const closed = needed?.why ?? databaseGate(snapshot) ?? otherUnhealthy(name, snapshot) ?? restartGate(pod, snapshot);
+  if (closed !== null || data.verdicts === true) return restart(closed, pod, snapshot);
   const switches = leadersOf(snapshot).includes(name) && canSwitchOver(name, snapshot);
   return restart(
     (switches ? switchoverTo(name, allMembers(snapshot), snapshot) : null) ?? lossOnRestart(pod, snapshot),

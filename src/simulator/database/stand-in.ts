@@ -1,3 +1,4 @@
+import { SAFETY_FACT_NAMES } from '../../operations/databases/profile.ts';
 import type { DataProfile, Request } from '../../operations/members/index.ts';
 import type { Database } from './database.ts';
 import type { Dialect } from './dialects.ts';
@@ -6,9 +7,13 @@ const request = (path: string, post?: object): Request => ({ http: { port: 1, pa
 
 const OF_A_DRIVER = ['role', 'received', 'applied', 'format'];
 
+/** The simulated database has no identities, links or synchronous commits. */
 const factsTold = ({ observe, driver, votes }: DataProfile): readonly string[] =>
   driver === undefined
-    ? observe.flatMap(({ facts }) => Object.keys(facts ?? {})).map((name) => (name === 'lag' ? 'received' : name))
+    ? observe
+        .flatMap(({ facts }) => Object.keys(facts ?? {}))
+        .filter((name) => !SAFETY_FACT_NAMES.some((each) => each === name))
+        .map((name) => (name === 'lag' ? 'received' : name))
     : [...OF_A_DRIVER, ...(votes ? ['term', 'voters', 'id'] : [])];
 
 const VERDICTS = ['healthy', 'mayStop', 'mayLeave'];

@@ -1,3 +1,4 @@
+import { SAFETY_FACTS } from '../../base/member-facts.ts';
 import { dumpBackup } from '../mysql/backup.ts';
 import { replicationDriver } from '../mysql/replication.ts';
 import type { DataProfile } from '../profile.ts';
@@ -7,6 +8,7 @@ export const mariadb: DataProfile = {
   images: ['mariadb'],
   unit: 'transactions',
   votes: false,
+  reports: SAFETY_FACTS,
   observe: [],
   driver: replicationDriver('mariadb'),
   backup: dumpBackup('mariadb'),

@@ -1,4 +1,5 @@
 // The verdicts of Group Replication.
+
 import { unless, YES } from '../../base/member-facts.ts';
 import type { Reason } from '../../base/reason.ts';
 import type { Report } from '../driver.ts';
@@ -6,6 +7,7 @@ import type { Sample } from './client.ts';
 import { sizeOf, subtract, union } from './gtid-set.ts';
 import { mysql } from './reasons.ts';
 import { errantIn } from './replication.ts';
+import { identityOf, writesOf } from './safety.ts';
 import type { GroupMember } from './server.ts';
 
 export interface Group {
@@ -88,8 +90,8 @@ export function groupReports(
     const recovering = isRecovering
       ? { value: true, why: mysql.MysqlMemberState({ state: 'RECOVERING' }) }
       : { value: false };
-    const own = { id, version, format, recovering, mayLeave };
-    if ('reason' in group) return { ...own, healthy: unless(group), mayStop: unless(group) };
+    const own = { id, version, format, recovering, mayLeave, identity: identityOf(sample.now) };
+    if ('reason' in group) return { ...own, writes: null, healthy: unless(group), mayStop: unless(group) };
     const [state, lag] = [stateOf(sample, group), lagOf(sample, group)];
     const lagging = lag > maxLag ? mysql.MysqlLagging({ lag, maxLag }) : null;
     const role = entryOf(sample, group.view)?.role === 'PRIMARY' ? 'leader' : 'follower';
@@ -98,6 +100,7 @@ export function groupReports(
     return {
       ...own,
       ...{ lag, voters: group.view.length, role: state === 'ONLINE' && group.singlePrimary ? role : null },
+      writes: state === 'ONLINE' && role === 'leader' ? writesOf(sample.now) : null,
       healthy: unless(state === 'ONLINE' ? lagging : mysql.MysqlMemberState({ state })),
       mayStop: needed === null ? YES : { ...unless(needed), downtimeOnly: group.view.length <= 2 },
     };

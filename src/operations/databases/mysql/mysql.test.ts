@@ -42,7 +42,10 @@ describe('asynchronous replication', () => {
       recorded(`${flavor}-replica`),
     );
     expect(leader).toMatchObject({ role: 'leader', directory: '/var/lib/mysql/data', received: 2 });
-    expect(follower).toEqual({ ...leader, role: 'follower' });
+    const { version, format, directory, received, applied } = leader;
+    const link = { upstream: 'db-0', receiving: true, applying: true };
+    expect(follower).toMatchObject({ version, format, directory, received, applied, role: 'follower', link });
+    expect(follower.healthy).toBeUndefined();
   });
 
   it('names the other profile for a member of a group', async () => {

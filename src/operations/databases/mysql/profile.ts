@@ -1,3 +1,4 @@
+import { SAFETY_FACTS } from '../../base/member-facts.ts';
 import type { Action, Session, Task } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
 import { dumpBackup } from './backup.ts';
@@ -13,7 +14,13 @@ const COMMON = {
   backup: dumpBackup('mysql'),
 };
 
-export const mysql: DataProfile = { ...COMMON, name: 'mysql', votes: false, driver: replicationDriver('mysql') };
+export const mysql: DataProfile = {
+  ...COMMON,
+  name: 'mysql',
+  votes: false,
+  reports: SAFETY_FACTS,
+  driver: replicationDriver('mysql'),
+};
 
 const sampleGroup = (session: Session) =>
   sampleAll(session, 'mysql', 5, (samples) => {
@@ -34,6 +41,7 @@ export const mysqlGroupReplication: DataProfile = {
   name: 'mysql-group-replication',
   votes: true,
   verdicts: true,
+  reports: ['identity', 'writes'],
   // Where the settings are in a file, the `mysql` profile finds the group and names this one.
   matches: ({ command = [], args = [] }) =>
     /group[-_]replication[-_]group[-_]name/.test([...command, ...args].join(' ')),

@@ -1,4 +1,5 @@
 // Asynchronous replication, for MySQL and MariaDB. The policy's gates compare the positions; the verdicts here only object.
+
 import { unless } from '../../base/member-facts.ts';
 import type { Reason } from '../../base/reason.ts';
 import { shortened } from '../../base/text.ts';
@@ -6,6 +7,7 @@ import type { Driver, Report } from '../driver.ts';
 import { type Flavor, type Sample, sampleAll } from './client.ts';
 import { formatGtidSet, type GtidSet, sizeOf, subtract, union } from './gtid-set.ts';
 import { mysql } from './reasons.ts';
+import { commitOf, identityOf, linkOf, localWritesOf, writesOf } from './safety.ts';
 import type { Coordinates, Server } from './server.ts';
 
 interface Progress {
@@ -16,8 +18,19 @@ interface Progress {
   readonly misdirected?: Reason;
 }
 
-const roleOf = ({ channels, readOnly }: Server): 'leader' | 'follower' | null =>
-  channels.length > 0 ? 'follower' : readOnly ? null : 'leader';
+/** A read-only server without a source leads only if there is no other candidate, and any replicas follow it. */
+function roleIn(
+  samples: readonly Sample[],
+  { id, channels, readOnly }: Server,
+  isComplete: boolean,
+): 'leader' | 'follower' | null {
+  if (channels.length > 0) return 'follower';
+  const isFollowed = samples.every(
+    ({ now }) => now.channels === channels || now.channels.some(({ source }) => source === id),
+  );
+  return !readOnly || (isComplete && isFollowed) ? 'leader' : null;
+}
+
 const receivedBy = ({ applied, channels }: Server): GtidSet =>
   union(applied, ...channels.map(({ retrieved }) => retrieved));
 
@@ -68,6 +81,7 @@ function whyStopped({ channels }: Server): Reason | null {
 
 /** `isComplete`: every member answered, so a primary that is not among them is in another StatefulSet. */
 export function replicationReports(samples: readonly Sample[], isComplete: boolean): Record<string, Report> {
+  const roleOf = (server: Server) => roleIn(samples, server, isComplete);
   const leaders = samples.filter(({ now }) => roleOf(now) === 'leader');
   const [primary] = leaders.length === 1 ? leaders : [];
   const usesGtids = samples.every(({ now }) =>
@@ -93,9 +107,13 @@ export function replicationReports(samples: readonly Sample[], isComplete: boole
   const reportOf = (sample: Sample): Report => {
     const { version, format, directory } = sample.now;
     const { received = null, applied = null, diverged, misdirected } = progressOf(sample);
-    const objection = diverged ?? whyStopped(sample.now) ?? misdirected;
+    const role = roleOf(sample.now);
+    const objection = role === null ? mysql.MysqlNoSource({}) : (diverged ?? whyStopped(sample.now) ?? misdirected);
     return {
-      ...{ role: roleOf(sample.now), version, format, directory, received, applied },
+      ...{ role, version, format, directory, received, applied, identity: identityOf(sample.now) },
+      ...(role === 'leader'
+        ? { writes: writesOf(sample.now), commit: commitOf(sample, samples, isComplete) }
+        : { writes: null, commit: null, link: linkOf(sample, samples), soleCopies: localWritesOf(sample, primary) }),
       ...(!usesGtids && { unit: 'bytes' }),
       ...(objection && { healthy: unless(objection) }),
       ...(sample === last && { mayStop: unless(mysql.MysqlLastReplica({ broken })) }),

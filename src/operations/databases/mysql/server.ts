@@ -18,6 +18,7 @@ export interface Channel {
   readonly applierError: number;
   /** False for a MariaDB replica that uses file and offset. */
   readonly usesGtids: boolean;
+  readonly delayed: boolean;
   readonly retrieved: GtidSet;
   readonly read: Coordinates;
   readonly executed: Coordinates;
@@ -50,6 +51,14 @@ export interface Server {
   /** Its binary logs, each with the offset of its end. */
   readonly logs: readonly Coordinates[];
   readonly channels: readonly Channel[];
+  /** MariaDB: the last GTID that it has of each domain and originating server. */
+  readonly origins: readonly string[];
+  /** MariaDB: how many replicas are connected to it. */
+  readonly replicas: number | undefined;
+  /** Present if its commits wait for semisynchronous replicas. */
+  readonly semiSync?: { readonly needed: number; readonly clients: number; readonly fallsBack: boolean };
+  /** It is a semisynchronous replica. */
+  readonly acknowledges: boolean;
   /** Present if Group Replication is configured, even if it is stopped. */
   readonly group?: { readonly singlePrimary: boolean; readonly view: readonly GroupMember[] };
 }
@@ -60,12 +69,17 @@ const ENTITIES: Row = { lt: '<', gt: '>', amp: '&', quot: '"' };
 /** Counted in the size of an encrypted binary log, but not in its offsets. */
 const ENCRYPTION_HEADER_BYTES = 512;
 
+/** A commit that waits longer than this for a replica counts as blocked. The default timeout is 10 s. */
+const MAX_STALL_MS = 10_000;
+
+const modern = (name: string): string => name.toLowerCase().replace('master', 'source').replace('slave', 'replica');
+
 /** All rows of the client's XML output. Column names are in lower case, with MySQL 8.4's terms. */
 function rowsOf(xml: string): readonly Row[] {
   return [...xml.matchAll(/<row>(.*?)<\/row>/gs)].map(([, row = '']) =>
     Object.fromEntries(
       [...row.matchAll(/<field name="([^"]*)">([^<]*)<\/field>/g)].map(([, name = '', value = '']) => [
-        name.toLowerCase().replace('master', 'source').replace('slave', 'replica'),
+        modern(name),
         value.replace(/&(\w+);/g, (whole, entity) => ENTITIES[entity] ?? whole),
       ]),
     ),
@@ -80,6 +94,7 @@ const channelOf = (row: Row): Channel => ({
   receiverError: Number(row.last_io_errno ?? 0),
   applierError: Number(row.last_sql_errno ?? 0),
   usesGtids: row.using_gtid !== 'No',
+  delayed: Number(row.sql_delay) > 0,
   retrieved: union(parseGtidSet(row.retrieved_gtid_set ?? ''), parseGtidPosition(row.gtid_io_pos ?? '')),
   read: { file: row.source_log_file ?? '', offset: Number(row.read_source_log_pos) },
   executed: { file: row.relay_source_log_file ?? '', offset: Number(row.exec_source_log_pos) },
@@ -91,14 +106,25 @@ function formatOf(version: string): string {
   return major === '8' && minor === '0' && Number(patch) < 34 ? version : `${major}.${minor}`;
 }
 
+/** MariaDB always waits for one replica. */
+const semiSyncOf = (variables: Row): NonNullable<Server['semiSync']> => ({
+  needed: Number(variables.rpl_semi_sync_source_wait_for_replica_count ?? 1),
+  clients: Number(variables.rpl_semi_sync_source_clients),
+  fallsBack:
+    [variables.rpl_semi_sync_source_status, variables.rpl_semi_sync_source_wait_no_replica].includes('OFF') ||
+    Number(variables.rpl_semi_sync_source_timeout) <= MAX_STALL_MS,
+});
+
 /** Parses the output of status.sh. */
 export function parseServer(xml: string): Server {
   const rows = rowsOf(xml);
   const having = (column: string): readonly Row[] => rows.filter((row) => column in row);
-  const variables: Row = Object.fromEntries(having('variable_name').map((row) => [row.variable_name, row.value]));
+  const variables: Row = Object.fromEntries(
+    having('variable_name').map((row) => [modern(row.variable_name ?? ''), row.value ?? '']),
+  );
   const [own] = having('version');
   const version = /^[\d.]+/.exec(own?.version ?? '')?.[0];
-  if (own === undefined || version === undefined || variables.server_id === undefined)
+  if (own === undefined || version === undefined || variables.server_id === undefined || !/<\/resultset>\s*$/.test(xml))
     throw new Error('the answer of the server is incomplete');
   const executed = parseGtidSet(own.gtid_executed ?? '');
   const view = having('member_state').map((row) => ({
@@ -123,6 +149,10 @@ export function parseServer(xml: string): Server {
     channels: having('source_host')
       .filter((row) => !row.channel_name?.startsWith('group_replication_'))
       .map(channelOf),
+    origins: `${own.gtid_binlog_state},${own.gtid_replica_pos}`.match(/\d+-\d+-\d+/g) ?? [],
+    replicas: variables.replicas_connected === undefined ? undefined : Number(variables.replicas_connected),
+    acknowledges: variables.rpl_semi_sync_replica_status === 'ON',
+    ...(variables.rpl_semi_sync_source_enabled === 'ON' && { semiSync: semiSyncOf(variables) }),
     ...(variables.group_replication_group_name && { group: { singlePrimary, view } }),
   };
 }

@@ -10,9 +10,11 @@ esac
 [ "$log_bin" = 0 ] || replication="$replication SHOW BINARY LOGS;"
 # SHOW VARIABLES cuts long values off.
 case $version in
-  *MariaDB*) executed='@@gtid_binlog_pos AS gtid_binlog_pos, @@gtid_slave_pos AS gtid_slave_pos' ;;
+  *MariaDB*) executed='@@gtid_binlog_pos AS gtid_binlog_pos, @@gtid_slave_pos AS gtid_slave_pos, @@gtid_binlog_state AS gtid_binlog_state' ;;
   *) executed='@@global.gtid_executed AS gtid_executed' ;;
 esac
-sql --xml --column-names -e "$replication SELECT @@version AS version, $executed; SHOW GLOBAL VARIABLES WHERE Variable_name IN
+sql --xml --column-names -e "$replication SELECT @@version AS version, $executed;
+  SHOW GLOBAL STATUS WHERE Variable_name = 'Slaves_connected' OR Variable_name LIKE 'Rpl_semi_sync%status' OR Variable_name LIKE 'Rpl_semi_sync%clients';
+  SHOW GLOBAL VARIABLES WHERE Variable_name LIKE 'rpl_semi_sync%' OR Variable_name IN
   ('server_id', 'server_uuid', 'datadir', 'read_only', 'log_bin', 'gtid_mode', 'wsrep_on', 'group_replication_group_name',
   'group_replication_single_primary_mode')"

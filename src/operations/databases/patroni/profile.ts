@@ -1,7 +1,16 @@
 import { postgresqlBackup } from '../postgresql/backup.ts';
+import { LOGIN } from '../postgresql/login.ts';
+import { QUERY } from '../postgresql/profile.ts';
 import type { DataProfile } from '../profile.ts';
+import { shell } from '../shell/script.ts';
+import { derive } from './replication.ts';
 
 const switchover = (post: object) => ({ http: { port: 8008, path: 'switchover', post } });
+
+/** The policy's connection settings may be those of the REST API, so the login that the pod provides is tried first. */
+const ASK_POSTGRES = `ask() { login "$1"; printf '%s\\n' "$answer"; }
+unset PERDURE_PORT PERDURE_TLS PERDURE_TLS_CA PERDURE_TLS_CERT
+(unset PERDURE_USERNAME PERDURE_PASSWORD PERDURE_PASSWORD_FILE PERDURE_PASSWORD_VARIABLE; ask "$1") || ask "$1"`;
 
 export const patroni: DataProfile = {
   name: 'patroni',
@@ -26,11 +35,17 @@ export const patroni: DataProfile = {
         term: { json: '.timeline' },
         received: { json: ['.xlog.location', '.xlog.received_location', '.xlog.replayed_location'] },
         applied: { json: ['.xlog.location', '.xlog.replayed_location'] },
+        identity: { json: '.database_system_identifier' },
         version: { json: '.server_version' },
         format: { json: '.server_version', match: '^(\\d+)\\d{4}$' },
       },
     },
+    { http: { port: 8008, path: 'config' }, leaderOnly: true, facts: {} },
+    { exec: { command: shell([...LOGIN, ASK_POSTGRES], QUERY) }, leaderOnly: true, facts: {} },
   ],
+  derive,
+  reports: ['identity', 'link', 'writes', 'commit'],
+  requires: ['received'],
   // Assumes that members are named after their pods, as in Patroni's Kubernetes manifests.
   handOver: {
     ...switchover({ leader: '{leader}', candidate: '{candidate}' }),

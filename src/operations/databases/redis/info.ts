@@ -1,5 +1,5 @@
 /** The `name:value` lines of INFO and CLUSTER INFO. */
-type Info = ReadonlyMap<string, string>;
+export type Info = ReadonlyMap<string, string>;
 
 export const infoOf = (text: string): Info =>
   new Map([...text.matchAll(/^(\w+):(.*?)\r?$/gm)].map(([, name, value]) => [name!, value!]));

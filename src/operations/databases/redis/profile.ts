@@ -1,15 +1,21 @@
+import { SAFETY_FACTS } from '../../base/member-facts.ts';
 import type { DataProfile } from '../profile.ts';
 import { shell } from '../shell/script.ts';
 import { redisBackup } from './backup.ts';
 import { DISCOVER, LOGIN } from './login.ts';
+import { derive, END } from './replication.ts';
 import REDIS_STORAGE from './storage.sh?raw' with { type: 'text' };
+import WRITES from './writes.sh?raw' with { type: 'text' };
 
 /** Queries Redis and, if the pod has one, its Sentinel, which knows the term. */
 const REDIS = `echo "$server"
 case $server in *_mode:cluster* | *_mode:sentinel*) exit 0 ;; esac
-cli INFO replication || exit
+info=$(cli INFO) || exit
+printf '%s\\n' "$info"
 ${REDIS_STORAGE}
-{ cli -p 26379 SENTINEL masters && cli -p 26379 INFO sentinel; } 2>/dev/null || true`;
+${WRITES}
+{ cli -p 26379 SENTINEL masters && cli -p 26379 INFO sentinel; } 2>/dev/null
+${END}`;
 
 /**
  * SENTINEL FAILOVER alone loses the writes that the old leader acknowledges before it learns of the new one. So this script pauses
@@ -67,6 +73,9 @@ export const redis: DataProfile = {
       },
     },
   ],
+  derive,
+  reports: SAFETY_FACTS,
+  requires: ['received'],
   // Sentinel chooses the new leader.
   handOver: { exec: { command: shell([...LOGIN, HAND_OVER_REDIS]) } },
   forget: { exec: { command: shell([...LOGIN, FORGET_REDIS]) } },

@@ -1,5 +1,14 @@
 import { reasons } from '../../base/reason.ts';
 
+export const server = reasons({
+  RedisCannotPersist: () => 'it cannot save to disk, and answers MISCONF. Check its volume and its log',
+  RedisOutOfMemory: (p: { maxmemory: number }) =>
+    `it has reached maxmemory (${p.maxmemory} bytes) and can evict nothing`,
+  RedisTooFewReplicas: (p: { needed: number; connected: number }) =>
+    `min-replicas-to-write is ${p.needed}, and it has ${p.connected}`,
+  SentinelSilent: () => "its Sentinel does not answer on port 26379 with the server's password",
+});
+
 export const cluster = reasons({
   LoadingDataset: () => 'it is loading its data set',
   FullSyncRunning: () => 'it is copying the data set of its master',

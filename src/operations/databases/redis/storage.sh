@@ -22,7 +22,8 @@ saves_at_shutdown() {
 
 persistence=$(cli INFO persistence)
 case $persistence in
+  *aof_enabled:1*aof_last_write_status:err*) echo persistent:false ;;
   *aof_enabled:1*) echo persistent:true ;;
-  *) echo "persistent:$(saves_at_shutdown)" ;;
+  *aof_enabled:0*) echo "persistent:$(saves_at_shutdown)" ;;
 esac
 echo "directory$(setting dir)"

@@ -9,4 +9,4 @@ echo "$info" | sed -n 's/^master[0-9]*:name=\(.*\),status=.*/\1/p' | while read 
     echo "== $question"
     cli SENTINEL "$question" "$master" </dev/null || exit
   done
-done
+done || exit

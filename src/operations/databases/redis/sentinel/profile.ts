@@ -7,6 +7,7 @@ import type { DataProfile } from '../../profile.ts';
 import { shell } from '../../shell/script.ts';
 import { infoOf, modeIn } from '../info.ts';
 import { DISCOVER, LOGIN } from '../login.ts';
+import { END, INCOMPLETE, isComplete } from '../replication.ts';
 import OBSERVE from './observe.sh?raw' with { type: 'text' };
 import { nextReset, type Sentinel, sentinelOf, whyNotLeave, whyNotStop, whyUnhealthy } from './verdicts.ts';
 
@@ -16,8 +17,10 @@ const RESET = `reply=$(cli SENTINEL RESET '*'); case $reply in '' | *[!0-9]*) ec
 async function survey(session: Session) {
   const found = new Map<string, Sentinel>();
   const others = await askEach(session.members, async (member) => {
-    const text = await session.exec(member, inSentinel(OBSERVE));
-    if (modeIn(infoOf(text)) !== 'sentinel') return { profile: 'redis' };
+    const text = await session.exec(member, inSentinel(`${OBSERVE}\n${END}`));
+    const info = infoOf(text);
+    if (/^(standalone|cluster)$/.test(modeIn(info) ?? '')) return { profile: 'redis' };
+    if (!isComplete(info)) return { silent: INCOMPLETE };
     found.set(member.name, sentinelOf(member, text));
     return {};
   });

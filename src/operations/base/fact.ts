@@ -1,0 +1,21 @@
+/** A fact that could not be read. `why` says what failed and, where it can, how to supply the fact. */
+export interface Unknown {
+  readonly known: false;
+  readonly why: string;
+}
+
+export interface Known<T> {
+  readonly known: true;
+  readonly value: T;
+  /** The member whose report it is part of. */
+  readonly from: string;
+  /** When it was read, in milliseconds since the epoch. */
+  readonly at: number;
+}
+
+/** Code must test `known` before it can read the value, so a failed query cannot pass for 0, false or an empty list. */
+export type Fact<T> = Known<T> | Unknown;
+
+export const unknown = (why: string): Unknown => ({ known: false, why });
+
+export const isUnknown = (value: object): value is Unknown => 'known' in value && value.known === false;

@@ -1,0 +1,71 @@
+// The safety facts of MySQL and MariaDB.
+import { type Unknown, unknown } from '../../base/fact.ts';
+import {
+  type Commit,
+  type Identity,
+  type Link,
+  type SoleCopies,
+  soleCopiesOf,
+  type Writes,
+} from '../../base/member-facts.ts';
+import { isHostOf } from '../driver.ts';
+import type { Sample } from './client.ts';
+import { sizeOf, union } from './gtid-set.ts';
+import { mysql } from './reasons.ts';
+import type { Channel, Server } from './server.ts';
+
+/** The drivers compare the members' GTID sets. The size of the set shows a primary that has lost writes. */
+export const identityOf = ({ id, hasGtids, logged, applied }: Server): Identity => ({
+  ...{ id, of: 'server' },
+  ...(hasGtids && { position: sizeOf(union(logged, applied)) }),
+});
+
+export const writesOf = ({ readOnly }: Server): Writes => ({ refusal: readOnly ? mysql.MysqlReadOnly({}) : null });
+
+const isReceiving = ({ receiver }: Channel): boolean => receiver === 'Yes';
+const channelTo = (source: Sample, { now }: Sample): Channel | undefined =>
+  now.channels.find((each) => each.source === source.now.id);
+
+export function linkOf(sample: Sample, samples: readonly Sample[]): Link | Unknown {
+  const { channels } = sample.now;
+  const upstream = samples.find((each) => each !== sample && channelTo(each, sample));
+  const channel = (upstream && channelTo(upstream, sample)) ?? channels[0];
+  if (channel === undefined) return { receiving: false, applying: false };
+  const { host: source, delayed, applier } = channel;
+  const link = { source, delayed, receiving: isReceiving(channel), applying: applier === 'Yes' };
+  if (upstream === undefined) return { ...link, upstream: null };
+  // A MariaDB source is known only by its server_id, which the primary of another cluster may have too.
+  const claims = samples.flatMap((each) => channelTo(upstream, each) ?? []).filter(isReceiving);
+  const { replicas = claims.length } = upstream.now;
+  const isConfirmed = claims.length <= replicas || !link.receiving;
+  const byName = claims.filter(({ host }) => !isConfirmed && isHostOf(host, upstream.peer));
+  if (byName.length > replicas)
+    return unknown(`${upstream.peer.name} has fewer replicas than claim to follow it; see SHOW REPLICA HOSTS`);
+  return { ...link, upstream: isConfirmed || byName.includes(channel) ? upstream.peer.name : null };
+}
+
+export function commitOf(primary: Sample, samples: readonly Sample[], isComplete: boolean): Commit {
+  const { needed = 0, clients = 0, fallsBack = false } = primary.now.semiSync ?? {};
+  const members = samples.filter((each) => each.now.acknowledges && channelTo(primary, each)?.receiver === 'Yes');
+  // The primary goes on counting a replica for a while after it has stopped.
+  const others = isComplete ? Array.from({ length: clients - samples.length + 1 }, () => 'another replica') : [];
+  return {
+    needed,
+    fallsBack,
+    by: [...members.map(({ peer }) => peer.name), ...others],
+    setting: 'semisynchronous replication',
+  };
+}
+
+/** MariaDB's position leaves out what was written on the replica itself. MySQL's GTID set includes it. */
+export function localWritesOf({ before }: Sample, primary: Sample | undefined): SoleCopies {
+  const parts = (gtid: string) => ({ origin: gtid.replace(/-\d+$/, ''), sequence: Number(gtid.split('-')[2]) });
+  const known = (primary?.now.origins ?? []).map(parts);
+  const local = before.origins.filter((gtid) => {
+    const { origin, sequence } = parts(gtid);
+    return (
+      origin.endsWith(`-${before.id}`) && !known.some((each) => each.origin === origin && each.sequence >= sequence)
+    );
+  });
+  return soleCopiesOf([...new Set(local)].map((gtid) => `transactions that were written on it, up to GTID ${gtid}`));
+}

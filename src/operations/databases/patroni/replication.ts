@@ -1,0 +1,82 @@
+// The safety facts of Patroni: from GET /patroni, and on the leader also from GET /config and PostgreSQL itself.
+import { isRecord } from '../../../base/json.ts';
+import { type Unknown, unknown } from '../../base/fact.ts';
+import type { Commit, Link } from '../../base/member-facts.ts';
+import type { Report, Responses } from '../driver.ts';
+import {
+  commitOf,
+  isRow,
+  PAUSED,
+  type Row,
+  retainedBy,
+  type Sender,
+  type Server,
+  sendersOf,
+  writesOf,
+} from '../postgresql/replication.ts';
+
+interface Status {
+  readonly role?: string;
+  /** Since Patroni 3.0.4, and only while it streams or restores from the archive. */
+  readonly replication_state?: string;
+  readonly xlog?: { readonly paused?: boolean };
+  readonly replication?: readonly Sender[];
+  readonly tags?: { readonly nosync?: boolean };
+  readonly patroni?: { readonly name?: string };
+}
+
+interface Config {
+  readonly synchronous_mode?: unknown;
+  readonly synchronous_mode_strict?: unknown;
+  readonly postgresql?: { readonly parameters?: { readonly synchronous_standby_names?: string } };
+}
+
+const statusOf = ({ answers }: Responses): Status => answers[0] as Status;
+const leads = ({ role = '' }: Status): boolean => ['primary', 'master', 'standby_leader'].includes(role);
+const isOn = (setting: unknown): boolean => /^(true|on|yes|1|quorum)$/i.test(String(setting));
+const failure = (answer: unknown): string => (answer instanceof Error ? answer.message : 'no answer');
+
+function serverOf(each: Responses): Server {
+  const status = statusOf(each);
+  const receiver = leads(status) ? null : { name: status.patroni?.name ?? each.peer.name };
+  return { peer: each.peer, senders: status.replication ?? [], receiver };
+}
+
+/** In synchronous mode Patroni picks another standby, or none unless the mode is strict. */
+function commitIn(own: Responses, all: readonly Responses[], config: Config, row: Row | undefined): Commit {
+  const { senders } = serverOf(own);
+  const servers = all.map(serverOf);
+  if (!isOn(config.synchronous_mode)) {
+    const names =
+      row === undefined ? config.postgresql?.parameters?.synchronous_standby_names : row.waits && row.standbyNames;
+    return commitOf(names || '', senders, servers);
+  }
+  const excluded = all.filter((each) => statusOf(each).tags?.nosync === true).map(({ peer }) => peer.name);
+  const by = commitOf('*', senders, servers).by.filter((name) => !excluded.includes(name));
+  return { needed: isOn(config.synchronous_mode_strict) ? 1 : 0, by, setting: 'synchronous_mode_strict' };
+}
+
+function linkOf(own: Responses, all: readonly Responses[]): Link | Unknown {
+  const { xlog, replication_state: state } = statusOf(own);
+  if (xlog?.paused === undefined) return unknown('Patroni cannot query its PostgreSQL');
+  const upstream = sendersOf(all.map(serverOf)).get(own.peer.name)?.upstream ?? null;
+  const receiving = state === undefined ? upstream !== null : state === 'streaming';
+  const detail = receiving ? PAUSED : 'it is not streaming; see patronictl list and its log';
+  return { receiving, applying: !xlog.paused, upstream, ...((!receiving || xlog.paused) && { detail }) };
+}
+
+export function derive(own: Responses, all: readonly Responses[]): Report {
+  const status = statusOf(own);
+  if (!leads(status)) return { link: linkOf(own, all) };
+  const [, config, text] = own.answers;
+  const parsed: unknown = typeof text === 'string' && /^\{.*\]\}\s*$/s.test(text) ? JSON.parse(text) : undefined;
+  const row = isRow(parsed) ? parsed : undefined;
+  const hasConfig = isRecord(config) && !(config instanceof Error);
+  return {
+    ...(row && retainedBy(row)),
+    writes: row
+      ? writesOf(row)
+      : unknown(`cannot query PostgreSQL; set PATRONI_SUPERUSER_PASSWORD in the container (${failure(text)})`),
+    commit: hasConfig ? commitIn(own, all, config, row) : unknown(`GET /config failed: ${failure(config)}`),
+  };
+}

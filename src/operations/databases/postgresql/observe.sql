@@ -1,0 +1,41 @@
+-- One row, on a primary or a standby. "received" is the end of the WAL, and "applied" is what queries see.
+-- A primary's timeline comes from its current WAL file, because the control file is updated only at the next checkpoint.
+with server as (select pg_is_in_recovery() as standby),
+wal as (select standby, case when standby then greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
+  else pg_current_wal_flush_lsn() end as received from server),
+overrides as (select setdatabase, setrole, unnest(setconfig) as setting from pg_db_role_setting)
+select json_build_object(
+  'role', case when standby then 'follower' else 'leader' end,
+  'term', case when standby
+    then coalesce((select nullif(received_tli, 0) from pg_stat_wal_receiver), (select timeline_id from pg_control_checkpoint()))
+    else ('x' || substr(pg_walfile_name(received), 1, 8))::bit(32)::int end,
+  'received', pg_wal_lsn_diff(received, '0/0'),
+  'applied', pg_wal_lsn_diff(case when standby then pg_last_wal_replay_lsn() else received end, '0/0'),
+  'directory', (select setting from pg_settings where name = 'data_directory'),
+  'version', current_setting('server_version'),
+  'format', current_setting('server_version_num')::int / 10000,
+  'identity', (select system_identifier::text from pg_control_system()),
+  'receiver', (select json_build_object('status', status, 'host', to_json(r) ->> 'sender_host',
+    'name', coalesce(substring(conninfo from ' application_name=([^ ]+)'), substring(conninfo from 'application_name=([^ ]+)')))
+    from pg_stat_wal_receiver r),
+  'configured', (select setting <> '' from pg_settings where name = 'primary_conninfo'),
+  'paused', case when standby then pg_is_wal_replay_paused() else false end,
+  'delayed', current_setting('recovery_min_apply_delay', true) <> '0',
+  'senders', (select coalesce(json_agg(s), '[]') from
+    (select application_name, host(client_addr) as client_addr, state,
+      pid in (select active_pid from pg_replication_slots where slot_type = 'logical' and active) as logical from pg_stat_replication) s),
+  'standbyNames', current_setting('synchronous_standby_names'),
+  'waits', current_setting('synchronous_commit') not in ('off', 'local')
+    or (select source in ('user', 'database', 'database user', 'client') from pg_settings where name = 'synchronous_commit')
+    or exists (select from overrides where setting ~* '^synchronous_commit=(on|true|remote)')
+    or exists (select from pg_stat_activity where wait_event = 'SyncRep'),
+  'databases', (select json_agg(d) from (select datname as name, age(datfrozenxid) as age, coalesce(
+    (select split_part(setting, '=', 2)::bool from overrides where setdatabase in (0, pg_database.oid) and setrole = 0
+      and setting like 'default_transaction_read_only=%' order by setdatabase desc limit 1),
+    (select setting::bool and source not in ('user', 'database', 'database user', 'client')
+      from pg_settings where name = 'default_transaction_read_only')) as "readOnly"
+    from pg_database where not datistemplate) d),
+  'slots', (select coalesce(json_agg(s), '[]') from (select slot_name as name, active, pg_wal_lsn_diff(received, restart_lsn) as bytes,
+    slot_type = 'logical' and not temporary and to_json(r) ->> 'synced' is distinct from 'true' as "unique"
+    from pg_replication_slots r where restart_lsn is not null) s))
+from wal

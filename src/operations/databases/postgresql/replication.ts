@@ -1,0 +1,150 @@
+// The safety facts of PostgreSQL, from the row of observe.sql.
+import { type Commit, type Link, soleCopiesOf, type Writes } from '../../base/member-facts.ts';
+import { reasons } from '../../base/reason.ts';
+import { listed } from '../../base/text.ts';
+import type { Peer, Report, Responses } from '../driver.ts';
+
+/** A row of pg_stat_replication. A user without pg_monitor sees only the name. */
+export interface Sender {
+  readonly application_name: string;
+  readonly client_addr: string | null;
+  readonly state: string | null;
+  readonly logical?: boolean;
+}
+
+export interface Row {
+  readonly role: 'leader' | 'follower';
+  /** Null unless it is connected. A user without pg_monitor sees none of its fields. */
+  readonly receiver: {
+    readonly status: string | null;
+    readonly host: string | null;
+    readonly name: string | null;
+  } | null;
+  readonly configured: boolean | null;
+  readonly paused: boolean;
+  readonly delayed: boolean | null;
+  readonly senders: readonly Sender[];
+  readonly standbyNames: string;
+  /** Whether some sessions commit synchronously. */
+  readonly waits: boolean;
+  readonly databases: readonly { readonly name: string; readonly age: number; readonly readOnly: boolean }[];
+  readonly slots: readonly {
+    readonly name: string;
+    readonly active: boolean;
+    readonly bytes: number;
+    readonly unique: boolean;
+  }[];
+}
+
+const why = reasons({
+  PostgresReadOnly: (p: { databases: readonly string[] }) =>
+    `default_transaction_read_only is on for database ${listed(p.databases)}`,
+  PostgresWraparound: (p: { database: string }) => `database ${p.database} has run out of transaction IDs; vacuum it`,
+});
+
+/** PostgreSQL assigns no transaction ID within 3 million of the wraparound. */
+const MAX_AGE = 2 ** 31 - 3_000_001;
+
+export const PAUSED = 'WAL replay is paused; resume it with pg_wal_replay_resume()';
+
+export const isRow = (answer: unknown): answer is Row =>
+  Array.isArray((answer as Partial<Row> | null | undefined)?.slots);
+
+/** A server, reduced to its replication connections. */
+export interface Server {
+  readonly peer: Peer;
+  readonly senders: readonly Sender[];
+  /** Present while it may be connected to an upstream. */
+  readonly receiver: { readonly name: string | null } | null;
+}
+
+/**
+ * Pairs each standby with the WAL sender that serves it. The host in primary_conninfo may be a Service, so only the sending side
+ * shows whom a standby follows. A proxy hides addresses and names need not be unique, so the surest match goes first.
+ */
+export function sendersOf(
+  servers: readonly Server[],
+): ReadonlyMap<string, { readonly upstream: string; readonly sender: Sender }> {
+  const free = servers.flatMap(({ peer, senders }) =>
+    senders
+      .filter(({ state, logical }) => state !== 'backup' && !logical)
+      .map((sender) => ({ upstream: peer.name, sender })),
+  );
+  const pairs = new Map<string, (typeof free)[number]>();
+  const tests: readonly ((sender: Sender, standby: Server) => boolean)[] = [
+    ({ client_addr, application_name }, { peer, receiver }) =>
+      client_addr === peer.pod.status?.podIP && application_name === receiver?.name,
+    ({ application_name }, { peer }) => application_name === peer.name,
+    ({ client_addr }, { peer }) => client_addr === peer.pod.status?.podIP,
+    ({ application_name }, { receiver }) => application_name === (receiver?.name ?? application_name),
+  ];
+  for (const matches of tests)
+    for (const standby of servers.filter(({ peer, receiver }) => receiver !== null && !pairs.has(peer.name))) {
+      const index = free.findIndex(
+        ({ upstream, sender }) => upstream !== standby.peer.name && matches(sender, standby),
+      );
+      if (index >= 0) pairs.set(standby.peer.name, free.splice(index, 1)[0]!);
+    }
+  return pairs;
+}
+
+/** `standbyNames` is `[FIRST|ANY] n (a, b)`, or `a, b`, which needs one of them. */
+export function commitOf(standbyNames: string, senders: readonly Sender[], servers: readonly Server[]): Commit {
+  const [, count = '1', list = standbyNames] = /^\s*(?:first|any)?\s*(\d+)\s*\((.*)\)\s*$/is.exec(standbyNames) ?? [];
+  const names = [...list.toLowerCase().matchAll(/"((?:[^"]|"")*)"|[^\s,]+/g)].map(
+    ([word, quoted]) => quoted?.replaceAll('""', '"') ?? word,
+  );
+  const pods = new Map([...sendersOf(servers)].map(([pod, { sender }]) => [sender, pod]));
+  const by = senders
+    .filter(({ state }) => state === null || state === 'streaming')
+    .filter(({ application_name }) => names.includes('*') || names.includes(application_name.toLowerCase()))
+    .map((sender) => pods.get(sender) ?? `standby ${sender.application_name}`);
+  return { needed: names.length === 0 ? 0 : Number(count), by, setting: 'synchronous_standby_names' };
+}
+
+export function writesOf({ databases }: Row): Writes {
+  const exhausted = databases.find(({ age }) => age >= MAX_AGE);
+  if (exhausted !== undefined) return { refusal: why.PostgresWraparound({ database: exhausted.name }) };
+  const readOnly = databases.filter((each) => each.readOnly).map(({ name }) => name);
+  if (readOnly.length === 0) return { refusal: null };
+  const partial = databases.some((each) => !each.readOnly && each.name !== 'postgres');
+  return { refusal: why.PostgresReadOnly({ databases: readOnly.slice(0, 10) }), partial };
+}
+
+export const retainedBy = ({ slots }: Row): Report => ({
+  retained: slots.map(({ name, bytes, active }) => ({ name, bytes, active })),
+});
+
+const isStreaming = ({ receiver }: Row): boolean =>
+  receiver !== null && (receiver.status ?? 'streaming') === 'streaming';
+
+function linkOf(row: Row, upstream: string | null): Link {
+  const { receiver, configured, paused, delayed } = row;
+  const receiving = isStreaming(row);
+  const down =
+    configured === false ? 'primary_conninfo is empty' : 'its WAL receiver is not streaming; its log has the reason';
+  return {
+    ...{ receiving, applying: !paused, upstream },
+    ...(receiver?.host && { source: receiver.host }),
+    ...(delayed === true && { delayed }),
+    ...((!receiving || paused) && { detail: receiving ? PAUSED : down }),
+  };
+}
+
+export function derive({ peer, answers: [row] }: Responses, all: readonly Responses[]): Report {
+  if (!isRow(row)) return {};
+  const servers = all.flatMap(({ peer: each, answers: [its] }) =>
+    isRow(its) ? [{ peer: each, senders: its.senders, receiver: isStreaming(its) ? its.receiver : null }] : [],
+  );
+  if (row.role === 'leader') {
+    const commit = commitOf(row.waits ? row.standbyNames : '', row.senders, servers);
+    return { ...retainedBy(row), writes: writesOf(row), commit };
+  }
+  return {
+    ...retainedBy(row),
+    link: linkOf(row, sendersOf(servers).get(peer.name)?.upstream ?? null),
+    soleCopies: soleCopiesOf(
+      row.slots.filter(({ unique }) => unique).map(({ name }) => `logical replication slot ${name}`),
+    ),
+  };
+}

@@ -1,0 +1,111 @@
+// The safety facts of Redis and Valkey, from INFO and writes.sh.
+import { type Unknown, unknown } from '../../base/fact.ts';
+import { commandLine } from '../../base/facts/settings.ts';
+import { type Commit, type Identity, type Link, soleCopiesOf, unless, type Writes } from '../../base/member-facts.ts';
+import { isHostOf, type Peer, type Report, type Responses } from '../driver.ts';
+import { type Info, infoOf } from './info.ts';
+import { cluster, server as why } from './reasons.ts';
+
+/** The last line of a script. A container runtime can drop the end of the output and still report success. */
+export const END = 'echo complete:yes';
+export const INCOMPLETE = 'its answer is incomplete';
+export const isComplete = (info: Info): boolean => info.get('complete') === 'yes';
+
+export function identityOf(info: Info): Identity | Unknown {
+  const [id, parent] = [info.get('master_replid'), info.get('master_replid2')];
+  if (id === undefined || info.get('loading') !== '0') return unknown('it has not loaded its data set');
+  const databases = [...info]
+    .filter(([name]) => /^db\d+$/.test(name))
+    .map(([, line]) => /keys=(\d+),expires=(\d+)/.exec(line) ?? []);
+  const until = Number(info.get('second_repl_offset')) - 1;
+  return {
+    ...{ id, of: 'stream', position: Number(info.get('master_repl_offset')), empty: databases.length === 0 },
+    items: databases.reduce((sum, [, keys, expiring]) => sum + Number(keys) - Number(expiring), 0),
+    ...(parent !== undefined && until >= 0 && { parent: { id: parent, until } }),
+  };
+}
+
+/** Our own connection's buffers count as used memory and are freed again, so a full server hovers around its limit. */
+function isOutOfMemory(info: Info): boolean {
+  const policy = info.get('maxmemory_policy') ?? '';
+  const hasExpiring = [...info.values()].some((line) => /^keys=\d+,expires=[1-9]/.test(line));
+  if (policy.startsWith('allkeys') || (policy.startsWith('volatile') && hasExpiring)) return false;
+  const limit = Number(info.get('maxmemory'));
+  return (
+    limit > 0 && Number(info.get('used_memory')) - Number(info.get('mem_not_counted_for_evict') ?? 0) >= limit * 0.99
+  );
+}
+
+export function writesOf(info: Info): Writes | Unknown {
+  const ping = info.get('ping') ?? 'PONG';
+  if (ping.includes('MISCONF')) return { refusal: why.RedisCannotPersist({}) };
+  if (info.get('loading') === '1') return { refusal: cluster.LoadingDataset({}) };
+  if (ping !== 'PONG') return unknown(`a save has failed, and PING returned: ${ping}`);
+  return { refusal: isOutOfMemory(info) ? why.RedisOutOfMemory({ maxmemory: Number(info.get('maxmemory')) }) : null };
+}
+
+/** `replicas`: the members that are connected to this master. INFO counts the good ones only while a minimum is set. */
+export function commitOf(info: Info, replicas: readonly string[]): Commit | Unknown {
+  const setting = 'min-replicas-to-write';
+  const [good, needed] = [info.get('min_slaves_good_slaves'), info.get('min_replicas_to_write')];
+  if (good === undefined) return { needed: 0, by: replicas, setting };
+  if (!needed) return unknown(`${setting} is set, and reading it needs CONFIG GET`);
+  const by = Array.from({ length: Number(good) }, (_, index) => replicas[index] ?? 'another replica');
+  return { needed: Number(needed), by, setting };
+}
+
+interface Server {
+  readonly peer: Peer;
+  readonly info: Info;
+}
+
+/** A connected replica has the replication ID of its master, which identifies the master even behind a Service. */
+function linkOf({ peer, info }: Server, servers: readonly Server[]): Link {
+  const source = info.get('master_host') ?? '';
+  if (info.get('master_link_status') !== 'up') {
+    const isSyncing = info.get('master_sync_in_progress') === '1';
+    const detail = isSyncing ? 'a full sync is running' : `its link to ${source} is down; its log has the reason`;
+    return { source, receiving: false, applying: false, detail };
+  }
+  const related = servers.filter(
+    (each) => each.peer !== peer && each.info.get('master_replid') === info.get('master_replid'),
+  );
+  const upstream =
+    related.find((each) => isHostOf(source, each.peer)) ?? related.find((each) => each.info.get('role') === 'master');
+  return { source, upstream: upstream?.peer.name ?? null, receiving: true, applying: true };
+}
+
+const hasSentinel = ({ pod, container }: Peer): boolean =>
+  (pod.spec?.containers ?? []).some(
+    (each) =>
+      each.name !== container.name && /-sentinel\b/.test(commandLine(each)) && !/exporter/.test(each.image ?? ''),
+  );
+
+/** Without its Sentinel a master cannot be switched over, and the others may lack a majority for a failover. */
+function sentinelFacts({ peer, info }: Server, servers: readonly Server[]): Report {
+  if (!hasSentinel(peer) || info.has('master0')) return {};
+  const silent = unless(why.SentinelSilent({}));
+  return {
+    ...(servers.some((each) => each.info.has('master0')) && { healthy: silent }),
+    ...(info.get('role') === 'master' && servers.length > 1 && { mayStop: { ...silent, downtimeOnly: true } }),
+  };
+}
+
+export function derive({ peer }: Responses, all: readonly Responses[]): Report {
+  const servers = all
+    .map((each) => ({ peer: each.peer, info: infoOf(String(each.answers[0])) }))
+    .filter(({ info }) => isComplete(info));
+  const own = servers.find((each) => each.peer === peer);
+  if (own === undefined) return { role: null, received: null, applied: null, persistent: null, silent: INCOMPLETE };
+  const { info } = own;
+  const common = { identity: identityOf(info), ...sentinelFacts(own, servers) };
+  if (info.get('role') === 'master') {
+    const replicas = servers
+      .filter((each) => linkOf(each, servers).upstream === peer.name)
+      .map((each) => each.peer.name);
+    return { ...common, writes: writesOf(info), commit: commitOf(info, replicas) };
+  }
+  const local =
+    info.get('slave_read_only') === '1' ? [] : ['any keys that were written to it (replica-read-only is off)'];
+  return { ...common, link: linkOf(own, servers), soleCopies: soleCopiesOf(local) };
+}

@@ -1,0 +1,140 @@
+// The one judgement of a database's health. `why`, `check`, `ui`, the DataPolicy's condition and its metrics all show it.
+import type { DataHealth } from '../base/data-policy.ts';
+import { type MemberFacts, SAFETY_FACTS, type SafetyFact, type SetDataFacts } from '../base/member-facts.ts';
+import type { Reason } from '../base/reason.ts';
+import { shortened } from '../base/text.ts';
+import { NOT_RUNNING } from './facts.ts';
+import { isPartlyReadOnly, whyNotHealthy, whyNotWritable, whySplit, whyUnique } from './health.ts';
+import { whyDataLost } from './history.ts';
+import { lagsOf, leaderOf, whyDiverged } from './lineage.ts';
+import { trouble } from './reasons.ts';
+import { responds } from './verdicts.ts';
+
+export interface DataProblem {
+  /** `blocking`: writes fail, or data is lost or diverging. `warning`: redundancy is reduced. `risk`: nothing is wrong yet. */
+  readonly severity: 'blocking' | 'warning' | 'risk';
+  readonly member?: string;
+  readonly why: Reason;
+}
+
+export interface UnknownFact {
+  readonly member: string;
+  /** `state` if the member did not answer, `position`, or the name of a safety fact. */
+  readonly fact: string;
+  readonly why: string;
+}
+
+export interface DataAssessment {
+  /** `healthy` only if every member answered, and nothing is unknown. */
+  readonly health: DataHealth;
+  /** The most severe first. */
+  readonly problems: readonly DataProblem[];
+  readonly examined: readonly string[];
+  readonly unknown: readonly UnknownFact[];
+  /** What the profile does not report. */
+  readonly notChecked: readonly string[];
+}
+
+const TOPICS: Readonly<Record<SafetyFact, string>> = {
+  identity: 'data identity',
+  link: 'replication links',
+  writes: 'writability',
+  commit: 'synchronous replicas',
+  soleCopies: 'sole copies',
+};
+
+const SEVERITIES = ['blocking', 'warning', 'risk'];
+const MEANS_UNKNOWN = ['MemberStateUnknown', 'MemberPositionUnknown', 'FactUnknown'];
+
+const problem = (severity: DataProblem['severity'], why: Reason | null, member?: string): readonly DataProblem[] =>
+  why === null || MEANS_UNKNOWN.includes(why.reason)
+    ? []
+    : [{ severity, why, ...(member !== undefined && { member }) }];
+
+function leaderless({ members, verdicts, votes, absent = [] }: SetDataFacts): readonly DataProblem[] {
+  // With verdicts, the leader may run elsewhere or not exist, so the followers themselves must object.
+  const followers = members.filter(({ role }) => role === 'follower');
+  const needsLeader =
+    verdicts !== true || (votes && followers.length > 0 && followers.every(({ healthy }) => healthy?.value === false));
+  const running = members.filter(({ name }) => !absent.includes(name));
+  if (!needsLeader || running.length === 0 || running.some((each) => each.role === 'leader' || !responds(each)))
+    return [];
+  const [source] = running.flatMap(({ link }) =>
+    link?.known && link.value.receiving && link.value.upstream === null ? (link.value.source ?? []) : [],
+  );
+  return source === undefined || absent.length > 0
+    ? problem('blocking', trouble.NoLeader({}))
+    : problem('warning', trouble.ExternalLeader({ source: shortened(source) }));
+}
+
+function commitProblems({ name: member, commit }: MemberFacts): readonly DataProblem[] {
+  if (!commit?.known || commit.value.by.length >= commit.value.needed) return [];
+  const { needed, by, setting, fallsBack } = commit.value;
+  const params = { member, needed, connected: by.length, setting };
+  return fallsBack === true
+    ? problem('warning', trouble.CommitsUnreplicated(params), member)
+    : problem('blocking', trouble.CommitsBlocked(params), member);
+}
+
+function replicationProblems(report: MemberFacts, data: SetDataFacts, maxLag: number): readonly DataProblem[] {
+  const { name: member, link } = report;
+  const [diverged, unhealthy] = [whyDiverged(report, data), whyNotHealthy(report, data, maxLag)];
+  if (unhealthy !== null)
+    return [
+      ...problem('blocking', diverged, member),
+      ...problem('warning', unhealthy.reason === diverged?.reason ? null : unhealthy, member),
+    ];
+  const { applied: lag } = lagsOf(report, data);
+  if (data.verdicts === true || report.role !== 'follower' || lag === null || lag <= maxLag) return [];
+  const severity = link?.known && link.value.delayed === true ? 'risk' : 'warning';
+  return problem(severity, trouble.ApplyLagging({ member, lag, unit: data.unit }), member);
+}
+
+const problemsOf = (report: MemberFacts, data: SetDataFacts, maxLag: number): readonly DataProblem[] => [
+  ...problem(isPartlyReadOnly(report) ? 'risk' : 'blocking', whyNotWritable(report), report.name),
+  ...commitProblems(report),
+  ...replicationProblems(report, data, maxLag),
+  ...(data.members.length > 1 ? problem('risk', whyUnique(report), report.name) : []),
+];
+
+function unknownOf(report: MemberFacts, data: SetDataFacts, maxLag: number): readonly UnknownFact[] {
+  const { name: member, silent, learner } = report;
+  const code = learner === true && silent === undefined ? undefined : whyNotHealthy(report, data, maxLag)?.reason;
+  if (!responds(report) || code === 'MemberStateUnknown')
+    return [{ member, fact: 'state', why: silent ?? 'its answer has neither a role nor a verdict' }];
+  const facts = SAFETY_FACTS.flatMap((fact) => {
+    const value = report[fact];
+    return value?.known === false ? [{ member, fact, why: value.why }] : [];
+  });
+  const hasNoPosition = code === 'MemberPositionUnknown' && leaderOf(report, data) !== undefined;
+  return hasNoPosition ? [...facts, { member, fact: 'position', why: 'it or its leader reports none' }] : facts;
+}
+
+function examinedIn(data: SetDataFacts): readonly string[] {
+  const has = (test: (member: MemberFacts) => unknown): boolean => data.members.some(test);
+  return [
+    ...(has(({ role }) => role) ? ['roles'] : []),
+    ...(data.verdicts === true && has(({ healthy }) => healthy) ? ['member health'] : []),
+    ...(has((each) => each.role !== 'leader' && lagsOf(each, data).received !== null) ? ['lag'] : []),
+    ...SAFETY_FACTS.filter((fact) => has((each) => each[fact]?.known)).map((fact) => TOPICS[fact]),
+  ];
+}
+
+/** Judges a database by what its members report. A member may be up to `maxLag` behind. */
+export function assessData(data: SetDataFacts, maxLag = 0): DataAssessment {
+  const { members, absent = [], notChecked = [] } = data;
+  const problems = [
+    ...problem('blocking', whyDataLost(data)),
+    ...problem('blocking', whySplit(data)),
+    ...leaderless(data),
+    ...members.flatMap((each) => problemsOf(each, data, maxLag)),
+  ].toSorted((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
+  const unknown = [
+    ...members.filter(({ name }) => !absent.includes(name)).flatMap((each) => unknownOf(each, data, maxLag)),
+    ...absent.map((member) => ({ member, fact: 'state', why: NOT_RUNNING })),
+  ];
+  const worst = problems[0]?.severity;
+  const otherwise = unknown.length > 0 || members.length === 0 ? 'unknown' : 'healthy';
+  const health = worst === 'blocking' ? 'failing' : worst === 'warning' ? 'degraded' : otherwise;
+  return { health, problems, examined: examinedIn(data), unknown, notChecked: notChecked.map((fact) => TOPICS[fact]) };
+}

@@ -1,0 +1,66 @@
+// Turns a driver's report into facts. This is the one place where a missing value becomes "unknown".
+import { isUnknown, unknown } from '../base/fact.ts';
+import { type MemberFacts, SAFETY_FACTS, type SafetyFact } from '../base/member-facts.ts';
+import type { Report } from '../databases/driver.ts';
+import type { DataProfile, FactName } from '../databases/profile.ts';
+
+export const UNKNOWN = {
+  role: null,
+  term: null,
+  received: null,
+  applied: null,
+  version: null,
+  format: null,
+  voters: null,
+} as const;
+
+export const NOT_RUNNING = 'the pod is not running';
+
+/** The key of a DataProfile that supplies each safety fact. */
+const DECLARED_BY: Readonly<Record<SafetyFact, FactName>> = {
+  identity: 'identity',
+  link: 'receiving',
+  writes: 'writable',
+  commit: 'replicasNeeded',
+  soleCopies: 'soleCopies',
+};
+
+export const declares = ({ observe }: DataProfile, name: FactName): boolean =>
+  observe.some(({ facts }) => name in facts);
+
+const reportedBy = (profile: DataProfile): readonly SafetyFact[] =>
+  profile.reports ?? SAFETY_FACTS.filter((name) => declares(profile, DECLARED_BY[name]));
+
+/** Links, commits and sole copies are part of a database's verdicts, and follow from the positions in a quorum. */
+export function notCheckedBy(profile: DataProfile, members: readonly MemberFacts[]): readonly SafetyFact[] {
+  const expected = profile.verdicts === true || profile.votes ? (['identity', 'writes'] as const) : SAFETY_FACTS;
+  const hasIdentity = members.some(({ identity }) => identity !== undefined);
+  return expected.filter((name) => (name === 'identity' ? !hasIdentity : !reportedBy(profile).includes(name)));
+}
+
+function appliesTo(name: SafetyFact, { role, learner }: Report, { votes, verdicts }: DataProfile): boolean {
+  if (verdicts === true) return true;
+  // What only a single leader has follows from the positions, and it is never removed.
+  if (name === 'soleCopies') return role !== 'leader' || votes;
+  if (name === 'link') return role !== 'leader';
+  return (name !== 'writes' && name !== 'commit') || (role !== 'follower' && learner !== true);
+}
+
+function unlessIncomplete(report: Report, { requires = [] }: DataProfile): Report {
+  const missing = requires.find((name) => report[name] == null);
+  if (report.role == null || missing === undefined) return report;
+  const silent = report.silent ?? `its answer lacks the fact ${missing}`;
+  return { silent, ...(report.persistent !== undefined && { persistent: null }) };
+}
+
+export function factsOf(name: string, given: Report, profile: DataProfile, at: number): MemberFacts {
+  const report = unlessIncomplete(given, profile);
+  const safety = reportedBy(profile)
+    .filter((fact) => report[fact] !== null && appliesTo(fact, report, profile))
+    .map((fact) => {
+      const value = report[fact] ?? unknown(report.silent ?? 'its answer does not include it');
+      return [fact, isUnknown(value) ? value : { known: true, value, from: name, at }];
+    });
+  const plain = Object.entries(report).filter(([key]) => key !== 'unit' && !Object.hasOwn(DECLARED_BY, key));
+  return { name, ...UNKNOWN, ...Object.fromEntries([...plain, ...safety]), at };
+}

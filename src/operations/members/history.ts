@@ -1,0 +1,105 @@
+// Notices a leader that comes back empty or rewound, by comparing it with what the DataPolicy recorded.
+import { rfc3339 } from '../../base/time.ts';
+import { ordinalIn } from '../base/facts/owner.ts';
+import type { Identity, KnownData, MemberFacts, SetDataFacts } from '../base/member-facts.ts';
+import type { StatefulSet } from '../base/observed.ts';
+import type { Reason } from '../base/reason.ts';
+import { shortened } from '../base/text.ts';
+import { leaderOf, referenceOf, whyDiverged } from './lineage.ts';
+import { trouble } from './reasons.ts';
+import { responds } from './verdicts.ts';
+
+/** Fewer keys than this can halve in ordinary use. */
+const MIN_ITEMS = 20;
+
+/** A stream gets a new ID at every restart, so the number of keys has to confirm a loss. */
+function lossOfStream(known: KnownData, member: string, { id, parent, items, empty }: Identity): Reason | null {
+  const { items: highest, position = 0 } = known;
+  if (id === known.identity || items === undefined || highest === undefined || items >= highest) return null;
+  const isLost =
+    parent?.id === known.identity
+      ? parent.until < position
+      : empty === true || (highest >= MIN_ITEMS && items * 2 < highest);
+  return isLost ? trouble.LeaderLostData({ member, items, highest }) : null;
+}
+
+function lossSince(
+  known: KnownData,
+  { name: member, term }: MemberFacts,
+  identity: Identity,
+  votes: boolean,
+): Reason | null {
+  if (identity.of === 'stream') return lossOfStream(known, member, identity);
+  const { id, position } = identity;
+  if (id !== known.identity && (identity.of !== 'server' || member === known.member))
+    return trouble.LeaderIdentityChanged({ member, identity: id, expected: known.identity });
+  // A failover may discard the end of the log by design, and a newly elected leader has yet to learn what is committed.
+  const wasElected = term !== null && term > (known.term ?? term) && (votes || member !== known.member);
+  if (
+    wasElected ||
+    (votes && term === null && member !== known.member) ||
+    position === undefined ||
+    known.position === undefined ||
+    position >= known.position
+  )
+    return null;
+  return trouble.LeaderRewound({ member, position, highest: known.position });
+}
+
+function recordAfter(
+  known: KnownData | undefined,
+  members: readonly MemberFacts[],
+  data: SetDataFacts,
+  sets: readonly StatefulSet[],
+): KnownData | undefined {
+  const [first] = members;
+  const hasRoles = data.verdicts !== true || data.members.some(({ role }) => role !== null);
+  const leader = first && (hasRoles ? leaderOf : referenceOf)(first, data);
+  if (!leader?.identity?.known) return known;
+  const { name: member, shard, term, at } = leader;
+  const identity = { ...leader.identity.value, id: shortened(leader.identity.value.id) };
+  if (known === undefined) {
+    // While the members disagree, it is not known which of them has the right data.
+    if (members.filter(responds).some((each) => whyDiverged(each, data) !== null)) return undefined;
+  } else {
+    const key = `${member} ${term} ${identity.id}`;
+    // New writes soon take a rewound leader past the old position, without bringing anything back.
+    if (known.lost?.leader === key) return known;
+    const loss = lossSince(known, leader, identity, data.votes);
+    if (loss !== null) return { ...known, lost: { ...loss, leader: key } };
+  }
+  const { id, position, items } = identity;
+  return {
+    ...{ member, identity: id, observedAt: rfc3339(at) },
+    setUid: sets.find((set) => ordinalIn(set, member) >= 0)?.metadata.uid ?? '',
+    ...(shard !== undefined && { shard }),
+    ...(term !== null && { term }),
+    ...(position !== undefined && { position }),
+    ...(items !== undefined && { items }),
+  };
+}
+
+/** Adds `history`. `stored` must have been read before the members were queried, or a leader could seem to be behind it. */
+export function withHistory(
+  data: SetDataFacts,
+  stored: readonly KnownData[],
+  sets: readonly StatefulSet[],
+): SetDataFacts {
+  const kept = stored.filter(({ setUid }) => sets.some(({ metadata }) => metadata.uid === setUid));
+  // A shard whose members are all silent may still exist.
+  const isComplete = data.members.every(responds) && (data.absent ?? []).length === 0;
+  const shards = new Set(
+    [...data.members, ...kept.filter(({ lost }) => !isComplete || lost)].map(({ shard }) => shard),
+  );
+  const history = [...shards].sort().flatMap((shard) => {
+    const inShard = (each: { readonly shard?: string }): boolean => each.shard === shard;
+    return recordAfter(kept.find(inShard), data.members.filter(inShard), data, sets) ?? [];
+  });
+  return history.length === 0 ? data : { ...data, history };
+}
+
+/** Why the database no longer has the data that the policy saw. */
+export function whyDataLost({ history = [] }: SetDataFacts): Reason | null {
+  const [lost] = history.flatMap((each) => each.lost ?? []);
+  return lost === undefined ? null : { reason: lost.reason, params: lost.params, message: lost.message };
+}

@@ -1,0 +1,87 @@
+// Whether the members hold the same data, and how far each is behind.
+import type { Unknown } from '../base/fact.ts';
+import type { Identity, MemberFacts, SafetyFact, SetDataFacts } from '../base/member-facts.ts';
+import type { Reason } from '../base/reason.ts';
+import { shortened } from '../base/text.ts';
+import { trouble } from './reasons.ts';
+
+export const newestTerm = (members: readonly MemberFacts[]): number =>
+  Math.max(0, ...members.map(({ term }) => term ?? 0));
+
+export const factUnknown = ({ name: member }: MemberFacts, fact: SafetyFact, { why }: Unknown): Reason =>
+  trouble.FactUnknown({ member, fact, error: shortened(why) });
+
+/** The leaders of a shard. Where members vote, one of an older term has been deposed and cannot commit. */
+export function leadersIn({ members, votes, verdicts }: SetDataFacts, shard?: string): readonly MemberFacts[] {
+  const leaders = members.filter((each) => each.role === 'leader' && (verdicts !== true || each.shard === shard));
+  const term = newestTerm(leaders);
+  const identities = new Set(leaders.map(({ identity }) => identity?.known && identity.value.id));
+  return votes && identities.size === 1 ? leaders.filter((each) => (each.term ?? term) === term) : leaders;
+}
+
+/** The leader of a member's shard, if there is exactly one. */
+export function leaderOf({ shard }: Pick<MemberFacts, 'shard'>, data: SetDataFacts): MemberFacts | undefined {
+  const leaders = leadersIn(data, shard);
+  return leaders.length === 1 ? leaders[0] : undefined;
+}
+
+/** The member to compare identities with: the leader or, without one, the first that reports one. */
+export const referenceOf = (of: Pick<MemberFacts, 'shard'>, data: SetDataFacts): MemberFacts | undefined =>
+  leaderOf(of, data) ?? data.members.find(({ shard, identity }) => shard === of.shard && identity?.known);
+
+const isPartOf = ({ id, of, position = Number.POSITIVE_INFINITY }: Identity, whole: Identity): boolean =>
+  of === 'server' || id === whole.id || (id === whole.parent?.id && position <= whole.parent.until);
+
+/** Why a member's position cannot be compared with its leader's. Null if it can, or the profile reports no identity. */
+function whyIncomparable(member: MemberFacts, data: SetDataFacts): Reason | null {
+  const { name, identity, ahead } = member;
+  if (identity?.known === false) return factUnknown(member, 'identity', identity);
+  const reference = referenceOf(member, data);
+  if (reference === undefined) return null;
+  const { name: leader, identity: expected } = reference;
+  if (expected?.known === false) return factUnknown(reference, 'identity', expected);
+  if (identity && expected && !isPartOf(identity.value, expected.value)) {
+    const ids = { identity: shortened(identity.value.id), leaderIdentity: shortened(expected.value.id) };
+    return trouble.IdentityDiffers({ member: name, leader, ...ids });
+  }
+  return ahead === undefined ? null : trouble.AheadOfLeader({ member: name, leader, amount: ahead, unit: data.unit });
+}
+
+export const isEmpty = ({ identity }: MemberFacts): boolean =>
+  identity?.known === true && identity.value.empty === true;
+
+/** Why a member may hold data that its leader lacks. */
+export const whyDiverged = (member: MemberFacts, data: SetDataFacts): Reason | null =>
+  isEmpty(member) ? null : whyIncomparable(member, data);
+
+interface Lags {
+  readonly received: number | null;
+  readonly applied: number | null;
+}
+
+const NO_LAGS: Lags = { received: null, applied: null };
+
+/**
+ * The lag behind the leader or, without one, behind the longest log of the latest term. Null if unknown. Members are not queried at
+ * the same instant: a follower queried after its leader may seem to be ahead, and is no yardstick for the others.
+ */
+export function lagsOf(member: MemberFacts, data: SetDataFacts): Lags {
+  const { members, verdicts } = data;
+  if (whyIncomparable(member, data) !== null) return NO_LAGS;
+  if (verdicts === true) return { received: member.lag ?? null, applied: member.lag ?? null };
+  const term = newestTerm(members);
+  const newest = members.filter((each) => (each.term ?? term) === term);
+  const leaders = newest.filter(({ role }) => role === 'leader');
+  const ends = (leaders.length > 0 ? leaders : newest).flatMap(({ received }) => received ?? []);
+  const behind = (position: number | null): number | null =>
+    position === null || ends.length === 0 ? null : Math.max(0, Math.max(...ends) - position);
+  return { received: behind(member.received), applied: behind(member.applied) };
+}
+
+/** The lags to show. Followers without a leader may all be equally far behind, and one without a link misses the next write. */
+export function shownLags(member: MemberFacts, data: SetDataFacts): Lags {
+  if (!data.votes && data.verdicts !== true && leadersIn(data).length === 0) return NO_LAGS;
+  const lags = lagsOf(member, data);
+  const { link } = member;
+  return lags.received === 0 && link !== undefined && !(link.known && link.value.receiving) ? NO_LAGS : lags;
+}

@@ -1,0 +1,61 @@
+// What can be wrong with a database. The codes are part of the API: docs/reference/policy-reasons.md lists them.
+import { ACCEPT_DATA, OVERRIDE_ANNOTATION } from '../base/data-policy.ts';
+import type { SafetyFact } from '../base/member-facts.ts';
+import { reasons } from '../base/reason.ts';
+import { counted, detail, listed } from '../base/text.ts';
+
+type Member = { member: string };
+type Shortage = Member & { needed: number; connected: number; setting: string };
+
+const QUESTIONS: Readonly<Record<SafetyFact, (member: string) => string>> = {
+  identity: (member) => `which data set ${member} holds`,
+  link: (member) => `whether ${member} replicates`,
+  writes: (member) => `whether ${member} accepts writes`,
+  commit: (member) => `how many replicas a commit on ${member} needs`,
+  soleCopies: (member) => `whether ${member} holds data that no other member has`,
+};
+
+export const HOW_TO_QUERY =
+  'To see the query, run perdure profile try; to change the login, set spec.connection in the DataPolicy';
+const RESTORE_OR_ACCEPT = `Restore the data, or accept its loss by annotating the DataPolicy with ${OVERRIDE_ANNOTATION}=${ACCEPT_DATA}`;
+
+export const trouble = reasons({
+  MemberStateUnknown: (p: Member & { error?: string }) =>
+    `${p.member} does not report its state${p.error === undefined ? '' : ` (${p.error})`}`,
+  MemberPositionUnknown: (p: Member) =>
+    `${p.member} reports no replication position, so whether it has caught up is unknown. Its profile needs the fact received, lag or healthy`,
+  FactUnknown: (p: Member & { fact: SafetyFact; error: string }) =>
+    `${QUESTIONS[p.fact](p.member)} is unknown: ${p.error}`,
+  MemberTermOutdated: (p: Member & { term: number; latestTerm: number }) =>
+    `${p.member} is in term ${p.term}, but the latest term is ${p.latestTerm}`,
+  MemberLagging: (p: Member & { lag: number; unit: string }) => `${p.member} is ${p.lag} ${p.unit} behind the leader`,
+  ApplyLagging: (p: Member & { lag: number; unit: string }) =>
+    `${p.member} has received the leader's log, but has not applied the last ${p.lag} ${p.unit}`,
+  ReplicationDown: (p: Member & { error?: string }) => `${p.member} is not replicating${detail(p.error)}`,
+  ReplicationPaused: (p: Member & { error?: string }) =>
+    `${p.member} is not applying what it receives${detail(p.error)}`,
+  WrongUpstream: (p: Member & { source: string; leader: string }) =>
+    `${p.member} replicates from ${p.source}, and is not connected to the leader ${p.leader}`,
+  IdentityDiffers: (p: Member & { identity: string; leader: string; leaderIdentity: string }) =>
+    `${p.member} holds different data than ${p.leader} (identity ${p.identity}, not ${p.leaderIdentity}), perhaps the only copy. Find out which has your data before you rebuild either`,
+  AheadOfLeader: (p: Member & { amount: number; unit: string; leader: string }) =>
+    `${p.member} is ${p.amount} ${p.unit} ahead of the leader ${p.leader}, which has lost writes. Save the data of ${p.member} before you rebuild either`,
+  LeaderIdentityChanged: (p: Member & { identity: string; expected: string }) =>
+    `${p.member} came back empty or with other data: its identity is ${p.identity}, and was ${p.expected}. ${RESTORE_OR_ACCEPT}`,
+  LeaderRewound: (p: Member & { position: number; highest: number }) =>
+    `the leader ${p.member} has lost writes: it came back at position ${p.position}, after the database had reached ${p.highest}. ${RESTORE_OR_ACCEPT}`,
+  LeaderLostData: (p: Member & { items: number; highest: number }) =>
+    `the leader ${p.member} came back with ${counted(p.items, 'key')}, after the database had ${p.highest}. ${RESTORE_OR_ACCEPT}`,
+  NoLeader: (_: Record<string, never>) =>
+    'there is no leader. If it runs in another StatefulSet, list both in spec.sets',
+  ExternalLeader: (p: { source: string }) => `the members replicate from ${p.source}, which was not queried`,
+  MultipleLeaders: (p: { leaders: readonly string[] }) => `${listed(p.leaders)} each report being the leader`,
+  WritesRefused: (p: Member & { cause?: { message: string } }) =>
+    `${p.member} refuses writes${detail(p.cause?.message)}`,
+  CommitsBlocked: (p: Shortage) =>
+    `${p.member} cannot commit: ${p.setting} requires ${counted(p.needed, 'replica')}, and it has ${p.connected}`,
+  CommitsUnreplicated: (p: Shortage) =>
+    `${p.member} commits asynchronously: ${p.setting} asks for ${counted(p.needed, 'replica')}, and it has ${p.connected}`,
+  SoleCopies: (p: Member & { count: number; examples: readonly string[] }) =>
+    `${p.member} holds the only copy of ${p.examples.length === 0 ? counted(p.count, 'item') : `${p.examples.join(', ')}${p.count > p.examples.length ? ` and ${p.count - p.examples.length} more` : ''}`}`,
+});

@@ -1,0 +1,113 @@
+// The gates that rest on the safety facts: identity, links, writes and sole copies.
+import { isReady } from '../base/facts/pod-facts.ts';
+import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
+import type { Pod } from '../base/observed.ts';
+import type { Reason } from '../base/reason.ts';
+import { shortened } from '../base/text.ts';
+import { PROFILE_ANNOTATION } from '../databases/profile.ts';
+import { NOT_RUNNING } from '../members/facts.ts';
+import { isPartlyReadOnly, whyNotFollowing, whyNotWritable, whySplit, whyUnique } from '../members/health.ts';
+import { whyDataLost } from '../members/history.ts';
+import { isEmpty, newestTerm, whyDiverged } from '../members/lineage.ts';
+import { whyCommitsNeed } from '../members/may-stop.ts';
+import { trouble } from '../members/reasons.ts';
+import { containerFor } from '../members/select.ts';
+import { errorOf, responds, verdicts } from '../members/verdicts.ts';
+import { beforeDeletingData, gate, unlessDowntimeAllowed } from './reasons.ts';
+import { allMembers } from './sets.ts';
+import { type ObjectSnapshot, type PolicySnapshot, reportOf } from './snapshot.ts';
+
+export function withoutProfile({ facts }: ObjectSnapshot): Reason {
+  const profile = facts.set.metadata.annotations?.[PROFILE_ANNOTATION];
+  return profile === undefined ? gate.NoProfile({}) : gate.ProfileNotFound({ profile: shortened(profile) });
+}
+
+/** Whether the database's container runs. On a node that is lost, a container keeps its last state, and only the pod is not Ready. */
+export function isRunning(pod: Pod, { facts, profile }: ObjectSnapshot): boolean {
+  const { containerStatuses = [] } = pod.status;
+  const name = containerFor(facts.set, profile, pod.spec.containers)?.name;
+  const runs = containerStatuses.some((each) => each.name === name && each.state?.running !== undefined);
+  return isReady(pod) || (runs && containerStatuses.some(({ ready }) => !ready));
+}
+
+/** What holds every member: lost data, and several leaders. */
+export const databaseGate = ({ data }: PolicySnapshot): Reason | null => data && (whyDataLost(data) ?? whySplit(data));
+
+function commitGate(name: string, { data, spec }: PolicySnapshot, purpose: 'restart' | 'removal'): Reason | null {
+  const why = data === null || spec.allowDowntime ? null : whyCommitsNeed(name, data, purpose);
+  return why && unlessDowntimeAllowed(why);
+}
+
+/** Without its position, a member could be ahead of the leader. If the database says what is wrong with it, the driver has checked that. */
+const whyPositionUnknown = ({ name: member, received, healthy }: MemberFacts, data: SetDataFacts): Reason | null =>
+  received === null && healthy === undefined && !data.votes && data.verdicts !== true && data.members.length > 1
+    ? trouble.MemberPositionUnknown({ member })
+    : null;
+
+/** What the member's own facts require before a restart. One that is neither Ready nor responding is already out of service. */
+export function restartGate(pod: Pod, snapshot: PolicySnapshot): Reason | null {
+  const { data } = snapshot;
+  const report = reportOf(pod.metadata.name ?? '', snapshot);
+  if (data === null || report === undefined || !responds(report))
+    return isReady(pod) ? gate.ReadyButStateUnknown(errorOf(report)) : null;
+  if (!isReady(pod) && report.role === null) return null;
+  return whyDiverged(report, data) ?? whyPositionUnknown(report, data) ?? commitGate(report.name, snapshot, 'restart');
+}
+
+/** Whether a scale-down destroys a member's data: its claims are deleted, or it has none. */
+const deletesData = ({ facts: { set }, spec }: ObjectSnapshot): boolean =>
+  (set.spec.volumeClaimTemplates ?? []).length === 0
+    ? !spec.allowDataLoss
+    : set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete';
+
+/**
+ * Why the remaining members may not have everything that this one has. A lower position is no proof: a rewound leader overtakes
+ * its followers with other writes. A live link is, because the database accepts a follower only on its own history.
+ */
+function whyUnproven(report: MemberFacts, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
+  if (isEmpty(report)) return null;
+  const remaining = allMembers(snapshot).flatMap(({ name }) => reportOf(name, snapshot) ?? []);
+  const [unwritable] = remaining.flatMap((each) => (isPartlyReadOnly(each) ? null : whyNotWritable(each)) ?? []);
+  if (unwritable !== undefined) return unwritable;
+  // With verdicts, the drain moves the data and `mayLeave` confirms it.
+  if (data.verdicts === true) return report.soleCopies?.known === false ? whyUnique(report) : null;
+  const { name: member, term, persistent } = report;
+  const latestTerm = newestTerm(data.members);
+  if (!data.votes && term !== null && term < latestTerm)
+    return trouble.MemberTermOutdated({ member, term, latestTerm });
+  const mayPersist = persistent !== undefined && persistent !== false && !snapshot.spec.allowDataLoss;
+  if (mayPersist && !remaining.some((each) => each.persistent === true)) return gate.LastPersistentCopy({});
+  return whyNotFollowing(report, data) ?? whyUnique(report);
+}
+
+/** A member that has been drained or taken out of the membership no longer reports as a part of the database. */
+const hasBegunToLeave = (name: string, { status: { action, permit } }: ObjectSnapshot): boolean =>
+  (action?.name === 'drain' && action.member === name) || (permit?.member === name && permit.voters !== undefined);
+
+function whyContentsNeeded(pod: Pod, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
+  const report = reportOf(pod.metadata.name ?? '', snapshot);
+  const [runs, deletes] = [isRunning(pod, snapshot), deletesData(snapshot)];
+  if (report === undefined || !responds(report)) {
+    // Without identities, the database's `mayLeave` is all the evidence there is.
+    if (data.verdicts === true && data.members.every(({ identity }) => identity === undefined)) return null;
+    const why = verdicts.LeaveUnknown(report === undefined ? { error: NOT_RUNNING } : errorOf(report));
+    const hasClaims = (snapshot.facts.set.spec.volumeClaimTemplates ?? []).length > 0;
+    return runs ? why : deletes && (hasClaims || report !== undefined) ? beforeDeletingData(why) : null;
+  }
+  const unproven = deletes ? whyUnproven(report, data, snapshot) : null;
+  return whyDiverged(report, data) ?? whyPositionUnknown(report, data) ?? (unproven && beforeDeletingData(unproven));
+}
+
+/** What the member's own facts require before it is removed for good. */
+export function departureGate(pod: Pod, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
+  const name = pod.metadata.name ?? '';
+  if (hasBegunToLeave(name, snapshot) && (data.votes || data.verdicts === true)) return null;
+  const members = allMembers(snapshot)
+    .map((each) => each.name)
+    .filter((each) => {
+      const link = reportOf(each, snapshot)?.link;
+      return link?.known && link.value.upstream === name;
+    });
+  if (members.length > 0) return gate.FeedsReplicas({ members });
+  return whyContentsNeeded(pod, data, snapshot) ?? commitGate(name, snapshot, 'removal');
+}
