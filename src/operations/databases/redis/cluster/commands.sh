@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# Changes the cluster. The arguments are failover, reshard or fix with their options, or a command of the server.
+# Changes the cluster. The arguments are failover, reshard or fix with the pod's address and their options, or a command of the server.
 ok() { reply=$(cli "$@" 2>&1); case $reply in OK*) ;; *) echo "$1 $2: $reply" >&2; exit 1 ;; esac; }
 
 case $1 in
@@ -15,8 +15,9 @@ case $1 in
         echo "another $client --cluster command is still running" >&2; exit 1
       fi
     done
-    command=$1; shift
+    # The client passes this address to other members as the target of MIGRATE, so it must not be the loopback address.
+    command=$1 address=$2; shift 2
     # Without an answer on its input, fix does not assign slots that have no owner.
-    reply=$(cli --cluster "$command" "127.0.0.1:$port" "$@" 2>&1 </dev/null) || { printf '%s\n' "$reply" | tail -n 3 >&2; exit 1; } ;;
+    reply=$(cli --cluster "$command" "$address:$port" "$@" 2>&1 </dev/null) || { printf '%s\n' "$reply" | tail -n 3 >&2; exit 1; } ;;
   *) ok "$@" ;;
 esac

@@ -1,7 +1,10 @@
 // What the members of a Redis Cluster report, parsed.
+import type { Unknown } from '../../../base/fact.ts';
 import { mountHolding } from '../../../base/facts/lasting.ts';
+import type { Identity, Writes } from '../../../base/member-facts.ts';
 import type { Peer } from '../../driver.ts';
 import { infoOf, versionIn } from '../info.ts';
+import { identityOf, writesOf } from '../replication.ts';
 
 export const SLOTS = 16_384;
 
@@ -29,7 +32,11 @@ export interface Node extends Entry, Pick<Peer, 'name' | 'leaving' | 'outdated'>
   readonly syncing: boolean;
   readonly linkUp: boolean;
   readonly offset: number;
+  /** If it is set but cannot be read, all connected replicas are taken to be needed. */
   readonly minReplicas: number;
+  readonly goodReplicas: number;
+  readonly identity: Identity | Unknown;
+  readonly writes: Writes | Unknown;
   /** It saves its data, and on a claim. */
   readonly durable: boolean;
   readonly keys: number;
@@ -77,7 +84,12 @@ export function nodeOf(peer: Peer, text: string): Node | null {
     syncing: info.get('master_sync_in_progress') === '1',
     linkUp: info.get('master_link_status') === 'up',
     offset: number(own.masterId === null ? 'master_repl_offset' : 'slave_repl_offset'),
-    minReplicas: number('min_replicas_to_write'),
+    minReplicas:
+      info.get('min_replicas_to_write') === ''
+        ? Math.max(1, number('connected_slaves'))
+        : number('min_replicas_to_write'),
+    goodReplicas: number('min_slaves_good_slaves'),
+    ...{ identity: identityOf(info), writes: writesOf(info) },
     durable: info.get('persistent') === 'true' && isOnClaim(/^directory=(.+)/m.exec(text)?.[1], peer),
     keys: [...text.matchAll(/^db\d+:keys=(\d+)/gm)].reduce((sum, [, keys]) => sum + Number(keys), 0),
     dataBytes: number('used_memory_dataset'),

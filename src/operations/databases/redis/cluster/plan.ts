@@ -82,7 +82,10 @@ function spareIn({ nodes }: Cluster): Node | undefined {
 function secure(master: Node, cluster: Cluster): Move | undefined {
   const { nodes } = cluster;
   const remaining = remainingIn(master, nodes);
-  if (remaining.length < Math.max(2, master.minReplicas + 1)) {
+  // A master that has lost its last slot becomes a replica. In a cluster without other replicas, no shard relied on it.
+  const replicas = master.view.filter(({ masterId }) => masterId !== null);
+  const isUnreplicated = !master.leaving && replicas.length === 1 && mastersIn(nodes).length >= MIN_MASTERS;
+  if (remaining.length < Math.max(isUnreplicated ? 1 : 2, master.minReplicas + 1)) {
     const spare = remaining.length > 0 ? spareIn(cluster) : undefined;
     return spare === undefined ? dissolve(master, nodes) : replicate(spare, master);
   }

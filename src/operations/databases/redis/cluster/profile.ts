@@ -7,14 +7,24 @@ import { shell } from '../../shell/script.ts';
 import { infoOf, modeIn } from '../info.ts';
 import { DISCOVER, LOGIN } from '../login.ts';
 import { cluster as why } from '../reasons.ts';
+import { END, INCOMPLETE, isComplete } from '../replication.ts';
 import STORAGE from '../storage.sh?raw' with { type: 'text' };
+import WRITES from '../writes.sh?raw' with { type: 'text' };
 import COMMANDS from './commands.sh?raw' with { type: 'text' };
 import { isAlone, isFailing, knows, masterOf, type Node, nodeOf } from './nodes.ts';
 import { type Layout, layoutOf, type Move, nextToLeave, nextToReturn } from './plan.ts';
-import { type Cluster, lagOf, mayStop, successorOf, whyRecovering, whyUnhealthy } from './verdicts.ts';
+import {
+  type Cluster,
+  lagOf,
+  mayStop,
+  soleCopiesOn,
+  successorOf,
+  whyRecovering,
+  whyUnhealthy,
+  writesOf,
+} from './verdicts.ts';
 
-const OBSERVE = `cli INFO && cli CLUSTER INFO && cli CLUSTER NODES || exit
-cli CONFIG GET min-replicas-to-write 2>/dev/null | sed -n '2s/^/min_replicas_to_write:/p'`;
+const OBSERVE = `info=$(cli INFO) && printf '%s\\n' "$info" && cli CLUSTER INFO && cli CLUSTER NODES || exit`;
 
 const MAX_REQUERIES = 5;
 const BATCH_TIMEOUT_MS = 120_000;
@@ -23,13 +33,20 @@ const peerOf = ({ members }: Session, { name }: Node) => members.find((member) =
 const run = (session: Session, node: Node, ...words: readonly string[]): Promise<string> =>
   session.exec(peerOf(session, node), shell([...LOGIN, COMMANDS], ...words), { timeoutMs: BATCH_TIMEOUT_MS });
 
+function addressOf(session: Session, node: Node): string {
+  const { podIP } = peerOf(session, node).pod.status;
+  if (podIP === undefined) throw new Error(`${node.name} has no IP address`);
+  return podIP;
+}
+
 /** Queries all members, then lagging replicas again: their masters' offsets stay fixed, so they catch up under load too. */
 async function survey(session: Session): Promise<Cluster & { readonly others: Record<string, Report> }> {
   const found = new Map<string, Node>();
   const query = (members: Session['members']) =>
     askEach(members, async (member) => {
-      const text = await session.exec(member, shell([...LOGIN, OBSERVE, STORAGE]));
+      const text = await session.exec(member, shell([...LOGIN, OBSERVE, STORAGE, WRITES, END]));
       const [node, info] = [nodeOf(member, text), infoOf(text)];
+      if (!isComplete(info)) return { silent: INCOMPLETE };
       if (node !== null) found.set(member.name, node);
       if (modeIn(info) === 'standalone') return { profile: 'redis' };
       if (info.get('loading') !== '1') return { silent: 'no answer to CLUSTER NODES' };
@@ -63,6 +80,9 @@ function reportOf(node: Node, cluster: Cluster): Report {
     healthy: unless(whyUnhealthy(node, cluster)),
     recovering: recovering === undefined ? { value: false } : { value: true, why: recovering },
     mayStop: mayStop(node, cluster),
+    identity: node.identity,
+    writes: node.slots > 0 ? writesOf(node) : null,
+    soleCopies: soleCopiesOn(node, cluster),
   };
 }
 
@@ -71,7 +91,9 @@ async function observe(session: Session): Promise<Record<string, Report>> {
   const reports = session.members.map(({ name, leaving }) => {
     const node = cluster.nodes.find((each) => each.name === name);
     const report = node === undefined ? cluster.others[name] : reportOf(node, cluster);
-    return [name, { ...report, ...(leaving && { mayLeave: unless(nextToLeave(name, cluster)?.why) }) }];
+    if (!leaving) return [name, report];
+    const move = nextToLeave(name, cluster);
+    return [name, { ...report, mayLeave: unless(move?.why), ...(move?.kind === 'fix' && { interrupted: true }) }];
   });
   return Object.fromEntries(reports);
 }
@@ -82,12 +104,12 @@ async function perform(session: Session, { nodes }: Cluster, move: Move | undefi
   const manager = nodes.find(({ leaving }) => !leaving)!;
   if (move.kind === 'failover') await run(session, move.to, 'failover');
   else if (move.kind === 'replicate') await run(session, move.replica, 'CLUSTER', 'REPLICATE', move.master.id);
-  else if (move.kind === 'fix') await run(session, manager, 'fix');
+  else if (move.kind === 'fix') await run(session, manager, 'fix', addressOf(session, manager));
   else if (move.kind === 'reshard') {
     const options = ['--cluster-from', move.from.id, '--cluster-to', move.to.id, '--cluster-slots', `${move.slots}`];
-    await run(session, manager, 'reshard', ...options, '--cluster-yes');
+    await run(session, manager, 'reshard', addressOf(session, manager), ...options, '--cluster-yes');
   } else if (move.kind === 'meet') {
-    const address = peerOf(session, move.node).pod.status?.podIP ?? '';
+    const address = addressOf(session, move.node);
     await run(session, move.by, 'CLUSTER', 'MEET', address, `${move.node.port}`, `${move.node.busPort}`);
   }
   const { why: reason, remaining } = move;
@@ -157,6 +179,7 @@ export const redisCluster: DataProfile = {
   unit: 'bytes',
   votes: false,
   verdicts: true,
+  reports: ['identity', 'writes', 'soleCopies'],
   discover: DISCOVER,
   observe: [],
   // Charts limit the container to a fraction of a core, and the client starts several times.

@@ -1,6 +1,13 @@
-import { type DatabaseVerdict, unless } from '../../../base/member-facts.ts';
+import { type Unknown, unknown } from '../../../base/fact.ts';
+import {
+  type DatabaseVerdict,
+  type SoleCopies,
+  soleCopiesOf,
+  unless,
+  type Writes,
+} from '../../../base/member-facts.ts';
 import type { Reason } from '../../../base/reason.ts';
-import { cluster as why } from '../reasons.ts';
+import { server, cluster as why } from '../reasons.ts';
 import { isAlone, isFailing, masterOf, mastersIn, type Node, replicasOf, SLOTS } from './nodes.ts';
 
 /** The members that respond, and the lag in bytes that counts as caught up. */
@@ -73,4 +80,24 @@ export function mayStop(node: Node, cluster: Cluster): DatabaseVerdict {
     objection?.reason === 'MinReplicasToWrite' ||
     (objection?.reason === 'SlotsWithoutReplica' && isAlone(node) && node.durable);
   return { ...unless(objection), ...(downtimeOnly && { downtimeOnly }) };
+}
+
+export function writesOf({
+  stateOk,
+  view,
+  minReplicas: needed,
+  goodReplicas: connected,
+  writes,
+}: Node): Writes | Unknown {
+  if (!stateOk) return { refusal: why.ClusterStateFail({ assigned: view.reduce((sum, { slots }) => sum + slots, 0) }) };
+  return connected < needed ? { refusal: server.RedisTooFewReplicas({ needed, connected }) } : writes;
+}
+
+export function soleCopiesOn(node: Node, { nodes }: Cluster): SoleCopies | Unknown {
+  const { masterId, linkUp, slots, keys, ranges } = node;
+  if (masterId !== null) return linkUp ? soleCopiesOf([]) : unknown('the link to its master is down');
+  if (slots === 0 && keys > 0) return unknown(`it has ${keys} keys, but serves no slot`);
+  return soleCopiesOf(
+    replicasOf(node, nodes).some((each) => each.linkUp) ? [] : ranges.map((range) => `slots ${range}`),
+  );
 }
