@@ -31,6 +31,9 @@ export interface Group {
 }
 
 export interface Cluster {
+  /** Null if the cluster has not stored one. */
+  readonly id: string | null;
+  readonly alarms: readonly { readonly node: string; readonly resource: string }[];
   readonly nodes: readonly Broker[];
   readonly groups: readonly Group[];
   readonly maxLag: number;

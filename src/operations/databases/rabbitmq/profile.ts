@@ -1,12 +1,21 @@
 import { unless } from '../../base/member-facts.ts';
-import { type Action, askAny, type Peer, type Report, type Session, type Step } from '../driver.ts';
+import { type Action, askAny, outside, type Peer, type Report, type Session, type Step } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
 import { shell } from '../shell/script.ts';
 import CHANGE from './change.erl?raw' with { type: 'text' };
 import { type Broker, brokerOf, type Cluster, clusterOf, replicaOn } from './cluster.ts';
 import { why } from './reasons.ts';
 import SURVEY from './survey.erl?raw' with { type: 'text' };
-import { mayStop, planDrain, strayIn, whyNotLeave, whyRecovering, whyUnhealthy } from './verdicts.ts';
+import {
+  mayStop,
+  planDrain,
+  soleCopiesOn,
+  strayIn,
+  whyNotLeave,
+  whyRecovering,
+  whyUnhealthy,
+  writesOf,
+} from './verdicts.ts';
 
 const CHANGES_PER_STEP = 20;
 const ACTION_TIMEOUT_MS = 120_000;
@@ -42,6 +51,9 @@ function reportOf(broker: Broker, cluster: Cluster): Report {
     healthy: unless(whyUnhealthy(broker, cluster)),
     recovering: recovering === undefined ? { value: false } : { value: true, why: recovering },
     mayStop: mayStop(broker, cluster),
+    identity: cluster.id === null ? null : { id: cluster.id },
+    writes: writesOf(broker, cluster),
+    soleCopies: soleCopiesOn(broker, cluster),
   };
 }
 
@@ -57,6 +69,7 @@ async function observe(session: Session): Promise<Record<string, Report>> {
     // One that is Ready outside the cluster may have queues of its own.
     if (member.ready)
       return {
+        ...outside('it is not a member of the cluster'),
         healthy: unless(why.NotClustered({})),
         mayStop: unless(why.NotClustered({})),
         mayLeave: unless(why.NotClustered({})),
@@ -149,6 +162,7 @@ export const rabbitmq: DataProfile = {
   unit: 'entries',
   votes: true,
   verdicts: true,
+  reports: ['identity', 'writes', 'soleCopies'],
   observe: [],
   driver: {
     observe,

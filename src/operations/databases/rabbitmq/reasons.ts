@@ -2,13 +2,15 @@ import { reasons } from '../../base/reason.ts';
 import { counted } from '../../base/text.ts';
 
 type Queue = { vhost: string; queue: string };
-const queue = (p: Queue): string => (p.vhost === '' ? p.queue : `queue ${p.queue} in virtual host ${p.vhost}`);
+export const queue = (p: Queue): string => (p.vhost === '' ? p.queue : `queue ${p.queue} in virtual host ${p.vhost}`);
 
 export const why = reasons({
   NotClustered: () => 'it is not a member of the cluster. Add it with rabbitmqctl join_cluster',
   BrokerBooting: () => 'it is booting',
   BrokerStopped: () => 'its rabbit application is stopped',
   InMaintenance: () => 'it is in maintenance mode. End that with rabbitmq-upgrade revive',
+  ResourceAlarm: (p: { resource: string }) => `its ${p.resource} alarm blocks the publishers of all nodes`,
+  QueueWithoutLeader: (p: Queue) => `${queue(p)} has no leader`,
   QueueReplicaDown: (p: Queue & { state: string }) => `its replica of ${queue(p)} is in state ${p.state}`,
   QueueReplicaRecovering: (p: Queue) => `its replica of ${queue(p)} is recovering its log`,
   QueueReplicaBehind: (p: Queue & { entries: number | null }) =>

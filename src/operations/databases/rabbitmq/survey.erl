@@ -53,8 +53,10 @@ Queue = fun(Q) ->
     _ -> #{kind => classic, size => 1, replicas => [#{node => amqqueue:qnode(Q), state => leader}]}
   end)
 end,
+% rabbit_amqqueue:list() omits the queues of nodes that are down, and Mnesia keeps those only in its durable table.
+Records = maps:from_list([{amqqueue:get_name(Q), Q} || Q <- rabbit_db_queue:get_all_durable() ++ rabbit_db_queue:get_all()]),
 % An exclusive queue ends with its connection.
-Queues = [Q || Q <- rabbit_amqqueue:list(), not is_pid(amqqueue:get_exclusive_owner(Q))],
+Queues = [Q || Q <- maps:values(Records), not is_pid(amqqueue:get_exclusive_owner(Q))],
 Internal = [#{kind => internal, vhost => <<>>, name => Name, size => 0, replicas => Raft(Name, [N || {_, N} <- Ids])}
   || Name <- [rabbit_stream_coordinator | [rabbitmq_metadata || rabbit_feature_flags:is_enabled(khepri_db) =:= true]],
   Ids <- lists:sublist([Known || N <- Running, StateOf({Name, N}) =/= down, Known <- [Call(N, ra_leaderboard, lookup_members, [Name])], is_list(Known)], 1)],
@@ -63,4 +65,6 @@ Self = self(),
 Workers = [spawn_link(fun() -> Self ! {self(), [Queue(Q) || Q <- Part]} end)
   || Part <- maps:values(maps:groups_from_list(fun(Q) -> erlang:phash2(amqqueue:get_name(Q), 64) end, Queues))],
 Groups = lists:append([receive {Worker, Part} -> Part end || Worker <- Workers]),
-io:format("~nPERDURE ~s~n", [base64:encode(iolist_to_binary(rabbit_json:encode(#{nodes => Nodes, groups => Internal ++ Groups})))]).
+Alarms = [#{node => N, resource => R} || {{resource_limit, R, N}, _} <- rabbit_alarm:get_alarms()],
+Cluster = case rabbit_runtime_parameters:value_global(internal_cluster_id) of Text when is_binary(Text) -> Text; _ -> null end,
+io:format("~nPERDURE ~s~n", [base64:encode(iolist_to_binary(rabbit_json:encode(#{id => Cluster, alarms => Alarms, nodes => Nodes, groups => Internal ++ Groups})))]).

@@ -1,7 +1,7 @@
-import type { DatabaseVerdict } from '../../base/member-facts.ts';
+import { type DatabaseVerdict, type SoleCopies, soleCopiesOf, type Writes } from '../../base/member-facts.ts';
 import type { Reason } from '../../base/reason.ts';
 import { type Broker, type Cluster, type Group, groupsOn, type Replica, replicaOn } from './cluster.ts';
-import { why } from './reasons.ts';
+import { queue, why } from './reasons.ts';
 
 const named = ({ vhost, name }: Group) => ({ vhost, queue: name });
 const isInSync = ({ state, lag }: Replica, { maxLag }: Cluster): boolean =>
@@ -54,6 +54,22 @@ export function mayStop({ node }: Broker, cluster: Cluster): DatabaseVerdict {
     ? { value: true }
     : { value: false, why: objection, downtimeOnly: degraded === undefined };
 }
+
+export function writesOf({ node, running }: Broker, cluster: Cluster): Writes {
+  const alarm = cluster.alarms.find((each) => each.node === node);
+  if (alarm !== undefined) return { refusal: why.ResourceAlarm({ resource: alarm.resource }) };
+  const down = groupsOn(node, cluster).find(({ kind, replicas }) =>
+    kind === 'classic' ? !running : !replicas.some(({ state }) => state === 'leader'),
+  );
+  return { refusal: down === undefined ? null : why.QueueWithoutLeader(named(down)) };
+}
+
+export const soleCopiesOn = ({ node }: Broker, cluster: Cluster): SoleCopies =>
+  soleCopiesOf(
+    groupsOn(node, cluster)
+      .filter(({ kind, replicas }) => kind !== 'internal' && replicas.length === 1)
+      .map((group) => queue(named(group))),
+  );
 
 /** What no drain can solve. The internal groups lose the node only after its pod is gone, so they need a majority without it. */
 function whyStuck(node: string, cluster: Cluster): Reason | undefined {
