@@ -85,7 +85,7 @@ async function beforeStop(context: Context): Promise<Step> {
   const { state, changes, task, request } = context;
   const [id = task.id] = await context.ids(({ name }) => name === task.member);
   if (id === undefined) return DONE;
-  const hasSubstitute = state.nodes.some((node) => node.canVote && node.id !== id);
+  const hasSubstitute = state.nodes.some((node) => node.canLead && node.id !== id);
   if (state.voters.includes(id) && quorumWithout(id, state) !== undefined && hasSubstitute)
     return takeVotes(context, [id]);
   if (shardsOn(id, state).length === 0) return DONE;
@@ -145,7 +145,7 @@ async function drain(context: Context): Promise<Step> {
     return DONE;
   if (objection !== undefined && objection.reason !== 'InVotingConfiguration')
     return { done: false, why: objection, blocked: objection.reason === 'PrimaryUnassigned' };
-  if (!state.nodes.some((node) => node.canVote && !leaving.includes(node.id)))
+  if (!state.nodes.some((node) => node.canLead && !leaving.includes(node.id)))
     return { done: false, blocked: true, why: why.LastMasterEligible({}) };
   // A master-eligible node without a vote could get one at any time.
   return takeVotes(context, objection === undefined ? [id!] : votesOf(id, state));

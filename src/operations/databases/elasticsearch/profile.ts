@@ -10,6 +10,7 @@ function searchProfile(name: string, images: readonly string[], user: string): D
   return {
     ...{ name, images, unit: 'operations', votes: true, verdicts: true, observe: [] },
     driver: { observe: (session) => observe(session, senderFor(session)), actions: actionsWith(senderFor) },
+    reports: ['identity', 'writes', 'soleCopies'],
     timeoutSeconds: 10,
   };
 }

@@ -6,6 +6,7 @@ const shard = (p: Shard): string => `shard ${p.shard} of index ${p.index}`;
 
 export const why = reasons({
   ClusterStateUnavailable: (p: { error: string }) => `no node can read the cluster state: ${p.error}`,
+  WritesBlocked: (p: { block: string }) => `the cluster has the block "${p.block}"`,
   NodeNotJoined: () => 'it has not joined the cluster',
   ShardsInitializing: (p: { shards: number }) => `it is recovering ${counted(p.shards, 'shard')}`,
   OnlyStartedCopy: (p: Shard) => `it holds the only started copy of ${shard(p)}`,

@@ -5,6 +5,8 @@ interface ClusterNode {
   readonly name: string;
   readonly address: string;
   readonly canVote: boolean;
+  /** A voting-only node cannot become the master. */
+  readonly canLead: boolean;
   readonly holdsData: boolean;
 }
 
@@ -30,6 +32,9 @@ export interface Shard {
 export type Level = 'persistent' | 'transient';
 
 export interface ClusterState {
+  readonly uuid: string | undefined;
+  /** The description of a block that stops writes to the whole cluster, or to an index on a full disk. */
+  readonly writeBlock: string | undefined;
   readonly master: string;
   readonly term: number;
   readonly nodes: readonly ClusterNode[];
@@ -55,16 +60,23 @@ const WAIT = 'master_timeout=3s';
 export const LOCAL_PATH = '_nodes/_local/process?filter_path=nodes.*.version';
 
 export const STATE_PATHS: readonly string[] = [
-  `_cluster/state/master_node,nodes,routing_table?${WAIT}&expand_wildcards=all&filter_path=master_node,${COPY_FIELDS.map((field) => `routing_table.indices.*.shards.*.${field}`)},nodes.*.name,nodes.*.transport_address`,
+  `_cluster/state/master_node,nodes,routing_table,blocks?${WAIT}&expand_wildcards=all&filter_path=master_node,cluster_uuid,blocks,${COPY_FIELDS.map((field) => `routing_table.indices.*.shards.*.${field}`)},nodes.*.name,nodes.*.transport_address`,
   // No index has this name, so no mappings are sent.
   `_cluster/state/metadata/.perdure-none?${WAIT}&ignore_unavailable=true&filter_path=metadata.cluster_coordination`,
   `_cluster/settings?${WAIT}&flat_settings=true`,
   '_nodes/_all/process?timeout=3s&filter_path=nodes.*.roles',
 ];
 
+type Blocks = Record<string, { description: string; levels: string[] }>;
+
+/** The ID of the block that the flood-stage watermark sets. Other index blocks are usually deliberate. */
+const FLOOD_STAGE = '12';
+
 interface Answers {
   readonly 0: {
     readonly master_node: string;
+    readonly cluster_uuid?: string;
+    readonly blocks?: { global?: Blocks; indices?: Record<string, Blocks> };
     readonly nodes: Record<string, { name: string; transport_address: string }>;
     readonly routing_table?: { indices: Record<string, { shards: Record<string, Copy[]> }> };
   };
@@ -92,13 +104,18 @@ export function stateOf(responses: readonly unknown[]): ClusterState {
       name,
       address: transport_address.replace(/^.*\/|:\d+$|[[\]]/g, ''),
       canVote: voters.includes(id) || roles.includes('master') || roles.includes('cluster_manager'),
+      canLead: (roles.includes('master') || roles.includes('cluster_manager')) && !roles.includes('voting_only'),
       holdsData: roles.some((role) => /^(data|warm|search)/.test(role)),
     };
   });
   const shards = Object.entries(routing.routing_table?.indices ?? {}).flatMap(([index, each]) =>
     Object.entries(each.shards).map(([shard, copies]) => ({ index, shard: Number(shard), copies })),
   );
+  const { global = {}, indices = {} } = routing.blocks ?? {};
+  const blocks = [...Object.values(global), ...Object.values(indices).flatMap((each) => each[FLOOD_STAGE] ?? [])];
   return {
+    uuid: routing.cluster_uuid,
+    writeBlock: blocks.find(({ levels }) => levels.includes('write'))?.description,
     ...{ master: routing.master_node, term, nodes, voters, shards },
     exclusions: voting_config_exclusions.map(({ node_id }) => node_id),
     settings: { persistent: settings.persistent ?? {}, transient: settings.transient ?? {} },

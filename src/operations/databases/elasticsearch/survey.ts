@@ -1,9 +1,9 @@
 import { unless } from '../../base/member-facts.ts';
-import { askAny, askEach, type Peer, type Report, type Session } from '../driver.ts';
+import { askAny, askEach, outside, type Peer, type Report, type Session } from '../driver.ts';
 import type { Send } from './client.ts';
 import { why } from './reasons.ts';
 import { type ClusterState, LOCAL_PATH, localOf, STATE_PATHS, stateOf } from './state.ts';
-import { mayStop, whyNotLeave, whyRecovering, whyUnhealthy } from './verdicts.ts';
+import { hasJoined, mayStop, soleCopiesOn, whyNotLeave, whyRecovering, whyUnhealthy, writesOf } from './verdicts.ts';
 
 /** Asks each member which node it is. */
 export const identify = ({ members }: Session, send: Send): Promise<Record<string, Report>> =>
@@ -17,7 +17,8 @@ export const readState = (members: readonly Peer[], send: Send): Promise<{ state
 export const idOf = ({ name, pod }: Peer, report: Report | undefined, { nodes }: ClusterState): string | undefined =>
   report?.id ?? nodes.find((node) => node.name === name || node.address === pod.status?.podIP)?.id;
 
-function reportOf(id: string, state: ClusterState): Report {
+/** `speaks`: this member reports what concerns the whole cluster. */
+function reportOf(id: string, state: ClusterState, speaks: boolean): Report {
   const recovering = whyRecovering(id, state);
   const canVote = state.nodes.some((node) => node.id === id && node.canVote);
   return {
@@ -29,6 +30,10 @@ function reportOf(id: string, state: ClusterState): Report {
     healthy: unless(whyUnhealthy(id, state)),
     recovering: recovering === undefined ? { value: false } : { value: true, why: recovering },
     mayStop: mayStop(id, state),
+    ...(state.uuid !== undefined && { identity: { id: state.uuid } }),
+    writes: speaks ? writesOf(state) : null,
+    soleCopies: soleCopiesOn(id, state),
+    ...(!hasJoined(id, state) && outside('it has not joined the cluster')),
   };
 }
 
@@ -51,7 +56,7 @@ export async function observe(session: Session, send: Send): Promise<Record<stri
     const { state } = found;
     return {
       ...own,
-      ...(local.id != null && reportOf(local.id, state)),
+      ...(local.id != null && reportOf(local.id, state, member === found.via)),
       ...(member.leaving && { mayLeave: unless(whyNotLeave(idOf(member, local, state), state)) }),
     };
   };

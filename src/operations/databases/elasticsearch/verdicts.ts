@@ -1,4 +1,4 @@
-import { type DatabaseVerdict, unless } from '../../base/member-facts.ts';
+import { type DatabaseVerdict, type SoleCopies, soleCopiesOf, unless, type Writes } from '../../base/member-facts.ts';
 import type { Reason } from '../../base/reason.ts';
 import { why } from './reasons.ts';
 import type { ClusterState, Copy, Shard } from './state.ts';
@@ -6,7 +6,8 @@ import type { ClusterState, Copy, Shard } from './state.ts';
 const isActive = ({ state }: Copy): boolean => state === 'STARTED' || state === 'RELOCATING';
 const hasLeft = ({ unassigned_info: info }: Copy): boolean => info?.reason === 'NODE_LEFT';
 const named = ({ index, shard }: Shard) => ({ index, shard });
-const hasJoined = (id: string | undefined, { nodes }: ClusterState): boolean => nodes.some((node) => node.id === id);
+export const hasJoined = (id: string | undefined, { nodes }: ClusterState): boolean =>
+  nodes.some((node) => node.id === id);
 
 /** It is being restored, or will be shortly. A replica that no node may take stays unassigned, and waiting for it would not end. */
 const isRecovering = ({ state, unassigned_info: info }: Copy): boolean =>
@@ -60,9 +61,24 @@ export function mayStop(id: string, state: ClusterState): DatabaseVerdict {
   );
   if (quorum !== undefined && !hasSubstitute)
     return { value: false, why: why.VotingQuorumAtRisk(quorum), downtimeOnly: quorum.voters === 1 };
+  if (!state.nodes.some((node) => node.canLead && node.id !== id))
+    return { value: false, why: why.LastMasterEligible({}), downtimeOnly: true };
   const single = held.find(({ copies }) => copies.filter(isActive).length === 1);
   return single ? { value: false, why: why.IndexWithoutReplica(named(single)), downtimeOnly: true } : { value: true };
 }
+
+export function writesOf({ writeBlock: block, shards }: ClusterState): Writes {
+  if (block !== undefined) return { refusal: why.WritesBlocked({ block }) };
+  const lost = shards.find(({ copies }) => copies.every(({ state }) => state === 'UNASSIGNED'));
+  return { refusal: lost === undefined ? null : why.PrimaryUnassigned(named(lost)) };
+}
+
+export const soleCopiesOn = (id: string, state: ClusterState): SoleCopies =>
+  soleCopiesOf(
+    shardsOn(id, state)
+      .filter(({ copies }) => copies.filter(isActive).every(({ node }) => node === id))
+      .map(({ index, shard }) => `shard ${shard} of index ${index}`),
+  );
 
 /** The votes that must go with a member. One that is not in the cluster may be any voter that is missing. */
 export const votesOf = (id: string | undefined, state: ClusterState): readonly string[] =>

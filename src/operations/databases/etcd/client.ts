@@ -1,5 +1,7 @@
+import type { Writes } from '../../base/member-facts.ts';
 import type { Peer, Session } from '../driver.ts';
 import { CREDENTIALS, NO_SHELL, shell } from '../shell/script.ts';
+import { isCorrupt, writesOf } from './alarms.ts';
 import { flagsFor, hasRootPassword } from './connection.ts';
 import login from './login.sh?raw' with { type: 'text' };
 
@@ -30,7 +32,7 @@ export async function etcdctl(session: Session, member: Peer, ...args: readonly 
 }
 
 /** IDs have 64 bits, so they are read as text. */
-const parse = (text: string) => JSON.parse(text.replace(/("(?:ID|member_id|leader)":)(\d+)/g, '$1"$2"'));
+const parse = (text: string) => JSON.parse(text.replace(/("(?:ID|cluster_id|member_id|leader)":)(\d+)/g, '$1"$2"'));
 
 /** From `etcdctl endpoint status`. */
 export interface Status {
@@ -44,6 +46,8 @@ export interface Status {
   /** Reported since 3.6. */
   readonly storageVersion: string | null;
   readonly isCorrupt: boolean;
+  readonly cluster: string;
+  readonly writes: Writes;
 }
 
 export function parseStatus(text: string): Status {
@@ -54,7 +58,8 @@ export function parseStatus(text: string): Status {
   return {
     ...{ id: header.member_id, leader: leader ?? null, term: raftTerm, version },
     ...{ received: raftIndex, applied: raftAppliedIndex, storageVersion: storageVersion || null },
-    isCorrupt: (errors ?? []).some((error: string) => error.includes('CORRUPT') && error.includes(header.member_id)),
+    isCorrupt: isCorrupt(header.member_id, errors ?? []),
+    ...{ cluster: header.cluster_id, writes: writesOf(errors ?? []) },
   };
 }
 

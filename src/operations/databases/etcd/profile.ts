@@ -1,5 +1,6 @@
 import type { Session } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
+import { derive } from './alarms.ts';
 import { discover, etcdBackup } from './backup.ts';
 import { NEEDS_LOGIN } from './client.ts';
 import { hasRootPassword, needsTls } from './connection.ts';
@@ -12,6 +13,7 @@ export const etcdSecure: DataProfile = {
   unit: 'entries',
   votes: true,
   verdicts: true,
+  reports: ['identity', 'writes'],
   discover,
   observe: [],
   driver: secureDriver,
@@ -43,6 +45,9 @@ export const etcd: DataProfile = {
   unit: 'entries',
   votes: true,
   detect,
+  derive,
+  reports: ['identity', 'writes'],
+  requires: ['term', 'received', 'voters'],
   discover,
   observe: [
     {
@@ -59,6 +64,7 @@ export const etcd: DataProfile = {
         received: { json: '.raftIndex' },
         applied: { json: '.raftAppliedIndex' },
         version: { json: '.version' },
+        identity: { json: '.header.cluster_id' },
         id: { json: '.header.member_id' },
       },
     },

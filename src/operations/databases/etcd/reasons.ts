@@ -6,6 +6,7 @@ export const ETCD_REASONS = reasons({
   EtcdNoLeader: (p: { member: string }) => `${p.member} does not follow a leader of the newest term`,
   EtcdNotMember: (p: { member: string }) => `${p.member} is not in the member list`,
   EtcdCorrupt: (p: { member: string }) => `${p.member} has raised the CORRUPT alarm`,
+  EtcdAlarm: (p: { alarm: string }) => `the ${p.alarm} alarm is raised; see etcdctl alarm list`,
   EtcdLagging: (p: { lag: number }) => `it is ${counted(p.lag, 'entry', 'entries')} behind the leader`,
   EtcdQuorumAtRisk: (p: { voters: number; caughtUp: number; needed: number }) =>
     `the quorum is ${p.needed} of ${p.voters} voters, and only ${p.caughtUp} of the others are healthy`,

@@ -85,7 +85,9 @@ function formatOf(status: Status, { statuses, entries }: Cluster): string | null
 }
 
 /** What a member reports by itself. */
-export const ownReport = ({ id, leader, term, received, applied, version }: Status): Report => ({
+export const ownReport = ({ id, leader, term, received, applied, version, cluster, writes }: Status): Report => ({
+  identity: { id: cluster, position: received },
+  writes: leader === id ? writes : null,
   ...{ id, term, received, applied, version },
   role: leader === id ? 'leader' : 'follower',
 });

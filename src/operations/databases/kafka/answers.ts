@@ -3,6 +3,8 @@
 /** One server, from its own configuration and process. */
 export interface Node {
   readonly id: number;
+  /** The cluster ID that its storage was formatted with. */
+  readonly cluster: string | null;
   readonly isBroker: boolean;
   readonly isController: boolean;
   readonly rack: string;
@@ -22,6 +24,7 @@ export function parseNode(text: string): Node {
   if (!/^\d+$/.test(field('id'))) throw new Error('the server configuration has no numeric node.id');
   return {
     id: Number(field('id')),
+    cluster: field('cluster') || null,
     isBroker: field('roles').includes('broker'),
     isController: field('roles').includes('controller'),
     rack: field('rack'),

@@ -52,13 +52,13 @@ describe("Kafka's verdicts", () => {
     ['the one that is out of sync', 100, partition([0, 1, 100], [0, 1]), [], undefined],
     ['out of sync below the minimum', 100, partition([0, 1, 100], [0]), [], 'KafkaMinInSync'],
     ['a dead broker that is still in the ISR', 0, partition([0, 1, 100]), [100], 'KafkaMinInSync'],
-    ['no more replicas than the minimum', 0, partition([0, 1]), [], undefined],
+    ['no more replicas than the minimum', 0, partition([0, 1]), [], 'KafkaNoSpareReplica'],
     ['the last in sync of two', 0, partition([0, 1], [0]), [], 'KafkaLastInSync'],
-    ['a single replica', 0, partition([0]), [], undefined],
+    ['a single replica', 0, partition([0]), [], 'KafkaNoSpareReplica'],
     ["the topic's own minimum", 0, partition([0, 1, 2, 100], [0, 1, 2], { minInSync: 3 }), [], 'KafkaMinInSync'],
     ['a voter while another lags', 0, partition([100]), [2], 'KafkaQuorumAtRisk'],
     ['the voter that lags', 2, partition([100]), [2], undefined],
-    ['a broker while a voter lags', 100, partition([100]), [2], undefined],
+    ['a broker while a voter lags', 100, partition([0, 1, 100]), [2], undefined],
   ])('may stop: %s', (_, id, only, behind, code) => {
     const { mayStop } = reportOf(node(id), cluster([only], behind));
     expect([mayStop.value, mayStop.why?.reason]).toEqual([code === undefined, code]);
@@ -140,7 +140,7 @@ describe("Kafka's driver", () => {
       if (command.length === 3) return `${nodeText(id)}free 1000\n`;
       const args = command.slice(6).join(' ');
       if (!(args in replies)) changes.push([command[6], input.trim() && JSON.parse(input).partitions]);
-      return replies[args] ?? '';
+      return `${replies[args] ?? ''}END-OF-OUTPUT\n`;
     };
     const members = IDS.map((id) => ({ name: `kafka-${id}`, ready: true, leaving: id === 100 }));
     return { session: { members, exec, absent: [] } as unknown as Session, changes };

@@ -7,6 +7,7 @@ echo "minInSync=$(setting min.insync.replicas)"
 echo "fetchTimeout=$(setting controller.quorum.fetch.timeout.ms)"
 echo "autoJoin=$(setting controller.quorum.auto.join.enable)"
 echo "epoch=$(sed -n 's/.*"leaderEpoch":\([0-9]*\).*/\1/p' "$metadata/__cluster_metadata-0/quorum-state" 2>/dev/null)"
+echo "cluster=$(sed -n 's/^cluster\.id=//p' "$metadata/meta.properties")"
 echo "version=$(jar_version kafka-clients)"
 set +f
 echo "recovering=$(cat "$server"/task/*/comm 2>/dev/null | grep -c '^log-recovery')"

@@ -39,6 +39,7 @@ export const kafka: DataProfile = {
   unit: 'records',
   votes: true,
   verdicts: true,
+  reports: ['identity', 'writes', 'soleCopies'],
   observe: [],
   driver: { observe, actions: { drain, cancelDrain, afterLeave, afterRollout } },
   timeoutSeconds: 40,

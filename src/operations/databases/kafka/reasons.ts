@@ -13,6 +13,10 @@ export const KAFKA_REASONS = reasons({
     `it is not an in-sync replica of ${p.partition}${andOthers(p.count)}`,
   KafkaMinInSync: (p: { partition: string; inSync: number; minimum: number; count: number }) =>
     `partition ${p.partition} has ${counted(p.inSync, 'in-sync replica')} and min.insync.replicas is ${p.minimum}, so it cannot spare this broker${andOthers(p.count)}`,
+  KafkaNoSpareReplica: (p: { partition: string; replicas: number; minimum: number; count: number }) =>
+    `partition ${p.partition} has ${counted(p.replicas, 'replica')} and min.insync.replicas is ${p.minimum}, so it takes no writes until this broker is back${andOthers(p.count)}`,
+  KafkaUnwritable: (p: { partition: string; inSync: number; minimum: number; count: number }) =>
+    `partition ${p.partition} has ${p.inSync === 0 ? 'no leader' : `${counted(p.inSync, 'in-sync replica')} and min.insync.replicas is ${p.minimum}`}${andOthers(p.count)}`,
   KafkaLastInSync: (p: { partition: string; count: number }) =>
     `it is the last in-sync replica of ${p.partition}${andOthers(p.count)}`,
   KafkaQuorumAtRisk: (p: { voters: number; caughtUp: number; needed: number }) =>

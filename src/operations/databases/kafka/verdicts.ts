@@ -1,4 +1,5 @@
-import { type DatabaseVerdict, unless } from '../../base/member-facts.ts';
+import { unknown } from '../../base/fact.ts';
+import { type DatabaseVerdict, soleCopiesOf, unless, type Writes } from '../../base/member-facts.ts';
 import type { Reason } from '../../base/reason.ts';
 import type { Report } from '../driver.ts';
 import { type Node, nameOf, type Partition, type Replica } from './answers.ts';
@@ -54,12 +55,41 @@ function whyPartitionsNeed(id: number, cluster: Cluster): Reason | null {
     }));
   const last = held.filter(({ replicas, others, own }) => replicas > 1 && own === 1 && others === 0);
   if (last[0]) return WHY.KafkaLastInSync({ partition: last[0].partition, count: last.length });
-  // A partition with no more replicas than its minimum could never spare one. A replica that is out of sync counts too,
+  // A partition with no more replicas than its minimum is left to `whyNoSpare`. A replica that is out of sync counts too,
   // because it may be the first to catch up.
   const short = held.filter(({ replicas, minimum, others }) => replicas > minimum && others < minimum);
   if (short[0] === undefined) return null;
   const { partition, minimum, others, own } = short[0];
   return WHY.KafkaMinInSync({ partition, inSync: others + own, minimum, count: short.length });
+}
+
+/** A partition that needs all its replicas is unwritable during any restart, however long that waits. */
+function whyNoSpare(id: number, cluster: Cluster): Reason | null {
+  const tight = cluster.partitions.filter(
+    (each) => each.inSync.includes(id) && settled(each).length <= minimumOf(each, cluster),
+  );
+  const [first] = tight;
+  if (first === undefined) return null;
+  const sizes = { replicas: settled(first).length, minimum: minimumOf(first, cluster), count: tight.length };
+  return WHY.KafkaNoSpareReplica({ partition: nameOf(first), ...sizes });
+}
+
+/** For the partitions that this broker leads. Those without a leader are reported by the first member that responded. */
+function writesOf(id: number, cluster: Cluster): Writes {
+  const [speaker] = cluster.nodes.values();
+  // Since 3.7, a broker caps the minimum at the replication factor.
+  const required = (each: Partition): number => Math.min(minimumOf(each, cluster), settled(each).length);
+  const refused = cluster.partitions.filter((each) =>
+    each.leader === null ? id === speaker?.id : each.leader === id && each.inSync.length < required(each),
+  );
+  const [first] = refused;
+  if (first === undefined) return { refusal: null };
+  const sizes = {
+    inSync: first.leader === null ? 0 : first.inSync.length,
+    minimum: minimumOf(first, cluster),
+    count: refused.length,
+  };
+  return { refusal: WHY.KafkaUnwritable({ partition: nameOf(first), ...sizes }) };
 }
 
 /** With `voters` in the quorum, whether a majority has caught up without this node. */
@@ -94,12 +124,14 @@ export function whyUnknownStays({ nodes, quorum, partitions }: Cluster): Reason 
 function mayStop(id: number, cluster: Cluster, voters: number): DatabaseVerdict {
   const votes = replicaOf(cluster, id)?.votes === true;
   const why = whyPartitionsNeed(id, cluster) ?? (votes ? whyQuorumNeeds(id, cluster, voters) : null);
-  if (why !== null || !votes || voters > 2) return unless(why);
-  return { value: false, why: WHY.KafkaSmallQuorum({ voters }), downtimeOnly: true };
+  if (why !== null) return unless(why);
+  const downtime = votes && voters <= 2 ? WHY.KafkaSmallQuorum({ voters }) : whyNoSpare(id, cluster);
+  return { ...unless(downtime), ...(downtime && { downtimeOnly: true }) };
 }
 
 /** What a node knows without the cluster. */
-export const ownReport = ({ id, version, recovering }: Node): Report => ({
+export const ownReport = ({ id, cluster, version, recovering }: Node): Report => ({
+  identity: cluster === null ? unknown('meta.properties in its metadata directory has no cluster.id') : { id: cluster },
   id: String(id),
   version,
   recovering: recovering ? { value: true, why: WHY.KafkaLoadingLogs({ id }) } : { value: false },
@@ -117,5 +149,9 @@ export function reportOf(node: Node, cluster: Cluster): Report {
     healthy: unless(whyUnhealthy(node, cluster)),
     mayStop: mayStop(id, cluster, voters),
     mayLeave: unless(whyItStays(id, cluster)),
+    writes: writesOf(id, cluster),
+    soleCopies: soleCopiesOf(
+      cluster.partitions.filter(({ inSync }) => inSync.join() === `${id}`).map((each) => `partition ${nameOf(each)}`),
+    ),
   };
 }

@@ -41,6 +41,9 @@ export interface Answer {
     readonly previousVersion?: string;
   };
   readonly directory?: string;
+  /** The command that has stopped the writes of a primary or standalone server; null if none has. */
+  readonly lock?: string | null;
+  readonly lockError?: string;
   readonly term?: number;
   readonly config?: Config;
   /** Whether a majority has this configuration. Only a primary reports this and the rest. */

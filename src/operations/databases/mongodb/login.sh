@@ -8,10 +8,12 @@ done
 argument() { printf '%s\n' "$arguments" | sed -nE "/^($1)\$/{n;p;}" | tail -n 1; }
 configuration=$(argument '--config|-f')
 [ ! -r "$configuration" ] || configured=$(sed -E 's/[[:space:]]+#.*//' "$configuration" | tr -d "\"'")
-# setting OPTIONS KEYS: from the server's command line, or else from its configuration file.
+# Other sections have keys with the same names, such as operationProfiling.mode and security.kmip.port.
+network=$(printf '%s\n' "$configured" | tr -d '\r' | sed -n '/^[A-Za-z]/h; G; /\nnet[.:]/P')
+# setting OPTIONS KEYS: from the server's command line, or else from the net section of its configuration file.
 setting() {
   value=$(argument "$1")
-  [ -n "$value" ] || value=$(printf '%s\n' "$configured" | sed -nE "s/^ *([a-z.]+\.)?($2): *([^ ]+) *\$/\3/p" | tail -n 1)
+  [ -n "$value" ] || value=$(printf '%s\n' "${network:-$configured}" | sed -nE "s/^ *([a-z.]+\.)?($2): *([^ ]+) *\$/\3/p" | tail -n 1)
   printf '%s\n' "$value"
 }
 port=${PERDURE_PORT:-$(setting --port port)}

@@ -2,6 +2,7 @@
 const UNAUTHORIZED = 13;
 const NOT_A_MEMBER = [93, 94];
 const NO_REPLICATION = 76;
+const USER_WRITES_BLOCKED = 2;
 const CATCH_UP_MS = 1500;
 
 const isBefore = (a, b) => a.t < b.t || (a.t === b.t && a.i < b.i);
@@ -23,6 +24,16 @@ function progress(admin, first, config) {
     reachable: member.health === 1,
     behind: isBehind(member) ? Math.max(1, own.optime.ts.t - member.optime.ts.t) : 0,
   }));
+}
+
+function writeLock(admin) {
+  try {
+    if (admin.runCommand({ currentOp: 1, opid: -1 }).fsyncLock) return { lock: 'db.fsyncLock()' };
+    const mode = admin.runCommand({ serverStatus: 1 }).repl?.userWriteBlockMode;
+    return { lock: mode === USER_WRITES_BLOCKED ? 'setUserWriteBlockMode' : null };
+  } catch (error) {
+    return { lockError: error.message };
+  }
 }
 
 function describe(admin, hello, answer) {
@@ -50,7 +61,7 @@ function describe(admin, hello, answer) {
     if (NOT_A_MEMBER.includes(error.code)) return { state: 'REMOVED' };
     if (error.code !== NO_REPLICATION) throw error;
     const { storage } = admin.runCommand({ getCmdLineOpts: 1 }).parsed;
-    return { state: 'STANDALONE', directory: storage?.dbPath ?? '/data/db' };
+    return { state: 'STANDALONE', directory: storage?.dbPath ?? '/data/db', ...writeLock(admin) };
   }
   const { config, commitmentStatus } = admin.runCommand({
     replSetGetConfig: 1,
@@ -61,6 +72,7 @@ function describe(admin, hello, answer) {
   const defaultW = admin.runCommand({ getDefaultRWConcern: 1 });
   return {
     ...own,
+    ...writeLock(admin),
     committed: commitmentStatus,
     defaultW: defaultW.defaultWriteConcern?.w,
     members: progress(admin, status, config),

@@ -28,6 +28,7 @@ export const mongodb: DataProfile = {
   unit: 'seconds',
   votes: true,
   verdicts: true,
+  reports: ['identity', 'writes', 'soleCopies'],
   observe: [],
   timeoutSeconds: 20,
   idleSeconds: 240,

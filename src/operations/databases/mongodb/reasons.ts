@@ -20,6 +20,9 @@ export const mongo = reasons({
     `without it ${p.remaining} of ${counted(p.voters, 'voter')} would be up, and a primary needs ${p.majority}`,
   MongoWriteMajority: (p: { remaining: number; majority: number; unavailable: readonly string[] }) =>
     `without it ${counted(p.remaining, 'member')} could acknowledge writes, and the write concern needs ${p.majority}${p.unavailable.length === 0 ? '' : ` (behind or down: ${listed(p.unavailable)})`}`,
+  MongoWritesLocked: (p: { command: string }) => `${p.command} has stopped them`,
+  MongoWriteConcernUnmet: (p: { up: number; needed: number }) =>
+    `the default write concern needs ${counted(p.needed, 'member')}, and ${p.up} can acknowledge`,
   MongoNoSuccessor: (_: None) => 'it is the primary, and no other member is electable and caught up',
   MongoStandalone: (_: None) => 'it is a standalone server, so no other member has its data',
   MongoSteppingDown: (p: { successor: string }) => `it is stepping down in favor of ${p.successor}`,

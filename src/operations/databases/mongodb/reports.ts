@@ -1,6 +1,7 @@
+import { unknown } from '../../base/fact.ts';
 import { type DatabaseVerdict, unless, YES } from '../../base/member-facts.ts';
 import type { Reason } from '../../base/reason.ts';
-import type { Peer, Report } from '../driver.ts';
+import { outside, type Peer, type Report } from '../driver.ts';
 import type { Answer } from './answer.ts';
 import { mongo } from './reasons.ts';
 import {
@@ -11,6 +12,7 @@ import {
   type ReplicaSet,
   replicaSetOf,
   whyNeeded,
+  whyUnacknowledged,
 } from './replica-set.ts';
 
 const MONGOS =
@@ -61,12 +63,28 @@ function ownFacts(answer: Answer): Report {
   };
 }
 
+/** An arbiter has no data, and a standalone server has no ID for it. */
+function safetyFacts({ state, config, lock, lockError = 'no answer' }: Answer, set: ReplicaSet | Reason): Report {
+  if (state === undefined || state === 'MONGOS') return {};
+  if (state === 'REMOVED') return outside('it is not in the replica set');
+  const id = config?.settings?.replicaSetId?.$oid;
+  const facts = { identity: id === undefined ? null : { id }, soleCopies: null };
+  if (state !== 'PRIMARY' && state !== 'STANDALONE') return { ...facts, writes: null };
+  if (lock === undefined) return { ...facts, writes: unknown(`currentOp or serverStatus failed: ${lockError}`) };
+  const unacknowledged = 'reason' in set ? null : whyUnacknowledged(set);
+  return { ...facts, writes: { refusal: lock === null ? unacknowledged : mongo.MongoWritesLocked({ command: lock }) } };
+}
+
 /** The facts and verdicts of each pod. */
 export function reportsOf(all: readonly Answer[], peers: readonly Peer[], maxLag: number): Record<string, Report> {
   const report = (pod: string, answer: Answer): Report => {
     const answers = answersAbout(pod, all);
     const set = replicaSetOf(answers, peers, maxLag);
-    const own = ownFacts(answer);
+    const own: Report = {
+      ...ownFacts(answer),
+      ...safetyFacts(answer, set),
+      ...(answers.length < all.length && answer.setName && { shard: answer.setName }),
+    };
     const { state, term = 0, directory } = answer;
     if (state === 'STANDALONE') {
       const healthy = unless(answers.some(({ setName }) => setName) ? mongo.MongoNotInReplicaSet({}) : null);
@@ -95,7 +113,6 @@ export function reportsOf(all: readonly Answer[], peers: readonly Peer[], maxLag
       ...own,
       ...(hasLag && { lag: member.lag }),
       ...(member?.config.votes === 0 && { learner: true }),
-      ...(answers.length < all.length && answer.setName && { shard: answer.setName }),
       voters: set.members.filter(({ config }) => config.votes > 0).length,
       healthy: unless(stale ?? whyUnhealthy(answer, member, set, maxLag)),
       mayStop: member == null ? YES : mayStop(member, set),

@@ -10,7 +10,11 @@ export const zookeeper: DataProfile = {
       // The AdminServer; zxids jump at each election, so they cannot measure lag.
       http: { port: 8080, path: 'commands/monitor' },
       facts: {
-        role: { json: '.server_state', map: { leader: 'leader', follower: 'follower' } },
+        role: {
+          json: '.server_state',
+          map: { leader: 'leader', standalone: 'leader', follower: 'follower', observer: 'follower' },
+        },
+        learner: { json: '.server_state', map: { observer: 'true' } },
         version: { json: '.version', match: '^([\\d.]+)' },
         voters: { json: '.quorum_size' },
       },

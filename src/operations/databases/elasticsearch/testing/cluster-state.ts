@@ -8,7 +8,15 @@ export const clusterState = (
   shards: readonly (readonly Copy[])[],
   { nodes = ['a', 'b', 'c'], voters = nodes }: { nodes?: readonly string[]; voters?: readonly string[] } = {},
 ): ClusterState => ({
-  ...{ master: 'a', term: 1, voters, exclusions: [], settings: { persistent: {}, transient: {} } },
-  nodes: nodes.map((id) => ({ id, name: id, address: '', canVote: true, holdsData: true })),
+  ...{
+    uuid: 'u',
+    writeBlock: undefined,
+    master: 'a',
+    term: 1,
+    voters,
+    exclusions: [],
+    settings: { persistent: {}, transient: {} },
+  },
+  nodes: nodes.map((id) => ({ id, name: id, address: '', canVote: true, canLead: true, holdsData: true })),
   shards: shards.map((copies, shard) => ({ index: 'index', shard, copies })),
 });

@@ -1,0 +1,32 @@
+// What the `errors` of a member's status mean. https://etcd.io/docs/v3.5/op-guide/data_corruption/
+import { unless, type Writes } from '../../base/member-facts.ts';
+import type { Report, Responses } from '../driver.ts';
+import { ETCD_REASONS as WHY } from './reasons.ts';
+
+/** An alarm without a member ID means that etcd could not tell which member is corrupt. */
+export const isCorrupt = (id: string, errors: readonly string[]): boolean =>
+  errors.some((error) => error.includes('CORRUPT') && (/memberID: ?([1-9]\d*)/.exec(error)?.[1] ?? id) === id);
+
+/** Any member's alarm stops the writes of the whole cluster. */
+export function writesOf(errors: readonly string[]): Writes {
+  const alarm = /NOSPACE|CORRUPT/.exec(errors.join())?.[0];
+  return { refusal: alarm === undefined ? null : WHY.EtcdAlarm({ alarm }) };
+}
+
+interface GatewayStatus {
+  readonly header?: { readonly member_id?: string };
+  readonly leader?: string;
+  readonly errors?: readonly string[];
+}
+
+/** For the JSON gateway, which omits empty fields. */
+export function derive({ peer: { name: member }, answers }: Responses): Report {
+  const { header: { member_id: id } = {}, leader, errors = [] } = answers[0] as GatewayStatus;
+  if (id === undefined) return {};
+  const why = isCorrupt(id, errors)
+    ? WHY.EtcdCorrupt({ member })
+    : leader === undefined
+      ? WHY.EtcdNoLeader({ member })
+      : null;
+  return { writes: leader === id ? writesOf(errors) : null, ...(why && { healthy: unless(why) }) };
+}
