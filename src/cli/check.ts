@@ -50,7 +50,10 @@ export function registerCheck(program: Command): void {
       '--kubeconfig <file>',
       "kubeconfig file to use; default: $KUBECONFIG, then the local cluster, then kubectl's current context",
     )
-    .option('--ask-members', 'also query the databases for roles and replication lag; needs pods/proxy and pods/exec')
+    .option(
+      '--ask-members',
+      'also query the databases, and read volume usage and Secrets; needs the same permissions as why',
+    )
     .addOption(
       new Option('--fail-on <severity>', 'exit with status 2 if a finding has this severity or a higher one')
         .choices(['warning', 'risk', 'note', 'none'])

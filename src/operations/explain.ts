@@ -4,8 +4,9 @@ import { listOf } from './base/subject.ts';
 import { listed, namesOf } from './base/text.ts';
 import { World } from './base/world.ts';
 import { explainWithChecks } from './check/findings.ts';
-import { querySet } from './members/query-set.ts';
+import { setsAbout } from './why/coverage.ts';
 import { type Chain, inspect, type Observed, parseSubject, type Subject } from './why/index.ts';
+import { withReports } from './why/query-sets.ts';
 
 export interface ExplainOptions {
   /** As kubectl names it: `sts/web`, `deploy/api`, `pod/web-2`, `node/n1`, `ns/shop`. Default: everything unhealthy in the namespace. */
@@ -28,8 +29,7 @@ export async function explain(options: ExplainOptions, given: OperationContext):
   // A member that is being recreated in a loop may not exist at this moment.
   const owner = ownerOfAbsentPod(subject, objects);
   if (owner !== undefined) return explain({ subject: `sts/${owner}`, namespace: subject.namespace }, given);
-  const data = await unlessCancelled(signal, querySet(subject, objects, context));
-  const observed = data === undefined ? objects : { ...objects, reports: [data] };
+  const observed = await withReports(objects, setsAbout(subject, new World(objects, clock.now())), context);
   return forUser(
     () => explainWithChecks(subject, observed, clock.now()),
     () => hint(subject, observed),

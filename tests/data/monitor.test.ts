@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { PODS, SECRETS } from '../../src/client/resources.ts';
+import { PODS, SECRETS, STATEFUL_SETS } from '../../src/client/resources.ts';
 import { BACKUP_CRD } from '../../src/operations/crds/records.ts';
 import { Monitor, type MonitorOptions, type OperationContext, type ViewQuery } from '../../src/operations/index.ts';
 import { readOnly } from '../../src/operations/monitor/read-only.ts';
@@ -48,6 +48,11 @@ function spyingClient(): OperationContext['client'] {
 async function start(options: MonitorOptions = {}, refusals: typeof refuse = () => undefined, policy = {}) {
   db = await DataWorld.start({ policy });
   [requests, breakWatches, refuse, answer] = [[], [], refusals, () => undefined];
+  // The simulated members do not mount their claims.
+  const annotations = { 'perdure.dev/ignore-checks': 'data-not-kept' };
+  await db.settle(
+    db.world.client.patch({ ...STATEFUL_SETS, namespace: 'default' }, 'db', 'merge', { metadata: { annotations } }),
+  );
   await db.pass(20_000);
   monitor = new Monitor(options, { client: spyingClient(), clock: db.world.clock });
   await db.pass(3000);

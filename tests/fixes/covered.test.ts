@@ -16,7 +16,8 @@ const PASSED_ON = [
   'service-unready',
   'min-ready',
   'may-not-stop',
-  'several-leaders',
+  'config-changed',
+  'service-broken',
   'node-returned',
   'volume-full',
   'workload-pods',
@@ -26,6 +27,7 @@ const PASSED_ON = [
 ];
 /** Causes whose fixes are read-only, and that simulated nodes do not produce. */
 const ONLY_READ_ONLY_FIXES = [
+  'autoscaled',
   'cron-job-skips-runs',
   'pods-removed',
   'recreated-repeatedly',
@@ -49,6 +51,7 @@ const NOT_SIMULATED = {
   'claim-blocks-creation': 'lasts for a moment only',
   'claim-provisioning': 'its fix restarts Perdure',
   'claim-full': 'simulated volumes do not fill up',
+  'log-retained': 'simulated volumes do not fill up',
   'service-link': 'simulated containers do not read variables',
   'network-policy': 'simulated nodes do not enforce NetworkPolicies',
   'host-path-disabled': 'its fix restarts Perdure',

@@ -22,6 +22,8 @@ const barePod = (name: string, more: object = {}): object => ({
   spec: { containers: [{ name: 'c', image: 'c:1' }], ...more },
 });
 
+const LOGIN = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'login' }, stringData: { password: 'first' } };
+
 export const PODS: readonly Situation[] = [
   {
     cause: 'image-pull',
@@ -262,6 +264,29 @@ export const PODS: readonly Situation[] = [
     setUp: async (place) => {
       await put(place, service({ ports: [{ port: 5432, targetPort: 'sql' }] }), set());
       await ready(place, 2);
+    },
+  },
+  {
+    cause: 'service-port-unused',
+    subject: 'svc/web',
+    edit: 's/targetPort: 5433/targetPort: 5432/',
+    setUp: async (place) => {
+      await put(
+        place,
+        service({ clusterIP: '', ports: [{ port: 5432, targetPort: 5433 }] }),
+        set({ container: { ports: [{ containerPort: 5432 }] } }),
+      );
+      await ready(place, 2);
+    },
+  },
+  {
+    cause: 'next-start-fails',
+    words: { FILE: 'login.json' },
+    files: { 'login.json': JSON.stringify(LOGIN) },
+    setUp: async (place) => {
+      await put(place, LOGIN);
+      await up(place, { container: { envFrom: [{ secretRef: { name: 'login' } }] } });
+      await remove(place, resources.SECRETS, 'login');
     },
   },
   {

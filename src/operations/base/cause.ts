@@ -32,7 +32,7 @@ export interface Cause {
   readonly fallback: boolean;
   /** Plausible but unproven: evaluated only when the object is stuck anyway, and reported with that severity. */
   readonly suspect: boolean;
-  applies(object: KubeObject, world: World): Found | null;
+  applies(object: KubeObject, world: World): Found | readonly Found[] | null;
 }
 
 /** Declares a cause; `applies` gets the object typed by `kind`. */
@@ -41,7 +41,7 @@ export function cause<K extends SubjectKind>(declared: {
   readonly kind: K;
   readonly fallback?: boolean;
   readonly suspect?: boolean;
-  applies(object: Kinds[K], world: World): Found | null;
+  applies(object: Kinds[K], world: World): Found | readonly Found[] | null;
 }): Cause {
   const { id, kind } = declared;
   return {

@@ -35,7 +35,8 @@ export const mergePatch = (namespace: string | undefined, kind: string, name: st
   kubectl(namespace, 'patch', kind, name, '--type=merge', '-p', JSON.stringify(patch));
 
 /** Whether one of the commands that we suggest only inspects the cluster. */
-export const isReadOnly = (command: string): boolean => /^kubectl (-n \S+ )?(logs|describe|get|exec) /.test(command);
+export const isReadOnly = (command: string): boolean =>
+  /^kubectl (-n \S+ )?(logs|describe|get|exec) (?!.*pg_drop_)/.test(command);
 
 /** How commands select the cluster that the user asked about. */
 export interface ClusterFlags {

@@ -77,6 +77,10 @@ export interface Chain {
   readonly timeline?: readonly TimelineEntry[];
   /** A StatefulSet's worst production risks, and how many more `perdure check` reports. */
   readonly production?: { readonly worst: readonly Finding[]; readonly more: number };
+  /** What the answer is based on. */
+  readonly examined: readonly string[];
+  /** What no profile reports about the databases. */
+  readonly notChecked: readonly string[];
   /** What could not be read, and why. Causes that depend on it are not reported. */
   readonly unseen: readonly string[];
 }

@@ -128,6 +128,17 @@ export interface Objects {
 
 export type ObjectList = keyof Objects;
 
+/** A Secret, ConfigMap or ServiceAccount that pods refer to, without its values. */
+export interface Referenced {
+  readonly kind: 'Secret' | 'ConfigMap' | 'ServiceAccount';
+  readonly namespace: string;
+  readonly name: string;
+  /** Null if the object does not exist. */
+  readonly keys: readonly string[] | null;
+  /** When its data was last written, in milliseconds since the epoch. */
+  readonly writtenAt?: number | undefined;
+}
+
 /** What was read. `unseen` names the lists that could not be read, so that nothing is concluded from their being empty. */
 export interface Observed extends Objects {
   /** In manifests: the paths of the fields that the API does not have, by the UID of their StatefulSet. */
@@ -140,7 +151,7 @@ export interface Observed extends Objects {
   readonly policies?: readonly KubeObject[];
   /** The Leases of `perdure operator` in all namespaces, if the StatefulSet has a policy and the user may list them. */
   readonly operatorLeases?: readonly Lease[];
-  /** CronJobs, BackupSchedules, ConfigMaps, NetworkPolicies and DataProfiles, listed only for `check`. */
+  /** CronJobs, BackupSchedules, ConfigMaps, NetworkPolicies, autoscalers and DataProfiles, if they were listed. */
   readonly beside?: readonly KubeObject[];
   /** The logs of the containers that are in trouble, if they were requested. */
   readonly logs?: readonly ContainerLog[];
@@ -148,7 +159,10 @@ export interface Observed extends Objects {
   readonly volumeUsage?: readonly VolumeUsage[];
   /** The values of the Secrets that those containers use. Only used to mask them. */
   readonly secretValues?: readonly string[];
-  readonly unseen: Readonly<Partial<Record<ObjectList | 'volumeUsage' | 'secretValues', string>>>;
+  readonly referenced?: readonly Referenced[];
+  readonly unseen: Readonly<
+    Partial<Record<ObjectList | 'volumeUsage' | 'secretValues' | 'referenced' | 'backups' | 'members', string>>
+  >;
 }
 
 /** An empty observation, to be spread and extended. */

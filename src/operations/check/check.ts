@@ -7,9 +7,17 @@ import {
   OperationError,
   unlessCancelled,
 } from '../base/context.ts';
-import type { SetDataFacts } from '../members/index.ts';
-import { querySet } from '../members/query-set.ts';
+import { claimNames } from '../base/facts/pod-facts.ts';
+import { referencesOf } from '../base/facts/references.ts';
+import { setFacts } from '../base/facts/set-facts.ts';
+import type { Pod, StatefulSet } from '../base/observed.ts';
+import { World } from '../base/world.ts';
+import { setsAbout, unknownFacts, unqueried } from '../why/coverage.ts';
 import { type Observed, observeAll, parseSubject, type Subject } from '../why/index.ts';
+import { readVolumeUsage } from '../why/inspect.ts';
+import { extended } from '../why/observe.ts';
+import { withReports } from '../why/query-sets.ts';
+import { readReferences } from '../why/read-references.ts';
 import { decodeManifests, observedInManifests } from './manifests.ts';
 import { invalidFields, misspelling } from './refusals.ts';
 import type { Report } from './report.ts';
@@ -44,18 +52,37 @@ function subjectsOf(names: readonly string[], observed: Observed, namespace: str
   });
 }
 
-async function memberReports(context: Context, observed: Observed, { names = [], namespace }: CheckOptions) {
-  const wanted = names.length > 0 ? names : observed.statefulSets.map(({ metadata }) => metadata.name ?? '');
-  const reports: SetDataFacts[] = [];
-  for (const subject of subjectsOf([...new Set(wanted)], observed, namespace)) {
-    const data = await unlessCancelled(context.signal, querySet(subject, observed, context));
-    if (data !== undefined) reports.push(data);
-  }
-  return reports;
+const podsOf = (sets: readonly StatefulSet[], world: World): readonly Pod[] =>
+  sets.flatMap((set) => setFacts(set, world).members.flatMap(({ pod }) => pod ?? []));
+
+/** Adds what `why` reads besides lists: the members' reports, volume usage, and what the pods need to start. */
+async function withLiveFacts(sets: readonly StatefulSet[], world: World, context: Context): Promise<Observed> {
+  const { client, clock, signal } = context;
+  const pods = podsOf(sets, world);
+  const [observed, ...parts] = await unlessCancelled(
+    signal,
+    Promise.all([
+      withReports(world.observed, sets, context),
+      readReferences(client, [...sets, ...pods]),
+      readVolumeUsage(client, clock, pods, world),
+    ]),
+  );
+  return extended(observed, ...parts);
+}
+
+function withoutLiveFacts(sets: readonly StatefulSet[], world: World): Observed {
+  const why = 'needs --ask-members';
+  const unseen = {
+    ...unqueried(sets, world, why),
+    ...(podsOf(sets, world).some((pod) => claimNames(pod).length > 0) && { volumeUsage: why }),
+    ...(sets.some((set) => referencesOf(set).length > 0) && { referenced: `looking up Secrets and ConfigMaps ${why}` }),
+  };
+  return extended(world.observed, { unseen });
 }
 
 /**
- * Checks the StatefulSets of a cluster for production readiness. Only reads. `askMembers` also queries the databases for roles and lag.
+ * Checks the StatefulSets of a cluster for production readiness. Only reads. `askMembers` also queries the databases, and reads
+ * volume usage and the pods' Secrets, as `explain` does.
  * @example const { findings } = await check({ namespace: 'shop' }, { client });
  * @throws OperationError
  */
@@ -73,10 +100,14 @@ export async function check(
     throw new OperationError(
       `cannot list StatefulSets: ${denied}. Use -n to name a namespace that you have permission to read.`,
     );
-  const reports = options.askMembers ? await memberReports(context, observed, options) : [];
+  const listed = new World(observed, context.clock.now());
+  const subjects = subjectsOf([...new Set(names)], observed, namespace);
+  const sets = names.length === 0 ? observed.statefulSets : subjects.flatMap((subject) => setsAbout(subject, listed));
+  const all = options.askMembers ? await withLiveFacts(sets, listed, context) : withoutLiveFacts(sets, listed);
+  const world = new World(all, context.clock.now());
   return {
-    ...survey(observed, context.clock.now(), subjectsOf(names, observed, namespace), reports),
-    unseen: Object.entries(observed.unseen).map(([list, why]) => `${list}: ${why}`),
+    ...survey(all, world.now, subjects),
+    unseen: [...Object.entries(all.unseen).map(([list, why]) => `${list}: ${why}`), ...unknownFacts(sets, world)],
   };
 }
 

@@ -2,8 +2,8 @@ import { type Manifest, ManifestError, removedVersion } from '../../client/manif
 import { kindOf } from '../../client/target-of.ts';
 import { DecodeError, decodeObject } from '../../schema/decode.ts';
 import type { KubeObject } from '../../schema/object.ts';
+import { autoscaled, HORIZONTAL, VERTICAL } from '../base/facts/autoscalers.ts';
 import { NOTHING_OBSERVED, type ObjectList, type Observed, type Pod, type StatefulSet } from '../base/observed.ts';
-import { autoscaled, HORIZONTAL, VERTICAL } from './autoscalers.ts';
 import { budgetStatus } from './budget-status.ts';
 
 /** The built-in kinds that checks read, and the list that each goes into. */

@@ -1,12 +1,12 @@
 import { type Cause, cause } from '../base/cause.ts';
 import { type Caveat, caveatText } from '../base/caveat.ts';
+import { autoscalerCaveat } from '../base/facts/autoscalers.ts';
 import { withPodSpec } from '../base/facts/lasting.ts';
 import { isReady, revisionLabel } from '../base/facts/pod-facts.ts';
 import { setFacts } from '../base/facts/set-facts.ts';
 import type { Fix, Rule, Severity } from '../base/finding.ts';
 import type { Pod, StatefulSet } from '../base/observed.ts';
 import { type Reason, reason } from '../base/reason.ts';
-import { autoscalerCaveat } from './autoscalers.ts';
 import { type Target, targetOf } from './target.ts';
 
 export type CheckSeverity = Extract<Severity, 'warning' | 'risk' | 'note'>;

@@ -17,13 +17,14 @@ import {
   pod,
   unready,
 } from '../base/testing/objects.ts';
+import { reporting } from '../base/testing/reports.ts';
 import { observedInManifests } from './manifests.ts';
 import { CHECKS } from './rules/index.ts';
 import { type CheckFinding, survey } from './survey.ts';
 import { asContainer, type CheckCase, FALSE_ALARMS, CASES as PLAIN_CASES, PRODUCTION } from './testing/cases.ts';
 import { CAVEAT_CASES, CAVEAT_FALSE_ALARMS } from './testing/caveat-cases.ts';
 import { CHART_CASES, CHART_FALSE_ALARMS } from './testing/chart-cases.ts';
-import { backupJob, LIVE_CASES, reporting } from './testing/live-cases.ts';
+import { backupJob, LIVE_CASES } from './testing/live-cases.ts';
 import { STARTUP_CASES, STARTUP_FALSE_ALARMS } from './testing/startup-cases.ts';
 
 const CASES = [...PLAIN_CASES, ...CHART_CASES, ...STARTUP_CASES, ...CAVEAT_CASES];

@@ -1,7 +1,9 @@
 // Which StatefulSets a change concerns. Whatever this misses is found by the periodic diagnosis of all sets.
+
 import { deepEqual } from '../../base/json.ts';
 import { objectKey } from '../../client/meta.ts';
 import type { KubeObject } from '../../schema/object.ts';
+import { type BackupSchedule, covers } from '../base/backup-schedule.ts';
 import { readyCondition } from '../base/facts/node-facts.ts';
 import { selects } from '../base/facts/selects.ts';
 import type { Node, StatefulSet } from '../base/observed.ts';
@@ -49,6 +51,11 @@ export function affectedSets(
         .filter(({ spec }) => selects(object.spec.selector, spec.template.metadata?.labels))
         .map(({ metadata }) => objectKey(namespace, metadata.name ?? ''));
     }
+    case 'schedules':
+      return cache.lists.statefulSets
+        .all<StatefulSet>(namespace)
+        .filter((set) => object.spec !== undefined && covers(object as BackupSchedule, set))
+        .map(({ metadata }) => objectKey(namespace, metadata.name ?? ''));
     default:
       return [];
   }

@@ -73,6 +73,7 @@ export const LISTS = {
   },
   backups: { resource: BACKUPS, optional: true, indexes: { set: byRecord } },
   restores: { resource: { ...BACKUPS, resource: 'restores' }, optional: true, indexes: { set: byRecord } },
+  cronJobs: { resource: resources.CRON_JOBS, optional: true },
   schedules: { resource: BACKUP_SCHEDULES, optional: true },
 } as const satisfies Readonly<Record<string, Kind>>;
 

@@ -1,9 +1,12 @@
 import type { Clock } from '../../base/clock.ts';
 import { deepEqual } from '../../base/json.ts';
-import { splitKey } from '../../client/meta.ts';
+import { objectKey, splitKey } from '../../client/meta.ts';
 import type { Observed, Pod } from '../base/observed.ts';
+import type { Subject } from '../base/subject.ts';
 import { World } from '../base/world.ts';
-import { analyse } from '../why/explain.ts';
+import { findingsWithChecks } from '../check/findings.ts';
+import { setsAbout, unqueried } from '../why/coverage.ts';
+import { dataHealthOf } from '../why/data-health.ts';
 import { recordSet } from './recorder.ts';
 import type { Recording } from './recording.ts';
 import { type Diagnosis, diagnosisOf, rowOf } from './rows.ts';
@@ -23,19 +26,36 @@ interface Entry {
 const isSettled = ({ health, ready, replicas }: SetRow): boolean =>
   ready === replicas && health !== 'blocked' && health !== 'waiting' && health !== 'warned';
 
-/** What `perdure why` would observe, with the volume usage that is known. */
-export function observedIn(namespaces: readonly string[], { cache, fill }: Sources): Observed {
+/** What `perdure why` would observe, with the volume usage and the members' answers that are known. */
+export function observedIn(namespaces: readonly string[], { cache, fill, answers }: Sources): Observed {
   const observed = cache.observed(namespaces);
   const volumeUsage = observed.claims.flatMap(
     ({ metadata }) => fill.of(metadata.namespace ?? '', metadata.name ?? '') ?? [],
   );
-  return { ...observed, volumeUsage };
+  const reports = observed.statefulSets.flatMap(
+    ({ metadata }) => answers.peek(objectKey(metadata.namespace, metadata.name ?? '')) ?? [],
+  );
+  const { schedules, cronJobs, profiles } = cache.lists;
+  const backups = namespaces.flatMap((namespace) => [...schedules.all(namespace), ...cronJobs.all(namespace)]);
+  return { ...observed, volumeUsage, reports, beside: [...backups, ...observed.networkPolicies, ...profiles.all()] };
 }
 
-/** `unseen` for these pods: their volumes may not have been measured. */
-export function unseenFor(pods: readonly Pod[], { cache, fill }: Sources): Observed['unseen'] {
+/** `unseen` for a subject with these pods: its volumes may not have been measured, nor its members queried. */
+export function unseenFor(
+  subject: Subject,
+  world: World,
+  pods: readonly Pod[],
+  { cache, fill }: Sources,
+): Observed['unseen'] {
   const volumeUsage = fill.problemOf(pods);
-  return { ...cache.unseen(), ...(volumeUsage !== undefined && { volumeUsage }) };
+  const unjudged = setsAbout(subject, world).filter((set) => dataHealthOf(set, world) === undefined);
+  const { schedules, cronJobs } = cache.lists;
+  return {
+    ...cache.unseen(),
+    ...(volumeUsage !== undefined && { volumeUsage }),
+    ...([schedules, cronJobs].some(({ state }) => state === 'forbidden') && { backups: 'forbidden' }),
+    ...unqueried(unjudged, world, 'open its Members view, or add a DataPolicy'),
+  };
 }
 
 /**
@@ -130,7 +150,7 @@ export class SetTable {
     // Until the next diagnosis the last one stands, but a set whose members have changed is not called fine.
     const stands = before !== undefined && (before.cause !== undefined || deepEqual(before.cells, row.cells));
     const diagnosis: Diagnosis = stands ? { health: before.health, cause: before.cause } : { health: 'unknown' };
-    const entry = { row: diagnosed(row, diagnosis), dueMs: 0 };
+    const entry = { row: { ...row, ...diagnosis }, dueMs: 0 };
     this.#entries.set(key, entry);
     const isUrgent = !isSettled(entry.row) || state.facts.outdated.length > 0 || (before !== undefined && !stands);
     (isUrgent ? this.#urgent : this.#routine).add(key);
@@ -146,23 +166,17 @@ export class SetTable {
     if (set === undefined || entry === undefined) return;
     const world = worlds.get(namespace) ?? new World(observedIn([namespace], this.#sources), this.#clock.now());
     worlds.set(namespace, world);
-    const unseen = unseenFor(this.#sources.cache.ofSet('pods', set), this.#sources);
-    entry.row = diagnosed(entry.row, { cause: undefined, ...diagnose(namespace, name, world, unseen) });
+    const subject = { kind: 'StatefulSet', namespace, name } as const;
+    const unseen = unseenFor(subject, world, this.#sources.cache.ofSet('pods', set), this.#sources);
+    entry.row = { ...entry.row, cause: undefined, ...diagnose(subject, world, unseen) };
     entry.dueMs = this.#clock.monotonic() + (isSettled(entry.row) ? HEALTHY_AGAIN_MS : UNHEALTHY_AGAIN_MS);
   }
 }
 
-/** Two leaders need intervention, even if only a query of the members has seen them. */
-const diagnosed = (row: Omit<SetRow, keyof Diagnosis>, diagnosis: Diagnosis): SetRow => ({
-  ...row,
-  ...diagnosis,
-  ...(row.splitBrain && { health: 'blocked' }),
-});
-
 /** A bug in one cause must not hide the other sets. */
-function diagnose(namespace: string, name: string, world: World, unseen: Observed['unseen']): Diagnosis {
+function diagnose(subject: Subject, world: World, unseen: Observed['unseen']): Diagnosis {
   try {
-    return diagnosisOf(analyse({ kind: 'StatefulSet', namespace, name }, world).findings, unseen);
+    return diagnosisOf(findingsWithChecks(subject, world), unseen);
   } catch (error) {
     const message = `the diagnosis failed: ${(error as Error).message}`;
     return { health: 'unknown', cause: { reason: 'DiagnosisFailed', message } };

@@ -140,6 +140,7 @@ describe('evidence', () => {
     expect(json).not.toContain('value-of');
     expect((await why(observed, { forbidden: ['secrets'] })).unseen).toEqual([
       expect.stringContaining('needs get on secrets'),
+      expect.stringContaining('Secret a'),
     ]);
   });
 

@@ -8,6 +8,7 @@ import { KUBELET_CASES } from './testing/kubelet-cases.ts';
 import { OPERATOR_CASES } from './testing/operator-cases.ts';
 import { BUDGET_CASES, CLAIM_CASES, NODE_CASES, SERVICE_CASES } from './testing/other-cases.ts';
 import { POD_CASES } from './testing/pod-cases.ts';
+import { READY_CASES } from './testing/ready-cases.ts';
 import { SCHEDULING_CASES } from './testing/scheduling-cases.ts';
 import { SET_CASES } from './testing/set-cases.ts';
 import { SET_DATA_CASES } from './testing/set-data-cases.ts';
@@ -41,6 +42,7 @@ const GROUPS = {
   nodes: NODE_CASES,
   budgets: BUDGET_CASES,
   services: SERVICE_CASES,
+  'Ready pods': READY_CASES,
   workloads: WORKLOAD_CASES,
   surroundings: SURROUNDING_CASES,
 };

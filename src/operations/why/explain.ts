@@ -4,10 +4,12 @@ import { policyOf } from '../base/facts/policy.ts';
 import { reportsOf } from '../base/facts/reports.ts';
 import { controllerSubject, objectsIn } from '../base/facts/workloads.ts';
 import { bySeverity, type Chain, type Finding, isUnsolved, type Severity, stateOf } from '../base/finding.ts';
-import type { Observed } from '../base/observed.ts';
-import { type Subject, sameSubject, subjectKey } from '../base/subject.ts';
+import type { Observed, StatefulSet } from '../base/observed.ts';
+import { type Subject, sameSubject, subjectKey, subjectOf } from '../base/subject.ts';
 import { World } from '../base/world.ts';
+import { DATA_CAUSES } from './causes/data-problems.ts';
 import { CAUSES, SUBJECT_CAUSES } from './causes/index.ts';
+import { coverageOf, setsAbout } from './coverage.ts';
 import { evidenceOf } from './evidence.ts';
 import { isPrecaution, withDataEffects } from './fix-effect.ts';
 import { headline } from './headline.ts';
@@ -40,15 +42,15 @@ function evaluate(
   const findings: Finding[] = [];
   let isExplained = known.some(isUnsolved);
   const apply = (cause: Cause, severity?: Severity): void => {
-    const found = cause.applies(object, world);
-    if (found === null) return;
-    const finding = toFinding(cause.id, severity === undefined ? found : { ...found, severity }, subject, world, [
-      ...trail,
-      subject,
-    ]);
-    if (finding !== null) findings.push(finding);
-    // A finding that only points back up the chain still explains the object.
-    isExplained ||= finding === null ? found.onlyIfExplained !== true : isUnsolved(finding);
+    for (const found of [cause.applies(object, world) ?? []].flat()) {
+      const finding = toFinding(cause.id, severity === undefined ? found : { ...found, severity }, subject, world, [
+        ...trail,
+        subject,
+      ]);
+      if (finding !== null) findings.push(finding);
+      // A finding that only points back up the chain still explains the object.
+      isExplained ||= finding === null ? found.onlyIfExplained !== true : isUnsolved(finding);
+    }
   };
   for (const cause of own) if (!cause.fallback && !cause.suspect) apply(cause);
   for (const cause of own) if (cause.fallback && !isExplained) apply(cause);
@@ -111,9 +113,35 @@ function withReadOnlyFixes(finding: Finding): Finding {
   return { ...finding, ways, because: finding.because.map(withReadOnlyFixes) };
 }
 
-function findingsOfRoot(subject: Subject, world: World): readonly Finding[] {
+/** The findings about an object that was asked about, with its surroundings and the data of its StatefulSet. */
+export function findingsOfRoot(subject: Subject, world: World): readonly Finding[] {
   const findings = findingsOf(subject, world);
-  return [...findings, ...evaluate(SUBJECT_CAUSES, subject, world, [], findings)].sort(bySeverity);
+  const sets = subject.kind === 'StatefulSet' || subject.kind === 'Pod' ? setsAbout(subject, world) : [];
+  return [
+    ...findings,
+    ...evaluate(SUBJECT_CAUSES, subject, world, [], findings),
+    ...sets.flatMap((set) => applyCauses(DATA_CAUSES, subjectOf('StatefulSet', set), world)),
+  ].sort(bySeverity);
+}
+
+/** Further findings about a StatefulSet, which count like the causes. */
+type MoreFindings = (set: StatefulSet, world: World, isStuck: boolean) => readonly Finding[];
+
+function withMore(
+  findings: readonly Finding[],
+  roots: readonly Subject[],
+  world: World,
+  more: MoreFindings,
+): readonly Finding[] {
+  const known = new Set(findings.flatMap((finding) => [keyOf(finding), ...keysBelow(finding)]));
+  const added = roots
+    .filter(({ kind }) => kind === 'StatefulSet')
+    .flatMap((root) => {
+      const isStuck = findings.some((finding) => isUnsolved(finding) && sameSubject(finding.subject, root));
+      return setsAbout(root, world).flatMap((set) => more(set, world, isStuck));
+    });
+  const fresh = added.filter((finding) => !known.has(keyOf(finding)) && known.add(keyOf(finding)));
+  return withoutRepeats([...findings, ...fresh].sort(bySeverity));
 }
 
 /** Causes of a claim that its StatefulSet reports too. */
@@ -123,66 +151,39 @@ const REPORTED_BY_SET: readonly string[] = ['claims-smaller', 'claim-recreated']
 export function analyse(
   subject: Subject,
   world: World,
+  more: MoreFindings = () => [],
 ): { readonly roots: readonly Subject[]; readonly findings: readonly Finding[] } {
   if (subject.kind !== 'Namespace' || world.find(subject)?.metadata.deletionTimestamp !== undefined)
-    return { roots: [subject], findings: withoutRepeats(findingsOfRoot(subject, world)) };
+    return { roots: [subject], findings: withMore(findingsOfRoot(subject, world), [subject], world, more) };
   const content = objectsIn(subject.name, world).filter(
     (each) => controllerSubject(world.find(each)!, world) === undefined || each.kind === 'PersistentVolumeClaim',
   );
   const unhealthy = content
     .flatMap((each) => findingsOfRoot(each, world))
-    .filter((finding) => isUnsolved(finding) || finding.severity === 'warning')
+    .filter((finding) => isUnsolved(finding) || finding.severity === 'warning' || finding.cause === 'next-start-fails')
+    // Here each Service has its own findings.
+    .filter(({ cause }) => cause !== 'service-broken')
     .filter(({ cause, subject: { kind } }) => kind !== 'PersistentVolumeClaim' || !REPORTED_BY_SET.includes(cause));
-  return { roots: content, findings: withoutRepeats(unhealthy.sort(bySeverity)) };
+  return { roots: content, findings: withMore(unhealthy, content, world, more) };
 }
-
-const LIST_NAMES: Readonly<Record<keyof Observed['unseen'], string>> = {
-  statefulSets: 'StatefulSets',
-  pods: 'pods',
-  claims: 'persistent volume claims',
-  volumes: 'persistent volumes',
-  classes: 'storage classes',
-  nodes: 'nodes',
-  budgets: 'pod disruption budgets',
-  revisions: 'controller revisions',
-  events: 'events',
-  services: 'services',
-  endpointSlices: 'endpoint slices',
-  priorityClasses: 'priority classes',
-  attachments: 'volume attachments',
-  validating: 'validating webhooks',
-  mutating: 'mutating webhooks',
-  deployments: 'Deployments',
-  replicaSets: 'ReplicaSets',
-  daemonSets: 'DaemonSets',
-  jobs: 'Jobs',
-  cronJobs: 'CronJobs',
-  namespaces: 'the namespace',
-  networkPolicies: 'network policies',
-  volumeUsage: 'volume usage',
-  secretValues: 'Secrets, so only well-known patterns are masked',
-};
 
 /**
  * Explains the state of an object: the chain of causes, their rules and fixes, and the evidence. A pure function of what was
  * observed and the time (milliseconds since the epoch), so it works alike for a live cluster, a recording and a simulation.
  * @throws RangeError if the subject is not among the observed objects
  */
-export function explain(subject: Subject, observed: Observed, now: number): Chain {
+export function explain(subject: Subject, observed: Observed, now: number, more?: MoreFindings): Chain {
   const world = new World(observed, now);
   if (world.find(subject) === undefined) {
     const where = subject.namespace === '' ? '' : ` in namespace ${subject.namespace}`;
     throw new RangeError(`there is no ${subject.kind} ${subject.name}${where}`);
   }
-  const { roots, findings } = analyse(subject, world);
+  const { roots, findings } = analyse(subject, world, more);
   const evidence = evidenceOf(subject, roots, findings, world);
   const set = subject.kind === 'StatefulSet' ? world.statefulSet(subject.namespace, subject.name) : undefined;
   const data = set && reportsOf(set, world);
   const status = set && policyOf(set, world)?.status;
   const timeline = status?.phase === 'Settled' ? undefined : status?.timeline?.slice(-MAX_TIMELINE_ENTRIES);
-  const unseen = Object.entries(observed.unseen).map(
-    ([list, why]) => `${LIST_NAMES[list as keyof typeof LIST_NAMES]}: ${world.quoteInline(why)}`,
-  );
   return {
     subject,
     state: stateOf(findings),
@@ -191,6 +192,6 @@ export function explain(subject: Subject, observed: Observed, now: number): Chai
     evidence,
     ...(data && { data }),
     ...(timeline && { timeline }),
-    unseen,
+    ...coverageOf(subject, world),
   };
 }

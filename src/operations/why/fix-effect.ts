@@ -7,7 +7,7 @@ import type { PersistentVolumeClaim, Pod } from '../base/observed.ts';
 import { listed, namesOf } from '../base/text.ts';
 import type { World } from '../base/world.ts';
 import { targetsOf } from './command-targets.ts';
-import { SPLIT_BRAIN_RISK } from './fixes.ts';
+import { OVERRIDE_RISK, SPLIT_BRAIN_RISK } from './fixes.ts';
 import { type Fate, fateOfFiles, fateOfMemory, threatToPeers, whyNeeded } from './losses.ts';
 
 const about = (objects: readonly (Pod | PersistentVolumeClaim)[], text: (names: string) => string): string[] =>
@@ -91,7 +91,7 @@ export function withDataEffects(ways: readonly Fix[], namespace: string, world: 
   const ranked = ways
     .map((way) => {
       const data = effectOf(way, world);
-      const mayLose = data !== way.data || data === SPLIT_BRAIN_RISK;
+      const mayLose = data !== way.data || data === SPLIT_BRAIN_RISK || data === OVERRIDE_RISK;
       return { way: { ...way, data }, rank: data.kind === 'loses' ? 2 : mayLose ? 1 : 0 };
     })
     .sort((a, b) => a.rank - b.rank);

@@ -122,6 +122,7 @@ export function addPerdureNode(world: World, topologyKeys: readonly string[] = [
 
 export const ROLLBACK_RISK = risk('the old version may be unable to read data that the new version has written');
 export const SPLIT_BRAIN_RISK = risk('if the old process is still running, two pods write as the same member');
+export const OVERRIDE_RISK = risk('it skips this check, so writes may stop or be lost');
 
 export const CHECK_CONTROLLER_MANAGER = fix(
   'check that kube-controller-manager is running and renews its Lease',

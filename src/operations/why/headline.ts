@@ -4,7 +4,7 @@ import { isDone, isReady, isTerminating, unreadyFor } from '../base/facts/pod-fa
 import { endpointsOf } from '../base/facts/service-facts.ts';
 import { setFacts } from '../base/facts/set-facts.ts';
 import { isJobComplete, jobFailure, objectsIn, replicaCounts } from '../base/facts/workloads.ts';
-import { type Finding, stateOf } from '../base/finding.ts';
+import { type Finding, type State, stateOf } from '../base/finding.ts';
 import type {
   CronJob,
   Job,
@@ -52,7 +52,7 @@ export function headline(
     case 'Namespace':
       return namespaceLine(world.get(kind, namespace, name)!, findings, world);
     case 'Pod':
-      return podLine(world.get(kind, namespace, name)!, world);
+      return podLine(world.get(kind, namespace, name)!, state, world);
     case 'PersistentVolumeClaim':
       return claimLine(world.get(kind, namespace, name)!, world);
     case 'Node':
@@ -93,10 +93,10 @@ function namespaceLine({ metadata }: Namespace, findings: readonly Finding[], wo
   return `nothing unhealthy found among ${counted(objectsIn(metadata.name ?? '', world).length, 'object')}`;
 }
 
-function podLine(pod: Pod, world: World): string {
+function podLine(pod: Pod, state: State, world: World): string {
   const where = pod.spec.nodeName === undefined ? 'without a node' : `on node ${pod.spec.nodeName}`;
   if (isTerminating(pod)) return `Terminating ${where}`;
-  if (isReady(pod)) return `Ready ${where}`;
+  if (isReady(pod)) return `Ready ${where}${state === 'blocked' || state === 'warned' ? ', but needs attention' : ''}`;
   if (isDone(pod)) return `${pod.status.phase} ${where}`;
   return `${pod.status.phase ?? 'Pending'} ${where}, not Ready for ${ageText(unreadyFor(pod, world))}`;
 }

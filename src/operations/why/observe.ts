@@ -7,6 +7,7 @@ import {
   DEPLOYMENTS,
   ENDPOINT_SLICES,
   EVENTS,
+  HORIZONTAL_POD_AUTOSCALERS,
   JOBS,
   LEASES,
   NAMESPACES,
@@ -75,6 +76,19 @@ const OPTIONAL: ReadonlySet<ObjectList> = new Set(['validating', 'mutating']);
 /** For a node, the number of its pods' namespaces that are read. */
 const MAX_NAMESPACES = 20;
 
+const NOT_SERVED = 'not served by this cluster';
+
+export const readErrorText = (error: unknown, permission: string): string =>
+  error instanceof StatusError && error.reason === 'Forbidden'
+    ? `forbidden (needs get on ${permission})`
+    : (error as Error).message;
+
+/** An observation with more that was read, or could not be. */
+export const extended = (observed: Observed, ...parts: readonly Partial<Observed>[]): Observed =>
+  Object.assign({}, observed, ...parts, {
+    unseen: Object.assign({}, observed.unseen, ...parts.map(({ unseen }) => unseen)),
+  });
+
 interface Listing {
   readonly list: ObjectList;
   readonly items: readonly KubeObject[];
@@ -100,7 +114,7 @@ async function tryList(client: Client, list: ObjectList, target: Target, options
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     if (error.reason === 'Forbidden') return { list, items: [], unseen: 'forbidden' };
-    if (error.reason === 'NotFound') return { list, items: [], unseen: 'not served by this cluster' };
+    if (error.reason === 'NotFound') return { list, items: [], unseen: NOT_SERVED };
     return { list, items: [], unseen: error.message };
   }
 }
@@ -121,7 +135,7 @@ async function getNamespace(client: Client, name: string): Promise<Listing> {
 const inNamespace = (client: Client, namespace: string): Promise<Listing>[] =>
   NAMESPACED.map(([list, resource]) => tryList(client, list, { ...resource, namespace }));
 
-const FOR_CHECKS: readonly ResourceId[] = [CRON_JOBS, BACKUP_SCHEDULES, CONFIG_MAPS, NETWORK_POLICIES];
+const FOR_CHECKS: readonly ResourceId[] = [CONFIG_MAPS, NETWORK_POLICIES, HORIZONTAL_POD_AUTOSCALERS];
 
 /** Few clusters have the CRD, so its absence is not reported. */
 const policiesOf = async (client: Client, target: Target): Promise<readonly KubeObject[]> =>
@@ -134,10 +148,19 @@ async function operatorLeases(client: Client): Promise<readonly Lease[]> {
 }
 
 /** `Observed.beside`. Without these objects, only less is known about backups and settings. */
-export async function listForChecks(client: Client, namespace: string): Promise<readonly KubeObject[]> {
-  const targets = [...FOR_CHECKS.map((each) => (namespace === '' ? each : { ...each, namespace })), DATA_PROFILES];
-  const listings = await Promise.all(targets.map((target) => tryList(client, 'statefulSets', target)));
-  return listings.flatMap(({ items }) => items);
+export async function listForChecks(client: Client, namespace: string): Promise<Pick<Observed, 'beside' | 'unseen'>> {
+  const list = (resource: ResourceId) =>
+    tryList(client, 'statefulSets', namespace === '' ? resource : { ...resource, namespace });
+  const [backups, ...others] = await Promise.all([
+    Promise.all([CRON_JOBS, BACKUP_SCHEDULES].map(list)),
+    ...FOR_CHECKS.map(list),
+    tryList(client, 'statefulSets', DATA_PROFILES),
+  ]);
+  const error = backups.find(({ unseen }) => unseen !== undefined && unseen !== NOT_SERVED)?.unseen;
+  return {
+    beside: [...backups, ...others].flatMap(({ items }) => items),
+    unseen: error === undefined ? {} : { backups: error },
+  };
 }
 
 /** Lists what `check` needs, in one namespace or (`''`) in all. */
@@ -152,7 +175,10 @@ export async function observeAll(client: Client, namespace: string): Promise<Obs
     listForChecks(client, namespace),
     policiesOf(client, { ...DATA_POLICIES, ...place }),
   ]);
-  return { ...merged(listings), beside, policies };
+  return extended(merged(listings), beside, {
+    policies,
+    operatorLeases: policies.length === 0 ? [] : await operatorLeases(client),
+  });
 }
 
 /** Events about nodes are recorded in the default namespace. A user who may not read them still has the subject's own events. */
@@ -173,7 +199,7 @@ export async function observe(client: Client, subject: Subject): Promise<Observe
     const namespace = kind === 'Namespace' ? name : subject.namespace;
     const extra = [['networkPolicies', NETWORK_POLICIES] as const, ...(kind === 'StatefulSet' ? [] : OTHER_WORKLOADS)];
     const [policies, ...listings] = await Promise.all([
-      kind === 'StatefulSet' || kind === 'Namespace' ? policiesOf(client, { ...DATA_POLICIES, namespace }) : [],
+      policiesOf(client, { ...DATA_POLICIES, namespace }),
       ...cluster,
       ...inNamespace(client, namespace),
       ...extra.map(([list, resource]) => tryList(client, list, { ...resource, namespace })),
@@ -181,7 +207,7 @@ export async function observe(client: Client, subject: Subject): Promise<Observe
       aboutNodes(client),
     ]);
     const observed = { ...merged(listings), policies };
-    const hasPolicy = policies.some((policy) => kind === 'Namespace' || setsOf(policy).includes(name));
+    const hasPolicy = policies.some((policy) => kind !== 'StatefulSet' || setsOf(policy).includes(name));
     return hasPolicy ? { ...observed, operatorLeases: await operatorLeases(client) } : observed;
   }
   const onNode = await tryList(client, 'pods', PODS, { fieldSelector: `spec.nodeName=${subject.name}` });

@@ -67,6 +67,9 @@ describe('printChain', () => {
         - delete it if the data is no longer needed [loses data of pvc
           data-web-3]
             $ kubectl -n shop delete pvc data-web-3
+
+      Examined: pods, persistent volume claims, events, services.
+      Not checked: the data of web (not queried).
       "
     `);
   });
@@ -87,6 +90,9 @@ describe('printChain', () => {
       "StatefulSet shop/web: no blocker found, 3 of 3 pods ready
 
         No problems found.
+
+      Examined: pods, persistent volume claims, events, services.
+      Not checked: the data of web (not queried).
 
       ! could not read nodes: forbidden. The explanation may be incomplete.
       "

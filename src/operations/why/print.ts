@@ -82,6 +82,11 @@ export function printChain(chain: Chain, options: PrintOptions): string {
     blocks.push(`${counted(more, 'more production risk')}:\n  ${paint.dim('$')} ${command}`);
   }
   if (chain.findings.length + worst.length + chain.evidence.length === 0) blocks.push('  No problems found.');
+  if (chain.state === 'fine') {
+    const line = (label: string, items: readonly string[]): string[] =>
+      items.length === 0 ? [] : [wrapped(`${items.join(', ')}.`, options.width, `${label}: `, '  ')];
+    blocks.push([...line('Examined', chain.examined), ...line('Not checked', chain.notChecked)].join('\n'));
+  }
   if (chain.unseen.length > 0) {
     const text = `could not read ${chain.unseen.join('; ')}. The explanation may be incomplete.`;
     blocks.push(wrapped(text, options.width, `${paint.warn('!')} `, '  '));

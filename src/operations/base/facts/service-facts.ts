@@ -24,3 +24,6 @@ export function endpointsOf({ metadata }: Service, world: World): { readonly rea
     .flatMap((slice) => slice.endpoints ?? []);
   return { all: endpoints.length, ready: endpoints.filter(({ conditions }) => conditions?.ready !== false).length };
 }
+
+export const targetPortOf = ({ port, targetPort }: NonNullable<Service['spec']['ports']>[number]): number | string =>
+  targetPort || port;

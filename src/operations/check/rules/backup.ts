@@ -76,7 +76,9 @@ export const noBackup = check({
   find({ database, set, world }) {
     if (!database?.storesData || world.observed.beside === undefined) return null;
     const sets = [set, ...partnersOf(set, world)];
-    if (sets.some((each) => schedulesOf({ set: each, world }).length > 0)) return null;
+    const hasWorked = ({ status }: BackupSchedule): boolean =>
+      world.observed.written || status?.lastBackup !== undefined;
+    if (sets.some((each) => schedulesOf({ set: each, world }).some(hasWorked))) return null;
     if (sets.some((each) => showsBackup(each) || cronJobsOf({ set: each, world }, BACKS_UP).some(isFullBackup)))
       return null;
     return {
@@ -232,7 +234,7 @@ function overdueAfterMs(schedule = ''): number {
 export const backupLate = check({
   id: 'backup-late',
   severity: 'warning',
-  summary: 'A backup CronJob or BackupSchedule is suspended or has not succeeded recently',
+  summary: 'A backup CronJob or BackupSchedule is suspended, fails, or has not succeeded recently',
   rule: {
     text: 'A backup job that has stopped succeeding often goes unnoticed until a restore is needed.',
     source: 'CronJob status.lastSuccessfulTime, spec.suspend',
@@ -242,10 +244,20 @@ export const backupLate = check({
     for (const { metadata, spec, status } of schedulesOf(target)) {
       const schedule = metadata.name ?? '';
       const late = status?.conditions?.find((each) => each.type === 'Current' && each.status === 'False');
-      const cause = spec.suspend ? 'it is suspended' : late?.message;
-      if (cause === undefined) continue;
+      const failing = status?.conditions?.find((each) => each.type === 'Succeeding' && each.status === 'False');
+      if (!spec.suspend && (late ?? failing) === undefined) continue;
+      const cause = spec.suspend
+        ? 'it is suspended'
+        : world.quoteInline([late, failing].flatMap((each) => each?.message ?? []).join('; '));
       return {
-        says: reason('ScheduleLate', { schedule, cause }, (p) => `BackupSchedule ${p.schedule}: ${p.cause}`),
+        says:
+          spec.suspend || late
+            ? reason('ScheduleLate', { schedule, cause }, (p) => `BackupSchedule ${p.schedule}: ${p.cause}`)
+            : reason(
+                'ScheduleFailing',
+                { schedule, cause },
+                (p) => `the latest run of BackupSchedule ${p.schedule} failed: ${p.cause}`,
+              ),
         ways: [fix('inspect it', kubectl(namespace, 'describe', 'backupschedule', schedule))],
       };
     }

@@ -38,7 +38,7 @@ import {
   probeTimeout,
   readinessNeedsPeers,
 } from './probes.ts';
-import { memberLags, memberSilent, memberUnhealthy, noLeader, policyCannotWork, votersLeft } from './reported.ts';
+import { policyCannotWork, votersLeft } from './reported.ts';
 import { heapTooLarge, noMemoryRequest, quantityUnit } from './resources.ts';
 import { configFixed, durabilityOff, envOrder, openToAll, passwordWritten, startScriptSkipped } from './settings.ts';
 import { noSpread, onePlace, spreadOfOthers } from './spread.ts';
@@ -64,7 +64,6 @@ import { argumentRemoved, imageMoves, noUndo, rolloutTooWide, shellRemoved, upda
 
 /** All checks. Findings of equal severity are reported in this order. */
 export const CHECKS: readonly Check[] = [
-  noLeader,
   dataNotKept,
   dataBesideMount,
   sharedClaim,
@@ -127,12 +126,9 @@ export const CHECKS: readonly Check[] = [
   restartsOften,
   budgetsApart,
   livenessOfLeader,
-  memberLags,
-  memberUnhealthy,
   noNodeToReturnTo,
   claimsDiffer,
   classGone,
-  memberSilent,
   classFixedSize,
   classUnnamed,
   oneMember,

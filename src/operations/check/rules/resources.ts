@@ -1,7 +1,7 @@
 import { quantityMilli, quantityValue } from '../../../base/quantity.ts';
+import { autoscalerCaveat, VERTICAL } from '../../base/facts/autoscalers.ts';
 import { commandLine, variablesOf } from '../../base/facts/settings.ts';
 import { reason } from '../../base/reason.ts';
-import { autoscalerCaveat, VERTICAL } from '../autoscalers.ts';
 import { editSet, patchContainer } from '../fixes.ts';
 import { check } from '../rule.ts';
 import { allContainers, neighbors, type Target } from '../target.ts';

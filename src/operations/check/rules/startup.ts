@@ -1,6 +1,8 @@
 // Checks for pods that the API server accepts but that cannot start.
+
 import type { Caveat } from '../../base/caveat.ts';
 import { isWithin, mountHolding, overlaps } from '../../base/facts/lasting.ts';
+import { referencesOf } from '../../base/facts/references.ts';
 import {
   commandLine,
   entriesOf,
@@ -247,26 +249,8 @@ export const configKeyMissing = check({
   },
   predictsStartFailure: true,
   find(target) {
-    const sources = allContainers(target).flatMap(({ env = [] }) => env.flatMap(({ valueFrom }) => valueFrom ?? []));
-    const references = [
-      ...sources.map(({ configMapKeyRef }) => ({ kind: 'ConfigMap' as const, ...configMapKeyRef })),
-      ...sources.map(({ secretKeyRef }) => ({ kind: 'Secret' as const, ...secretKeyRef })),
-      ...(target.spec.volumes ?? []).flatMap(({ configMap, secret }) => [
-        ...(configMap?.items ?? []).map(({ key }) => ({
-          kind: 'ConfigMap' as const,
-          name: configMap?.name,
-          key,
-          optional: configMap?.optional,
-        })),
-        ...(secret?.items ?? []).map(({ key }) => ({
-          kind: 'Secret' as const,
-          name: secret?.secretName,
-          key,
-          optional: secret?.optional,
-        })),
-      ]),
-    ];
-    for (const { kind, name, key, optional } of references) {
+    for (const { kind, name, key, optional } of referencesOf(target.set)) {
+      if (kind === 'ServiceAccount') continue;
       const entries = entriesOf(kind, name, target.set, target.world);
       if (optional || key === undefined || entries === undefined || Object.hasOwn(entries, key)) continue;
       return {

@@ -1,5 +1,5 @@
 import type { KubeObject } from '../../../schema/object.ts';
-import type { MemberFacts, SetDataFacts } from '../../base/member-facts.ts';
+import type { SetDataFacts } from '../../base/member-facts.ts';
 import type { Observed } from '../../base/observed.ts';
 import {
   ago,
@@ -15,6 +15,7 @@ import {
   volume,
   zoned,
 } from '../../base/testing/objects.ts';
+import { reporting } from '../../base/testing/reports.ts';
 import type { CheckCase } from './cases.ts';
 
 interface LiveCase extends Pick<CheckCase, 'check' | 'severity' | 'reason' | 'params'> {
@@ -34,24 +35,7 @@ export const backupJob = (part: object): readonly KubeObject[] => [
   },
 ];
 
-const FOLLOWER = {
-  role: 'follower',
-  term: 1,
-  received: 90,
-  applied: 90,
-  version: '17',
-  format: null,
-  voters: null,
-  at: 0,
-} as const;
 const LEADER = { role: 'leader' } as const;
-export function reporting(votes: boolean, ...reported: readonly Partial<MemberFacts>[]) {
-  const members = reported.map((part, ordinal) => ({ ...FOLLOWER, name: `web-${ordinal}`, ...part }));
-  return {
-    world: healthy(),
-    reports: [{ set: 'web', namespace: 'shop', profile: 'any', unit: 'bytes', votes, members }],
-  };
-}
 
 /** Findings that need a running cluster. */
 export const LIVE_CASES: readonly LiveCase[] = [
@@ -78,21 +62,21 @@ export const LIVE_CASES: readonly LiveCase[] = [
   },
   {
     check: 'member-lags',
-    severity: 'risk',
+    severity: 'warning',
     reason: 'MemberBehind',
     params: { members: [{ name: 'web-2', lag: 50 }] },
     ...reporting(false, LEADER, {}, { received: 40 }),
   },
   {
     check: 'member-unhealthy',
-    severity: 'risk',
+    severity: 'warning',
     reason: 'MembersUnhealthy',
     params: { members: [{ name: 'web-1' }] },
     ...reporting(false, LEADER, { healthy: { value: false } }, {}),
   },
   {
     check: 'member-silent',
-    severity: 'note',
+    severity: 'warning',
     reason: 'MemberStateUnknown',
     params: { members: ['web-1'], error: 'refused' },
     ...reporting(false, LEADER, { role: null, silent: 'refused' }, {}),

@@ -1,14 +1,15 @@
 import { bySeverity } from '../../base/finding.ts';
 import { subjectOf } from '../../base/subject.ts';
 import { type CheckFinding, survey } from '../../check/survey.ts';
-import { listForChecks } from '../../why/observe.ts';
+import { extended, listForChecks } from '../../why/observe.ts';
+import { observedIn } from '../set-table.ts';
 import type { Checks, Scope } from '../types.ts';
 import { fixesFor, setsIn, type ViewContext } from './context.ts';
 
 const MAX_SETS = 100;
 const EVERY_MS = 30_000;
 
-/** What `perdure check` reports, without querying members. */
+/** What `perdure check` reports, with the volume usage and the members' answers that are known. */
 export function checksView(scope: Scope, context: ViewContext): Checks | undefined {
   const { cache, client, clock } = context;
   const all = setsIn(scope, context);
@@ -20,8 +21,9 @@ export function checksView(scope: Scope, context: ViewContext): Checks | undefin
     let ignored = 0;
     for (const namespace of new Set(subjects.map((each) => each.namespace))) {
       const beside = await listForChecks(client, namespace);
+      const observed = extended(observedIn([namespace], context), beside);
       const only = subjects.filter((each) => each.namespace === namespace);
-      const found = survey({ ...cache.observed([namespace]), beside }, clock.now(), only);
+      const found = survey(observed, clock.now(), only);
       findings.push(...found.findings.map((each) => ({ ...each, params: {}, ways: fixesFor(each.ways, context) })));
       ignored += found.ignored;
     }

@@ -1,6 +1,7 @@
 import { parseTime } from '../../../base/time.ts';
 import { containersOf } from '../../base/facts/pod-facts.ts';
-import { readErrorText, withKubeletTimeout } from '../../why/inspect.ts';
+import { withKubeletTimeout } from '../../why/inspect.ts';
+import { readErrorText } from '../../why/observe.ts';
 import type { SetState } from '../set-state.ts';
 import type { Logs, Views } from '../types.ts';
 import type { ViewContext } from './context.ts';

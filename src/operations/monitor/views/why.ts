@@ -4,8 +4,9 @@ import type { Finding } from '../../base/finding.ts';
 import type { Observed, Pod } from '../../base/observed.ts';
 import { listOf, type Subject, subjectKey } from '../../base/subject.ts';
 import { World } from '../../base/world.ts';
+import { explainWithChecks } from '../../check/findings.ts';
 import { evidenceSubjects } from '../../why/evidence.ts';
-import { analyse, explain } from '../../why/explain.ts';
+import { analyse } from '../../why/explain.ts';
 import { readLogs } from '../../why/inspect.ts';
 import { LISTS } from '../lists.ts';
 import { diagnosisOf } from '../rows.ts';
@@ -38,17 +39,17 @@ const shown = (finding: Finding, context: ViewContext): Finding => ({
   because: finding.because.map((deeper) => shown(deeper, context)),
 });
 
-/** What `perdure why` says, except that no Secret is read to mask its values. */
+/** What `perdure why` says, except that no Secret or ConfigMap is read. */
 export function whyView(subject: Subject, context: ViewContext): Explanation | undefined {
-  const { cache, client, clock, answers } = context;
+  const { cache, client, clock } = context;
   if (!cache.isComplete) return undefined;
-  const { kind, namespace, name } = subject;
+  const { kind, name } = subject;
   const list = listOf(kind);
   const objects = observedAround(subject, context);
   const world = new World(objects, clock.now());
   const object = world.find(subject);
   if (object === undefined) {
-    const problem = list in LISTS ? objects.unseen[list] : NOT_WATCHED;
+    const problem = list in LISTS && kind !== 'CronJob' ? objects.unseen[list] : NOT_WATCHED;
     if (problem !== undefined) throw new ViewError('Unreadable', `${kind} ${name} cannot be read: ${problem}.`);
     throw new ViewError('NotFound', `There is no ${kind} ${name}.`);
   }
@@ -68,16 +69,11 @@ export function whyView(subject: Subject, context: ViewContext): Explanation | u
   const isOfOtherWorkload =
     kind === 'Pod' && object.metadata.ownerReferences?.some((owner) => owner.kind !== 'StatefulSet');
   const unseen = {
-    ...unseenFor(podsOfSubject(subject, world), context),
+    ...unseenFor(subject, world, podsOfSubject(subject, world), context),
     ...objects.unseen,
     ...(isOfOtherWorkload && { deployments: NOT_WATCHED, daemonSets: NOT_WATCHED, jobs: NOT_WATCHED }),
   };
-  const data = kind === 'StatefulSet' ? answers.peek(`${namespace}/${name}`) : undefined;
-  const chain = explain(
-    subject,
-    { ...objects, unseen, ...(logs && { logs }), ...(data && { reports: [data] }) },
-    world.now,
-  );
+  const chain = explainWithChecks(subject, { ...objects, unseen, ...(logs && { logs }) }, world.now);
   return {
     subject,
     health: diagnosisOf(chain.findings, unseen).health,

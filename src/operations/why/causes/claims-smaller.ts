@@ -18,7 +18,7 @@ const RULE = {
 function smallerClaims(set: StatefulSet, world: World) {
   const { members, namespace } = setFacts(set, world);
   return (set.spec.volumeClaimTemplates ?? []).flatMap(({ metadata, spec }) => {
-    const size = spec.resources.requests?.storage;
+    const size = spec.resources?.requests?.storage;
     if (size === undefined) return [];
     const claims = members
       .flatMap(({ name }) => world.claim(namespace, `${metadata.name}-${name}`) ?? [])

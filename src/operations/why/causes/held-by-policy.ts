@@ -2,8 +2,9 @@ import { cause } from '../../base/cause.ts';
 import { overrideOf, withoutOverrideHint } from '../../base/data-policy.ts';
 import { stoppedOperator } from '../../base/facts/operator.ts';
 import { policyOf } from '../../base/facts/policy.ts';
-import { fix, risk } from '../../base/finding.ts';
+import { fix } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
+import { OVERRIDE_RISK } from '../fixes.ts';
 
 const RULE = {
   text: 'A DataPolicy updates or removes one member at a time, and only while all others are healthy and caught up with the leader.',
@@ -28,7 +29,6 @@ export const heldByPolicy = cause({
     );
     if (phase !== 'Held') return { severity: phase === 'Paused' ? 'note' : 'waits', says, rule: RULE };
     if (override === undefined) return { severity: 'blocks', says, rule: RULE };
-    const effect = risk('it skips this check, so writes may stop or be lost');
-    return { severity: 'blocks', says, rule: RULE, override, ways: [fix('override once', override, effect)] };
+    return { severity: 'blocks', says, rule: RULE, override, ways: [fix('override once', override, OVERRIDE_RISK)] };
   },
 });

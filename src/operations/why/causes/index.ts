@@ -1,4 +1,5 @@
 import type { Cause } from '../../base/cause.ts';
+import { autoscaled } from './autoscaled.ts';
 import { blockedAtOrdinal } from './blocked-at-ordinal.ts';
 import { budgetBroken } from './budget-broken.ts';
 import { budgetEmpty } from './budget-empty.ts';
@@ -44,11 +45,13 @@ import { imagePull } from './image-pull.ts';
 import { initContainer } from './init-container.ts';
 import { jobState } from './job-state.ts';
 import { livenessKills } from './liveness-kills.ts';
+import { logRetained } from './log-retained.ts';
 import { mayNotStop } from './may-not-stop.ts';
 import { minReady } from './min-ready.ts';
 import { missingPod } from './missing-pod.ts';
 import { namespaceTerminating } from './namespace-terminating.ts';
 import { networkPolicy } from './network-policy.ts';
+import { configChanged, nextStartFails } from './next-start.ts';
 import { noBudget } from './no-budget.ts';
 import { noOperator } from './no-operator.ts';
 import { noReadiness } from './no-readiness.ts';
@@ -86,14 +89,15 @@ import { reusedClaim } from './reused-claim.ts';
 import { rolloutWaits } from './rollout-waits.ts';
 import { sandboxFails } from './sandbox-fails.ts';
 import { serviceAccountMissing } from './service-account-missing.ts';
+import { serviceBroken } from './service-broken.ts';
 import { serviceLink } from './service-link.ts';
 import { serviceNoAddress } from './service-no-address.ts';
 import { servicePort } from './service-port.ts';
+import { servicePortUnused } from './service-port-unused.ts';
 import { serviceSelectsJobs } from './service-selects-jobs.ts';
 import { serviceUnready } from './service-unready.ts';
 import { serviceWithoutPods } from './service-without-pods.ts';
 import { setTerminating, workloadTerminating } from './set-terminating.ts';
-import { severalLeaders } from './several-leaders.ts';
 import { squattedName } from './squatted-name.ts';
 import { startupKills } from './startup-kills.ts';
 import { stateDiffers } from './state-differs.ts';
@@ -133,7 +137,6 @@ export const CAUSES: readonly Cause[] = [
   priorityClassMissing,
   parallelCrashLoop,
   unreadyPods,
-  severalLeaders,
   mayNotStop,
   recreatedClaim,
   governingService,
@@ -207,6 +210,7 @@ export const CAUSES: readonly Cause[] = [
   claimWaitsForConsumer,
   claimProvisioning,
   claimPlace,
+  logRetained,
   claimFull,
   claimResize,
   claimRecreated,
@@ -229,6 +233,7 @@ export const CAUSES: readonly Cause[] = [
   serviceWithoutPods,
   serviceUnready,
   servicePort,
+  servicePortUnused,
   serviceNoAddress,
   serviceSelectsJobs,
   ...objectTerminating,
@@ -237,7 +242,7 @@ export const CAUSES: readonly Cause[] = [
 
 /**
  * The causes that are evaluated only for the object that `why` was asked about, after `CAUSES`. They look at its surroundings and
- * its history, which `check` covers with rules of its own.
+ * its history, which manifests do not have.
  */
 export const SUBJECT_CAUSES: readonly Cause[] = [
   recreatedRepeatedly,
@@ -247,4 +252,8 @@ export const SUBJECT_CAUSES: readonly Cause[] = [
   ...budgetBroken,
   ...recentRestarts,
   ...stateDiffers,
+  serviceBroken,
+  ...nextStartFails,
+  ...configChanged,
+  autoscaled,
 ];

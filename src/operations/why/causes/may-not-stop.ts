@@ -1,4 +1,6 @@
 import { cause } from '../../base/cause.ts';
+import { policySpec } from '../../base/data-policy.ts';
+import { policyOf } from '../../base/facts/policy.ts';
 import { reportsOf } from '../../base/facts/reports.ts';
 import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
@@ -11,7 +13,7 @@ export const mayNotStop = cause({
   applies(set, world) {
     const data = reportsOf(set, world);
     if (data === undefined) return null;
-    const needed = neededMembers(data);
+    const needed = neededMembers(data, policySpec(policyOf(set, world)).maxLag);
     const [first] = needed;
     if (first === undefined) return null;
     return {

@@ -66,7 +66,9 @@ function Link({ finding, above }: { readonly finding: Finding; readonly above: S
 /** Those of the root cause come first, because that is where to start. */
 function fixesOf(finding: Finding): readonly Fix[] {
   const all = [...finding.because.flatMap(fixesOf), ...finding.ways];
-  return [...new Map(all.map((fix) => [fix.commands.join('\n') || fix.does, fix])).values()];
+  return [...new Map(all.map((fix) => [fix.commands.join('\n') || fix.does, fix])).values()].sort(
+    (a, b) => Number(a.data.kind === 'loses') - Number(b.data.kind === 'loses'),
+  );
 }
 
 export function Fixes({ fixes }: { readonly fixes: readonly Fix[] }) {

@@ -1,6 +1,6 @@
-import type { KubeObject } from '../../schema/object.ts';
-import type { Caveat } from '../base/caveat.ts';
-import type { StatefulSet } from '../base/observed.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import type { Caveat } from '../caveat.ts';
+import type { StatefulSet } from '../observed.ts';
 
 /** The kinds that set `spec.replicas`, with the fields that bound it. */
 const BOUNDS: Readonly<Record<string, readonly [min: string, max: string]>> = {
@@ -11,7 +11,7 @@ const BOUNDS: Readonly<Record<string, readonly [min: string, max: string]>> = {
 export const HORIZONTAL: readonly string[] = Object.keys(BOUNDS);
 export const VERTICAL: readonly string[] = ['VerticalPodAutoscaler'];
 
-function autoscalerOf(
+export function autoscalerOf(
   { metadata }: StatefulSet,
   objects: readonly KubeObject[],
   kinds: readonly string[],

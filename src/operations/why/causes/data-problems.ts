@@ -1,0 +1,164 @@
+// The assessment of a database (members/assess.ts), as findings. Nothing is judged here.
+import { type Cause, cause, type Found } from '../../base/cause.ts';
+import { isReady, isTerminating } from '../../base/facts/pod-facts.ts';
+import { reportsOf } from '../../base/facts/reports.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
+import type { Fix } from '../../base/finding.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { type Reason, reason } from '../../base/reason.ts';
+import { listed } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
+import type { DataProblem } from '../../members/assess.ts';
+import { containerFor } from '../../members/select.ts';
+import { dataHealthOf } from '../data-health.ts';
+import { readLog } from '../fixes.ts';
+
+const source = 'docs/why.md, members that keep data';
+const SEVERITIES = { blocking: 'blocks', warning: 'warning', risk: 'risk' } as const;
+
+/** The problems that have a cause of their own. All others are `data-unhealthy`. */
+const CAUSE_IDS: Readonly<Record<string, string>> = {
+  MultipleLeaders: 'several-leaders',
+  NoLeader: 'no-leader',
+  ExternalLeader: 'no-leader',
+  MemberLagging: 'member-lags',
+  ApplyLagging: 'member-lags',
+  MemberUnhealthy: 'member-unhealthy',
+  MemberRecovering: 'member-unhealthy',
+};
+
+/** A reason can repeat what the database wrote. */
+const quoted = (why: Reason, world: World): Reason =>
+  JSON.parse(JSON.stringify(why), (key, value) =>
+    typeof value === 'string' && key !== 'reason' ? world.quoteInline(value) : value,
+  );
+
+function isServing(set: StatefulSet, member: string, world: World): boolean {
+  const pod = world.pod(set.metadata.namespace ?? '', member);
+  return pod !== undefined && isReady(pod) && !isTerminating(pod);
+}
+
+function logOf(set: StatefulSet, member: string | undefined, world: World): readonly Fix[] {
+  const pod = world.pod(set.metadata.namespace ?? '', member ?? '');
+  const container = pod && containerFor(set, undefined, pod.spec.containers);
+  return pod && container ? [readLog(pod, container.name)] : [];
+}
+
+type Adapt = (problem: DataProblem, set: StatefulSet, world: World) => Partial<Found>;
+
+/** One finding for each problem. */
+const problemCause = (id: string, text: string, adapt: Adapt = () => ({})): Cause =>
+  cause({
+    id,
+    kind: 'StatefulSet',
+    applies: (set, world) =>
+      (dataHealthOf(set, world)?.problems ?? [])
+        .filter(({ why }) => (CAUSE_IDS[why.reason] ?? 'data-unhealthy') === id)
+        .map((problem) => ({ ...problem, why: quoted(problem.why, world) }))
+        .map(
+          (problem): Found => ({
+            severity: SEVERITIES[problem.severity],
+            says: problem.why,
+            rule: { text, source },
+            ways: logOf(set, problem.member, world),
+            ...adapt(problem, set, world),
+          }),
+        ),
+  });
+
+const severalLeaders = problemCause(
+  'several-leaders',
+  'The members of a single-leader database must agree on the leader. Diverged histories cannot be merged: all but one must be discarded.',
+  ({ why }, set, world) => {
+    const leaders = [why.params.leaders].flat().map(String);
+    const reports = reportsOf(set, world)?.members.filter(({ name }) => leaders.includes(name)) ?? [];
+    const newest = Math.max(...reports.map(({ term }) => term ?? 0));
+    const stale = reports.filter(({ term }) => term !== null && term < newest).map(({ name }) => name);
+    return {
+      says: reason(
+        'MultipleLeaders',
+        { leaders, stale },
+        (p) =>
+          `split brain: ${listed(p.leaders)} each report being the leader${p.stale.length === 0 ? '' : ` (${listed(p.stale)} in an older term)`}, so writes to one do not reach the others`,
+      ),
+    };
+  },
+);
+
+const noLeader = problemCause(
+  'no-leader',
+  'Followers can be Ready and serve reads while no member accepts writes.',
+  // The leader may be restarting. The findings about its pod tell whether that needs intervention.
+  (_, set, world) =>
+    setFacts(set, world).members.every(({ name }) => isServing(set, name, world)) ? {} : { severity: 'warning' },
+);
+
+const memberLags = problemCause(
+  'member-lags',
+  'A follower that is behind is not a complete copy. Promoting it takes longer or loses writes.',
+  ({ member: name, why }) => ({
+    says: reason(
+      'MemberBehind',
+      { members: [{ name, lag: why.params.lag }], unit: why.params.unit, cause: { ...why } },
+      (p) => p.cause.message,
+    ),
+  }),
+);
+
+const memberUnhealthy = problemCause(
+  'member-unhealthy',
+  'A pod can be Ready while its member is out of the cluster, out of sync or still recovering.',
+  ({ member: name, why }) => ({
+    says: reason(
+      'MembersUnhealthy',
+      { members: [{ name, cause: { ...why } }], cause: { ...why } },
+      (p) => p.cause.message,
+    ),
+  }),
+);
+
+const dataUnhealthy = problemCause(
+  'data-unhealthy',
+  'A pod can be Ready while its database refuses writes, does not replicate, or holds other data than its peers.',
+);
+
+const memberSilent = cause({
+  id: 'member-silent',
+  kind: 'StatefulSet',
+  applies(set, world) {
+    const own = setFacts(set, world).members.map(({ name }) => name);
+    // Other causes explain the set's pods that are down.
+    const unknown = (dataHealthOf(set, world)?.unknown ?? []).filter(
+      ({ member }) => isServing(set, member, world) || !own.includes(member),
+    );
+    return [...new Set(unknown.map(({ fact }) => fact))].map((fact): Found => {
+      const all = unknown.filter((each) => each.fact === fact);
+      const params = { members: all.map(({ member }) => member), error: world.quoteInline(all[0]!.why) };
+      return {
+        severity: 'warning',
+        says:
+          fact === 'state'
+            ? reason('MemberStateUnknown', params, (p) => `the state of ${listed(p.members)} is unknown: ${p.error}`)
+            : reason(
+                'FactUnknown',
+                { ...params, fact },
+                (p) => `${listed(p.members)} did not report the fact "${p.fact}": ${p.error}`,
+              ),
+        rule: {
+          text: 'What a member does not report is unknown, and never counts as healthy. To see the query, run perdure profile try.',
+          source,
+        },
+      };
+    });
+  },
+});
+
+/** Evaluated for a StatefulSet when `why` is asked about it, one of its pods or its namespace. */
+export const DATA_CAUSES: readonly Cause[] = [
+  severalLeaders,
+  noLeader,
+  dataUnhealthy,
+  memberUnhealthy,
+  memberLags,
+  memberSilent,
+];

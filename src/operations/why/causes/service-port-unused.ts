@@ -1,0 +1,68 @@
+import { cause } from '../../base/cause.ts';
+import { containersOf } from '../../base/facts/pod-facts.ts';
+import { selectedBy, targetPortOf } from '../../base/facts/service-facts.ts';
+import { settingsOf } from '../../base/facts/settings.ts';
+import { fix } from '../../base/finding.ts';
+import type { Pod } from '../../base/observed.ts';
+import { reason } from '../../base/reason.ts';
+import { subjectOf } from '../../base/subject.ts';
+import { listed } from '../../base/text.ts';
+import type { World } from '../../base/world.ts';
+import { roleOf } from '../../databases/roles.ts';
+import { editCommand } from '../fixes.ts';
+import { asSet } from '../losses.ts';
+
+/** The ports that a pod declares, and those of its database. Empty if it may listen on any. */
+export function knownPorts(pod: Pod, world: World): readonly number[] {
+  const declared = containersOf(pod).flatMap(({ spec }) =>
+    (spec.ports ?? []).map(({ containerPort }) => containerPort),
+  );
+  const database = roleOf(asSet(pod, world), world);
+  // Followers connect to the port that clients use. Voters tend to have another.
+  const isClientPort = database?.hasLeader === true && !database.votes && pod.spec.containers.length === 1;
+  return declared.length > 0 || isClientPort ? [...declared, ...(database?.peerPorts ?? [])] : [];
+}
+
+/** A port need not be declared, so a probe or a setting that names it counts too. */
+function mayListenOn(port: number, pod: Pod, world: World): boolean {
+  const known = knownPorts(pod, world);
+  if (known.length === 0 || known.includes(port)) return true;
+  return containersOf(pod).some(({ spec }) => {
+    const probes = JSON.stringify([spec.readinessProbe, spec.livenessProbe, spec.startupProbe]);
+    return new RegExp(`(?<!\\d)${port}(?!\\d)`).test(`${probes} ${settingsOf(spec, asSet(pod, world), world)}`);
+  });
+}
+
+/** A Service's numeric targetPort is one that its pods show no sign of listening on. */
+export const servicePortUnused = cause({
+  id: 'service-port-unused',
+  kind: 'Service',
+  applies(service, world) {
+    const { clusterIP, ports = [] } = service.spec;
+    // The clients of a headless Service choose the port themselves.
+    const pods = clusterIP === 'None' ? [] : selectedBy(service, world);
+    const unused = ports
+      .map((each) => ({ port: each.port, targetPort: Number(targetPortOf(each)) }))
+      .filter(({ targetPort }) => targetPort > 0 && !pods.some((pod) => mayListenOn(targetPort, pod, world)));
+    if (pods.length === 0 || unused.length === 0) return null;
+    const known = [...new Set(pods.flatMap((pod) => knownPorts(pod, world)))];
+    // Charts often publish a spare port, such as that of an exporter that is turned off.
+    const isSpare = unused.length < ports.length && !unused.some(({ port }) => known.includes(port));
+    return {
+      severity: isSpare ? 'risk' : 'warning',
+      says: reason(
+        'TargetPortNotDeclared',
+        { ports: unused, known },
+        (p) =>
+          `connections to ${listed(p.ports.map((each) => `targetPort ${each.targetPort} (of port ${each.port})`))} are probably refused: the selected pods are known to use only ${listed(p.known.map(String))}`,
+      ),
+      rule: {
+        text: 'A Service forwards to a numeric targetPort whether or not anything listens on it, and its endpoints stay Ready.',
+        source: 'spec.ports[].targetPort',
+      },
+      ways: [
+        fix('set targetPort to the port that the container listens on', editCommand(subjectOf('Service', service))),
+      ],
+    };
+  },
+});

@@ -1,0 +1,112 @@
+// What an answer is based on, and what it is not.
+import { policySpec } from '../base/data-policy.ts';
+import { setOf } from '../base/facts/owner.ts';
+import { policyOf } from '../base/facts/policy.ts';
+import { reportsOf } from '../base/facts/reports.ts';
+import { isWorkload, podsOfSubject } from '../base/facts/workloads.ts';
+import type { Observed, StatefulSet } from '../base/observed.ts';
+import type { Subject } from '../base/subject.ts';
+import { listed, namesOf } from '../base/text.ts';
+import type { World } from '../base/world.ts';
+import { PROFILES } from '../databases/index.ts';
+import { profileOf } from '../databases/profile.ts';
+import { profileFor } from '../members/select.ts';
+import { dataHealthOf } from './data-health.ts';
+
+const LIST_NAMES: Readonly<Record<keyof Observed['unseen'], string>> = {
+  statefulSets: 'StatefulSets',
+  pods: 'pods',
+  claims: 'persistent volume claims',
+  volumes: 'persistent volumes',
+  classes: 'storage classes',
+  nodes: 'nodes',
+  budgets: 'pod disruption budgets',
+  revisions: 'controller revisions',
+  events: 'events',
+  services: 'services',
+  endpointSlices: 'endpoint slices',
+  priorityClasses: 'priority classes',
+  attachments: 'volume attachments',
+  validating: 'validating webhooks',
+  mutating: 'mutating webhooks',
+  deployments: 'Deployments',
+  replicaSets: 'ReplicaSets',
+  daemonSets: 'DaemonSets',
+  jobs: 'Jobs',
+  cronJobs: 'CronJobs',
+  namespaces: 'the namespace',
+  networkPolicies: 'network policies',
+  volumeUsage: 'volume usage',
+  secretValues: 'Secrets, so only well-known patterns are masked',
+  referenced: 'what the pods need to start',
+  backups: 'BackupSchedules and CronJobs',
+  members: 'the state of the members',
+};
+
+/** The StatefulSets whose data bears on a subject. */
+export function setsAbout(subject: Subject, world: World): readonly StatefulSet[] {
+  const { kind, namespace, name } = subject;
+  if (kind === 'Namespace') return world.observed.statefulSets.filter(({ metadata }) => metadata.namespace === name);
+  if (kind === 'StatefulSet') return [world.statefulSet(namespace, name) ?? []].flat();
+  if (kind !== 'Pod' && kind !== 'PersistentVolumeClaim') return [];
+  return [...new Set(podsOfSubject(subject, world).flatMap((pod) => setOf(pod, world) ?? []))];
+}
+
+export function hasProfile(set: StatefulSet, world: World): boolean {
+  const custom = (world.observed.beside ?? []).flatMap((each) =>
+    each.kind === 'DataProfile' ? (profileOf(each) ?? []) : [],
+  );
+  const profiles = [...custom.filter(({ images }) => Array.isArray(images)), ...PROFILES];
+  return profileFor(set, profiles, policySpec(policyOf(set, world)).connection.container) !== undefined;
+}
+
+/** `unseen` for those of these StatefulSets that have a profile and were not queried. */
+export function unqueried(sets: readonly StatefulSet[], world: World, why: string): Observed['unseen'] {
+  const skipped = sets.filter(
+    (set) => set.spec.replicas !== 0 && reportsOf(set, world) === undefined && hasProfile(set, world),
+  );
+  return skipped.length === 0 ? {} : { members: `${listed(namesOf(skipped))} not queried (${why})` };
+}
+
+/** The facts that members were asked for and did not give. */
+export const unknownFacts = (sets: readonly StatefulSet[], world: World): readonly string[] => [
+  ...new Set(
+    sets
+      .flatMap((set) => dataHealthOf(set, world)?.unknown ?? [])
+      .map(({ member, fact, why }) => `${fact} of ${member}: ${world.quoteInline(why)}`),
+  ),
+];
+
+export function coverageOf(subject: Subject, world: World) {
+  const { unseen, volumeUsage, referenced, beside } = world.observed;
+  const sets = setsAbout(subject, world);
+  const hasPods = isWorkload(subject) || subject.kind === 'Pod' || subject.kind === 'Namespace';
+  const isWhole = sets.length > 0 && (subject.kind === 'StatefulSet' || subject.kind === 'Namespace');
+  const read: Partial<Record<keyof typeof unseen, boolean>> = {
+    pods: true,
+    events: true,
+    claims: hasPods || subject.kind === 'PersistentVolumeClaim',
+    volumeUsage: Boolean(volumeUsage?.length) && (hasPods || subject.kind === 'PersistentVolumeClaim'),
+    services: isWhole || subject.kind === 'Service',
+    referenced: hasPods && referenced !== undefined,
+    backups: isWhole && beside !== undefined,
+  };
+  const lists = Object.keys(LIST_NAMES) as readonly (keyof typeof unseen)[];
+  const about = (set: StatefulSet, facts: readonly string[] = []): string[] =>
+    facts.length === 0 ? [] : [`the data of ${set.metadata.name} (${facts.join(', ')})`];
+  const notChecked = (set: StatefulSet): readonly string[] =>
+    dataHealthOf(set, world)?.notChecked ?? [hasProfile(set, world) ? 'not queried' : 'no profile matches it'];
+  return {
+    examined: [
+      ...lists.filter((list) => read[list] && unseen[list] === undefined).map((list) => LIST_NAMES[list]),
+      ...sets.flatMap((set) => about(set, dataHealthOf(set, world)?.examined)),
+    ],
+    notChecked: sets.flatMap((set) => about(set, notChecked(set))),
+    unseen: [
+      ...Object.entries(unseen).map(
+        ([list, why]) => `${LIST_NAMES[list as keyof typeof unseen]}: ${world.quoteInline(why)}`,
+      ),
+      ...unknownFacts(sets, world),
+    ],
+  };
+}

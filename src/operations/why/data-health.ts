@@ -1,0 +1,41 @@
+import { policySpec } from '../base/data-policy.ts';
+import { stoppedOperator } from '../base/facts/operator.ts';
+import { policyOf } from '../base/facts/policy.ts';
+import { reportsOf } from '../base/facts/reports.ts';
+import type { StatefulSet } from '../base/observed.ts';
+import type { World } from '../base/world.ts';
+import { assessData, type DataAssessment } from '../members/assess.ts';
+import { responds } from '../members/verdicts.ts';
+
+/** A DataPolicy lists unknown facts among its problems. */
+const isUnknownFact = ({ reason }: { readonly reason: string }): boolean => reason.endsWith('Unknown');
+
+/** The assessment in the status of the set's DataPolicy, unless no operator keeps it current or it queried no member. */
+function recorded(set: StatefulSet, world: World): DataAssessment | undefined {
+  const status = policyOf(set, world)?.status?.health;
+  if (status === undefined || stoppedOperator(world) !== undefined) return undefined;
+  const { state, problems = [], notChecked = [] } = status;
+  if (state === 'unknown' && !problems.some(isUnknownFact)) return undefined;
+  return {
+    health: state,
+    problems: problems
+      .filter((each) => !isUnknownFact(each))
+      .map(({ reason, params = {}, message, ...rest }) => ({ ...rest, why: { reason, params, message } })),
+    unknown: problems.filter(isUnknownFact).map(({ member = '', params, message }) => ({
+      member,
+      fact: String(params?.fact ?? 'state'),
+      why: String(params?.error ?? message),
+    })),
+    examined: ['as its DataPolicy last saw it'],
+    notChecked,
+  };
+}
+
+/** The assessment of a StatefulSet's data: from its members if any answered, or else from its DataPolicy. */
+export function dataHealthOf(set: StatefulSet, world: World): DataAssessment | undefined {
+  const data = reportsOf(set, world);
+  if (data === undefined) return recorded(set, world);
+  const own = assessData(data, policySpec(policyOf(set, world)).maxLag);
+  const fallback = data.members.some(responds) ? undefined : recorded(set, world);
+  return fallback === undefined || fallback.problems.length === 0 ? own : { ...fallback, unknown: own.unknown };
+}
