@@ -1,16 +1,19 @@
-import type { MemberFacts } from '../members/index.ts';
+import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
+import { whyDataLost } from '../members/history.ts';
+import { isEmpty, whyDiverged } from '../members/lineage.ts';
 
 type Choice =
   | { readonly leader: MemberFacts; readonly warning?: string }
-  /** `mayPass`: a member did not answer, so another attempt may succeed. */
+  /** `mayPass`: a member did not answer or may be resyncing, so another attempt may succeed. */
   | { readonly refusal: string; readonly mayPass: boolean; readonly areFollowers?: boolean };
 
 const firstLine = (text: string): string => text.trim().split('\n')[0] ?? '';
 const stateOf = ({ name, role, silent }: MemberFacts): string =>
   role === null ? `${name}: ${firstLine(silent ?? 'it reports no role')}` : `${name} is a ${role}`;
 
-/** The member to back up: the only leader, provided that no other member has seen a later term. */
-export function chooseSource(members: readonly MemberFacts[]): Choice {
+/** The member to back up: the only leader, provided that no other member has seen a later term or has data that it lacks. */
+export function chooseSource(data: SetDataFacts): Choice {
+  const { members } = data;
   const leaders = members.filter(({ role }) => role === 'leader');
   const unknown = members.filter(({ role }) => role === null);
   const [leader] = leaders;
@@ -32,7 +35,21 @@ export function chooseSource(members: readonly MemberFacts[]): Choice {
       refusal: `${leader.name} reports being the leader in term ${leader.term ?? 'unknown'}, but ${later.name} has seen term ${later.term}, so ${leader.name} may be missing acknowledged writes`,
       mayPass,
     };
-  if (unknown.length === 0) return { leader };
-  const warning = `cannot rule out that another member has replaced ${leader.name} as leader (${unknown.map(stateOf).join('; ')})`;
-  return { leader, warning };
+  const doubts: string[] = [];
+  for (const follower of members.filter(({ role }) => role === 'follower')) {
+    const why = whyDiverged(follower, data);
+    if (why === null) continue;
+    const doubt = `${leader.name} may not hold the current data: ${why.message}`;
+    // What a failover has left behind must not stop the backups of the new leader.
+    const isSuperseded = follower.term !== null && follower.term < (leader.term ?? 0) && !isEmpty(leader);
+    if (why.reason !== 'FactUnknown' && !isSuperseded) return { refusal: doubt, mayPass: true };
+    doubts.push(doubt);
+  }
+  const lost = whyDataLost(data);
+  if (lost !== null) doubts.push(`this backup may lack data that earlier ones have: ${lost.message}`);
+  if (unknown.length > 0)
+    doubts.push(
+      `cannot rule out that another member has replaced ${leader.name} as leader (${unknown.map(stateOf).join('; ')})`,
+    );
+  return doubts.length === 0 ? { leader } : { leader, warning: [...new Set(doubts)].join('; ') };
 }

@@ -1,8 +1,16 @@
 import { PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError, pause, unlessCancelled } from '../base/context.ts';
+import type { KnownData } from '../base/member-facts.ts';
 import type { Pod, StatefulSet } from '../base/observed.ts';
-import { credentialsIn, type DataProfile, type MemberFacts, memberTransport, queryDatabase } from '../members/index.ts';
+import {
+  credentialsIn,
+  type DataProfile,
+  type MemberFacts,
+  memberTransport,
+  queryDatabase,
+  withHistory,
+} from '../members/index.ts';
 import { chooseSource } from './choose-source.ts';
 import { referenceTo, runningPods } from './workload.ts';
 
@@ -27,6 +35,7 @@ export async function findLeader(
   set: StatefulSet,
   profile: DataProfile,
   attempts = 1,
+  history: readonly KnownData[] = [],
 ): Promise<Leader> {
   const { client, clock, signal } = context;
   const { namespace = '' } = set.metadata;
@@ -36,7 +45,7 @@ export async function findLeader(
     const transport = memberTransport(client, clock, ANSWER_MS);
     const credentials = () => credentialsIn(client, namespace, profile.connection ?? {});
     const asked = queryDatabase({ sets: [{ set, pods }], profile, transport, credentials }, () => clock.now());
-    const choice = chooseSource((await unlessCancelled(signal, asked)).members);
+    const choice = chooseSource(withHistory(await unlessCancelled(signal, asked), history, [set]));
     if ('leader' in choice) {
       const pod = pods.find(({ metadata }) => metadata.name === choice.leader.name)!;
       return { facts: choice.leader, pod, pods, warning: choice.warning };

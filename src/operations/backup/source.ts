@@ -3,6 +3,7 @@ import { parseTime } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import { policySpec } from '../base/data-policy.ts';
+import type { KnownData } from '../base/member-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { BackupProfile } from '../databases/backup-profile.ts';
 import { PROFILE_ANNOTATION } from '../databases/profile.ts';
@@ -39,6 +40,8 @@ export interface SourceOptions extends DestinationOptions {
 export interface Workload {
   readonly set: StatefulSet;
   readonly profile: DataProfile | undefined;
+  /** The data that its DataPolicy last saw. */
+  readonly history?: readonly KnownData[] | undefined;
 }
 
 /** The member that a database's own backup is taken from. */
@@ -70,7 +73,7 @@ export async function workloadOf({ client }: Context, set: StatefulSet): Promise
     throw new OperationError(
       `its annotation ${PROFILE_ANNOTATION} names the profile ${named}, which does not exist or may not be read`,
     );
-  return { set, profile: profile && { ...profile, connection } };
+  return { set, profile: profile && { ...profile, connection }, history: policy?.status?.history };
 }
 
 export async function readWorkload(context: Context, { namespace, name, kind }: SourceOptions): Promise<Workload> {
@@ -78,7 +81,7 @@ export async function readWorkload(context: Context, { namespace, name, kind }: 
   return workloadOf(context, set as unknown as StatefulSet);
 }
 
-export async function openSource(context: Context, { set, profile }: Workload): Promise<Source> {
+export async function openSource(context: Context, { set, profile, history }: Workload): Promise<Source> {
   const { namespace, name } = set.metadata;
   if (isDeployment(set) && set.spec.replicas !== 1)
     throw new OperationError(
@@ -89,7 +92,7 @@ export async function openSource(context: Context, { set, profile }: Workload): 
       `${profile === undefined ? 'no profile matches its images' : `profile ${profile.name} has no backup commands`}. See docs/backup-profiles.md`,
     );
   context.report({ kind: 'step', step: 'find-leader', description: `find the leader of ${namespace}/${name}` });
-  const leader = await findLeader(context, set, profile, LEADER_ATTEMPTS);
+  const leader = await findLeader(context, set, profile, LEADER_ATTEMPTS, history);
   if (leader.warning !== undefined) context.warn(leader.warning);
   return { set, profile, commands: profile.backup, leader, member: memberOf(context, set, profile, leader.facts.name) };
 }
