@@ -51,3 +51,10 @@ it('warns of a leader that has lost what its policy saw', () => {
   const history = [{ lost: { message: 'it came back empty' } }];
   expect(chooseSource({ ...members(['leader', 1]), history }).warning).toContain('it came back empty');
 });
+
+it('warns of a replica with transactions that the primary lacks', () => {
+  const healthy = { value: false, why: { reason: 'MysqlErrantTransactions', message: 'it has 5 more' } };
+  expect(chooseSource(members(['leader'], ['follower', null, undefined, { healthy }])).warning).toContain(
+    'db-1: it has 5 more',
+  );
+});

@@ -7,6 +7,9 @@ type Choice =
   /** `mayPass`: a member did not answer or may be resyncing, so another attempt may succeed. */
   | { readonly refusal: string; readonly mayPass: boolean; readonly areFollowers?: boolean };
 
+/** Verdicts with which a driver reports that a replica has more than its primary. One stray write causes them too. */
+const HAS_MORE = ['MysqlErrantTransactions', 'MysqlAheadOfSource'];
+
 const firstLine = (text: string): string => text.trim().split('\n')[0] ?? '';
 const stateOf = ({ name, role, silent }: MemberFacts): string =>
   role === null ? `${name}: ${firstLine(silent ?? 'it reports no role')}` : `${name} is a ${role}`;
@@ -37,6 +40,9 @@ export function chooseSource(data: SetDataFacts): Choice {
     };
   const doubts: string[] = [];
   for (const follower of members.filter(({ role }) => role === 'follower')) {
+    const verdict = follower.healthy?.why;
+    if (verdict !== undefined && HAS_MORE.includes(verdict.reason))
+      doubts.push(`${leader.name} may not hold the current data (${follower.name}: ${verdict.message})`);
     const why = whyDiverged(follower, data);
     if (why === null) continue;
     const doubt = `${leader.name} may not hold the current data: ${why.message}`;
