@@ -17,7 +17,7 @@ const service = (metadata: object, selector?: object) => ({
   metadata,
   spec: { selector, ports: [{ port: 1 }] },
 });
-const { name: _, reports: __, requires: ___, ...spec } = patroni;
+const { name: _, reports: __, requires: ___, derive: ____, ...spec } = patroni;
 let source: TestCluster;
 let other: TestCluster;
 
