@@ -72,7 +72,8 @@ describe.skipIf(kubectl === undefined || !hasChromium)('perdure ui in Chromium',
     page.on('load', () => loads++);
     await page.getByText('No StatefulSets yet').waitFor();
     await scene.populate();
-    for (const name of ['orders', 'web', 'queue']) await rowOf(name).getByText('healthy').waitFor();
+    for (const name of ['orders', 'web']) await rowOf(name).getByText('healthy').waitFor();
+    await rowOf('queue').getByText('warning').waitFor();
     await rowOf('orders').getByText('orders-0').waitFor();
     await Promise.all([scene.addHostile(), scene.backUp(), canLoop && scene.fillVolume()]);
   }, 600_000);

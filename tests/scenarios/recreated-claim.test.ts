@@ -39,7 +39,7 @@ it('warns that the member runs on an empty volume', async () => {
 it('restores the old volume if it was retained', async () => {
   const volume = await replaced('standard-retain');
   expect((await cluster.client.get(PERSISTENT_VOLUMES, volume)).status.phase).toBe('Released');
-  const [back] = commands(await cluster.explain('sts/db'), 'recreated-claim');
+  const [, back] = commands(await cluster.explain('sts/db'), 'recreated-claim');
   expect(back?.slice(1)).toEqual([
     'kubectl -n default delete pvc data-db-1 --wait=false',
     'kubectl -n default delete pod db-1',

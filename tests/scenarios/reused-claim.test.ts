@@ -26,10 +26,10 @@ it('reuses the claim, reports it, and starts empty only on request', async () =>
     expect.objectContaining({ claim: 'data-db-2', claimAgeMs: expect.closeTo(30.5 * MINUTE, -5) }),
   );
   expect(finding(await cluster.explain('pvc/data-db-2'), 'claim-reused').severity).toBe('note');
-  const [empty] = finding(why, 'reused-claim').ways;
-  expect(empty?.data).toEqual({ kind: 'loses', what: 'pvc data-db-2' });
+  const [, empty] = finding(why, 'reused-claim').ways;
+  expect(empty?.data).toEqual({ kind: 'loses', what: expect.stringContaining('pvc data-db-2') });
 
-  for (const line of commands(why, 'reused-claim')[0]!) await run(cluster, line);
+  for (const line of commands(why, 'reused-claim')[1]!) await run(cluster, line);
   await cluster.waitFor(CLAIMS, 'data-db-2', ({ metadata }) => metadata.uid !== before.metadata.uid);
   await ready(cluster, 3);
   expect((await cluster.client.get(CLAIMS, 'data-db-2')).spec.volumeName).not.toBe(before.spec.volumeName);

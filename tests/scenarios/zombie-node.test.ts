@@ -26,7 +26,7 @@ it('keeps its members until it returns and stops them, and only then are they re
   expect([lost.metadata.uid, lost.metadata.deletionTimestamp === undefined]).toEqual([uid, false]);
   const away = await cluster.explain('sts/db');
   expect([away.state, causes(away)[0]]).toEqual(['blocked', 'blocked-at-ordinal > node-lost > node-not-ready']);
-  const [force] = finding(away, 'node-lost').ways;
+  const [, force] = finding(away, 'node-lost').ways;
   expect([force?.commands, force?.data.kind]).toEqual([
     ['kubectl -n default delete pod db-1 --grace-period=0 --force'],
     'risk',

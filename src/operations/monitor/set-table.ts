@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { deepEqual } from '../../base/json.ts';
 import { objectKey, splitKey } from '../../client/meta.ts';
-import type { Observed, Pod } from '../base/observed.ts';
+import type { Observed, Pod, StatefulSet } from '../base/observed.ts';
 import type { Subject } from '../base/subject.ts';
 import { World } from '../base/world.ts';
 import { findingsWithChecks } from '../check/findings.ts';
@@ -40,6 +40,14 @@ export function observedIn(namespaces: readonly string[], { cache, fill, answers
   return { ...observed, volumeUsage, reports, beside: [...backups, ...observed.networkPolicies, ...profiles.all()] };
 }
 
+/** `unseen` for the databases that neither this process nor a DataPolicy has queried. */
+export const unjudged = (sets: readonly StatefulSet[], world: World): Observed['unseen'] =>
+  unqueried(
+    sets.filter((set) => dataHealthOf(set, world) === undefined),
+    world,
+    'open its Members view, or add a DataPolicy',
+  );
+
 /** `unseen` for a subject with these pods: its volumes may not have been measured, nor its members queried. */
 export function unseenFor(
   subject: Subject,
@@ -48,13 +56,12 @@ export function unseenFor(
   { cache, fill }: Sources,
 ): Observed['unseen'] {
   const volumeUsage = fill.problemOf(pods);
-  const unjudged = setsAbout(subject, world).filter((set) => dataHealthOf(set, world) === undefined);
   const { schedules, cronJobs } = cache.lists;
   return {
     ...cache.unseen(),
     ...(volumeUsage !== undefined && { volumeUsage }),
     ...([schedules, cronJobs].some(({ state }) => state === 'forbidden') && { backups: 'forbidden' }),
-    ...unqueried(unjudged, world, 'open its Members view, or add a DataPolicy'),
+    ...unjudged(setsAbout(subject, world), world),
   };
 }
 

@@ -1,8 +1,9 @@
 import { bySeverity } from '../../base/finding.ts';
 import { subjectOf } from '../../base/subject.ts';
+import { World } from '../../base/world.ts';
 import { type CheckFinding, survey } from '../../check/survey.ts';
 import { extended, listForChecks } from '../../why/observe.ts';
-import { observedIn } from '../set-table.ts';
+import { observedIn, unjudged } from '../set-table.ts';
 import type { Checks, Scope } from '../types.ts';
 import { fixesFor, setsIn, type ViewContext } from './context.ts';
 
@@ -18,6 +19,7 @@ export function checksView(scope: Scope, context: ViewContext): Checks | undefin
   const load = async (): Promise<Checks> => {
     const subjects = sets.map((set) => subjectOf('StatefulSet', set));
     const findings: CheckFinding[] = [];
+    const skipped: string[] = [];
     let ignored = 0;
     for (const namespace of new Set(subjects.map((each) => each.namespace))) {
       const beside = await listForChecks(client, namespace);
@@ -26,6 +28,9 @@ export function checksView(scope: Scope, context: ViewContext): Checks | undefin
       const found = survey(observed, clock.now(), only);
       findings.push(...found.findings.map((each) => ({ ...each, params: {}, ways: fixesFor(each.ways, context) })));
       ignored += found.ignored;
+      const local = sets.filter(({ metadata }) => metadata.namespace === namespace);
+      const { members } = unjudged(local, new World(observed, clock.now()));
+      if (members !== undefined) skipped.push(`members in ${namespace}: ${members}`);
     }
     const unreadable = cache.status().unreadable.map(({ what, why }) => `${what}: ${why}`);
     return {
@@ -33,7 +38,7 @@ export function checksView(scope: Scope, context: ViewContext): Checks | undefin
       checked: sets.length,
       unchecked: all.length - sets.length,
       ignored,
-      unreadable,
+      unreadable: [...unreadable, ...skipped],
     };
   };
   const version = sets.map(({ metadata }) => `${metadata.uid} ${metadata.generation}`).join();
