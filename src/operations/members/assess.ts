@@ -106,7 +106,10 @@ function unknownOf(report: MemberFacts, data: SetDataFacts, maxLag: number): rea
     const value = report[fact];
     return value?.known === false ? [{ member, fact, why: value.why }] : [];
   });
-  const hasNoPosition = code === 'MemberPositionUnknown' && leaderOf(report, data) !== undefined;
+  const leader = leaderOf(report, data);
+  const lacksApplied = data.verdicts !== true && report.applied === null && leader?.applied != null;
+  const hasNoPosition =
+    leader !== undefined && (code === 'MemberPositionUnknown' || (code === undefined && lacksApplied));
   return hasNoPosition ? [...facts, { member, fact: 'position', why: 'it or its leader reports none' }] : facts;
 }
 

@@ -39,7 +39,7 @@ export function notCheckedBy(profile: DataProfile, members: readonly MemberFacts
 }
 
 function appliesTo(name: SafetyFact, { role, learner }: Report, { votes, verdicts }: DataProfile): boolean {
-  if (verdicts === true) return true;
+  if (verdicts === true && name !== 'link' && name !== 'commit') return true;
   // What only a single leader has follows from the positions, and it is never removed.
   if (name === 'soleCopies') return role !== 'leader' || votes;
   if (name === 'link') return role !== 'leader';

@@ -106,7 +106,8 @@ export function mayStop(member: MemberFacts, data: SetDataFacts, maxLag = 0): bo
   if (whyDataLost(data) || whySplit(data) || neededMembers(data, maxLag).some((each) => each.name === name))
     return false;
   if (whyDiverged(member, data) || whyCommitsNeed(name, data, 'restart')) return null;
-  if (data.verdicts === true) return true;
+  // Another member that does not answer could be a second leader, or hold other data.
+  if (data.verdicts === true) return data.members.some(({ identity }) => identity?.known === false) ? null : true;
   if (!data.votes && received === null && data.members.length > 1) return null;
   if (data.absent?.length || data.members.some((other) => whyOtherObjects(member, other, data, maxLag))) return false;
   // A leader without a term has no failover: it returns as the leader, with whatever it has persisted.

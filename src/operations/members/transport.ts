@@ -4,6 +4,7 @@ import type { Client } from '../../client/client.ts';
 import type { PodExec } from '../../client/exec.ts';
 import { PODS } from '../../client/resources.ts';
 import type { Pod } from '../base/observed.ts';
+import { isScript } from '../databases/shell/script.ts';
 
 /** Reaches a member through the Kubernetes API alone. A failure is an Error whose message gives the cause. */
 export interface MemberTransport {
@@ -25,6 +26,9 @@ export class MemberTimeout extends Error {}
 const QUERY_TIMEOUT_MS = 5000;
 const PAUSE_MS = 100;
 const MIB = 1024 * 1024;
+
+/** A container runtime can drop the end of the output and report success, and half a list looks whole. So our scripts print this last. */
+export const END_OF_OUTPUT = '@perdure-end@';
 
 /** Uses `pods/proxy` and `pods/exec`, so it works wherever the API server is reachable. */
 export function memberTransport(
@@ -61,9 +65,13 @@ export function memberTransport(
         signal: ended.signal,
         ...(input !== undefined && { input: Readable.from([Buffer.from(input)]) }),
       };
-      const running = client.exec({ namespace, pod, container, command }, streams);
+      const marked = command.map((word) => (isScript(word) ? `${word} && printf ${END_OF_OUTPUT}` : word));
+      const running = client.exec({ namespace, pod, container, command: marked }, streams);
       await within(running, clock, timeoutMs).finally(() => ended.abort());
-      return Buffer.concat(chunks).toString('utf8');
+      const text = Buffer.concat(chunks).toString('utf8');
+      if (!command.some(isScript)) return text;
+      if (!text.endsWith(END_OF_OUTPUT)) throw new Error('the response is incomplete');
+      return text.slice(0, -END_OF_OUTPUT.length);
     },
   };
 }

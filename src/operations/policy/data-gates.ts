@@ -44,6 +44,18 @@ const whyPositionUnknown = ({ name: member, received, healthy }: MemberFacts, da
     ? trouble.MemberPositionUnknown({ member })
     : null;
 
+/** A Ready member whose state is unknown may be the leader, and may lack this one's data or wait for its acknowledgements. */
+function whyLeaderUnknown(report: MemberFacts, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
+  if (report.identity === undefined) return null;
+  for (const { name: member, pod } of allMembers(snapshot)) {
+    const other = reportOf(member, snapshot);
+    const mayLead = other?.identity?.known === false || (data.verdicts !== true && other?.role === null);
+    if (mayLead && pod !== null && isReady(pod) && other?.learner !== true)
+      return trouble.MemberStateUnknown({ member, ...errorOf(other) });
+  }
+  return null;
+}
+
 /** What the member's own facts require before a restart. One that is neither Ready nor responding is already out of service. */
 export function restartGate(pod: Pod, snapshot: PolicySnapshot): Reason | null {
   const { data } = snapshot;
@@ -51,7 +63,12 @@ export function restartGate(pod: Pod, snapshot: PolicySnapshot): Reason | null {
   if (data === null || report === undefined || !responds(report))
     return isReady(pod) ? gate.ReadyButStateUnknown(errorOf(report)) : null;
   if (!isReady(pod) && report.role === null) return null;
-  return whyDiverged(report, data) ?? whyPositionUnknown(report, data) ?? commitGate(report.name, snapshot, 'restart');
+  return (
+    whyDiverged(report, data) ??
+    whyPositionUnknown(report, data) ??
+    whyLeaderUnknown(report, data, snapshot) ??
+    commitGate(report.name, snapshot, 'restart')
+  );
 }
 
 /** Whether a scale-down destroys a member's data: its claims are deleted, or it has none. */

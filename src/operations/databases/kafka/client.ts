@@ -21,8 +21,6 @@ type Tool = keyof typeof CONFIG_OPTIONS;
 /** Enough for the description of 500,000 partitions. */
 const MAX_BYTES = 64 * 2 ** 20;
 
-const END = 'END-OF-OUTPUT';
-
 /** Where a tool finds the `input` of its command. */
 export const INPUT_FILE = '/dev/fd/3';
 
@@ -55,17 +53,9 @@ export class Client {
     return this.#session.members.filter(({ name }) => this.nodes.has(name) && matches(this.nodes.get(name)!));
   }
 
-  /** An empty description would mean that there are no topics, so the output must be known to be whole. */
-  async runOn(member: Peer, name: Tool, args: readonly string[], input = ''): Promise<string> {
-    const command = shell(
-      [CREDENTIALS, JAVA, server, '(', tool, `) && echo ${END}`],
-      name,
-      CONFIG_OPTIONS[name],
-      ...args,
-    );
-    const output = await this.#session.exec(member, command, { input: `${input}\n`, maxBytes: MAX_BYTES });
-    if (!output.endsWith(`${END}\n`)) throw new Error(`the output of kafka-${name}.sh is incomplete`);
-    return output.slice(0, -END.length - 1);
+  runOn(member: Peer, name: Tool, args: readonly string[], input = ''): Promise<string> {
+    const command = shell([CREDENTIALS, JAVA, server, tool], name, CONFIG_OPTIONS[name], ...args);
+    return this.#session.exec(member, command, { input: `${input}\n`, maxBytes: MAX_BYTES });
   }
 
   /** Runs a tool on a broker. Only the tools for the quorum and the features work on a node that is just a controller. */

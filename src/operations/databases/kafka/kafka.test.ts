@@ -140,7 +140,7 @@ describe("Kafka's driver", () => {
       if (command.length === 3) return `${nodeText(id)}free 1000\n`;
       const args = command.slice(6).join(' ');
       if (!(args in replies)) changes.push([command[6], input.trim() && JSON.parse(input).partitions]);
-      return `${replies[args] ?? ''}END-OF-OUTPUT\n`;
+      return replies[args] ?? '';
     };
     const members = IDS.map((id) => ({ name: `kafka-${id}`, ready: true, leaving: id === 100 }));
     return { session: { members, exec, absent: [] } as unknown as Session, changes };

@@ -3,7 +3,7 @@ import type { DataProfile } from '../profile.ts';
 import { shell } from '../shell/script.ts';
 import { redisBackup } from './backup.ts';
 import { DISCOVER, LOGIN } from './login.ts';
-import { derive, END } from './replication.ts';
+import { derive } from './replication.ts';
 import REDIS_STORAGE from './storage.sh?raw' with { type: 'text' };
 import WRITES from './writes.sh?raw' with { type: 'text' };
 
@@ -14,8 +14,7 @@ info=$(cli INFO) || exit
 printf '%s\\n' "$info"
 ${REDIS_STORAGE}
 ${WRITES}
-{ cli -p 26379 SENTINEL masters && cli -p 26379 INFO sentinel; } 2>/dev/null
-${END}`;
+{ cli -p 26379 SENTINEL masters && cli -p 26379 INFO sentinel; } 2>/dev/null || true`;
 
 /**
  * SENTINEL FAILOVER alone loses the writes that the old leader acknowledges before it learns of the new one. So this script pauses

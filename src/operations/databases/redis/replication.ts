@@ -6,11 +6,6 @@ import { isHostOf, type Peer, type Report, type Responses } from '../driver.ts';
 import { type Info, infoOf } from './info.ts';
 import { cluster, server as why } from './reasons.ts';
 
-/** The last line of a script. A container runtime can drop the end of the output and still report success. */
-export const END = 'echo complete:yes';
-export const INCOMPLETE = 'its answer is incomplete';
-export const isComplete = (info: Info): boolean => info.get('complete') === 'yes';
-
 export function identityOf(info: Info): Identity | Unknown {
   const [id, parent] = [info.get('master_replid'), info.get('master_replid2')];
   if (id === undefined || info.get('loading') !== '0') return unknown('it has not loaded its data set');
@@ -91,13 +86,12 @@ function sentinelFacts({ peer, info }: Server, servers: readonly Server[]): Repo
   };
 }
 
-export function derive({ peer }: Responses, all: readonly Responses[]): Report {
-  const servers = all
-    .map((each) => ({ peer: each.peer, info: infoOf(String(each.answers[0])) }))
-    .filter(({ info }) => isComplete(info));
-  const own = servers.find((each) => each.peer === peer);
-  if (own === undefined) return { role: null, received: null, applied: null, persistent: null, silent: INCOMPLETE };
-  const { info } = own;
+const serverOf = ({ peer, answers }: Responses): Server => ({ peer, info: infoOf(String(answers[0])) });
+
+export function derive(responses: Responses, all: readonly Responses[]): Report {
+  const [own, servers] = [serverOf(responses), all.map(serverOf)];
+  const { peer, info } = own;
+  if (!info.has('role')) return {};
   const common = { identity: identityOf(info), ...sentinelFacts(own, servers) };
   if (info.get('role') === 'master') {
     const replicas = servers

@@ -47,6 +47,10 @@ function summary(move: Move | undefined): string | undefined {
   return move && `${move.kind} ${move.why.reason}`;
 }
 
+it('lets an emptied master leave a cluster without replicas', () => {
+  expect(summary(nextToLeave('db-3', clusterOf([5461, 5462, 5461, '>0'], 3)))).toBeUndefined();
+});
+
 describe('the answers of Valkey 9', () => {
   it('give the version of Valkey, the slots and the master', () => {
     expect(recorded).toMatchObject({

@@ -7,7 +7,6 @@ import { shell } from '../../shell/script.ts';
 import { infoOf, modeIn } from '../info.ts';
 import { DISCOVER, LOGIN } from '../login.ts';
 import { cluster as why } from '../reasons.ts';
-import { END, INCOMPLETE, isComplete } from '../replication.ts';
 import STORAGE from '../storage.sh?raw' with { type: 'text' };
 import WRITES from '../writes.sh?raw' with { type: 'text' };
 import COMMANDS from './commands.sh?raw' with { type: 'text' };
@@ -44,9 +43,8 @@ async function survey(session: Session): Promise<Cluster & { readonly others: Re
   const found = new Map<string, Node>();
   const query = (members: Session['members']) =>
     askEach(members, async (member) => {
-      const text = await session.exec(member, shell([...LOGIN, OBSERVE, STORAGE, WRITES, END]));
+      const text = await session.exec(member, shell([...LOGIN, OBSERVE, STORAGE, WRITES]));
       const [node, info] = [nodeOf(member, text), infoOf(text)];
-      if (!isComplete(info)) return { silent: INCOMPLETE };
       if (node !== null) found.set(member.name, node);
       if (modeIn(info) === 'standalone') return { profile: 'redis' };
       if (info.get('loading') !== '1') return { silent: 'no answer to CLUSTER NODES' };

@@ -7,7 +7,6 @@ import type { DataProfile } from '../../profile.ts';
 import { shell } from '../../shell/script.ts';
 import { infoOf, modeIn } from '../info.ts';
 import { DISCOVER, LOGIN } from '../login.ts';
-import { END, INCOMPLETE, isComplete } from '../replication.ts';
 import OBSERVE from './observe.sh?raw' with { type: 'text' };
 import { nextReset, type Sentinel, sentinelOf, whyNotLeave, whyNotStop, whyUnhealthy } from './verdicts.ts';
 
@@ -17,10 +16,10 @@ const RESET = `reply=$(cli SENTINEL RESET '*'); case $reply in '' | *[!0-9]*) ec
 async function survey(session: Session) {
   const found = new Map<string, Sentinel>();
   const others = await askEach(session.members, async (member) => {
-    const text = await session.exec(member, inSentinel(`${OBSERVE}\n${END}`));
+    const text = await session.exec(member, inSentinel(OBSERVE));
     const info = infoOf(text);
     if (/^(standalone|cluster)$/.test(modeIn(info) ?? '')) return { profile: 'redis' };
-    if (!isComplete(info)) return { silent: INCOMPLETE };
+    if (modeIn(info) !== 'sentinel') return { silent: 'no answer to INFO server' };
     found.set(member.name, sentinelOf(member, text));
     return {};
   });
