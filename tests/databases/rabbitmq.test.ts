@@ -95,6 +95,10 @@ describeTrial({
       await blockedBy('HostsClassicQueue');
       await t.scale(3);
       await t.settled();
+      await t.sh('rabbitmq-2', 'rabbitmqctl stop_app');
+      await soon(async () => (await t.facts()).members[2].soleCopies).toMatchObject({ value: { count: 1 } });
+      await t.sh('rabbitmq-2', 'rabbitmqctl start_app');
+      await t.settled();
       await remove(t, 'single');
     },
     async 'takes a forgotten node back on a new volume'(t) {

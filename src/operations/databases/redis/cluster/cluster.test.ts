@@ -1,9 +1,12 @@
+import { spawnSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
 import type { Peer } from '../../driver.ts';
 import MASTER from '../testing/valkey-9-master.txt?raw' with { type: 'text' };
 import REPLICA from '../testing/valkey-9-replica.txt?raw' with { type: 'text' };
+import COMMANDS from './commands.sh?raw' with { type: 'text' };
 import { type Node, nodeOf } from './nodes.ts';
 import { layoutOf, type Move, nextToLeave, nextToReturn } from './plan.ts';
+import { redisCluster } from './profile.ts';
 import { mayStop, successorOf, whyUnhealthy } from './verdicts.ts';
 
 const peer = (name: string, volume: object = { persistentVolumeClaim: {} }) =>
@@ -46,6 +49,26 @@ function summary(move: Move | undefined): string | undefined {
   if (move?.kind === 'failover') return `failover to ${move.to.name}`;
   return move && `${move.kind} ${move.why.reason}`;
 }
+
+it("reshards through the pod's address, which the other members use as the target of MIGRATE", async () => {
+  const ranges = ['0-99', '100-199', '200-299', '300-16383'];
+  const members = ranges.map((_, n) => ({
+    ...peer(`${n}`),
+    leaving: n === 3,
+    pod: { spec: {}, status: { podIP: `10.0.0.${n}` } },
+  }));
+  let sent = '';
+  const exec = async ({ name }, [, , , ...args]) => {
+    if (args.length > 0)
+      sent = spawnSync('sh', ['-c', `port=6379; cli() { echo "$@"; false; }\n${COMMANDS}`, ...args]).stderr.toString();
+    const lines = ranges.map(
+      (slots, n) => `${`${n}`.repeat(40)} :1@2 ${`${n}` === name ? 'myself,' : ''}master - 0 0 1 connected ${slots}`,
+    );
+    return ['cluster_state:ok', ...lines].join('\n');
+  };
+  await redisCluster.driver.actions.drain({ members, exec, maxLag: 0 }, { member: '3', state: '{}' });
+  expect(sent).toMatch(/^--cluster reshard 10.0.0.0:6379 --cluster-from 3+ /);
+});
 
 it('lets an emptied master leave a cluster without replicas', () => {
   expect(summary(nextToLeave('db-3', clusterOf([5461, 5462, 5461, '>0'], 3)))).toBeUndefined();
