@@ -37,7 +37,7 @@ function Item({ finding, named }: { readonly finding: CheckFinding; readonly nam
 }
 
 export function ChecksView({ data, set }: { readonly data: Checks; readonly set: SetName | undefined }) {
-  const { findings, checked, unchecked, ignored } = data;
+  const { findings, checked, unchecked, ignored, unreadable } = data;
   const isBySet = set === undefined && currentParameters().by === 'set';
   const groupOf = (each: CheckFinding): string =>
     isBySet ? `${each.set.namespace}/${each.set.name}` : GROUPS[each.severity];
@@ -52,6 +52,7 @@ export function ChecksView({ data, set }: { readonly data: Checks; readonly set:
           {counted(unchecked, 'more StatefulSet')} were not checked. Select a namespace, or run perdure check.
         </Notice>
       )}
+      {unreadable.length > 0 && <Notice tone="unknown">Not checked: {unreadable.join('; ')}.</Notice>}
       <div class="heading headline">
         {counted(findings.length, 'finding')} in {counted(checked, 'StatefulSet')}
         {ignored > 0 && `, and ${ignored} ignored by annotation`}
