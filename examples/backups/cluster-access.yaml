@@ -48,9 +48,10 @@ rules:
   - apiGroups: [perdure.dev]
     resources: [dataprofiles]
     verbs: [list]
+  # A restore test looks for spare volumes that it could overwrite, and for nodes that enforce its NetworkPolicy.
   - apiGroups: [""]
-    resources: [persistentvolumes]
-    verbs: [get]
+    resources: [persistentvolumes, nodes]
+    verbs: [get, list]
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshotclasses]
     verbs: [list]

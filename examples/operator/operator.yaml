@@ -61,6 +61,9 @@ rules:
   - apiGroups: [""]
     resources: [pods/proxy, pods/exec]
     verbs: [get, create]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get]
   # The Jobs of BackupSchedules.
   - apiGroups: [batch]
     resources: [jobs]

@@ -11,6 +11,9 @@ export const OVERRIDE_ANNOTATION = 'perdure.dev/let-go';
 /** The override that accepts the leader's present data in place of what the policy remembers. No object can have this name. */
 export const ACCEPT_DATA = 'acceptData';
 
+/** The override that stops waiting for the member that holds the permit. */
+export const END_PERMIT = 'endPermit';
+
 /** On a StatefulSet: the partition that its DataPolicy last wrote. */
 export const PARTITION_ANNOTATION = 'perdure.dev/partition';
 

@@ -102,8 +102,8 @@ export interface KnownData {
   readonly position?: number;
   readonly items?: number;
   readonly observedAt: string;
-  /** Set while the leader does not have this data. `leader` is its name, term and identity. */
-  readonly lost?: Reason & { readonly leader: string };
+  /** Set while the leader does not have this data. `leader` is its name, term and identity. `run` is dropped once it has written past the position. */
+  readonly lost?: Reason & { readonly leader: string; readonly run?: string };
 }
 
 /** What a member reports about itself. Null: unknown, which never counts as healthy. */
@@ -148,6 +148,8 @@ export interface MemberFacts extends SafetyFacts {
   readonly interrupted?: boolean;
   /** The profile to use instead, for an image that runs in several modes. */
   readonly profile?: string;
+  /** Changes whenever its pod or one of its containers restarts. */
+  readonly run?: string;
   /** When it was queried, in milliseconds since the epoch. */
   readonly at: number;
   /** Why the query failed. */

@@ -56,17 +56,22 @@ function recordAfter(
   const hasRoles = data.verdicts !== true || data.members.some(({ role }) => role !== null);
   const leader = first && (hasRoles ? leaderOf : referenceOf)(first, data);
   if (!leader?.identity?.known) return known;
-  const { name: member, shard, term, at } = leader;
+  const { name: member, shard, term, at, run = '' } = leader;
   const identity = { ...leader.identity.value, id: shortened(leader.identity.value.id) };
   if (known === undefined) {
     // While the members disagree, it is not known which of them has the right data.
     if (members.filter(responds).some((each) => whyDiverged(each, data) !== null)) return undefined;
   } else {
     const key = `${member} ${term} ${identity.id}`;
-    // New writes soon take a rewound leader past the old position, without bringing anything back.
-    if (known.lost?.leader === key) return known;
     const loss = lossSince(known, leader, identity, data.votes);
-    if (loss !== null) return { ...known, lost: { ...loss, leader: key } };
+    if (known.lost?.leader === key) {
+      const { run: lastRun, ...lost } = known.lost;
+      if (lastRun === undefined) return known;
+      if (loss !== null) return { ...known, lost: { ...lost, run } };
+      // New writes take a rewound leader past the old position without bringing anything back. Only a restart can do that.
+      if (lastRun === run) return { ...known, lost };
+    }
+    if (loss !== null) return { ...known, lost: { ...loss, leader: key, run } };
   }
   const { id, position, items } = identity;
   return {

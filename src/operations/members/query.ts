@@ -105,7 +105,12 @@ export async function queryDatabase(
   if (other !== undefined)
     return queryDatabase({ ...access, profile: { ...other, connection: profile.connection } }, now, others);
   const related = relatedSets(access, reports);
-  const members = namesIn(related).map((name) => factsOf(name, reports[name] ?? {}, profile, now()));
+  const members = related
+    .flatMap(({ pods }) => pods)
+    .map(({ metadata: { name = '', uid }, status }) => {
+      const run = [uid, ...(status?.containerStatuses ?? []).map(({ restartCount }) => restartCount)].join('/');
+      return { ...factsOf(name, reports[name] ?? {}, profile, now()), run };
+    });
   const [absent, notChecked] = [related.flatMap(absentFrom), notCheckedBy(profile, members)];
   const unit = Object.values(reports).find((report) => report.unit !== undefined)?.unit ?? profile.unit;
   const { name: set = '', namespace = '' } = sets[0].set.metadata;

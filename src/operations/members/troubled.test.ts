@@ -54,7 +54,7 @@ const shards = (changes) => (n) =>
     )
     .join('');
 const sentinel = (changes) => (n) =>
-  `redis_mode:sentinel\nmyid:${n}\nsentinel_tilt:${changes[n] ?? 0}\n== master\nname\nm\nquorum\n2\nconfig-epoch\n1\n== sentinels\n${[1, 2].map((m) => `name\ns\nrunid\n${(n + m) % 3}\n`).join('')}== replicas\n`;
+  `redis_mode:sentinel\nmyid:${n}\n== master\nname\nm\n${changes[n] ?? ''}quorum\n2\nconfig-epoch\n1\n== sentinels\n${[1, 2].map((m) => `name\ns\nrunid\n${(n + m) % 3}\n`).join('')}== replicas\n`;
 const etcd = (changes) => (n, request) => {
   if (request.includes('list')) return { members: [1, 2, 3].map((id) => ({ ID: `${id}`, name: `web-${id - 1}` })) };
   const own = {
@@ -200,7 +200,10 @@ const DATABASES = {
     shards,
     { RedisCannotPersist: { 1: { ping: 'MISCONF' } }, ClusterStateFail: { 1: { cluster_state: 'fail' } } },
   ],
-  'redis-sentinel': [sentinel, { SentinelInTilt: { 1: 1 } }],
+  'redis-sentinel': [
+    sentinel,
+    { SentinelMonitorsOther: { 1: 'ip\nother\nrunid\nx\n' }, MonitoredMasterDown: Array(3).fill('flags\ns_down\n') },
+  ],
   etcd: [etcd, ETCD],
   'etcd-secure': [etcd, ETCD],
   mysql: [mysql, MYSQL],

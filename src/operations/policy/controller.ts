@@ -20,6 +20,7 @@ import { whyContested, whyMixed } from './conflicts.ts';
 import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts';
 import { decide, needsAnswers } from './decide.ts';
 import { Executor, type Observation } from './executor.ts';
+import { outdatedOf } from './fence.ts';
 import { isMemberStatusOutdated } from './members.ts';
 import { writePolicyMetrics } from './metrics.ts';
 import { isPartitionManaged, releasePartition } from './partition.ts';
@@ -217,7 +218,9 @@ export class DataPolicies {
     const { clock } = this.#options;
     const startedAt = clock.monotonic();
     const data = await this.#database.query(before);
-    const target = await this.#reader.withRenewal(before);
+    const { facts } = before.snapshot;
+    const next = facts.condemned[0] ?? outdatedOf(facts).at(-1)?.pod;
+    const target = await this.#reader.withRenewal(await this.#reader.withClaimsOf(next, before));
     const snapshot = withAnswers(target.snapshot, data, clock.now());
     const { driver, idleSeconds } = snapshot.profile ?? {};
     // A driver's tools may take longer than the interval, and must not run without a break.

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { unknown } from '../base/fact.ts';
 import { ago, over } from '../base/testing/objects.ts';
 import { decide } from './decide.ts';
+import { PolicyReader } from './reader.ts';
 import { statusAfter, withAnswers } from './status.ts';
 import { judgeWithoutQuery } from './stop.ts';
 import { ACTIONS, KINDS, outcomeOf, snapshotOf } from './testing/scene.ts';
@@ -75,6 +76,25 @@ it('keeps a leader that is not Ready and has its data only in memory', () => {
   expect(evict({ silent: 'timeout' })).toBe('yes');
 });
 
+it('names the way out of waiting for a member that does not recover', () => {
+  const status = { permit: { member: 'web-1', uid: 'earlier', reason: 'Stop', since: ago(600) } };
+  const next = (override) => decide(snapshotOf({ status, reports: { 1: DOWN }, override }, 'update'));
+  expect(next().why.override).toMatch(/=endPermit$/);
+  expect(next('endPermit')).toMatchObject({ phase: 'Held', permit: undefined, overrideUsed: true });
+});
+
+it.each([
+  ['ClaimTerminating', async () => ({ metadata: { deletionTimestamp: ago(5) } })],
+  ['ClaimUnknown', () => Promise.reject(new Error('forbidden'))],
+  ['yes', async () => ({ metadata: {} })],
+])("reads a member's claims before a restart: %s", async (outcome, get) => {
+  const before = snapshotOf({});
+  const { snapshot } = await new PolicyReader({ client: { get } }).withClaimsOf(before.facts.members[2].pod, {
+    snapshot: before,
+  });
+  expect(['evict', 'update'].map((action) => outcomeOf({}, action, 2, snapshot))).toEqual([outcome, outcome]);
+});
+
 it('judges a retried eviction again', () => {
   const status = { permit: { member: 'web-2', uid: 'pod-uid-2', reason: 'Stop', since: ago(1) } };
   expect(outcomeOf({ status }, 'evict')).toBe('yes');
@@ -116,7 +136,7 @@ it('lets a drain repair its interrupted step while the database is unhealthy', (
 });
 
 describe('the history', () => {
-  const everywhere = (identity) => [0, 1, 2].map(() => ({ identity }));
+  const everywhere = ({ run, ...identity }) => [0, 1, 2].map(() => ({ identity, run }));
   const observing = (...identities) => {
     let scene = {};
     for (const [index, identity] of identities.entries())
@@ -130,6 +150,12 @@ describe('the history', () => {
     ['with its old volume', [{}, { id: 'b' }, {}], 'yes'],
     ['rewound', [{}, { position: 20 }], 'LeaderRewound'],
     ['rewound, and has written since', [{}, { position: 20 }, { position: 99 }], 'LeaderRewound'],
+    ['rewound, and then with its old volume', [{}, { position: 20 }, { run: '2' }], 'yes'],
+    [
+      'rewound, has written and restarted',
+      [{}, { position: 20 }, { position: 99 }, { position: 99, run: '2' }],
+      'LeaderRewound',
+    ],
     ['with a new stream and its keys', [stream('a', 100), stream('b', 98)], 'yes'],
     ['with a new stream and few keys', [stream('a', 100), stream('b', 3), stream('b', 200)], 'LeaderLostData'],
     ['from an old snapshot', [stream('a', 100), stream('b', 90, { parent: { id: 'a', until: 40 } })], 'LeaderLostData'],

@@ -58,7 +58,9 @@ function whyLeaderUnknown(report: MemberFacts, data: SetDataFacts, snapshot: Pol
 
 /** What the member's own facts require before a restart. One that is neither Ready nor responding is already out of service. */
 export function restartGate(pod: Pod, snapshot: PolicySnapshot): Reason | null {
-  const { data } = snapshot;
+  const { data, claimsAtRisk } = snapshot;
+  const atRisk = claimsAtRisk?.[pod.metadata.name ?? ''];
+  if (atRisk !== undefined) return atRisk;
   const report = reportOf(pod.metadata.name ?? '', snapshot);
   if (data === null || report === undefined || !responds(report))
     return isReady(pod) ? gate.ReadyButStateUnknown(errorOf(report)) : null;
@@ -103,7 +105,8 @@ const hasBegunToLeave = (name: string, { status: { action, permit } }: ObjectSna
 
 function whyContentsNeeded(pod: Pod, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   const report = reportOf(pod.metadata.name ?? '', snapshot);
-  const [runs, deletes] = [isRunning(pod, snapshot), deletesData(snapshot)];
+  const runs = isRunning(pod, snapshot);
+  const deletes = deletesData(snapshot) || snapshot.claimsAtRisk?.[pod.metadata.name ?? ''] !== undefined;
   if (report === undefined || !responds(report)) {
     // Without identities, the database's `mayLeave` is all the evidence there is.
     if (data.verdicts === true && data.members.every(({ identity }) => identity === undefined)) return null;
@@ -113,6 +116,17 @@ function whyContentsNeeded(pod: Pod, data: SetDataFacts, snapshot: PolicySnapsho
   }
   const unproven = deletes ? whyUnproven(report, data, snapshot) : null;
   return whyDiverged(report, data) ?? whyPositionUnknown(report, data) ?? (unproven && beforeDeletingData(unproven));
+}
+
+/** Another member that is being scaled away could be a second leader, and would be left as the only replica when its own removal is held. */
+function whyOtherLeaverUnknown(pod: Pod, snapshot: PolicySnapshot): Reason | null {
+  for (const other of snapshot.facts.condemned.filter((each) => each !== pod && isReady(each))) {
+    const { name: member = '' } = other.metadata;
+    const report = reportOf(member, snapshot);
+    if (report?.silent !== undefined && !responds(report))
+      return trouble.MemberStateUnknown({ member, ...errorOf(report) });
+  }
+  return null;
 }
 
 /** What the member's own facts require before it is removed for good. */
@@ -126,5 +140,9 @@ export function departureGate(pod: Pod, data: SetDataFacts, snapshot: PolicySnap
       return link?.known && link.value.upstream === name;
     });
   if (members.length > 0) return gate.FeedsReplicas({ members });
-  return whyContentsNeeded(pod, data, snapshot) ?? commitGate(name, snapshot, 'removal');
+  return (
+    whyContentsNeeded(pod, data, snapshot) ??
+    whyOtherLeaverUnknown(pod, snapshot) ??
+    commitGate(name, snapshot, 'removal')
+  );
 }

@@ -1,5 +1,5 @@
 import { parseTime } from '../../base/time.ts';
-import { ACCEPT_DATA, IDLE_PARTITION, type Permit } from '../base/data-policy.ts';
+import { ACCEPT_DATA, END_PERMIT, IDLE_PARTITION, type Permit } from '../base/data-policy.ts';
 import { isTerminating } from '../base/facts/pod-facts.ts';
 import type { Member } from '../base/facts/set-facts.ts';
 import type { Reason } from '../base/reason.ts';
@@ -15,6 +15,7 @@ import {
   isSwitchover,
   lapsed,
   overdue,
+  overrideCommand,
   permitFor,
   switchingOver,
 } from './decision.ts';
@@ -26,6 +27,8 @@ import { about, progress, queued } from './reasons.ts';
 import { scaleDown } from './scale-down.ts';
 import { governedSets, hasWork, isStopped } from './sets.ts';
 import { getsNewTemplate, isObserved, type ObjectSnapshot, type PolicySnapshot, whyUnavailable } from './snapshot.ts';
+
+const USUAL_RECOVERY_MS = 5 * 60_000;
 
 /** Whether the next decision depends on what the members report. An idle set's does not. */
 export function needsAnswers(snapshot: ObjectSnapshot): boolean {
@@ -40,6 +43,7 @@ export function needsAnswers(snapshot: ObjectSnapshot): boolean {
  * Lowering the partition to a member updates it; between rollouts the partition is above all members.
  */
 export function decide(snapshot: PolicySnapshot): Decision {
+  if (snapshot.override === END_PERMIT) return withoutPermit(snapshot);
   const state = checkPermit(snapshot);
   const { overrideUsed, events, ...ongoing } = checkAction(snapshot, state.permit);
   const isIdle = ongoing.permit === undefined && ongoing.action === undefined;
@@ -51,7 +55,7 @@ export function decide(snapshot: PolicySnapshot): Decision {
   const next = overrideUsed
     ? { ...nextStep({ ...snapshot, override: undefined }, state, base), overrideUsed }
     : nextStep(snapshot, state, base);
-  const decision = withAcceptedData(withSafePartition(next, snapshot), snapshot);
+  const decision = withAcceptedData(withSafePartition(withWayOut(next, state, snapshot), snapshot), snapshot);
   // Whatever happens to the permit, it must keep track of the other members that are down.
   const [first, ...others] = state.permit?.beside ?? [];
   if (first === undefined) return decision;
@@ -63,6 +67,31 @@ export function decide(snapshot: PolicySnapshot): Decision {
         ? permitFor(first, null, 'Stop', snapshot, others)
         : { ...permit, beside: [first, ...others] },
   };
+}
+
+function withoutPermit(snapshot: PolicySnapshot): Decision {
+  const { permit, ...status } = snapshot.status;
+  // The pod that a permit names may be about to stop, and no other may join it.
+  const isPending = governedSets(snapshot).some(({ members, condemned }) =>
+    [...members.map(({ pod }) => pod), ...condemned].some((pod) => pod?.metadata.uid === permit?.uid),
+  );
+  if (permit === undefined || isPending) return { ...decide({ ...snapshot, override: undefined }), overrideUsed: true };
+  const decision = decide({ ...snapshot, status, override: undefined });
+  const { member } = permit;
+  return {
+    ...decision,
+    overrideUsed: true,
+    events: [about(member, progress.PermitEnded({ member })), ...decision.events],
+  };
+}
+
+/** Names the override once a member has taken unusually long to recover. */
+function withWayOut(decision: Decision, state: PermitState, snapshot: PolicySnapshot): Decision {
+  const { why } = decision;
+  if (state.permit === undefined || state.isUnhealthy !== true || why?.reason !== state.waitingFor.reason)
+    return decision;
+  if (snapshot.now - parseTime(state.permit.since) < USUAL_RECOVERY_MS) return decision;
+  return { ...decision, why: { override: overrideCommand(snapshot, END_PERMIT), ...why } };
 }
 
 /** `withAnswers` has already replaced the history. */

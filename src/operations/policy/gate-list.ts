@@ -35,7 +35,7 @@ const KINDS: Readonly<Partial<Record<Gate['kind'], RegExp>>> = {
   format: /^Image/,
   backup: /^BackupRequired$/,
   leader: /^(PausedBefore|Switchover|NoSwitchoverCandidate$|PossibleLeader|Leader)/,
-  quorum: /^(NoLeader$|MultipleLeaders$|Quorum|NeededFor|Stop|OnlyCopy$|DivergedWrites$)/,
+  quorum: /^(NoLeader$|MultipleLeaders$|Quorum|NeededFor|Stop|Claim|OnlyCopy$|DivergedWrites$)/,
   health:
     /^(Member|PodMissing$|NoProfile$|ProfileNotFound$|Replication|WrongUpstream$|IdentityDiffers$|AheadOfLeader$|FactUnknown$|ReadyButStateUnknown$)/,
 };

@@ -104,9 +104,12 @@ export class Guard {
     const { metadata } = write.object;
     const request: StopRequest = { byController: CONTROLLERS.test(write.user), force: write.force };
     for (let attempt = 1; ; attempt++) {
-      const found = await this.#reader.find(metadata.namespace ?? '', setName);
-      const pod = found?.pods.find((each) => each.metadata.uid === metadata.uid);
-      if (found === null || pod === undefined) return;
+      const target = await this.#reader.find(metadata.namespace ?? '', setName);
+      const pod = target?.pods.find((each) => each.metadata.uid === metadata.uid);
+      if (target === null || pod === undefined) return;
+      // A user who deletes a claim and then its pod means to discard the volume.
+      const isDeliberate = write.kind === 'delete' && !request.byController;
+      const found = isDeliberate ? target : await this.#reader.withClaimsOf(pod, target);
       let verdict = judgeWithoutQuery(pod, found.snapshot, request);
       let { snapshot } = found;
       if (verdict === null) {

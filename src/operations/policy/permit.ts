@@ -13,7 +13,7 @@ const APPROVAL_EXPIRES_MS = 60_000;
 
 export type PermitState = { readonly events: readonly Statement[] } & (
   | { readonly permit?: undefined }
-  | { readonly permit: Permit; readonly waitingFor: Reason }
+  | { readonly permit: Permit; readonly waitingFor: Reason; readonly isUnhealthy?: true }
 );
 
 const RELEASED: PermitState = { events: [] };
@@ -66,7 +66,7 @@ function checkMember(snapshot: PolicySnapshot): PermitState {
     return rest === undefined ? RELEASED : checkMember({ ...snapshot, status: { ...status, permit: rest } });
   }
   const unhealthy = whyUnhealthy(member, snapshot);
-  if (unhealthy !== null) return { permit, waitingFor: unhealthy, events: [] };
+  if (unhealthy !== null) return { permit, waitingFor: unhealthy, isUnhealthy: true, events: [] };
   const since = wellSince ?? rfc3339(now);
   if (now - parseTime(since) >= spec.soakMs) return { events: [about(name, progress.MemberRecovered(params))] };
   const waitingFor = progress.Soaking({ ...params, soakMs: spec.soakMs });

@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { deepEqual } from '../../base/json.ts';
 import type { Client } from '../../client/client.ts';
-import { PODS, STATEFUL_SETS } from '../../client/resources.ts';
+import { PERSISTENT_VOLUME_CLAIMS, PODS, STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import { isStatus } from '../../schema/status.ts';
@@ -17,10 +17,12 @@ import { isOwnedBy } from '../base/facts/owner.ts';
 import { isReady, isTerminating } from '../base/facts/pod-facts.ts';
 import { type SetFacts, setFacts } from '../base/facts/set-facts.ts';
 import { NOTHING_OBSERVED, type Pod, type StatefulSet } from '../base/observed.ts';
+import { shortened } from '../base/text.ts';
 import { World } from '../base/world.ts';
 import { type DataProfile, discoverPartners, profileFor, profilesIn } from '../members/index.ts';
 import { installationLabels } from '../members/partners.ts';
 import { readVerifiedUntil } from './backup-gate.ts';
+import { gate } from './reasons.ts';
 import { activeSet, governedSets } from './sets.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 
@@ -108,6 +110,24 @@ export class PolicyReader {
       ...(spec.requireBackupMs !== undefined && { verifiedUntil: await readVerifiedUntil(client, sets) }),
     };
     return { policy, set: objectOf(facts), pods, snapshot };
+  }
+
+  /** Adds `claimsAtRisk` for a pod. A claim that was deleted stays only as long as its pod does. */
+  async withClaimsOf(pod: Pod | null | undefined, target: PolicyTarget): Promise<PolicyTarget> {
+    if (pod == null || pod.spec.nodeName === undefined) return target;
+    const { namespace = '', name = '' } = pod.metadata;
+    const claims = (pod.spec.volumes ?? []).flatMap(
+      ({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? [],
+    );
+    const risks = claims.map((claim) =>
+      orNull(this.#options.client.get({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim)).then(
+        (found) =>
+          found === null || found.metadata.deletionTimestamp !== undefined ? gate.ClaimTerminating({ claim }) : [],
+        (error: Error) => gate.ClaimUnknown({ claim, error: shortened(error.message) }),
+      ),
+    );
+    const [why] = (await Promise.all(risks)).flat();
+    return why === undefined ? target : { ...target, snapshot: { ...target.snapshot, claimsAtRisk: { [name]: why } } };
   }
 
   async #podsOf(sets: readonly StatefulSet[]): Promise<readonly Pod[]> {

@@ -107,7 +107,12 @@ export const gate = reasons({
     `it is Ready but does not report its state${detail(p.error)}. ${HOW_TO_QUERY}`,
   FeedsReplicas: (p: { members: readonly string[] }) =>
     `it is the upstream of ${listed(p.members)}. Point that replication at a member that remains`,
-  LastPersistentCopy: (_: None) => 'none of the remaining members is known to persist its data',
+  LastPersistentCopy: (_: None) =>
+    'none of the remaining members is known to persist its data (for a cache, set rollout.allowDataLoss)',
+  ClaimTerminating: (p: { claim: string }) =>
+    `its claim ${p.claim} is being deleted, and would go with the pod. Back up its data, then delete the pod yourself`,
+  ClaimUnknown: (p: { claim: string; error: string }) =>
+    `whether its claim ${p.claim} is being deleted is unknown: ${p.error}. The operator needs permission to get claims`,
   ChangingTooFast: (_: None) => 'the pod or its StatefulSet kept changing while the members were queried. Try again',
   ScaleToZeroDeletesVolumes: (_: None) =>
     'scaling to 0 would delete the volumes of all members (persistentVolumeClaimRetentionPolicy.whenScaled is Delete)',
@@ -162,6 +167,7 @@ export const progress = reasons({
   ActionOverridden: (p: OfAction) => `stopped ${activity(p)} by override`,
   DisruptionAllowed: (p: Member & { action: 'Evict' | 'Delete'; user: string; overridden: boolean }) =>
     `${p.user} ${p.action === 'Evict' ? 'evicted' : 'deleted'} ${p.member}${p.overridden ? ' by override' : ''}`,
+  PermitEnded: (p: Member) => `stopped waiting for ${p.member} by override`,
   DataAccepted: (_: None) => "accepted the leader's present data by override",
   AwaitingDisruption: (p: Member) => `waiting for ${p.member} to stop`,
   Soaking: (p: Member & { soakMs: number }) => `${p.member} is back and must stay healthy for ${p.soakMs / 1000} s`,

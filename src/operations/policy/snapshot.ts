@@ -25,6 +25,8 @@ export interface ObjectSnapshot {
   readonly override: string | undefined;
   /** The time of the newest verified backup. Read only if the policy requires one. */
   readonly verifiedUntil?: number | undefined;
+  /** Why a pod's claims may not outlive it, by pod name. Read only for a pod that is to be evicted, updated or removed. */
+  readonly claimsAtRisk?: Readonly<Record<string, Reason>>;
   /** Milliseconds since the epoch. */
   readonly now: number;
 }

@@ -141,7 +141,8 @@ export function judgeWithoutQuery(
   if (own !== undefined && own.reason !== 'Stop' && !force && !isStale(own, snapshot) && down === undefined)
     return ALLOWED;
   if (isBroken(pod, snapshot)) {
-    const isPlain = replacementImages(pod, snapshot).length === 0 && pod.status.phase !== 'Running';
+    const isPlain =
+      replacementImages(pod, snapshot).length === 0 && pod.status.phase !== 'Running' && !snapshot.claimsAtRisk?.[name];
     return profile === undefined || isPlain ? allow(pod, snapshot) : null;
   }
   if (!isTerminating(pod) && own === undefined) {

@@ -45,6 +45,8 @@ export const sentinel = reasons({
   NoMasterMonitored: () => 'it monitors no master',
   SentinelsNotDiscovered: (p: { master: string; missing: string[] }) =>
     `it has not discovered ${p.missing.join(', ')} for master ${p.master}`,
+  SentinelMonitorsOther: (p: { master: string; address: string; expected: string }) =>
+    `it has master ${p.master} at ${p.address}, but the other Sentinels have it at ${p.expected}`,
   ReplicasNotDiscovered: (p: { master: string }) => `it has not discovered the replicas of master ${p.master}`,
   SentinelEpochOutdated: (p: { master: string; epoch: number; latest: number }) =>
     `it has configuration epoch ${p.epoch} for master ${p.master}, but the latest is ${p.latest}`,

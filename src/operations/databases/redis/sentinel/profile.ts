@@ -8,7 +8,15 @@ import { shell } from '../../shell/script.ts';
 import { infoOf, modeIn } from '../info.ts';
 import { DISCOVER, LOGIN } from '../login.ts';
 import OBSERVE from './observe.sh?raw' with { type: 'text' };
-import { nextReset, type Sentinel, sentinelOf, whyNotLeave, whyNotStop, whyUnhealthy } from './verdicts.ts';
+import {
+  nextReset,
+  type Sentinel,
+  sentinelOf,
+  whyMasterDown,
+  whyNotLeave,
+  whyNotStop,
+  whyUnhealthy,
+} from './verdicts.ts';
 
 const inSentinel = (script: string): readonly string[] => shell(['is_sentinel=true', ...LOGIN, script]);
 const RESET = `reply=$(cli SENTINEL RESET '*'); case $reply in '' | *[!0-9]*) echo "$reply" >&2; exit 1 ;; esac`;
@@ -31,6 +39,7 @@ const reportOf = (sentinel: Sentinel, all: readonly Sentinel[]): Report => ({
   version: sentinel.version,
   voters: Math.max(0, ...sentinel.masters.map(({ peers }) => peers.length)) + 1,
   healthy: unless(whyUnhealthy(sentinel, all)),
+  writes: { refusal: whyMasterDown(sentinel) },
   mayStop: unless(whyNotStop(sentinel, all)),
 });
 
@@ -74,6 +83,7 @@ export const redisSentinel: DataProfile = {
   unit: 'epochs',
   votes: true,
   verdicts: true,
+  reports: ['writes'],
   discover: DISCOVER,
   observe: [],
   driver: { observe, actions: { afterStart, afterLeave: forget } },

@@ -5,6 +5,9 @@ import { sentinel as why } from '../reasons.ts';
 /** A master as one Sentinel sees it. */
 interface Monitored {
   readonly name: string;
+  /** One master may have two addresses, and gets a new run ID when it restarts. */
+  readonly address: string;
+  readonly runId: string | undefined;
   readonly down: boolean;
   readonly quorum: number;
   readonly epoch: number;
@@ -45,6 +48,8 @@ export function sentinelOf({ name, leaving }: Pick<Sentinel, 'name' | 'leaving'>
     const [master, sentinels, replicas] = section.split(/^== \w+\n/m).map(recordsOf);
     return (master ?? []).map((record) => ({
       name: record.get('name') ?? '',
+      address: `${record.get('ip')}:${record.get('port')}`,
+      runId: record.get('runid'),
       down: isDown(record),
       quorum: Number(record.get('quorum')),
       epoch: Number(record.get('config-epoch')),
@@ -62,18 +67,26 @@ const viewOf = ({ masters }: Sentinel, master: string): Monitored | undefined =>
 export function whyUnhealthy(sentinel: Sentinel, all: readonly Sentinel[]): Reason | undefined {
   if (sentinel.tilt) return why.SentinelInTilt({});
   if (sentinel.masters.length === 0) return why.NoMasterMonitored({});
-  for (const { name: master, peers, epoch, replicas } of sentinel.masters) {
+  for (const { name: master, address, runId, peers, epoch, replicas } of sentinel.masters) {
     const others = all.filter((other) => other !== sentinel && !other.leaving && viewOf(other, master) !== undefined);
+    const views = others.map((other) => viewOf(other, master)!);
+    const rivals = views.filter((view) => view.epoch === epoch && view.address !== address && view.runId !== runId);
+    if (rivals[0] !== undefined && rivals.length * 2 > views.length)
+      return why.SentinelMonitorsOther({ master, address, expected: rivals[0].address });
     const missing = others
       .filter(({ id }) => !peers.some((peer) => peer.id === id && !peer.down))
       .map(({ name }) => name);
     if (missing.length > 0) return why.SentinelsNotDiscovered({ master, missing });
-    const views = others.map((other) => viewOf(other, master)!);
     const latest = Math.max(epoch, ...views.map((view) => view.epoch));
     if (epoch < latest) return why.SentinelEpochOutdated({ master, epoch, latest });
     if (replicas === 0 && views.some((view) => view.replicas > 0)) return why.ReplicasNotDiscovered({ master });
   }
   return undefined;
+}
+
+export function whyMasterDown({ masters }: Sentinel): Reason | null {
+  const master = masters.find(({ down }) => down)?.name;
+  return master === undefined ? null : why.MonitoredMasterDown({ master });
 }
 
 /** A failover needs the quorum, and a majority of all Sentinels that its leader has ever seen. */
