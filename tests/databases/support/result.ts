@@ -1,8 +1,10 @@
 // What was proved on real servers. The manual's table of supported databases is generated from these files.
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, afterEach } from 'vitest';
 import { fingerprintOf } from '../../../tools/profile-fingerprint.mjs';
+
+const results = join(import.meta.dirname, '..', 'results');
 
 interface Claim {
   readonly profile: string;
@@ -14,10 +16,16 @@ interface Claim {
 
 export function writeResult({ profile, folder, versions, tested }: Claim, test: string, fingerprint: string): void {
   if (process.env.PERDURE_UPSTREAM) return;
-  const results = join(import.meta.dirname, '..', 'results');
   mkdirSync(results, { recursive: true });
   const result = { profile, folder, test, versions, tested, fingerprint };
   writeFileSync(join(results, `${profile}.json`), `${JSON.stringify(result, null, 2)}\n`);
+}
+
+/** Records that the short form passed on this source. The claims stay those of the last full trial. */
+export function writeShortResult(profile: string, shortFingerprint: string): void {
+  if (process.env.PERDURE_UPSTREAM) return;
+  const file = join(results, `${profile}.json`);
+  writeFileSync(file, `${JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), shortFingerprint }, null, 2)}\n`);
 }
 
 /** Call it in a `describe`. The claim is recorded if all its tests pass, apart from those that skip themselves. */

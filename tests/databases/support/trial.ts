@@ -11,7 +11,7 @@ import { type Cluster, kubectl, startCluster } from './cluster.ts';
 import { observationCost } from './cpu.ts';
 import { soon } from './operated.ts';
 import { KEPT } from './releases.ts';
-import { writeResult } from './result.ts';
+import { writeResult, writeShortResult } from './result.ts';
 import type { TrialClient } from './trial-client.ts';
 import { PATIENCE_MS, TrialSet } from './trial-set.ts';
 
@@ -222,6 +222,7 @@ export function describeTrial(trial: Trial): void {
     });
     afterAll(async () => {
       await t?.cluster.remove();
+      if (MODE === 'short' && pending === 0) writeShortResult(profile, fingerprint);
       if (MODE !== 'full' || pending > 0) return;
       const versions = [trial.version, ...(trial.upgrade ? [trial.upgrade.version] : [])];
       writeResult({ profile, folder, versions, tested: [...tested, ...(trial.alsoTested ?? [])] }, test, fingerprint);
