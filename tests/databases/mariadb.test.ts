@@ -39,6 +39,13 @@ describeTrial({
       expect(members[1].healthy.why.reason).toBe('MysqlApplierStopped');
       await sql(t.kube, 'mariadb-1', 'START SLAVE');
       await t.kube.ok(['rollout', 'restart', 'sts/mariadb']);
+      await soon(async () => (await t.db.status()).reason).toBe('NeededForCommits');
+      await t.kube.ok([
+        'patch',
+        'datapolicy/mariadb',
+        '--type=merge',
+        '-p={"spec":{"rollout":{"allowDowntime":true}}}',
+      ]);
       await t.settled();
       await soon(async () => new Set((await t.facts()).members.map(({ applied }) => applied)).size).toBe(1);
     },
