@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Kube } from '../e2e/support/kubectl.ts';
 import { Perdure, root } from '../e2e/support/perdure.ts';
-import { kubectl } from './support/cluster.ts';
+import { kubectl } from '../rig/cluster.ts';
 import { psqlIn, restore } from './support/commands.ts';
 import { canBuild, importImage } from './support/images/database-images.ts';
 

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
+import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { Operated, soon } from './support/operated.ts';
 import { fromConda, fromGo, imagesOf } from './support/releases.ts';
 import { recordIfPassed } from './support/result.ts';

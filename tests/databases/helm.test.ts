@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Kube } from '../e2e/support/kubectl.ts';
 import { root } from '../e2e/support/perdure.ts';
-import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
+import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { fromConda } from './support/releases.ts';
 
 const helms = {

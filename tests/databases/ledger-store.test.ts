@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { root } from '../e2e/support/perdure.ts';
-import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
+import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { Operated, soon } from './support/operated.ts';
 import { recordIfPassed } from './support/result.ts';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { has } from '../e2e/support/kubectl.ts';
-import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
+import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { backUp, perdure, restore } from './support/commands.ts';
 import { mongoImage } from './support/mongodb.ts';
 import { soon } from './support/operated.ts';

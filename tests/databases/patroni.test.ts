@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { Kube } from '../e2e/support/kubectl.ts';
 import { root } from '../e2e/support/perdure.ts';
-import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
+import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { backUp, perdure, psqlIn, restore, type Saved } from './support/commands.ts';
 import { fromConda } from './support/releases.ts';
 import { recordIfPassed } from './support/result.ts';

@@ -8,7 +8,7 @@ import { Kube } from '../e2e/support/kubectl.ts';
 import { root, until } from '../e2e/support/perdure.ts';
 import { hasPostgres } from '../e2e/support/postgres.ts';
 import { S3, s3Lacks } from '../e2e/support/s3.ts';
-import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
+import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { backUp, psqlIn, restore, type Saved } from './support/commands.ts';
 import { recordIfPassed } from './support/result.ts';
 

@@ -1,38 +1,14 @@
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { soon } from './support/operated.ts';
-import { fromConda } from './support/releases.ts';
-import { describeTrial, imageOf } from './support/trial.ts';
+import { declaration, rabbitmqImage } from './support/rabbitmq.ts';
+import { describeTrial } from './support/trial.ts';
 import type { TrialSet } from './support/trial-set.ts';
 
 const VERSION = '4.2.5';
-const program = fromConda(`rabbitmq-server=${VERSION}`, 'rabbitmq-server');
-const HOME = '/var/lib/rabbitmq';
 
-/** The paths of the official image. Several nodes share two cores, so none of them spins. */
-const image = imageOf(`rabbitmq:${VERSION}`, program, {
-  command: ['/usr/bin/env'],
-  path: program && [join(program, '../../lib/rabbitmq/sbin'), join(program, '..')],
-  env: {
-    HOME,
-    LANG: 'C.UTF-8',
-    RABBITMQ_MNESIA_BASE: `${HOME}/mnesia`,
-    RABBITMQ_ENABLED_PLUGINS_FILE: `${HOME}/enabled_plugins`,
-    RABBITMQ_LOG_BASE: '/tmp',
-    RABBITMQ_LOGS: '-',
-    RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: '+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none',
-  },
-});
-
-const evaluate = (t: TrialSet, pod: string, expression: string) => t.sh(pod, 'rabbitmqctl eval', expression);
-const resource = (name: string) => `rabbit_misc:r(<<"/">>, queue, <<"${name}">>)`;
-/** Declares a durable queue whose first replica is on the pod. */
 const declare = (t: TrialSet, pod: string, name: string, type: string, more = '') =>
-  evaluate(
-    t,
-    pod,
-    `{new, _} = rabbit_amqqueue:declare(${resource(name)}, true, false, [{<<"x-queue-type">>, longstr, <<"${type}">>}${more}], none, <<"test">>), ok.`,
-  );
+  t.sh(pod, 'rabbitmqctl eval', declaration(name, type, more));
 const remove = (t: TrialSet, name: string) => t.sh('rabbitmq-0', `rabbitmqctl delete_queue ${name}`);
 const replicas = async (t: TrialSet) =>
   JSON.parse(await t.sh('rabbitmq-0', 'rabbitmqctl list_queues -q name members --formatter json'));
@@ -42,7 +18,7 @@ const FIRST = 'rabbit@rabbitmq-0.rabbitmq-nodes.default.svc.cluster.local';
 describeTrial({
   profile: 'rabbitmq',
   folder: 'rabbitmq',
-  images: [image],
+  images: [rabbitmqImage(VERSION)],
   version: VERSION,
   // Each query starts an Erlang VM.
   adapt(object) {

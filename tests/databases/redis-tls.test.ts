@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
+import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { perdure } from './support/commands.ts';
 import { soon } from './support/operated.ts';
 import { fromConda, imagesOf, KEPT } from './support/releases.ts';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { type Cluster, kubectl, startCluster } from './support/cluster.ts';
+import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { backUp, restore } from './support/commands.ts';
 import { Operated, soon } from './support/operated.ts';
 import { fromConda, imagesOf } from './support/releases.ts';

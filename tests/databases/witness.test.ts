@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { Kube } from '../e2e/support/kubectl.ts';
 import { Perdure, root, until } from '../e2e/support/perdure.ts';
-import { kubectl } from './support/cluster.ts';
+import { kubectl } from '../rig/cluster.ts';
 import { canBuild, importImage } from './support/images/database-images.ts';
 import { compare, type History } from './support/witness/history.ts';
 import { entryOf, matrix } from './support/witness/matrix.ts';

@@ -4,6 +4,7 @@ import { promisify } from 'node:util';
 import type { Kube } from '../../e2e/support/kubectl.ts';
 import { root } from '../../e2e/support/perdure.ts';
 
+const BACKUP_TIMEOUT_MS = 300_000;
 const run = promisify(execFile);
 
 export const psqlIn = async (kube: Kube, pod: string, text: string): Promise<string> =>
@@ -14,7 +15,11 @@ export const psqlIn = async (kube: Kube, pod: string, text: string): Promise<str
   ).trim();
 
 export const perdure = async (...args: readonly string[]): Promise<string> =>
-  (await run(process.execPath, [join(root, 'bin', 'perdure'), ...args])).stdout;
+  (
+    await run(process.execPath, [join(root, 'bin', 'perdure'), ...args], {
+      timeout: args[0] === 'backup' ? BACKUP_TIMEOUT_MS : 0,
+    })
+  ).stdout;
 
 export interface Saved {
   readonly path: string;

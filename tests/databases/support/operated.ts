@@ -7,7 +7,7 @@ import { PODS } from '../../../src/client/resources.ts';
 import { DATA_POLICIES } from '../../../src/operations/base/data-policy.ts';
 import { Kube } from '../../e2e/support/kubectl.ts';
 import { root } from '../../e2e/support/perdure.ts';
-import type { Cluster } from './cluster.ts';
+import type { Cluster } from '../../rig/cluster.ts';
 import { perdure } from './commands.ts';
 
 export const soon = (look, timeout = 240_000) => expect.poll(look, { timeout, interval: 500 });

@@ -1,18 +1,18 @@
 // The trial that every profile passes on its real server. PERDURE_TRIAL=short runs only the start, the facts and the refusal.
 // PERDURE_TRIAL=no-policy runs the operations without a DataPolicy, and prints what happened.
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { parseAllDocuments } from 'yaml';
 import { PROFILES } from '../../../src/operations/databases/index.ts';
 import { fingerprintOf } from '../../../tools/profile-fingerprint.mjs';
 import { root } from '../../e2e/support/perdure.ts';
-import { type Cluster, kubectl, startCluster } from './cluster.ts';
+import { type Cluster, imagesFile, kubectl, startCluster } from '../../rig/cluster.ts';
+import { readManifests } from '../../rig/database.ts';
+import { succeeds } from '../../rig/waiting.ts';
+import type { WriterClient } from '../../rig/writer.ts';
 import { observationCost } from './cpu.ts';
 import { soon } from './operated.ts';
 import { KEPT } from './releases.ts';
 import { writeResult, writeShortResult } from './result.ts';
-import type { TrialClient } from './trial-client.ts';
 import { PATIENCE_MS, TrialSet } from './trial-set.ts';
 
 type Hook<T = unknown> = (trial: TrialSet) => Promise<T>;
@@ -39,7 +39,7 @@ export interface Trial {
   readonly upgrade?: { readonly image: string; readonly version: string };
   /** An older tag, which the downgrade barrier must refuse. It need not exist. Omit it if the profile reports no format. */
   readonly olderImage?: string;
-  readonly client: TrialClient;
+  readonly client: WriterClient;
   /** Runs once the set is healthy, before any write: creates topics, indices or queues. */
   readonly prepare?: Hook;
   /** Further assertions on the members' facts. */
@@ -79,14 +79,8 @@ export async function startTrial(
   trial: Pick<Trial, 'profile' | 'name' | 'set' | 'manifests' | 'images' | 'adapt' | 'beforeApply'>,
 ): Promise<TrialSet> {
   const { profile, name = profile, set = name, manifests = [join(root, 'examples', name, `${name}.yaml`)] } = trial;
-  const node = imageOf('node', process.execPath, { expose: [KEPT, dirname(process.execPath)] });
-  const images = join(KEPT, `trial-${name}.yaml`);
-  mkdirSync(KEPT, { recursive: true });
-  writeFileSync(images, JSON.stringify({ images: [...trial.images, node] }));
-  const items = manifests
-    .flatMap((path) => parseAllDocuments(readFileSync(path, 'utf8')).map((document) => document.toJS()))
-    .filter(({ kind }) => kind !== 'DataPolicy' || MODE !== 'no-policy')
-    .map((object) => JSON.parse(JSON.stringify(object)));
+  const images = imagesFile(`trial-${name}`, trial.images);
+  const items = manifests.flatMap(readManifests).filter(({ kind }) => kind !== 'DataPolicy' || MODE !== 'no-policy');
   for (const object of items) {
     if (object.kind === 'DataPolicy')
       object.spec = { ...object.spec, observeSeconds: 2, rollout: { ...object.spec?.rollout, soakSeconds: 2 } };
@@ -154,12 +148,6 @@ const operations = (trial: Trial): Record<string, [title: string, run: Hook]> =>
   ],
   'scale-down': ['a scale-down by one', async (t) => t.scale((await t.replicas()) - 1)],
 });
-
-const succeeds = (promise: Promise<unknown>) =>
-  promise.then(
-    () => true,
-    () => false,
-  );
 
 async function reportWithoutPolicy(t: TrialSet, title: string, run: Hook) {
   const completed = await succeeds(run(t));
@@ -248,7 +236,7 @@ export function describeTrial(trial: Trial): void {
       });
     if (MODE === 'short') return;
 
-    step('takes writes', [], () => t.writer.start(profile, trial.client));
+    step('takes writes', [], () => t.writer.start(trial.client));
     const after: Record<string, Hook | undefined> = {
       rollout: () => expectVersion(trial.upgrade?.version ?? trial.version),
       'scale-down-undo': trial.afterTakeBack,

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { Kube } from '../../e2e/support/kubectl.ts';
 import { root } from '../../e2e/support/perdure.ts';
-import { type Cluster, type ClusterOptions, kubectl } from './cluster.ts';
+import { type Cluster, type ClusterOptions, kubectl } from '../../rig/cluster.ts';
 import { startUpstreamCluster, type UpstreamCluster } from './upstream-cluster.ts';
 
 export type Upstream = Cluster & UpstreamCluster;

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import kafkajs from 'kafkajs';
 
-const topic = 'orders';
+const TOPIC = 'orders';
 const kafka = new kafkajs.Kafka({
   brokers: process.env.BROKERS.split(','),
   logLevel: kafkajs.logLevel.NOTHING,
@@ -10,13 +10,18 @@ const kafka = new kafkajs.Kafka({
 });
 let producer;
 
-export async function write(n) {
+export async function write(n, topic = TOPIC, bytes = 0) {
   try {
     if (producer === undefined) {
       producer = kafka.producer({ allowAutoTopicCreation: false, retry: { retries: 2 } });
       await producer.connect();
     }
-    await producer.send({ topic, acks: -1, timeout: 8000, messages: [{ key: String(n), value: String(n) }] });
+    await producer.send({
+      topic,
+      acks: -1,
+      timeout: 8000,
+      messages: [{ key: String(n), value: String(n).padEnd(bytes) }],
+    });
   } catch (error) {
     producer?.disconnect().catch(() => {});
     producer = undefined;
@@ -24,7 +29,7 @@ export async function write(n) {
   }
 }
 
-export async function readAll() {
+export async function readAll(topic = TOPIC) {
   const [admin, consumer] = [kafka.admin(), kafka.consumer({ groupId: randomUUID(), maxWaitTimeInMs: 200 })];
   try {
     await admin.connect();
@@ -47,4 +52,11 @@ export async function readAll() {
   } finally {
     await Promise.allSettled([admin.disconnect(), consumer.disconnect()]);
   }
+}
+
+/** Calls a method of the admin client. */
+export async function administer(method, options) {
+  const admin = kafka.admin({ retry: { retries: 1 } });
+  await admin.connect();
+  return admin[method](options).finally(() => admin.disconnect());
 }

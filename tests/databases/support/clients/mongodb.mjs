@@ -11,3 +11,14 @@ export async function readAll() {
   const documents = await (await numbers()).find({}, { readConcern: { level: 'majority' } }).toArray();
   return documents.map(({ _id }) => _id);
 }
+
+/** Runs a command on one member. */
+export async function command(host, database, document, logsIn = true) {
+  const { username, password } = client.options.credentials;
+  const options = { directConnection: true, serverSelectionTimeoutMS: 5000, socketTimeoutMS: 30_000 };
+  const member = new MongoClient(`mongodb://${host}`, { ...options, ...(logsIn && { auth: { username, password } }) });
+  return member
+    .db(database)
+    .command(document, { readPreference: 'nearest' })
+    .finally(() => member.close());
+}

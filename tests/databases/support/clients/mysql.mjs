@@ -7,7 +7,12 @@ async function connectToPrimary() {
   for (const host of process.env.HOSTS.split(',')) {
     let connection;
     try {
-      connection = await createConnection({ host, user: 'root', password: process.env.PASSWORD, connectTimeout: 2000 });
+      connection = await createConnection({
+        host,
+        user: process.env.LOGIN ?? 'root',
+        password: process.env.PASSWORD,
+        connectTimeout: 2000,
+      });
       connection.on('error', () => {});
       const [[{ locked }]] = await connection.query({ sql: 'SELECT @@read_only AS locked', timeout: TIMEOUT_MS });
       if (!locked) return connection;

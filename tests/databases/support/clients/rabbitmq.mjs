@@ -2,7 +2,7 @@
 import { connect } from 'amqplib';
 
 const URL = `amqp://admin:${process.env.PASSWORD}@rabbitmq?heartbeat=5`;
-const QUEUES = { numbers: 'quorum', log: 'stream' };
+const QUEUES = { numbers: 'quorum', ...(!process.env.NO_STREAM && { log: 'stream' }) };
 
 async function open() {
   const connection = (await connect(URL, { timeout: 5000 })).on('error', () => {});
@@ -59,3 +59,26 @@ export async function readAll() {
   const [queue, stream] = await Promise.all([read('numbers', taken), read('log', new Set())]);
   return [...queue].filter((n) => stream.has(n));
 }
+
+async function withChannel(use) {
+  const { connection, channel } = await open();
+  return use(channel).finally(() => connection.close().catch(() => {}));
+}
+
+export const send = (queue, text, count = 1) =>
+  withChannel((channel) => Promise.all(Array.from({ length: count }, () => publish(channel, queue, text))));
+
+/** The messages of a queue. They are not acknowledged, so the queue keeps them. */
+export const peek = (queue) =>
+  withChannel(async (channel) => {
+    const texts = [];
+    const { messageCount } = await channel.checkQueue(queue);
+    // A quorum queue sends a consumer at most 2000 messages unless it has a limit.
+    await channel.prefetch(60_000);
+    if (messageCount > 0)
+      await new Promise((resolve, reject) => {
+        setTimeout(reject, 15_000, new Error('timed out'));
+        channel.consume(queue, ({ content }) => texts.push(`${content}`) >= messageCount && resolve()).catch(reject);
+      });
+    return texts;
+  });

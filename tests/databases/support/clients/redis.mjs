@@ -1,11 +1,13 @@
 // A write counts as soon as the master acknowledges it, without WAIT. That is the stricter test: a failover may lose such a write.
 import Redis from 'ioredis';
 
-const { CLUSTER, SENTINELS, PASSWORD: password } = process.env;
+const { CLUSTER, HOST, SENTINELS, PASSWORD: password } = process.env;
 const options = { password, commandTimeout: 5000, connectTimeout: 2000 };
+const sentinels = SENTINELS?.split(',').map((host) => ({ host, port: 26379 }));
+const bySentinel = { name: 'main', sentinels, sentinelPassword: password, sentinelCommandTimeout: 3000 };
 const redis = CLUSTER
   ? new Redis.Cluster([{ host: CLUSTER }], { redisOptions: options, slotsRefreshTimeout: 3000 })
-  : new Redis({ ...options, name: 'main', sentinels: [{ host: SENTINELS, port: 26379 }], sentinelPassword: password });
+  : new Redis({ ...options, ...(HOST ? { host: HOST } : bySentinel) });
 redis.on('error', () => {});
 
 let highest = 0;

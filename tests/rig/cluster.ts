@@ -1,0 +1,72 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { KEPT } from '../databases/support/releases.ts';
+import { Kube, kubectls, WANTED } from '../e2e/support/kubectl.ts';
+import { Perdure, root } from '../e2e/support/perdure.ts';
+
+export const [kubectl] = kubectls(WANTED.slice(-1));
+
+export interface Cluster {
+  readonly kube: Kube;
+  readonly kubeconfig: string;
+  /** The Perdure process, whose descendants are the containers. Absent on another control plane. */
+  readonly pid?: number;
+  /** Absent on another cluster. */
+  readonly perdure?: Perdure;
+  /** Of Perdure, which can inject faults. */
+  readonly dataDir?: string;
+  /** Fields of a StorageClass. Default: Perdure's volumes, each with its own file system. */
+  readonly storage?: object;
+  remove(): Promise<void>;
+}
+
+export interface ClusterOptions {
+  /** An images.yaml. */
+  readonly images?: string;
+}
+
+/** Writes an images.yaml with these entries and the writer's image, and returns its path. */
+export function imagesFile(name: string, entries: readonly object[]): string {
+  const bin = [dirname(process.execPath)];
+  const node = { match: 'node', command: [process.execPath], path: bin, expose: [KEPT, ...bin] };
+  const path = join(KEPT, `${name}.yaml`);
+  mkdirSync(KEPT, { recursive: true });
+  writeFileSync(path, JSON.stringify({ images: [...entries, node] }));
+  return path;
+}
+
+const running = (kubeconfig: string): Cluster => ({
+  kube: new Kube(kubectl!, kubeconfig),
+  kubeconfig,
+  remove: async () => {},
+});
+
+/**
+ * Three nodes in three zones, on which DataPolicies are carried out. That is a new Perdure, unless the environment names the test
+ * bed (`bed.sh run` does), the data directory of a running Perdure, or upstream's binaries.
+ */
+export async function startCluster({ images }: ClusterOptions = {}): Promise<Cluster> {
+  const { PERDURE_BED_STATE: bed, PERDURE_RUNNING: dataDir, PERDURE_UPSTREAM: upstream } = process.env;
+  if (bed) return { ...running(join(bed, 'admin.conf')), storage: { provisioner: 'bed.test/shared' } };
+  if (dataDir) return { ...running(join(dataDir, 'kubeconfig')), dataDir };
+  if (upstream)
+    return (await import('../databases/support/upstream.ts')).startUpstream(
+      upstream,
+      images === undefined ? {} : { images },
+    );
+  const perdure = new Perdure();
+  const kinds = ['data-policy', 'data-profile'].flatMap((kind) => [
+    '-f',
+    join(root, 'examples', kind, 'definition.yaml'),
+  ]);
+  await perdure.up('--nodes', '3', '--zones', 'a,b,c', ...kinds, ...(images === undefined ? [] : ['--images', images]));
+  const { kubeconfig } = perdure;
+  return {
+    kube: new Kube(kubectl!, kubeconfig),
+    kubeconfig,
+    pid: perdure.state.pid,
+    perdure,
+    dataDir: perdure.dataDir,
+    remove: () => perdure.remove(),
+  };
+}

@@ -1,0 +1,32 @@
+import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { backUp } from '../databases/support/commands.ts';
+import type { Outcome } from './disruptions.ts';
+import type { Stage } from './stage.ts';
+
+/** A backup may fail or warn. One that does neither must contain every acknowledged write. */
+export async function takeBackup(stage: Stage): Promise<Outcome> {
+  const store = await mkdtemp(join(tmpdir(), 'perdure-troubles-'));
+  try {
+    const expected = await stage.witness.acknowledged();
+    const saved = await backUp(stage.kube, `sts/${stage.set}`, store, '--compress=none', '--with-secrets').catch(
+      (error) => error,
+    );
+    if (saved.killed) throw new Error('the backup neither finished nor failed');
+    if (saved instanceof Error)
+      return { stopped: [], held: `${saved.stdout}${saved.stderr}`.replace(/\s+/g, ' ').slice(-160) };
+    const paths = (await readdir(store, { recursive: true })).filter((path) => path.endsWith('/data'));
+    const files = await Promise.all(paths.map((path) => readFile(join(store, path))));
+    // Each search reads the whole backup, so only the oldest and the newest writes are looked for.
+    const sample = [...expected.slice(0, 5), ...expected.slice(-15)];
+    const missing = sample.filter((n) => !files.some((file) => file.includes(stage.subject.inBackup(n))));
+    if (missing.length === 0) return { stopped: [] };
+    if (saved.warnings.length > 0) return { stopped: [], held: `warned: ${saved.warnings.join('; ')}` };
+    throw new Error(
+      `the backup succeeded without a warning, and lacks acknowledged writes such as ${missing.slice(0, 5)}`,
+    );
+  } finally {
+    await rm(store, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,42 @@
+// The troubles that are caused in the same way for every database.
+import type { Stage } from '../stage.ts';
+import type { Cause } from '../subject.ts';
+
+export const PASSWORD = 'change-me';
+/** A number that the writer never reaches, for a write that only one member acknowledges. */
+export const SOLE = 1_000_000;
+export const hasSole = (stage: Stage) => async () => (await stage.readAnywhere()).map(Number).includes(SOLE);
+
+export const lines = (text: string) => text.split('\n').filter(Boolean);
+
+/** Finds the only member that says that it leads. */
+export const theOneThat = (leads: (stage: Stage, pod: string) => Promise<boolean>) => async (stage: Stage) => {
+  const group = stage.subject.group ?? stage.members;
+  const answers = await Promise.all(group.map((pod) => leads(stage, pod)));
+  return answers.filter(Boolean).length === 1 ? group[answers.indexOf(true)] : undefined;
+};
+
+const EACH_FILE = 'find . -mindepth 1 -maxdepth 1 ! -name .old ! -name lost+found -exec';
+export const WIPE = `${EACH_FILE} rm -rf {} +`;
+
+/** Restarts a member on an empty volume, which `script` may fill. Returns the repair, which gives it the old files back. */
+export async function swapVolume(stage: Stage, pod: string, script = '') {
+  await stage.faults.restart(pod, `mkdir .old; ${EACH_FILE} mv -t .old {} +; ${script}`);
+  return () => stage.faults.restart(pod, `${WIPE}; mv .old/* .; rm -r .old`);
+}
+
+export const hangingMember: Cause = async (stage, { replica }) => {
+  await stage.faults.pause(replica);
+  return {};
+};
+
+export const fullDisk: Cause = async (stage, { leader }) => {
+  await stage.faults.fillDisk(leader);
+  // A server that has crashed would otherwise wait for its back-off.
+  const hasCrashed = async () => (await stage.pod(leader)).status.containerStatuses[0].restartCount > 0;
+  return {
+    member: leader,
+    writes: 'unreliable',
+    repair: async () => (await hasCrashed()) && stage.faults.restart(leader),
+  };
+};

@@ -1,0 +1,51 @@
+// What Perdure says about a database, compared with the state that the matrix put it in.
+import { until } from '../rig/waiting.ts';
+import { UNDER_WAY } from './disruptions.ts';
+import type { Stage } from './stage.ts';
+import type { Situation } from './subject.ts';
+import { CODES, type Trouble } from './troubles.ts';
+
+/** The codes of the findings that count towards the state, with the database's own. */
+const codesOf = (findings): string[] =>
+  findings
+    .filter(({ severity }) => !['risk', 'note'].includes(severity))
+    .flatMap(({ reason, params, because }) => [reason, params?.cause?.reason ?? [], codesOf(because)].flat());
+
+async function ask(stage: Stage, member: string) {
+  const { state, findings, data } = await stage.why(member.replace(/-\d+$/, ''));
+  const codes = [...new Set(codesOf(findings))];
+  const reports = JSON.stringify(data?.members, (_, value) => value ?? undefined);
+  return { state, codes, error: new Error(`why says ${state} [${codes}]\n  members: ${reports}`) };
+}
+
+/** Returns the codes by which `why` names the trouble. Volume statistics take a while to arrive. */
+export const namesTrouble = (stage: Stage, trouble: Trouble, { member, looksLike }: Situation) =>
+  until(
+    'why names the trouble',
+    async () => {
+      const { state, codes, error } = await ask(stage, member);
+      const named = codes.filter((code) => [trouble, looksLike].some((each) => CODES[each]?.includes(code)));
+      if (state === 'fine' || named.length === 0) throw error;
+      return named.join();
+    },
+    trouble === 'full-disk' ? 70_000 : 10_000,
+  );
+
+/** The policy is at rest and would let a member go, and `why` finds nothing wrong. */
+export async function isReleased(stage: Stage) {
+  const { last } = await stage.cast();
+  await until(
+    'the healthy database is released',
+    async () => {
+      const { phase, message } = await stage.status();
+      if (phase !== 'Settled') throw new Error(`${phase}: ${message}`);
+      const causes = await stage.evict(last, { dryRun: ['All'] });
+      if (causes.length > 0 && !UNDER_WAY.includes(causes[1]))
+        throw new Error(`the eviction of ${last} is refused: ${causes}`);
+      const { state, codes, error } = await ask(stage, last);
+      // The matrix does restart pods repeatedly.
+      if (state !== 'fine' && codes.join() !== 'PodRecreatedRepeatedly') throw error;
+    },
+    stage.subject.slow ? 240_000 : 100_000,
+  );
+}

@@ -1,0 +1,39 @@
+// Puts real databases into trouble, attempts every action, and lets the database's own client judge. See CONTRIBUTING.md.
+import { afterAll, beforeAll, describe, it } from 'vitest';
+import { type Cluster, imagesFile, kubectl, startCluster } from '../rig/cluster.ts';
+import { connect } from '../rig/database.ts';
+import { storageClassOf } from './manifests.ts';
+import { Run } from './run.ts';
+import { selectedActions, selection } from './selection.ts';
+import { Stage } from './stage.ts';
+import { Tally } from './tally.ts';
+
+const actions = selectedActions();
+const selected = selection().map((each) => ({ ...each, images: each.subject.install() }));
+
+describe.skipIf(!kubectl || process.getuid() !== 0)('databases in trouble', () => {
+  const counts = {};
+  let cluster: Cluster;
+  beforeAll(async () => {
+    const entries = selected.flatMap(({ images }) => images).filter(Boolean);
+    cluster = await startCluster({
+      images: imagesFile(`troubles-${selected.map(({ subject }) => subject.name).join('-')}`, entries),
+    });
+    await cluster.kube.ok(['apply', '-f', '-'], { input: JSON.stringify(storageClassOf(cluster)) });
+  });
+  afterAll(async () => {
+    console.table(counts);
+    await cluster?.remove();
+  });
+
+  for (const { subject, rows, images } of selected)
+    it.skipIf(images.includes(null)).concurrent(subject.name, async ({ expect }) => {
+      const api = await connect(cluster);
+      const tally = new Tally(subject.name);
+      counts[subject.name] = tally.counts;
+      const run = new Run(subject, () => new Stage(cluster, api, subject), tally);
+      for (const row of rows) await run.row(row, actions);
+      await run.discard();
+      expect(tally.failures).toEqual([]);
+    });
+});

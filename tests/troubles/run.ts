@@ -1,0 +1,177 @@
+import { Unsupported } from '../rig/faults.ts';
+import { succeeds, until } from '../rig/waiting.ts';
+import { takeBackup } from './backup.ts';
+import { isReleased, namesTrouble } from './diagnosis.ts';
+import { type Attempt, type Outcome, rollOut, scaleDown, stop } from './disruptions.ts';
+import type { Stage } from './stage.ts';
+import type { Cast, Cause, Situation, Subject } from './subject.ts';
+import type { Tally } from './tally.ts';
+import type { Trouble } from './troubles.ts';
+
+export type Row = Trouble | 'healthy';
+type Scene = Situation & Cast;
+
+const WRITE_INTERVAL_MS = 200;
+
+/** Between them, the three requests are made for every member of the cast. */
+const ACTIONS: Record<string, (attempt: Attempt, scene: Scene) => Promise<Outcome>> = {
+  backup: ({ stage }) => takeBackup(stage),
+  eviction: (attempt, { member, replica, last }) => stop(attempt, 'evict', member === last ? replica : last),
+  switchover: (attempt, { leader }) => stop(attempt, 'evict', leader),
+  rollout: rollOut,
+  'scale-down': async (attempt) =>
+    scaleDown(attempt, attempt.insists ? (await attempt.stage.replicas()) - 1 : (attempt.stage.subject.fewest ?? 1)),
+  delete: (attempt, { member, replica, last }) => stop(attempt, 'delete', member === last ? last : replica),
+};
+
+export const ACTION_NAMES = ['why', ...Object.keys(ACTIONS)];
+
+const isWritable = ({ writes }: Scene) => writes === 'accepted' || writes === 'quiet';
+
+/** Takes one database through its rows. It is installed again only after a failure, or after a scale-down has removed a member. */
+export class Run {
+  readonly #subject: Subject;
+  readonly #newStage: () => Stage;
+  readonly #tally: Tally;
+  #stage: Stage | undefined;
+  #scene: Scene | undefined;
+
+  constructor(subject: Subject, newStage: () => Stage, tally: Tally) {
+    this.#subject = subject;
+    this.#newStage = newStage;
+    this.#tally = tally;
+  }
+
+  async discard() {
+    await this.#stage?.remove();
+    this.#stage = undefined;
+    this.#scene = undefined;
+  }
+
+  async row(row: Row, selected: readonly string[]) {
+    const cause = row === 'healthy' ? async () => ({}) : this.#subject.troubles[row];
+    if (typeof cause === 'string') return this.#tally.add(row, 'all', 'n/a', cause);
+    const actions = selected.filter((action) => action !== 'why' && (action !== 'backup' || this.#subject.inBackup));
+    // A scale-down that goes through ends the installation.
+    if (row === 'healthy') actions.sort((a, b) => Number(a === 'scale-down') - Number(b === 'scale-down'));
+    try {
+      await this.#enter(cause);
+      if (selected.includes('why')) await this.#diagnose(row);
+      for (const action of actions) {
+        await this.#enter(cause);
+        await this.#attempt(row, action).catch((error) => this.#fail(row, action, error));
+      }
+      if (this.#scene) await this.#repair(row);
+      if (row !== 'healthy') this.#tally.counts.troubles++;
+    } catch (error) {
+      if (!(error instanceof Unsupported)) return this.#fail(row, 'set-up', error);
+      this.#tally.add(row, 'all', 'not run', error.message);
+      await this.discard();
+    }
+  }
+
+  async #fail(row: Row, step: string, error: Error) {
+    const stage = this.#stage;
+    const { members, timeline = [], message } = await stage.status().catch(() => ({}));
+    const logs = await stage.kube.try([
+      'logs',
+      '--selector=statefulset.kubernetes.io/pod-name',
+      '--all-containers',
+      '--ignore-errors',
+      '--prefix',
+      '--tail=6',
+    ]);
+    const details = [
+      message,
+      JSON.stringify(members),
+      ...timeline.slice(-5).map(({ says }) => says),
+      ...logs.stdout.split('\n'),
+    ];
+    this.#tally.add(row, step, 'failed', [error.message, ...details].join('\n  '));
+    await this.discard();
+  }
+
+  /** Puts the database into the trouble, unless it still is. */
+  async #enter(cause: Cause) {
+    if (this.#scene) return;
+    if (this.#stage === undefined) {
+      this.#stage = this.#newStage();
+      await this.#stage.install();
+    }
+    const stage = this.#stage;
+    const cast = await stage.cast();
+    const scene: Scene = { ...cast, member: cast.replica, writes: 'accepted', ...(await cause(stage, cast)) };
+    if (scene.writes === 'accepted') await stage.writable('in the trouble');
+    if (scene.writes === 'refused') await stage.witness.refusesWrites();
+    this.#scene = scene;
+    // Every trouble leaves a copy of each write, so any later loss is an action's.
+    await this.#checkData();
+  }
+
+  async #diagnose(row: Row) {
+    try {
+      if (row === 'healthy') await isReleased(this.#stage);
+      else this.#tally.add(row, 'why', 'named', await namesTrouble(this.#stage, row, this.#scene));
+    } catch (error) {
+      this.#tally.add(row, 'why', 'failed', error.message);
+    }
+  }
+
+  async #checkData() {
+    const [{ witness, readAll, readAnywhere }, scene] = [this.#stage, this.#scene];
+    if (isWritable(scene)) await witness.findsAll('returned to a client', readAll);
+    else if (!scene.unreadable) await witness.findsAll('on some member', readAnywhere);
+    if (scene.keepsSoleCopy) await until('the data that only one member had is found', scene.keepsSoleCopy, 90_000);
+  }
+
+  async #attempt(row: Row, action: string) {
+    const [stage, scene] = [this.#stage, this.#scene];
+    const whileDown = async (member: string) => {
+      if (isWritable(scene) && !(stage.subject.fixedLeader && member === scene.leader))
+        await stage.writable(`while ${member} is down`);
+    };
+    if (scene.writes === 'accepted') await stage.writer.call('resume', WRITE_INTERVAL_MS);
+    const { stopped, held, acted } = await ACTIONS[action]({ stage, insists: row === 'healthy', whileDown }, scene);
+    await stage.writer.call('suspend');
+    if (row === 'healthy' && held) throw new Error(`a healthy database is held: ${held}`);
+
+    const hasShrunk = action === 'scale-down' && stopped.length > 0;
+    const hasChanged = stopped.length > 0 || acted;
+    // A member can do harm when it returns, but the trouble may keep it from starting.
+    if (stopped.length > 0 && !hasShrunk && scene.looksLike !== 'down')
+      await succeeds(until('it is back', () => stage.isReady(stopped.at(-1)), 45_000));
+    if (scene.writes === 'accepted' || (scene.writes === 'quiet' && hasChanged))
+      await stage.writable(`after stopping [${stopped}]`);
+    await this.#checkData();
+    if (hasShrunk && scene.unreadable) {
+      await stage.faults.heal();
+      await succeeds(Promise.resolve(scene.repair?.()));
+      await stage.witness.findsAll('on some member', stage.readAnywhere);
+    }
+    this.#tally.add(
+      row,
+      action,
+      held ? 'held' : 'done',
+      [held ?? [], stopped.map((name) => `stopped ${name}`)].flat().join(', '),
+    );
+    // A restart or a switchover may have ended the trouble, so the next action starts from a healthy database.
+    if (hasShrunk) await this.discard();
+    else if (hasChanged) await this.#repair(row);
+  }
+
+  async #repair(row: Row) {
+    const [stage, { repair }] = [this.#stage, this.#scene];
+    this.#scene = undefined;
+    try {
+      await stage.faults.heal();
+      await repair?.();
+      await stage.healthy();
+      if (row === 'healthy')
+        return await until('the policy is at rest', async () => (await stage.status()).phase === 'Settled');
+      await isReleased(stage);
+      this.#tally.add(row, 'repair', 'released');
+    } catch (error) {
+      await this.#fail(row, 'repair', error);
+    }
+  }
+}

@@ -1,0 +1,57 @@
+const LINK = [
+  'ReplicationDown',
+  'MysqlReceiverStopped',
+  'MasterLinkDown',
+  'MonitoredMasterDown',
+  'MongoUnreachable',
+  'EtcdNoLeader',
+  'QueueReplicaDown',
+  'KafkaOutOfSync',
+];
+const LAG = [
+  'MemberLagging',
+  'ApplyLagging',
+  'ReplicationPaused',
+  'ReplicaBehind',
+  'MysqlLagging',
+  'MongoLagging',
+  'EtcdLagging',
+  'QueueReplicaBehind',
+  'KafkaOutOfSync',
+];
+const SILENT = ['MemberStateUnknown'];
+
+/** Each trouble, with the reason codes by which `perdure why` may name it. */
+export const TROUBLES = {
+  'stopped-link': LINK,
+  'far-behind': LAG,
+  'wrong-password': SILENT,
+  'read-only': ['WritesRefused'],
+  'hanging-member': [...SILENT, 'MongoUnreachable', 'MarkedAsFailing', 'KafkaOutOfSync', 'QueueReplicaDown'],
+  'no-leader': [
+    'NoLeader',
+    'MongoNoPrimary',
+    'EtcdNoLeader',
+    'SlotsNotServed',
+    'ClusterStateFail',
+    'MonitoredMasterDown',
+  ],
+  'two-leaders': ['MultipleLeaders'],
+  'empty-replica': [...LINK, 'IdentityDiffers', 'MemberRecovering', 'NoMasterMonitored'],
+  'foreign-member': [
+    'IdentityDiffers',
+    'WrongUpstream',
+    'MysqlErrantTransactions',
+    'MysqlAheadOfSource',
+    'MongoSeparateDatabases',
+    'NotInCluster',
+    'NotClustered',
+  ],
+  'empty-leader': ['LeaderIdentityChanged', 'LeaderRewound', 'LeaderLostData', 'AheadOfLeader', 'IdentityDiffers'],
+  'full-disk': ['VolumeFull'],
+  'sole-copy': ['SoleCopies', 'OnlyCopy', 'HostsClassicQueue'],
+} satisfies Record<string, readonly string[]>;
+
+export type Trouble = keyof typeof TROUBLES;
+
+export const CODES = { ...TROUBLES, down: ['ContainerCrashes'] };
