@@ -5,17 +5,18 @@ import type { Stage } from './stage.ts';
 import type { Situation } from './subject.ts';
 import { CODES, type Trouble } from './troubles.ts';
 
-/** The codes of the findings that count towards the state, with the database's own. */
+/** The codes of findings and of their causes, down to the database's own. */
 const codesOf = (findings): string[] =>
-  findings
-    .filter(({ severity }) => !['risk', 'note'].includes(severity))
-    .flatMap(({ reason, params, because }) => [reason, params?.cause?.reason ?? [], codesOf(because)].flat());
+  findings.flatMap(({ reason, params, because = [] }) =>
+    [reason ?? [], codesOf([params?.cause ?? [], because].flat())].flat(),
+  );
 
 async function ask(stage: Stage, member: string) {
   const { state, findings, data } = await stage.why(member.replace(/-\d+$/, ''));
   const codes = [...new Set(codesOf(findings))];
   const reports = JSON.stringify(data?.members, (_, value) => value ?? undefined);
-  return { state, codes, error: new Error(`why says ${state} [${codes}]\n  members: ${reports}`) };
+  const problems = findings.filter(({ severity }) => !['risk', 'note'].includes(severity));
+  return { state, codes, problems, error: new Error(`why says ${state} [${codes}]\n  members: ${reports}`) };
 }
 
 /** Returns the codes by which `why` names the trouble. Volume statistics take a while to arrive. */
@@ -28,7 +29,7 @@ export const namesTrouble = (stage: Stage, trouble: Trouble, { member, looksLike
       if (state === 'fine' || named.length === 0) throw error;
       return named.join();
     },
-    trouble === 'full-disk' ? 70_000 : 10_000,
+    trouble === 'full-disk' ? 70_000 : 5000,
   );
 
 /** The policy is at rest and would let a member go, and `why` finds nothing wrong. */
@@ -42,9 +43,9 @@ export async function isReleased(stage: Stage) {
       const causes = await stage.evict(last, { dryRun: ['All'] });
       if (causes.length > 0 && !UNDER_WAY.includes(causes[1]))
         throw new Error(`the eviction of ${last} is refused: ${causes}`);
-      const { state, codes, error } = await ask(stage, last);
+      const { problems, error } = await ask(stage, last);
       // The matrix does restart pods repeatedly.
-      if (state !== 'fine' && codes.join() !== 'PodRecreatedRepeatedly') throw error;
+      if (problems.some(({ reason }) => reason !== 'PodRecreatedRepeatedly')) throw error;
     },
     stage.subject.slow ? 240_000 : 100_000,
   );

@@ -85,10 +85,11 @@ async function follow(attempt: Attempt, attend: () => Promise<number>, members: 
     const stopped = await attend();
     const { phase, reason, params, action } = await attempt.stage.status();
     if (stopped >= members && phase === 'Settled') return undefined;
-    const now = [stopped, phase === 'Settled', action?.name, action?.remaining].join();
+    const isDue = ['UpToDate', 'UpdatingMember', 'RemovingMember'].includes(reason);
+    const now = [stopped, isDue, action?.name, action?.remaining].join();
     if (now !== progress) [progress, since] = [now, performance.now()];
-    const isStuck = performance.now() - since > (phase === 'Settled' ? DEADLINE_MS : patienceOf(attempt));
-    if (isStuck && phase === 'Settled') throw new Error('the policy has not noticed the change');
+    const isStuck = performance.now() - since > (isDue ? DEADLINE_MS : patienceOf(attempt));
+    if (isStuck && isDue) throw new Error(`the policy stays at ${reason}, and no member stops`);
     if (isStuck || (phase === 'Held' && !attempt.insists))
       return [reason, params?.cause?.reason ?? []].flat().join('/');
     await pause(400);

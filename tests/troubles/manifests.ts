@@ -57,7 +57,8 @@ export function manifestsOf(subject: Subject): object[] {
     metadata: { name: sets[0] },
     spec: {
       sets,
-      observeSeconds: slow ? 8 : 2,
+      observeSeconds: slow ? 10 : 3,
+      idleSeconds: slow ? 600 : 60,
       rollout: { soakSeconds: 0 },
       connection: { timeoutSeconds: slow ? 90 : 10 },
     },

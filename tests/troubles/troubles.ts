@@ -14,6 +14,7 @@ const LAG = [
   'ReplicationPaused',
   'ReplicaBehind',
   'MysqlLagging',
+  'MysqlApplierStopped',
   'MongoLagging',
   'EtcdLagging',
   'QueueReplicaBehind',

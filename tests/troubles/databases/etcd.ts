@@ -62,7 +62,12 @@ export const etcd: Subject = {
     },
     async 'wrong-password'(s, { leader }) {
       await post(s, leader, 'auth/enable');
-      return { repair: () => until('authentication is off', () => post(s, leader, 'auth/disable')) };
+      await s.configure({ connection: { username: 'root', passwordVariable: 'ETCD_NAME' } });
+      async function repair() {
+        await until('authentication is off', () => post(s, leader, 'auth/disable'));
+        await s.configure({ connection: { username: null, passwordVariable: null } });
+      }
+      return { repair };
     },
     async 'read-only'(s, { leader }) {
       const memberID = (await status(s, leader)).header.member_id;

@@ -35,7 +35,6 @@ function subjectOf(name: string, dialect: Dialect): Omit<Subject, 'image' | 'ins
   const WRITE_SOLE = `INSERT INTO trial.numbers VALUES (${SOLE})`;
   const pointTo = (pod: string) =>
     `${lock}; ${changeSource(`SOURCE_HOST = '${pod}.${name}', SOURCE_USER = 'root', SOURCE_PASSWORD = '${PASSWORD}', SOURCE_CONNECT_RETRY = 2, ${dialect.byGtid}`)}`;
-  const delay = (seconds: number) => `STOP REPLICA; ${changeSource(`SOURCE_DELAY = ${seconds}`)}; START REPLICA`;
   const rebuild = (s: Stage, pod: string) => () => sql(s, pod, `${EMPTY}; ${pointTo(`${name}-0`)}; START REPLICA`);
   const restartLinks = (s: Stage) =>
     Promise.all(s.members.slice(1).map((pod) => sql(s, pod, 'STOP REPLICA; START REPLICA')));
@@ -65,9 +64,9 @@ function subjectOf(name: string, dialect: Dialect): Omit<Subject, 'image' | 'ins
         return { writes: 'quiet', repair: () => sql(s, replica, 'START REPLICA') };
       },
       async 'far-behind'(s, { leader, replica }) {
-        await sql(s, replica, delay(3600));
+        await sql(s, replica, 'STOP REPLICA SQL_THREAD');
         await sql(s, leader, 'INSERT INTO trial.ballast VALUES ();'.repeat(200));
-        return { repair: () => sql(s, replica, delay(0)) };
+        return { repair: () => sql(s, replica, 'START REPLICA') };
       },
       async 'wrong-password'(s, { replica }) {
         const change = (from: string, to: string) =>

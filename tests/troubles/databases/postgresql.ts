@@ -50,8 +50,8 @@ async function lockOut(s: Stage, leader: string, standbys: readonly string[], ch
 const shared = {
   async 'far-behind'(s, { leader, replica }) {
     await sql(s, replica, 'select pg_wal_replay_pause()');
-    await sql(s, leader, "select pg_logical_emit_message(true, 'ballast', repeat('x', 40000000))");
-    await holds(s, replica, 'pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 39e6');
+    await sql(s, leader, "select pg_logical_emit_message(true, 'ballast', repeat('x', 8000000))");
+    await holds(s, replica, 'pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 7e6');
     return { repair: () => sql(s, replica, 'select pg_wal_replay_resume() where pg_is_in_recovery()') };
   },
   async 'read-only'(s, { leader }) {

@@ -22,6 +22,7 @@ export const rabbitmq: Subject = {
   sets: { rabbitmq: 3 },
   image: 'rabbitmq:4.2.5',
   install: () => [rabbitmqImage('4.2.5', { RABBITMQ_CTL_ERL_ARGS: '+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none' })],
+  fewest: 2,
   slow: true,
   adapt({ kind, spec }) {
     if (kind !== 'StatefulSet') return;

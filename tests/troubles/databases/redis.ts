@@ -61,7 +61,7 @@ export const REPLICATION_TROUBLES = {
     await cli(
       s,
       leader,
-      `EVAL "for i = 1, 40 do redis.call('SET', KEYS[1], string.rep('x', 1e6)) end" 1 ${BALLAST}`,
+      `EVAL "for i = 1, 8 do redis.call('SET', KEYS[1], string.rep('x', 1e6)) end" 1 ${BALLAST}`,
       `DEL ${BALLAST}`,
     );
     return { repair: () => cli(s, replica, 'CLIENT UNPAUSE') };

@@ -9,8 +9,12 @@ const sentinel = (s: Stage, pod: string, ...commands: string[]) =>
   cli(s, pod, ...commands.map((each) => `${SENTINEL} ${each}`));
 const monitor = (s: Stage, pod: string, name: string, address: string) =>
   sentinel(s, pod, `MONITOR ${name} ${address} 2`, `SET ${name} auth-pass ${PASSWORD} down-after-milliseconds 10000`);
+const askWithEitherPassword = (s: Stage, pod: string, command: string) =>
+  sentinel(s, pod, command).catch(() => cli(s, pod, `-a other ${SENTINEL} ${command}`));
 const askAll = (s: Stage, command: string) =>
-  Promise.all(s.members.map((pod) => (s.faults.paused.has(pod) ? '' : sentinel(s, pod, command).catch(() => ''))));
+  Promise.all(
+    s.members.map((pod) => (s.faults.paused.has(pod) ? '' : askWithEitherPassword(s, pod, command).catch(() => ''))),
+  );
 const watching = async (s: Stage) =>
   (await askAll(s, 'MASTER main')).filter((text) => /^port\n6379$/m.test(text) && /^flags\nmaster$/m.test(text));
 
