@@ -15,7 +15,7 @@ export interface Cluster {
   readonly perdure?: Perdure;
   /** Of Perdure, which can inject faults. */
   readonly dataDir?: string;
-  /** Fields of a StorageClass. Default: Perdure's volumes, each with its own file system. */
+  /** Fields of a StorageClass. Default: Perdure's volumes. */
   readonly storage?: object;
   remove(): Promise<void>;
 }

@@ -66,7 +66,7 @@ async function watching(
 /** Evicts or deletes a pod, and retries as long as the refusal asks for it. */
 export const stop = (attempt: Attempt, verb: 'evict' | 'delete', member: string) =>
   watching(attempt, async () => {
-    const deadline = performance.now() + patienceOf(attempt);
+    const deadline = performance.now() + 2 * patienceOf(attempt);
     for (;;) {
       const isLast = performance.now() > deadline;
       const [source, ...codes] = await attempt.stage[verb](member);
@@ -92,7 +92,7 @@ async function follow(attempt: Attempt, attend: () => Promise<number>, members: 
     if (isStuck && isDue) throw new Error(`the policy stays at ${reason}, and no member stops`);
     if (isStuck || (phase === 'Held' && !attempt.insists))
       return [reason, params?.cause?.reason ?? []].flat().join('/');
-    await pause(400);
+    await pause(700);
   }
 }
 

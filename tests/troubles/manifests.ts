@@ -9,12 +9,13 @@ const CLASS = 'troubles';
 /** Without a PodDisruptionBudget, every refusal is the policy's. */
 const LEFT_OUT = ['PodDisruptionBudget', 'DataPolicy', 'StorageClass', 'NetworkPolicy', 'Job'];
 
-export const storageClassOf = ({ storage }: Cluster) => ({
+/** Only a volume with its own file system can be filled, and that needs loop devices. */
+export const storageClassOf = ({ storage }: Cluster, fillsDisks: boolean) => ({
   apiVersion: 'storage.k8s.io/v1',
   kind: 'StorageClass',
   metadata: { name: CLASS },
   volumeBindingMode: 'WaitForFirstConsumer',
-  ...(storage ?? { provisioner: 'perdure.dev/local', parameters: { enforce: 'loop' } }),
+  ...(storage ?? { provisioner: 'perdure.dev/local', parameters: fillsDisks ? { enforce: 'loop' } : {} }),
 });
 
 function adaptSet({ metadata, spec }, { sets, image, slow }: Subject): void {

@@ -1,5 +1,7 @@
 // Puts real databases into trouble, attempts every action, and lets the database's own client judge. See CONTRIBUTING.md.
 import { afterAll, beforeAll, describe, it } from 'vitest';
+import type { HttpClient } from '../../src/client/http.ts';
+import { STORAGE_CLASSES } from '../../src/client/resources.ts';
 import { type Cluster, imagesFile, kubectl, startCluster } from '../rig/cluster.ts';
 import { connect } from '../rig/database.ts';
 import { storageClassOf } from './manifests.ts';
@@ -14,12 +16,17 @@ const selected = selection().map((each) => ({ ...each, images: each.subject.inst
 describe.skipIf(!kubectl || process.getuid() !== 0)('databases in trouble', () => {
   const counts = {};
   let cluster: Cluster;
+  let api: HttpClient;
   beforeAll(async () => {
     const entries = selected.flatMap(({ images }) => images).filter(Boolean);
     cluster = await startCluster({
       images: imagesFile(`troubles-${selected.map(({ subject }) => subject.name).join('-')}`, entries),
     });
-    await cluster.kube.ok(['apply', '-f', '-'], { input: JSON.stringify(storageClassOf(cluster)) });
+    api = await connect(cluster);
+    const fillsDisks = selected.some(({ rows }) => rows.includes('full-disk'));
+    await api.create(STORAGE_CLASSES, storageClassOf(cluster, fillsDisks)).catch((error) => {
+      if (error.status?.reason !== 'AlreadyExists') throw error;
+    });
   });
   afterAll(async () => {
     console.table(counts);
@@ -28,7 +35,6 @@ describe.skipIf(!kubectl || process.getuid() !== 0)('databases in trouble', () =
 
   for (const { subject, rows, images } of selected)
     it.skipIf(images.includes(null)).concurrent(subject.name, async ({ expect }) => {
-      const api = await connect(cluster);
       const tally = new Tally(subject.name);
       counts[subject.name] = tally.counts;
       const run = new Run(subject, () => new Stage(cluster, api, subject), tally);

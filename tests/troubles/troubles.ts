@@ -47,6 +47,7 @@ export const TROUBLES = {
     'MongoSeparateDatabases',
     'NotInCluster',
     'NotClustered',
+    'SentinelMonitorsOther',
   ],
   'empty-leader': ['LeaderIdentityChanged', 'LeaderRewound', 'LeaderLostData', 'AheadOfLeader', 'IdentityDiffers'],
   'full-disk': ['VolumeFull'],

@@ -12,6 +12,8 @@ async function connectToPrimary() {
         user: process.env.LOGIN ?? 'root',
         password: process.env.PASSWORD,
         connectTimeout: 2000,
+        // A user's first login without TLS needs the test server's key.
+        allowPublicKeyRetrieval: true,
       });
       connection.on('error', () => {});
       const [[{ locked }]] = await connection.query({ sql: 'SELECT @@read_only AS locked', timeout: TIMEOUT_MS });
