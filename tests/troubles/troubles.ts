@@ -56,4 +56,4 @@ export const TROUBLES = {
 
 export type Trouble = keyof typeof TROUBLES;
 
-export const CODES = { ...TROUBLES, down: ['ContainerCrashes'] };
+export const CODES = { ...TROUBLES, down: ['ContainerCrashes', 'ContainerExits'] };

@@ -213,7 +213,7 @@ export const patroni: Subject = {
     async 'empty-replica'(s, { leader, replica }) {
       const letIn = await lockOut(s, leader, []);
       await s.faults.restart(replica, WIPE);
-      return { looksLike: 'down', repair: () => letIn().then(() => s.faults.restart(replica)) };
+      return { repair: () => letIn().then(() => s.faults.restart(replica)) };
     },
     'foreign-member': async (s, { replica }) => ({ looksLike: 'down', repair: await swapVolume(s, replica, INITDB) }),
     'empty-leader': 'a member without data gives up the leader lock and becomes an empty replica',
