@@ -5,6 +5,7 @@ import type { Driver, Peer, Report, Session, Step, Task } from '../databases/dri
 import { PROFILES } from '../databases/index.ts';
 import type { DataProfile, Request } from '../databases/profile.ts';
 import { driverOf } from './declared.ts';
+import { withDiskChecked } from './disk.ts';
 import { declares, factsOf, notCheckedBy } from './facts.ts';
 import { filled, sendAction } from './request.ts';
 import { absentFrom, type DatabaseAccess, openSession, type RunningSet } from './session.ts';
@@ -95,7 +96,11 @@ export async function queryDatabase(
   const namesIn = (some: readonly RunningSet[]) =>
     some.flatMap(({ pods }) => pods.map((pod) => pod.metadata.name ?? ''));
   const reports = await openSession(access, 'query')
-    .then((session) => observe(profile, session))
+    .then(async (session) => {
+      const found = await observe(profile, session);
+      // A custom profile's image may have no shell.
+      return profile.reports === undefined ? found : withDiskChecked(found, session);
+    })
     .catch(
       ({ message }: Error): Reports => Object.fromEntries(namesIn(sets).map((name) => [name, { silent: message }])),
     );

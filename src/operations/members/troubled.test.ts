@@ -17,7 +17,16 @@ const roleOf = (n) => (n === 0 ? 'leader' : 'follower');
 
 // Each server takes the changes by ordinal, and returns a function from an ordinal and a request to the answer.
 const postgresql = (changes) => (n) => ({
-  ...{ role: roleOf(n), term: 1, received: 90, applied: 90, identity: '7', paused: false, waits: true },
+  ...{
+    role: roleOf(n),
+    term: 1,
+    received: 90,
+    applied: 90,
+    directory: '/roomy',
+    identity: '7',
+    paused: false,
+    waits: true,
+  },
   receiver: n === 0 ? null : { status: 'streaming', host: 'primary', name: `web-${n}` },
   ...{
     senders: n === 0 ? senders(1, 2) : [],
@@ -169,6 +178,7 @@ const DATABASES = {
     postgresql,
     {
       IdentityDiffers: { 0: { identity: '8' } },
+      DiskFull: { 0: { directory: '/full' } },
       AheadOfLeader: { 2: { received: 99 } },
       ReplicationDown: { 1: { receiver: null } },
       ReplicationPaused: { 1: { paused: true } },
@@ -182,6 +192,7 @@ const DATABASES = {
     patroni,
     {
       CommitsBlocked: { 0: { replication: [] } },
+      PatroniNotRunning: { 1: { state: 'creating replica' } },
       ReplicationPaused: { 2: { xlog: { paused: true } } },
       PostgresReadOnly: READ_ONLY,
     },
@@ -219,6 +230,11 @@ const DATABASES = {
   'ledger-store': [ledger, { MemberLagging: { 1: 2 }, AheadOfLeader: { 1: 20 } }],
 };
 
+const DF = {
+  '/full': 'a 900 900 0 100% /data\na 90 1 89 1% /data\n',
+  '/roomy': 'a 9000 900 8100 10% /data\na 0 0 0 - /data\n',
+};
+
 const DAMAGE = {
   empty: () => '',
   'cut in half': (text) => text.slice(0, text.length / 2),
@@ -231,7 +247,7 @@ const DAMAGE = {
 function query(name, server, pass = (text, _key) => text, ordinals = [0, 1, 2]) {
   const profile = PROFILES.find((each) => each.name === name);
   const answer = (member, request) => {
-    const given = server(Number(member[4]), request);
+    const given = request.includes('df -Pi') ? DF[request.split(' ').at(-1)] : server(Number(member[4]), request);
     const text = typeof given === 'string' ? given : JSON.stringify(given);
     return pass(text + (request.includes(END_OF_OUTPUT) ? END_OF_OUTPUT : ''), `${member} ${request}`);
   };

@@ -1,7 +1,9 @@
 // The safety facts of Patroni: from GET /patroni, and on the leader also from GET /config and PostgreSQL itself.
+
 import { isRecord } from '../../../base/json.ts';
 import { type Unknown, unknown } from '../../base/fact.ts';
-import type { Commit, Link } from '../../base/member-facts.ts';
+import { type Commit, type Link, unless } from '../../base/member-facts.ts';
+import { reason } from '../../base/reason.ts';
 import type { Report, Responses } from '../driver.ts';
 import {
   commitOf,
@@ -17,6 +19,7 @@ import {
 
 interface Status {
   readonly role?: string;
+  readonly state?: string;
   /** Since Patroni 3.0.4, and only while it streams or restores from the archive. */
   readonly replication_state?: string;
   readonly xlog?: { readonly paused?: boolean };
@@ -67,6 +70,14 @@ function linkOf(own: Responses, all: readonly Responses[]): Link | Unknown {
 
 export function derive(own: Responses, all: readonly Responses[]): Report {
   const status = statusOf(own);
+  const { state = 'running' } = status;
+  if (state !== 'running')
+    return {
+      role: null,
+      writes: null,
+      commit: null,
+      healthy: unless(reason('PatroniNotRunning', { state }, (p) => `its PostgreSQL is in state "${p.state}"`)),
+    };
   if (!leads(status)) return { link: linkOf(own, all) };
   const [, config, text] = own.answers;
   const parsed: unknown = typeof text === 'string' && /^\{.*\]\}\s*$/s.test(text) ? JSON.parse(text) : undefined;
@@ -74,6 +85,7 @@ export function derive(own: Responses, all: readonly Responses[]): Report {
   const hasConfig = isRecord(config) && !(config instanceof Error);
   return {
     ...(row && retainedBy(row)),
+    ...(row?.directory && { directory: row.directory }),
     writes: row
       ? writesOf(row)
       : unknown(`cannot query PostgreSQL; set PATRONI_SUPERUSER_PASSWORD in the container (${failure(text)})`),

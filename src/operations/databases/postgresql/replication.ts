@@ -20,6 +20,7 @@ export interface Row {
     readonly host: string | null;
     readonly name: string | null;
   } | null;
+  readonly directory: string | null;
   readonly configured: boolean | null;
   readonly paused: boolean;
   readonly delayed: boolean | null;
