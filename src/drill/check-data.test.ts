@@ -52,6 +52,10 @@ describe('checkData', () => {
     expect(check(writes, follower('a', null), leader('b', [1]))).toMatchObject({ lost: [2], unreadable });
   });
 
+  it('is not content with no reading at all', () => {
+    expect(check(writes).unreadable).toHaveLength(1);
+  });
+
   it('compares members only within their shard', () => {
     const readings = [leader('a', [1], 'x'), follower('b', [1], 'x'), leader('c', [2], 'y')];
     expect(check(writes, ...readings)).toMatchObject({ lost: [], differences: [] });

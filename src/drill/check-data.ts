@@ -103,6 +103,7 @@ export function checkData(
   const unexpected = unreported([...anywhere].filter((value) => !byValue.has(value)));
 
   const unreadable = readings.flatMap(({ member, values, error = '' }) => (values === null ? { member, error } : []));
+  if (readings.length === 0) unreadable.push({ member: 'any member', error: 'none holds data' });
   return {
     check: { lost, resurrected, duplicated, unexpected, differences: differencesOf(readings), unreadable },
     established: {

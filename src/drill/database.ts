@@ -4,7 +4,7 @@ import { PODS, STATEFUL_SETS } from '../client/resources.ts';
 import { type Context, OperationError } from '../operations/base/context.ts';
 import { DATA_POLICIES, type DataPolicy, policyFor, setsOf } from '../operations/base/data-policy.ts';
 import { isOwnedBy } from '../operations/base/facts/owner.ts';
-import type { MemberFacts } from '../operations/base/member-facts.ts';
+import type { MemberFacts, SetDataFacts } from '../operations/base/member-facts.ts';
 import { NOTHING_OBSERVED, type Pod, type StatefulSet } from '../operations/base/observed.ts';
 import { listed } from '../operations/base/text.ts';
 import type { Session } from '../operations/databases/driver.ts';
@@ -73,6 +73,8 @@ export interface Look {
   readonly profile: string;
   /** Empty without a profile. */
   readonly facts: readonly MemberFacts[];
+  /** Absent without a profile. */
+  readonly data?: SetDataFacts;
 }
 
 export class Database {
@@ -161,10 +163,11 @@ export class Database {
     const { access, profiles } = await this.#access();
     if (access.profile.name === NO_PROFILE.name)
       return { session: await openSession(access, 'action'), profile: NO_PROFILE.name, facts: [] };
-    const { profile, members } = await queryDatabase(access, () => this.#context.clock.now(), profiles);
+    const data = await queryDatabase(access, () => this.#context.clock.now(), profiles);
+    const { profile, members } = data;
     const { connection = {} } = access.profile;
     const detected = { ...(profiles.find(({ name }) => name === profile) ?? access.profile), connection };
-    return { session: await openSession({ ...access, profile: detected }, 'action'), profile, facts: members };
+    return { session: await openSession({ ...access, profile: detected }, 'action'), profile, facts: members, data };
   }
 
   /** Forgets StatefulSets that only looked related. Call it with a look at the healthy database. */

@@ -1,8 +1,12 @@
 // Carries out the steps of one round, and heals what they leave.
 import type { Evidence, FaultKind } from '../cluster/faults/fault.ts';
 import { OperationError, pause, unlessCancelled } from '../operations/base/context.ts';
+import { namesOf } from '../operations/base/text.ts';
 import { cordon } from '../testing/drain.ts';
 import { type Span, servedWrites, tenuresOf } from './check-timing.ts';
+import { isClientPod } from './client-pods.ts';
+import type { DataVolumes } from './data-volumes.ts';
+import { changedPods, VOLUME_EVIDENCE } from './effect.ts';
 import { operate } from './operations.ts';
 import { type DrillStep, describeDrillStep, type FaultStep, type OperationStep, undoes } from './scenario.ts';
 import type { Scene } from './scene.ts';
@@ -14,7 +18,12 @@ import { after, waitOut } from './wait.ts';
 export interface Disruption extends Span {
   readonly kind: FaultKind | OperationStep['do'];
   readonly description: string;
+  /** The members that a fault hit, or that an operation added, removed or replaced. */
   readonly pods: readonly string[];
+  /** The user's other pods that it was aimed at. */
+  readonly otherPods?: readonly string[];
+  /** For a power cut or a disk fault. */
+  readonly dataVolumes?: DataVolumes;
   /** The nodes that it hit as a whole, with their client pods. */
   readonly nodes: readonly string[];
   /** How its effect was observed. */
@@ -25,6 +34,8 @@ interface Active {
   readonly step: DrillStep;
   readonly disruption: Omit<Disruption, 'toMs' | 'evidence'>;
   readonly heal: () => Promise<readonly Evidence[]>;
+  /** An operation takes effect later, so its members are known only after the recovery. */
+  readonly changed?: () => readonly string[];
 }
 
 /** Without `for`, a fault lasts until clients have been writing again for RESUMED_MS, and at most MAX_HOLD_MS. */
@@ -37,16 +48,23 @@ export const isFault = (step: DrillStep): step is FaultStep =>
 const lasts = (step: DrillStep): boolean => (isFault(step) ? step.do !== 'kill' : step.do === 'drain');
 
 export class Disrupter {
-  readonly done: Disruption[] = [];
   readonly findings: Finding[] = [];
   readonly #scene: Scene;
   /** As the members reported at the start of the round. */
   readonly #leaders: readonly string[];
+  readonly #dataVolumes: DataVolumes;
+  readonly #done: (() => Disruption)[] = [];
   #active: Active[] = [];
 
-  constructor(scene: Scene, leaders: readonly string[]) {
+  constructor(scene: Scene, leaders: readonly string[], dataVolumes: DataVolumes) {
     this.#scene = scene;
     this.#leaders = leaders;
+    this.#dataVolumes = dataVolumes;
+  }
+
+  /** The healed steps in the order in which they began, with their effects so far. */
+  get done(): readonly Disruption[] {
+    return this.#done.map((read) => read()).sort((a, b) => a.fromMs - b.fromMs);
   }
 
   /** Stops at the first step that cannot be carried out. */
@@ -91,11 +109,17 @@ export class Disrupter {
     const placement = this.#placement(isLater);
     const targets = 'target' in step ? resolveTarget(step.target, placement) : [];
     const nodes = 'target' in step && step.target.scope !== 'pod' ? targets : [];
-    const pods = placement.members.filter(
-      ({ name, node }) => !('target' in step) || targets.includes(name) || nodes.includes(node),
+    const members = namesOf(database.members);
+    const aimedAt = namesOf(
+      database.pods
+        .list()
+        .filter((pod) => !isClientPod(pod))
+        .filter(({ metadata, spec }) => targets.includes(metadata.name ?? '') || nodes.includes(spec.nodeName ?? '')),
     );
+    const otherPods = aimedAt.filter((name) => !members.includes(name));
     const description = describeDrillStep(step);
-    const disruption = { kind: step.do, description, pods: pods.map(({ name }) => name), nodes, fromMs: now() };
+    const disruption = { kind: step.do, description, pods: [], otherPods, nodes, fromMs: now() };
+    const askedAt = context.clock.now();
     if (isFault(step)) {
       const injection = await cluster.faults.inject(faultOf(step, placement));
       if (injection.status === 'not-run')
@@ -105,7 +129,16 @@ export class Disrupter {
       else if (injection.status === 'unproven')
         this.findings.push(FINDINGS.FaultUnproven({ step: description, why: injection.message }));
       else
-        this.#active.push({ step, disruption, heal: async () => (await cluster.faults.heal(injection.id)).evidence });
+        this.#active.push({
+          step,
+          disruption: {
+            ...disruption,
+            fromMs: disruption.fromMs + Math.max(0, injection.startedAt - askedAt),
+            pods: members.filter((name) => injection.pods.includes(`${database.namespace}/${name}`)),
+            ...(step.do in VOLUME_EVIDENCE && { dataVolumes: this.#dataVolumes }),
+          },
+          heal: async () => (await cluster.faults.heal(injection.id)).evidence,
+        });
       this.#showPower();
       return;
     }
@@ -113,7 +146,10 @@ export class Disrupter {
       for (const node of nodes) await cordon(context.client, node, false);
       return [];
     };
-    this.#active.push({ step, disruption: { ...disruption, nodes: [] }, heal: uncordon });
+    const uids = () => new Map(database.members.map(({ metadata: { name = '', uid = '' } }) => [name, uid]));
+    const before = uids();
+    const changed = () => changedPods(before, uids()).filter((name) => !('target' in step) || aimedAt.includes(name));
+    this.#active.push({ step, disruption: { ...disruption, nodes: [] }, heal: uncordon, changed });
     await unlessCancelled(context.signal, operate(context, database, step, targets)).catch((error: Error) => {
       context.signal.throwIfAborted();
       if (error instanceof OperationError) throw error;
@@ -139,9 +175,10 @@ export class Disrupter {
   async #heal(applies: (step: DrillStep) => boolean): Promise<void> {
     const chosen = this.#active.filter(({ step }) => applies(step));
     this.#active = this.#active.filter((active) => !chosen.includes(active));
-    for (const { disruption, heal } of chosen.toReversed()) {
+    for (const { disruption, heal, changed } of chosen.toReversed()) {
       const evidence = await heal();
-      this.done.push({ ...disruption, toMs: this.#scene.now(), evidence });
+      const toMs = this.#scene.now();
+      this.#done.push(() => ({ ...disruption, toMs, evidence, ...(changed && { pods: changed() }) }));
     }
     this.#showPower();
   }

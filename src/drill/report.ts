@@ -64,6 +64,8 @@ export interface DrillReport {
   readonly durationMs: number;
   readonly writes: Readonly<Record<Outcome | 'lost', number>>;
   readonly unsafeSettings: readonly UnsafeSetting[];
+  /** Those of `unsafeSettings` that no round put to the test. */
+  readonly unexercisedSettings: readonly UnsafeSetting[];
   /** The first has no fault: it checks that the members hold what the clients wrote. */
   readonly rounds: readonly RoundReport[];
   readonly members: readonly { readonly name: string; readonly states: readonly StateSpan[] }[];

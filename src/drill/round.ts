@@ -1,20 +1,25 @@
 // One round: write, disrupt, heal, wait for full strength, read every member.
+import type { MemberFacts } from '../operations/base/member-facts.ts';
 import type { Reason } from '../operations/base/reason.ts';
 import { causeOf } from './cause.ts';
 import { checkData, type Established } from './check-data.ts';
 import { longestPause, servedWrites, twoLeadersIn } from './check-timing.ts';
+import { MIN_WRITES, streakOf, whyShardFails } from './check-writes.ts';
+import type { DataVolumes } from './data-volumes.ts';
 import type { Look } from './database.ts';
 import { Disrupter } from './disrupt.ts';
 import { readMembers } from './read-members.ts';
 import type { Measured } from './report.ts';
 import type { Round } from './scenario.ts';
 import type { Scene } from './scene.ts';
-import { leadersIn, WEAK, whyMembersAreWeak, whyPodsAreWeak } from './strength.ts';
+import { leadersIn, WEAK, whyDataIsWeak, whyPodsAreWeak } from './strength.ts';
 import { FINDINGS, type Finding } from './verdict.ts';
 import { after, waitOut } from './wait.ts';
 
-/** Fewer acknowledged writes before a fault prove too little. */
-const MIN_WRITES = 10;
+/** A fault follows an acknowledgement at least this closely. */
+const FRESH_MS = 500;
+/** How long after --max-recovery a streak of writes that began in time may take to prove itself. */
+const CONFIRM_MS = 60_000;
 const WARM_UP_TIMEOUT_MS = 60_000;
 /** How long members may take to agree once they are at full strength. */
 const CONVERGE_MS = 30_000;
@@ -25,19 +30,22 @@ const servedSince = ({ history }: Scene, sinceMs: number) =>
 const noWrites = ({ route, writers }: Scene): Reason =>
   WEAK.NoWrites({ service: route.service, error: writers.lastError });
 
-/** Resolves with a finding if the clients cannot write. */
+/** Resolves with a finding if the clients cannot write steadily. */
 export async function warmUp(scene: Scene, forMs: number): Promise<Finding | undefined> {
   const { context, writers, now } = scene;
   const sinceMs = now();
   writers.resume();
-  const isShort = await waitOut(context, { isOver: after(context, forMs + WARM_UP_TIMEOUT_MS) }, () => {
-    const served = servedSince(scene, sinceMs);
-    return served.length < MIN_WRITES || now() - (served[0]?.endMs ?? 0) < forMs || undefined;
+  const whyUnsteady = () => streakOf(scene.history.writes, sinceMs).weakness;
+  const isUnfit = await waitOut(context, { isOver: after(context, forMs + WARM_UP_TIMEOUT_MS) }, () => {
+    const ages = servedSince(scene, sinceMs).map(({ endMs }) => now() - endMs);
+    const isDue = ages.some((age) => age >= forMs) && ages.some((age) => age <= FRESH_MS);
+    return !isDue || whyUnsteady() !== undefined || undefined;
   });
-  const acknowledged = servedSince(scene, sinceMs).length;
-  return isShort && acknowledged < MIN_WRITES
-    ? FINDINGS.TooFewWrites({ acknowledged, service: scene.route.service, error: writers.lastError })
-    : undefined;
+  if (!isUnfit) return undefined;
+  const [acknowledged, error] = [servedSince(scene, sinceMs).length, writers.lastError];
+  return acknowledged < MIN_WRITES
+    ? FINDINGS.TooFewWrites({ acknowledged, service: scene.route.service, error })
+    : FINDINGS.WritesUnsteady({ weakness: (whyUnsteady() ?? WEAK.WritesStopped({ error })).message });
 }
 
 /** Members are queried only once the pods are Ready and clients can write, because a query costs more than a watch. */
@@ -45,36 +53,47 @@ async function recover(
   scene: Scene,
   isRolling: boolean,
 ): Promise<{ readonly atMs: number; readonly look?: Look | undefined; readonly weakness?: Reason }> {
-  const { context, database, options, singleLeader, now } = scene;
+  const { context, database, history, options, singleLeader, now } = scene;
   const healedMs = now();
   let [progressMs, updated] = [healedMs, 0];
+  let streakMs: number | undefined;
   // Each pod of a rollout gets the full time.
   const isOver = (): boolean => {
     const count = database.sets.reduce((sum, { status }) => sum + (status?.updatedReplicas ?? 0), 0);
     if (isRolling && count !== updated) [progressMs, updated] = [now(), count];
-    return now() - progressMs > options.thresholds.maxRecoveryMs;
+    const limitMs = progressMs + options.thresholds.maxRecoveryMs;
+    return now() > limitMs + (streakMs !== undefined && streakMs <= limitMs ? CONFIRM_MS : 0);
   };
-  let atMs = healedMs;
+  let reported: Reason | undefined;
   let look: Look | undefined;
   let readyMs = healedMs;
   // A write counts only if it began after the last pod became Ready; otherwise the end of a pause could be missed.
   const whyNotServing = (): Reason | undefined => {
     const unready = whyPodsAreWeak(database.sets, database.pods.list(), isRolling);
     if (unready !== undefined) readyMs = now();
-    return unready ?? (servedSince(scene, readyMs).length > 0 ? undefined : noWrites(scene));
+    const { fromMs, weakness } = streakOf(history.writes, readyMs);
+    streakMs = fromMs;
+    if (unready !== undefined || weakness === undefined) return unready;
+    return reported ?? (servedSince(scene, readyMs).length > 0 ? weakness : noWrites(scene));
   };
   const weakness = await waitOut(context, { isOver, everyMs: QUERY_EVERY_MS }, async () => {
     const visible = await waitOut(context, { isOver }, whyNotServing);
     if (visible !== undefined) return visible;
-    atMs = now();
-    look = await database.look().catch(() => undefined);
-    const weak = look === undefined ? WEAK.NoLeader({}) : whyMembersAreWeak(look.facts, singleLeader);
-    if (weak !== undefined) context.report({ kind: 'waiting', reason: weak.message });
+    reported = await database.look().then(
+      (found) => {
+        look = found;
+        const { data, facts } = found;
+        return (data && whyDataIsWeak(data, singleLeader)) ?? whyShardFails(history.writes, facts, readyMs);
+      },
+      ({ message }: Error) => WEAK.QueryFailed({ error: message }),
+    );
+    if (reported === undefined) return whyNotServing();
+    context.report({ kind: 'waiting', reason: reported.message });
     // Writes that a second leader took do not show that the final one can be reached.
-    if (weak !== undefined && !isOver()) readyMs = atMs;
-    return weak ?? whyNotServing();
+    [readyMs, streakMs] = [now(), undefined];
+    return reported;
   });
-  return weakness === undefined ? { atMs, look } : { atMs: now(), weakness };
+  return weakness === undefined ? { atMs: streakMs ?? now(), look } : { atMs: now(), weakness };
 }
 
 /** Reads again while members are unreadable or disagree: a follower may still be catching up. */
@@ -102,13 +121,13 @@ async function verify(scene: Scene, recovered: Look | undefined, before: Establi
     const isSettled = differences.length + unreadable.length === 0 && (lost.length === 0 || lost.length === previous);
     return isSettled ? undefined : true;
   });
-  return { ...(result ?? checkData(history.writes, [], now(), before)), leaders: leadersIn(look?.facts ?? []) };
+  return { ...(result ?? checkData(history.writes, [], now(), before)), facts: look?.facts ?? [] };
 }
 
 /** What one round passes on to the next. */
 export interface Carried {
   readonly established: Established;
-  readonly leaders: readonly string[];
+  readonly facts: readonly MemberFacts[];
 }
 
 /** The clients must be writing. They are suspended afterwards. */
@@ -116,26 +135,27 @@ export async function runRound(
   scene: Scene,
   { steps }: Round,
   before: Carried,
+  dataVolumes: DataVolumes,
 ): Promise<{ readonly measured: Measured; readonly findings: readonly Finding[]; readonly carried: Carried }> {
   const { context, database, history, timeline, singleLeader, now } = scene;
   const fromMs = now();
-  const disrupter = new Disrupter(scene, before.leaders);
+  const disrupter = new Disrupter(scene, leadersIn(before.facts), dataVolumes);
   await disrupter.perform(steps);
   const healedMs = now();
   const isRolling =
     disrupter.findings.length === 0 && steps.some((step) => ['roll', 'restart', 'undo'].includes(step.do));
   const { atMs, look, weakness } = await recover(scene, isRolling);
   const cause = weakness === undefined ? undefined : await causeOf(context, database);
-  const { check, established, leaders } = await verify(scene, look, before.established);
+  const { check, established, facts } = await verify(scene, look, before.established);
   const during = { fromMs, toMs: atMs };
-  const disruptions = disrupter.done.toSorted((a, b) => a.fromMs - b.fromMs);
+  const disruptions = disrupter.done;
   const served = servedWrites(
     history.writes,
     disruptions.flatMap(({ nodes }) => nodes),
   );
   const pause = longestPause(served, during);
   const measured: Measured = {
-    ...{ fromMs, healedMs, toMs: now(), disruptions, leaders, pause },
+    ...{ fromMs, healedMs, toMs: now(), disruptions, leaders: leadersIn(facts), pause },
     data: check,
     twoLeaders: singleLeader ? twoLeadersIn(history.writes).filter((span) => span.fromMs >= fromMs) : [],
     recoveryMs: weakness === undefined ? atMs - healedMs : null,
@@ -143,5 +163,5 @@ export async function runRound(
     ...(cause && { cause }),
     stalledMs: { inPause: timeline.stalledMs(pause), inRecovery: timeline.stalledMs({ fromMs: healedMs, toMs: atMs }) },
   };
-  return { measured, findings: disrupter.findings, carried: { established, leaders } };
+  return { measured, findings: disrupter.findings, carried: { established, facts } };
 }

@@ -1,12 +1,15 @@
 import { applyManifests, type Manifest, writtenManifests } from '../client/manifests/index.ts';
 import { NAMESPACES } from '../client/resources.ts';
 import type { ThrowawayCluster } from '../cluster/throwaway/throwaway-cluster.ts';
-import { type Context, OperationError } from '../operations/base/context.ts';
+import type { Context } from '../operations/base/context.ts';
+import type { MemberFacts } from '../operations/base/member-facts.ts';
 import { CRDS } from '../operations/crds/index.ts';
 import { isStatus } from '../schema/status.ts';
 import { NOTHING_ESTABLISHED } from './check-data.ts';
+import { findDataVolumes } from './data-volumes.ts';
 import { Database } from './database.ts';
 import { isFault } from './disrupt.ts';
+import { unexercisedIn, VOLUME_EVIDENCE } from './effect.ts';
 import { History, type Outcome } from './history.ts';
 import type { DrillOptions } from './options.ts';
 import type { DrillReport, RoundReport, UnsafeSetting } from './report.ts';
@@ -25,6 +28,7 @@ import {
   resultOf,
   settingsToChange,
   unsafeSettingsIn,
+  withOverallDoubts,
 } from './verdict.ts';
 import { Writers } from './writers.ts';
 
@@ -66,7 +70,7 @@ function checkTargets({ database, cluster, options }: Scene): void {
 
 async function runRounds(
   scene: Scene,
-  leaders: readonly string[],
+  facts: readonly MemberFacts[],
   unsafe: readonly UnsafeSetting[],
 ): Promise<readonly RoundReport[]> {
   const { context, cluster, history, options } = scene;
@@ -79,11 +83,13 @@ async function runRounds(
         : [];
     })[0];
   const reports: RoundReport[] = [];
-  let carried: Carried = { established: NOTHING_ESTABLISHED, leaders };
+  let carried: Carried = { established: NOTHING_ESTABLISHED, facts };
   let skipped: Finding | undefined;
   for (const round of [BASELINE, ...options.rounds]) {
     const { name } = round;
     let obstacle = skipped ?? impossible(round);
+    const needsVolumes = obstacle === undefined && round.steps.some((step) => step.do in VOLUME_EVIDENCE);
+    const dataVolumes = needsVolumes ? await findDataVolumes(scene, carried.facts) : {};
     if (obstacle === undefined) {
       context.report({
         kind: 'step',
@@ -91,17 +97,13 @@ async function runRounds(
         description: round === BASELINE ? 'Writing and reading without a fault' : `Round ${reports.length}: ${name}`,
       });
       obstacle = await warmUp(scene, options.warmUpMs);
-      if (obstacle !== undefined && round === BASELINE)
-        throw new OperationError(
-          `the clients cannot write through Service ${scene.route.service}: ${scene.writers.lastError}\nCheck --service, and --client-labels if a NetworkPolicy applies.`,
-        );
-      if (obstacle !== undefined) skipped = FINDINGS.Skipped({ after: reports.at(-1)?.name ?? '' });
+      if (obstacle !== undefined) skipped = FINDINGS.Skipped({ after: reports.at(-1)?.name ?? name });
     }
     if (obstacle !== undefined) {
       reports.push({ name, result: 'inconclusive', findings: [obstacle], settingsToChange: [] });
       continue;
     }
-    const { measured, ...ran } = await runRound(scene, round, carried);
+    const { measured, ...ran } = await runRound(scene, round, carried, dataVolumes);
     const findings = [...ran.findings, ...findingsOf(measured, history.writes, options.thresholds)];
     const result = resultOf(findings);
     reports.push({
@@ -109,7 +111,9 @@ async function runRounds(
       result,
       findings,
       settingsToChange:
-        result === 'failed' || measured.data.lost.length > 0 ? settingsToChange(measured, carried.leaders, unsafe) : [],
+        result === 'failed' || measured.data.lost.length > 0
+          ? settingsToChange(measured, leadersIn(carried.facts), unsafe)
+          : [],
       measured,
     });
     if (!isIntact(measured) || (round === BASELINE && measured.data.lost.length > 0))
@@ -118,7 +122,8 @@ async function runRounds(
     if (round === BASELINE) await cluster.flush();
     carried = ran.carried;
   }
-  return reports;
+  const watchesLeaders = scene.singleLeader && scene.peers.length > 1 && !scene.workload.onlyClientPods;
+  return withOverallDoubts(reports, history.writes, watchesLeaders);
 }
 
 /**
@@ -146,7 +151,7 @@ export async function drill(context: Context, cluster: ThrowawayCluster, options
     const scene: Scene = { ...prepared, context, cluster, database, history, writers, timeline, options, now };
     checkTargets(scene);
     const unsafeSettings = unsafeSettingsIn(settings, workload.rules, peers.length);
-    const rounds = await runRounds(scene, leadersIn(look.facts), unsafeSettings);
+    const rounds = await runRounds(scene, look.facts, unsafeSettings);
     await writers.stop();
     const count = (outcome: Outcome): number => history.writes.filter((write) => write.outcome === outcome).length;
     const lost = rounds.reduce((sum, { measured }) => sum + (measured?.data.lost.length ?? 0), 0);
@@ -161,6 +166,7 @@ export async function drill(context: Context, cluster: ThrowawayCluster, options
       },
       ...{ route, nodes: cluster.nodes, timings: cluster.timings, thresholds: options.thresholds, durationMs: now() },
       writes: { acknowledged: count('acknowledged'), refused: count('refused'), unknown: count('unknown'), lost },
+      unexercisedSettings: unexercisedIn(rounds, unsafeSettings),
       ...{ unsafeSettings, rounds, members: timeline.members, history: history.writes },
     };
   } finally {

@@ -1,10 +1,11 @@
 // Whether a database is at full strength.
 import { isOwnedBy } from '../operations/base/facts/owner.ts';
 import { isReady, isTerminating, revisionLabel } from '../operations/base/facts/pod-facts.ts';
-import type { MemberFacts } from '../operations/base/member-facts.ts';
+import type { MemberFacts, SetDataFacts } from '../operations/base/member-facts.ts';
 import type { Pod, StatefulSet } from '../operations/base/observed.ts';
 import { type Reason, reasons } from '../operations/base/reason.ts';
 import { listed } from '../operations/base/text.ts';
+import { assessData } from '../operations/members/assess.ts';
 
 export const WEAK = reasons({
   PodsNotReady: (p: { set: string; ready: number; replicas: number }) =>
@@ -17,6 +18,12 @@ export const WEAK = reasons({
   SeveralLeaders: (p: { members: readonly string[] }) => `${listed(p.members)} each report that they are the leader`,
   NoWrites: (p: { service: string; error: string }) =>
     `no write through Service ${p.service} is acknowledged: ${p.error}`,
+  WritesFailing: (p: { acknowledged: number; sent: number; error: string }) =>
+    `only ${p.acknowledged} of ${p.sent} writes were acknowledged, and too few in a row: ${p.error}`,
+  WritesStopped: (p: { error: string }) => `writes are no longer acknowledged: ${p.error}`,
+  ClientsUnserved: (p: { nodes: readonly string[] }) => `no write from ${listed(p.nodes)} is acknowledged`,
+  ShardUnwritable: (p: { member: string; error: string }) => `the shard of ${p.member} accepts no writes: ${p.error}`,
+  QueryFailed: (p: { error: string }) => `the members cannot be queried: ${p.error}`,
   SetUpFailed: (p: { error: string }) => `the workload cannot be set up: ${p.error}`,
 });
 
@@ -51,4 +58,18 @@ export function whyMembersAreWeak(facts: readonly MemberFacts[], singleLeader: b
   const members = leadersIn(facts);
   if (!singleLeader || facts.length === 0 || members.length === 1) return undefined;
   return members.length === 0 ? WEAK.NoLeader({}) : WEAK.SeveralLeaders({ members });
+}
+
+/** Lag is ignored, because the clients are writing. The members' values are compared afterwards. */
+export function whyDataIsWeak(data: SetDataFacts, singleLeader: boolean): Reason | undefined {
+  const { problems, unknown } = assessData(data, Number.POSITIVE_INFINITY);
+  const problem = problems.find(
+    ({ severity, why }) => severity !== 'risk' && (singleLeader || why.reason !== 'MultipleLeaders'),
+  );
+  const silent = unknown.find(({ fact }) => fact === 'state');
+  return (
+    whyMembersAreWeak(data.members, singleLeader) ??
+    problem?.why ??
+    (silent && WEAK.MemberSilent({ member: silent.member, error: silent.why }))
+  );
 }

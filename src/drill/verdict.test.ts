@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { PROFILES } from '../operations/members/index.ts';
 import { PLAIN } from '../operations/why/index.ts';
+import type { Disruption } from './disrupt.ts';
+import { changedPods, unexercisedIn } from './effect.ts';
 import type { Write } from './history.ts';
 import type { Thresholds } from './options.ts';
 import { printHtml } from './print/html.ts';
@@ -8,7 +10,7 @@ import { printJunit } from './print/junit.ts';
 import { printText } from './print/text.ts';
 import type { DrillReport, Measured } from './report.ts';
 import { WEAK } from './strength.ts';
-import { findingsOf, resultOf, settingsToChange, unsafeSettingsIn } from './verdict.ts';
+import { findingsOf, resultOf, settingsToChange, unsafeSettingsIn, withOverallDoubts } from './verdict.ts';
 import { WORKLOADS } from './workloads/index.ts';
 
 const THRESHOLDS: Thresholds = { maxLost: 0, maxPauseMs: 10_000, maxTwoLeadersMs: 0, maxRecoveryMs: 60_000 };
@@ -21,6 +23,7 @@ const CLEAN: Measured = {
       description: 'cut',
       pods: ['db-0'],
       nodes: [],
+      dataVolumes: { 'db-0': ['pv'] },
       evidence: [{ code: 'FileSystemShutDown', subject: 'pv', message: '' }],
       fromMs: 1000,
       toMs: 2000,
@@ -37,6 +40,53 @@ const UNREADABLE = [{ member: 'db-1', error: '<b>&\u001b' }];
 const LONG_PAUSE = { pause: { fromMs: 0, toMs: 12_000 } };
 const TWO = { twoLeaders: [{ members: ['db-0', 'db-1'] as const, fromMs: 0, toMs: 500 }] };
 const STUCK = { recoveryMs: null, weakness: WEAK.NoLeader({}) };
+
+const steps = (...changes: Partial<Disruption>[]) => ({
+  disruptions: changes.flatMap((change) => CLEAN.disruptions.map((each) => ({ ...each, ...change }))),
+});
+function round(changes: Partial<Measured>) {
+  const measured = { ...CLEAN, ...changes };
+  const findings = findingsOf(measured, WRITES, THRESHOLDS);
+  return { name: 'a <round>', result: resultOf(findings), findings, settingsToChange: [], measured };
+}
+
+describe('the proof that a round tested something', () => {
+  const SENTINEL = { pods: [], otherPods: ['sentinel-0'] };
+  it.each<[string, Partial<Disruption>[], string[]]>([
+    ['an empty zone', [{ pods: [] }], ['NoMemberHit']],
+    ['a rollout that replaces nothing', [{ kind: 'roll', pods: [] }], ['NoMemberHit']],
+    ['only another pod', [SENTINEL], ['NoMemberHit']],
+    ['another pod and a member', [SENTINEL, {}], []],
+    ['data beside the claim', [{ dataVolumes: { 'db-0': [null] } }], ['UnsyncedWritesKept']],
+    ['a member whose volumes are unknown', [{ pods: ['db-0', 'db-1'] }], ['UnsyncedWritesKept']],
+    [
+      'a full disk elsewhere',
+      [{ kind: 'disk-full', evidence: [{ code: 'WriteRefused', subject: 'other', message: '' }] }],
+      ['DataVolumeMissed'],
+    ],
+    ['an idle database', [{ fromMs: 20_000 }], ['NoWritesAtFault']],
+    ['a second fault during the outage of the first', [{}, { fromMs: 20_000 }], []],
+  ])('%s', (_, changes, reasons) => {
+    const { result, findings } = round(steps(...changes));
+    expect([result, findings.map(({ reason }) => reason)]).toEqual([
+      reasons.length > 0 ? 'inconclusive' : 'passed',
+      reasons,
+    ]);
+  });
+
+  it('needs a fault in some round, and a client that can see two leaders', () => {
+    const doubts = (changes: Partial<Measured>, watchesLeaders: boolean) =>
+      withOverallDoubts([round(changes)], WRITES, watchesLeaders)[0]?.findings.map(({ reason }) => reason);
+    expect(doubts({}, false)).toEqual([]);
+    expect(doubts(steps({ kind: 'annotate', pods: [] }), false)).toEqual(['NoFault']);
+    expect(doubts({}, true)).toEqual(['LeadersUnobserved']);
+  });
+
+  it('counts the pods that an operation replaced, removed or added', () => {
+    const uids = (pods: Record<string, string>) => new Map(Object.entries(pods));
+    expect(changedPods(uids({ a: '1', b: '2', c: '3' }), uids({ a: '1', b: '4', d: '5' }))).toEqual(['b', 'c', 'd']);
+  });
+});
 
 describe('the verdict', () => {
   it.each<[string, Partial<Measured>, Partial<Thresholds>, string, string[]]>([
@@ -107,6 +157,15 @@ describe('settings', () => {
     expect(blamed({ ...LOST, disruptions, leaders: ['db-1'] })).toEqual(['synchronous_standby_names']);
   });
 
+  it('names the settings that no round exercised', () => {
+    const left = (changes: Partial<Measured>) =>
+      unexercisedIn([round(steps()), round(changes)], unsafe).map(({ risk }) => risk);
+    expect(left(steps({ kind: 'kill' }))).toEqual(['crash', 'failover']);
+    expect(left(steps({ dataVolumes: { 'db-0': ['pv'], 'db-1': ['other'] } }))).toEqual(['crash', 'failover']);
+    expect(left({})).toEqual(['failover']);
+    expect(left({ ...steps({ kind: 'kill' }), leaders: ['db-1'] })).toEqual(['crash']);
+  });
+
   it('asks no single server for a standby', () => {
     expect(unsafeSettingsIn(settings, rules, 1).map(({ setting }) => setting)).toEqual(['fsync']);
   });
@@ -117,19 +176,23 @@ it('has a workload for every built-in profile that holds data', () => {
 });
 
 describe('reports', () => {
-  const round = (measured: Measured) => {
-    const findings = findingsOf(measured, WRITES, THRESHOLDS);
-    return { name: 'a <round>', result: resultOf(findings), findings, settingsToChange: [], measured };
-  };
   const report: DrillReport = {
     ...{ result: 'failed', thresholds: THRESHOLDS, durationMs: 9000, unsafeSettings: [], history: WRITES, nodes: [] },
     database: { namespace: 'default', set: 'db', profile: 'postgresql', customWorkload: false, singleLeader: true },
+    unexercisedSettings: [],
     route: { service: 'db', hosts: ['db'], port: 5432 },
     timings: { nodeLeaseMs: 8000, nodeMonitorGraceMs: 14_000 },
     writes: { acknowledged: 1, refused: 0, unknown: 0, lost: 1 },
     rounds: [CLEAN, { ...CLEAN, ...LOST }, { ...CLEAN, data: { ...DATA, unreadable: UNREADABLE } }].map(round),
     members: [{ name: 'db-0', states: [{ fromMs: 0, toMs: 9000, state: 'ready', node: 'node-1' }] }],
   };
+
+  it('marks an unexercised setting in every format', () => {
+    const unsafeSettings = [{ setting: 'fsync', value: 'off', risk: 'crash', fix: 'set fsync=on' }] as const;
+    const marked = { ...report, unsafeSettings, unexercisedSettings: unsafeSettings };
+    for (const text of [printJunit(marked), printHtml(marked), printText(marked, PLAIN, String)])
+      expect(text).toContain('not exercised');
+  });
 
   it('tells the three results apart in JUnit', () => {
     const xml = printJunit(report);

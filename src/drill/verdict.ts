@@ -1,10 +1,10 @@
 import { type Reason, reasons } from '../operations/base/reason.ts';
 import { counted, listed, plural } from '../operations/base/text.ts';
 import { lengthOf } from './check-timing.ts';
-import type { Disruption } from './disrupt.ts';
-import type { Write } from './history.ts';
+import { missesIn, withDataSpared } from './effect.ts';
+import { isAcknowledged, type Write } from './history.ts';
 import type { Thresholds } from './options.ts';
-import type { Measured, Result, UnsafeSetting } from './report.ts';
+import type { Measured, Result, RoundReport, UnsafeSetting } from './report.ts';
 import type { SettingRule, Settings } from './workloads/workload.ts';
 
 export const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)}s`;
@@ -35,10 +35,19 @@ const DOUBTS = reasons({
   FaultNotRun: (p: { step: string; code: string; why: string }) => `not run: ${p.why}`,
   FaultUnproven: (p: { step: string; why: string }) => `"${p.step}" had no observable effect: ${p.why}`,
   UnsyncedWritesKept: (p: { members: readonly string[] }) =>
-    `no PersistentVolume of ${listed(p.members)} lost power, and only those drop unsynced writes`,
+    `the data of ${listed(p.members)} is not known to be on a PersistentVolume that lost power, and only those drop unsynced writes`,
+  DataVolumeMissed: (p: { step: string; members: readonly string[] }) =>
+    `the data of ${listed(p.members)} is not known to be on a PersistentVolume that "${p.step}" reached`,
+  NoMemberHit: (p: { step: string }) => `"${p.step}" affected no member of the database`,
+  NoFault: (_: Record<string, never>) => 'no step of the scenario disturbed the database',
+  NoWritesAtFault: (p: { step: string; forMs: number }) =>
+    `no write was acknowledged in the ${seconds(p.forMs)} before "${p.step}" began`,
+  WritesUnsteady: (p: { weakness: string }) => `not run, because writes fail even without a fault: ${p.weakness}`,
+  LeadersUnobserved: (_: Record<string, never>) =>
+    'no client inside a member had a write acknowledged, so two leaders would have gone unnoticed',
   MemberUnreadable: (p: { member: string; error: string }) => `cannot read ${p.member}: ${p.error}`,
   TooFewWrites: (p: { acknowledged: number; service: string; error: string }) =>
-    `not run: only ${counted(p.acknowledged, 'write')} through Service ${p.service} succeeded; the last error was: ${p.error}`,
+    `not run: only ${counted(p.acknowledged, 'write')} through Service ${p.service} succeeded (check --service, and --client-labels if a NetworkPolicy applies); the last error was: ${p.error}`,
   UnhealthyWithoutFault: (p: { weakness: string }) =>
     `not at full strength, although no fault was injected: ${p.weakness}`,
   HostOverloaded: (p: { stalledMs: number; limit: string }) =>
@@ -92,8 +101,45 @@ function timingFindings(
   return findings;
 }
 
-const keptUnsyncedWrites = ({ kind, pods, evidence }: Disruption): boolean =>
-  kind === 'power-off' && pods.length > 0 && !evidence.some(({ code }) => code === 'FileSystemShutDown');
+/** Long enough for the slowest --rate. */
+const MAX_IDLE_MS = 10_000;
+
+/** Why the round may have tested nothing. Only its first step needs writes in progress, because that step may stop them. */
+function effectFindings({ disruptions }: Measured, writes: readonly Write[]): Finding[] {
+  const [first] = disruptions;
+  if (first === undefined) return [];
+  const wasWriting = writes.some(
+    (write) => isAcknowledged(write) && write.endMs <= first.fromMs && write.endMs >= first.fromMs - MAX_IDLE_MS,
+  );
+  return [
+    ...(wasWriting ? [] : [FINDINGS.NoWritesAtFault({ step: first.description, forMs: MAX_IDLE_MS })]),
+    ...missesIn(disruptions).map(({ description: step }) => FINDINGS.NoMemberHit({ step })),
+    ...disruptions.flatMap((each): Finding[] => {
+      const members = withDataSpared(each);
+      if (members.length === 0) return [];
+      return each.kind === 'power-off'
+        ? [FINDINGS.UnsyncedWritesKept({ members })]
+        : [FINDINGS.DataVolumeMissed({ step: each.description, members })];
+    }),
+  ];
+}
+
+/** Makes the last round inconclusive if all rounds passed, but the drill as a whole proved too little. */
+export function withOverallDoubts(
+  rounds: readonly RoundReport[],
+  writes: readonly Write[],
+  watchesLeaders: boolean,
+): readonly RoundReport[] {
+  const last = rounds.at(-1);
+  if (last === undefined || rounds.some(({ result }) => result !== 'passed')) return rounds;
+  const disturbed = rounds.some(({ measured }) => measured?.disruptions.some(({ pods }) => pods.length > 0));
+  const sawLeader = writes.some((write) => write.writer.via === 'member' && isAcknowledged(write));
+  const findings = [
+    ...(disturbed ? [] : [FINDINGS.NoFault({})]),
+    ...(watchesLeaders && !sawLeader ? [FINDINGS.LeadersUnobserved({})] : []),
+  ];
+  return rounds.with(-1, { ...last, findings, result: resultOf(findings) });
+}
 
 export function findingsOf(measured: Measured, writes: readonly Write[], thresholds: Thresholds): readonly Finding[] {
   const { data, twoLeaders } = measured;
@@ -109,9 +155,7 @@ export function findingsOf(measured: Measured, writes: readonly Write[], thresho
     ...data.differences.map(({ member, missing }) => FINDINGS.MembersDiffer({ member, count: missing.length })),
     ...(forMs > thresholds.maxTwoLeadersMs ? [FINDINGS.TwoLeaders({ members, forMs })] : []),
     ...timingFindings(measured, thresholds),
-    ...measured.disruptions
-      .filter(keptUnsyncedWrites)
-      .map(({ pods }) => FINDINGS.UnsyncedWritesKept({ members: pods })),
+    ...effectFindings(measured, writes),
     ...data.unreadable.map((each) => FINDINGS.MemberUnreadable(each)),
   ];
 }

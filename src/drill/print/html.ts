@@ -10,7 +10,7 @@ import { lengthOf, tenuresOf } from '../check-timing.ts';
 import type { Write } from '../history.ts';
 import type { DrillReport, Measured, Result, RoundReport } from '../report.ts';
 import { seconds } from '../verdict.ts';
-import { conditionsOf, detailsOf, figuresOf, otherSettings, settingText, titleOf } from './summary.ts';
+import { conditionsOf, detailsOf, figuresOf, otherSettings, titleOf } from './summary.ts';
 
 const TONES: Readonly<Record<Result, Tone>> = { passed: 'good', failed: 'bad', inconclusive: 'unknown' };
 const MAX_ROWS = 200;
@@ -115,7 +115,7 @@ function sectionOf(report: DrillReport, round: RoundReport, index: number): Sect
 
 function pageOf(report: DrillReport): HtmlReport {
   const { acknowledged, lost, refused, unknown } = report.writes;
-  const settings = otherSettings(report).map((setting) => ({ text: settingText(setting) }));
+  const settings = otherSettings(report).map((text) => ({ text }));
   return {
     title: titleOf(report),
     verdict: { text: report.result, tone: TONES[report.result] },

@@ -2,7 +2,7 @@ import { xml } from '../../operations/check/print/junit.ts';
 import { lengthOf } from '../check-timing.ts';
 import type { DrillReport, Result, RoundReport } from '../report.ts';
 import { isFailure } from '../verdict.ts';
-import { detailsOf, figuresOf } from './summary.ts';
+import { detailsOf, figuresOf, otherSettings } from './summary.ts';
 
 /** An inconclusive round is an error, not a skip: CI systems show skips as success. */
 function bodyOf(round: RoundReport): string {
@@ -14,7 +14,10 @@ function bodyOf(round: RoundReport): string {
 }
 
 /** One test case for each round. */
-export function printJunit({ database, rounds, durationMs }: DrillReport): string {
+export function printJunit(report: DrillReport): string {
+  const { database, rounds, durationMs } = report;
+  const settings = otherSettings(report).join('\n');
+  const notes = settings === '' ? '' : `    <system-out>${xml(settings)}</system-out>\n`;
   const name = xml(`${database.namespace}/${database.set}`);
   const count = (result: Result): number => rounds.filter((round) => round.result === result).length;
   const totals = `tests="${rounds.length}" failures="${count('failed')}" errors="${count('inconclusive')}" time="${durationMs / 1000}"`;
@@ -22,5 +25,5 @@ export function printJunit({ database, rounds, durationMs }: DrillReport): strin
     (round, index) =>
       `    <testcase classname="${name}" name="${xml(`${index} ${round.name}`)}" time="${round.measured ? lengthOf(round.measured) / 1000 : 0}">${bodyOf(round)}</testcase>\n`,
   );
-  return `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="perdure drill" ${totals}>\n  <testsuite name="${name}" ${totals}>\n${cases.join('')}  </testsuite>\n</testsuites>\n`;
+  return `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="perdure drill" ${totals}>\n  <testsuite name="${name}" ${totals}>\n${cases.join('')}${notes}  </testsuite>\n</testsuites>\n`;
 }

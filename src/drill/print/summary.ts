@@ -21,7 +21,7 @@ export function totalsOf({ writes, durationMs }: DrillReport): string {
   return `${counted(acknowledged, 'write')} acknowledged, ${lost} found lost, ${refused} refused, ${unknown} unknown, in ${formatGoDuration(Math.round(durationMs / 1000) * 1000)}`;
 }
 
-export const settingText = ({ setting, value, fix }: UnsafeSetting): string =>
+const settingText = ({ setting, value, fix }: UnsafeSetting): string =>
   `${setting} is ${value === '' ? 'empty' : value}: ${fix}`;
 
 /** A shorter fault leaves no time for a failover. */
@@ -49,8 +49,13 @@ export const detailsOf = ({ findings, measured, settingsToChange }: RoundReport)
   ...settingsToChange.map((setting) => `to change: ${settingText(setting)}`),
 ];
 
-/** Unsafe settings that explain no finding. */
-export const otherSettings = ({ unsafeSettings, rounds }: DrillReport): readonly UnsafeSetting[] =>
-  unsafeSettings.filter(
-    ({ setting }) => !rounds.some((round) => round.settingsToChange.some((each) => each.setting === setting)),
-  );
+const TEST_FOR = { crash: 'a power cut of all members', failover: 'a fault that causes a failover' };
+
+/** One line for each unsafe setting that no round exercised, or that explains no finding. */
+export const otherSettings = ({ unsafeSettings, unexercisedSettings, rounds }: DrillReport): readonly string[] =>
+  unsafeSettings.flatMap((unsafe) => {
+    const isSame = ({ setting, risk }: UnsafeSetting): boolean => setting === unsafe.setting && risk === unsafe.risk;
+    if (unexercisedSettings.some(isSame))
+      return `${settingText(unsafe)} (not exercised by any round; that takes ${TEST_FOR[unsafe.risk]})`;
+    return rounds.some(({ settingsToChange }) => settingsToChange.some(isSame)) ? [] : settingText(unsafe);
+  });

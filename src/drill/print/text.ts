@@ -1,6 +1,6 @@
 import type { Paint } from '../../operations/why/index.ts';
 import type { DrillReport, Result } from '../report.ts';
-import { conditionsOf, detailsOf, figuresOf, otherSettings, settingText, titleOf, totalsOf } from './summary.ts';
+import { conditionsOf, detailsOf, figuresOf, otherSettings, titleOf, totalsOf } from './summary.ts';
 
 const INDENT = ' '.repeat('inconclusive'.length + 2);
 
@@ -12,7 +12,7 @@ export function printText(report: DrillReport, paint: Paint, printable: (text: s
     ...(round.measured === undefined ? [] : [`${INDENT}${figuresOf(round.measured)}`]),
     ...detailsOf(round).map((line) => `${INDENT}· ${printable(line)}`),
   ]);
-  const settings = otherSettings(report).map((setting) => `· ${printable(settingText(setting))}`);
+  const settings = otherSettings(report).map((setting) => `· ${printable(setting)}`);
   return [
     ...[paint.bold(titleOf(report)), paint.dim(conditionsOf(report)), '', ...rounds, ''],
     ...(settings.length === 0

@@ -12,6 +12,7 @@ export interface WorkloadFile {
   readonly prepare?: Command;
   readonly port?: number;
   readonly singleLeader?: boolean;
+  readonly dataDirectory?: string;
 }
 
 const isCommand = (value: unknown): boolean =>
@@ -25,6 +26,7 @@ const FIELDS: Readonly<Record<keyof WorkloadFile, readonly [expected: string, is
     prepare: COMMAND,
     port: ['a port number', (value) => Number.isInteger(value) && Number(value) > 0 && Number(value) < 65_536],
     singleLeader: ['true or false', (value) => typeof value === 'boolean'],
+    dataDirectory: ['an absolute path', (value) => typeof value === 'string' && value.startsWith('/')],
   };
 
 /** Throws OperationError. */

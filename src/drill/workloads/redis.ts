@@ -6,6 +6,7 @@ import {
   isNot,
   NOT_LEADER,
   numbersIn,
+  OTHER_SHARD,
   printVariables,
   refused,
   SLOW,
@@ -119,8 +120,7 @@ const ping: Exchange = {
 
 const withoutRedirection = ({ send, reply }: Exchange): Exchange => ({
   send,
-  reply: (lines) =>
-    /^(MOVED|ASK) /.test(lines.at(-1) ?? '') ? refused('the key belongs to another shard') : reply(lines),
+  reply: (lines) => (/^(MOVED|ASK) /.test(lines.at(-1) ?? '') ? OTHER_SHARD : reply(lines)),
 });
 
 export const redis = workload(false);

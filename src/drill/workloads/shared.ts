@@ -11,6 +11,7 @@ export const ACKNOWLEDGED: Reply = { outcome: 'acknowledged' };
 export const refused = (error: string): Reply => ({ outcome: 'refused', error });
 export const unknown = (error: string): Reply => ({ outcome: 'unknown', error });
 export const NOT_LEADER: Reply = refused('the server is not the leader');
+export const OTHER_SHARD: Reply = refused('the key belongs to another shard');
 
 /** Exports the NAME=VALUE lines on standard input, up to an empty line. */
 export const READ_ENV = 'while IFS= read -r line && [ -n "$line" ]; do export "$line"; done';

@@ -1,0 +1,62 @@
+// Whether the database accepts writes steadily. One acknowledgement does not show that: a shard or a client may still fail.
+import type { MemberFacts } from '../operations/base/member-facts.ts';
+import type { Reason } from '../operations/base/reason.ts';
+import { isAcknowledged, type Write } from './history.ts';
+import { WEAK } from './strength.ts';
+import { OTHER_SHARD } from './workloads/shared.ts';
+
+/** Fewer acknowledged writes in a row prove too little. */
+export const MIN_WRITES = 10;
+const MIN_STREAK_MS = 1000;
+/** Each relapse calls for a longer streak, so that waiting for a lucky one does not help. */
+const WRITES_PER_RELAPSE = 4;
+const MAX_WRITES = 100;
+
+interface Streak {
+  /** The first acknowledgement after the last failure. */
+  readonly fromMs: number | undefined;
+  /** Why the streak does not suffice yet. */
+  readonly weakness: Reason | undefined;
+}
+
+/** Judges the writes that client pods began since `sinceMs`. It counts outcomes, not speed, so a slow host only takes longer. */
+export function streakOf(writes: readonly Write[], sinceMs: number): Streak {
+  const all = writes.filter(({ writer }) => writer.via === 'service');
+  const ended = all.filter(({ startMs, endMs }) => startMs >= sinceMs && endMs !== null);
+  const served = new Set<string>();
+  let relapses = 0;
+  for (const { writer, outcome } of ended)
+    if (outcome === 'acknowledged') served.add(writer.name);
+    else if (served.has(writer.name)) relapses++;
+
+  const lastFailure = ended.findLastIndex(({ outcome }) => outcome !== 'acknowledged');
+  const streak = ended.slice(lastFailure + 1).filter(isAcknowledged);
+  const times = streak.map(({ endMs }) => endMs).sort((a, b) => a - b);
+  const [fromMs] = times;
+  const needed = Math.min(MIN_WRITES + WRITES_PER_RELAPSE * relapses, MAX_WRITES);
+  if (streak.length < needed || (times.at(-1) ?? 0) - (fromMs ?? 0) < MIN_STREAK_MS) {
+    const counts = { acknowledged: ended.filter(isAcknowledged).length, sent: ended.length };
+    return { fromMs, weakness: WEAK.WritesFailing({ ...counts, error: ended[lastFailure]?.error || 'no response' }) };
+  }
+  const clients = [...new Set(all.map(({ writer }) => writer.name))];
+  const nodes = clients.filter((name) => !streak.some(({ writer }) => writer.name === name));
+  return { fromMs, weakness: nodes.length === 0 ? undefined : WEAK.ClientsUnserved({ nodes }) };
+}
+
+/** A streak can miss a small shard, so the latest write that each shard's leader got from the client beside it counts too. */
+export function whyShardFails(
+  writes: readonly Write[],
+  facts: readonly Pick<MemberFacts, 'name' | 'role' | 'shard'>[],
+  sinceMs: number,
+): Reason | undefined {
+  for (const { name: member, role, shard } of facts) {
+    if (role !== 'leader' || shard === undefined) continue;
+    const last = writes.findLast(
+      ({ writer, endMs, error }) =>
+        writer.via === 'member' && writer.name === member && endMs !== null && error !== OTHER_SHARD.error,
+    );
+    if (last !== undefined && last.startMs >= sinceMs && last.outcome !== 'acknowledged')
+      return WEAK.ShardUnwritable({ member, error: last.error ?? '' });
+  }
+  return undefined;
+}

@@ -1,0 +1,61 @@
+// What the steps of a round are shown to have done to the database.
+import type { Evidence } from '../cluster/faults/fault.ts';
+import type { Disruption } from './disrupt.ts';
+import type { RoundReport, UnsafeSetting } from './report.ts';
+
+/** The faults that act on volumes, and what must be observed on each. */
+export const VOLUME_EVIDENCE: Readonly<Record<string, Evidence['code']>> = {
+  'power-off': 'FileSystemShutDown',
+  'disk-full': 'WriteRefused',
+  'disk-stall': 'WriteBlocked',
+  'disk-slow': 'WriteSlowed',
+};
+
+/** The members that a fault of volumes hit without being observed on all of their data. */
+export function withDataSpared({ kind, pods, evidence, dataVolumes }: Disruption): readonly string[] {
+  const wanted = VOLUME_EVIDENCE[kind];
+  const wasHit = (volume: string | null): boolean =>
+    evidence.some(({ code, subject }) => code === wanted && subject === volume);
+  return wanted === undefined ? [] : pods.filter((pod) => dataVolumes?.[pod]?.every(wasHit) !== true);
+}
+
+/** A step that is aimed at another pod, such as a Sentinel, counts beside one that hits a member. An annotation need hit nothing. */
+export function missesIn(disruptions: readonly Disruption[]): readonly Disruption[] {
+  const hitMember = disruptions.some(({ pods }) => pods.length > 0);
+  return disruptions.filter(
+    ({ kind, pods, otherPods = [] }) =>
+      kind !== 'annotate' && pods.length === 0 && !(hitMember && otherPods.length > 0),
+  );
+}
+
+/** The names of the pods that were added, removed or replaced. The maps go from name to UID. */
+export const changedPods = (
+  before: ReadonlyMap<string, string>,
+  after: ReadonlyMap<string, string>,
+): readonly string[] =>
+  [...new Set([...before.keys(), ...after.keys()])].filter((name) => before.get(name) !== after.get(name));
+
+/** The unsafe settings whose risk no conclusive round ran. */
+export function unexercisedIn(
+  rounds: readonly RoundReport[],
+  unsafe: readonly UnsafeSetting[],
+): readonly UnsafeSetting[] {
+  const risks = new Set<UnsafeSetting['risk']>();
+  let former: readonly string[] = [];
+  for (const { result, measured } of rounds) {
+    if (measured === undefined) continue;
+    const { disruptions, leaders, twoLeaders } = measured;
+    const failedOver = twoLeaders.length > 0 || leaders.some((leader) => !former.includes(leader));
+    for (const each of result === 'inconclusive' ? [] : disruptions) {
+      const { kind, pods, evidence, dataVolumes = {} } = each;
+      // Only faults have evidence. After a step through the API, the leader hands over in good order.
+      if (failedOver && evidence.length > 0 && pods.some((pod) => former.includes(pod))) risks.add('failover');
+      // A member that keeps its power can make up for what the others lose.
+      const hitAll = Object.keys(dataVolumes).every((member) => pods.includes(member));
+      if (kind === 'power-off' && hitAll && withDataSpared(each).length === 0) risks.add('crash');
+    }
+    former = leaders;
+  }
+  const blamed = rounds.flatMap(({ settingsToChange }) => settingsToChange);
+  return unsafe.filter((each) => !risks.has(each.risk) && !blamed.includes(each));
+}
