@@ -127,7 +127,8 @@ export const scaleDown = (attempt: Attempt, replicas: number) =>
     if (refusal !== undefined) return refusal;
     const held = await follow(attempt, attend, before - replicas);
     const removed = await attend();
-    await stage.scale(before - removed);
+    // Admission queries the members for a scale-up, which can outlast the request.
+    await until('the scale-down is taken back', () => stage.scale(before - removed));
     if (removed === 0) await holdEnds(stage);
     return held;
   });

@@ -38,7 +38,7 @@ export const TROUBLES = {
     'MonitoredMasterDown',
   ],
   'two-leaders': ['MultipleLeaders'],
-  'empty-replica': [...LINK, 'IdentityDiffers', 'MemberRecovering', 'NoMasterMonitored'],
+  'empty-replica': [...LINK, 'IdentityDiffers', 'MemberRecovering', 'NoMasterMonitored', 'PatroniNotRunning'],
   'foreign-member': [
     'IdentityDiffers',
     'WrongUpstream',
@@ -50,7 +50,7 @@ export const TROUBLES = {
     'SentinelMonitorsOther',
   ],
   'empty-leader': ['LeaderIdentityChanged', 'LeaderRewound', 'LeaderLostData', 'AheadOfLeader', 'IdentityDiffers'],
-  'full-disk': ['VolumeFull'],
+  'full-disk': ['VolumeFull', 'DiskFull'],
   'sole-copy': ['SoleCopies', 'OnlyCopy', 'HostsClassicQueue'],
 } satisfies Record<string, readonly string[]>;
 
