@@ -20,13 +20,13 @@ async function ask(stage: Stage, member: string) {
 }
 
 /** Returns the codes by which `why` names the trouble. Volume statistics take a while to arrive. */
-export const namesTrouble = (stage: Stage, trouble: Trouble, { member, looksLike }: Situation) =>
+export const namesTrouble = (stage: Stage, trouble: Trouble, { member, looksLike, isConfigured }: Situation) =>
   until(
     'why names the trouble',
     async () => {
       const { state, codes, error } = await ask(stage, member);
       const named = codes.filter((code) => [trouble, looksLike].some((each) => CODES[each]?.includes(code)));
-      if (state === 'fine' || named.length === 0) throw error;
+      if ((state === 'fine' && !isConfigured) || named.length === 0) throw error;
       return named.join();
     },
     trouble === 'full-disk' ? 70_000 : 5000,

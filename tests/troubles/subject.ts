@@ -21,6 +21,8 @@ export interface Situation {
   readonly writes?: 'accepted' | 'quiet' | 'refused' | 'unreliable';
   /** `why` may also name this, because the database shows nothing else. `down`: the server refuses to start. */
   readonly looksLike?: Trouble | 'down';
+  /** The user has set it up this way, so it is enough that `why` names it as a risk. */
+  readonly isConfigured?: boolean;
   /** Nothing can be read before the repair, so the data is checked after it. */
   readonly unreadable?: boolean;
   /** Whether the data that only one member had still exists. */

@@ -38,10 +38,13 @@ async function addBallast(s: Stage) {
   for (let i = 0; i < 30; i++) await until('the ballast is written', () => s.writer.call('write', 0, 'orders', 20_000));
 }
 
-async function cutLink(s: Stage, leader: string, replica: string) {
-  await s.faults.partition(replica, [leader]);
-  await s.witness.acceptsWrites(`without ${replica}`);
-  await leavesIsr(s, replica);
+/** Cuts off the plain broker. Between two controllers, either side of the cut could be the one that is fenced. */
+async function cutLink(s: Stage, leader: string) {
+  const member = 'kafka-broker-0';
+  await s.faults.partition(member, leader === member ? s.members.slice(0, -1) : [leader]);
+  await s.witness.acceptsWrites(`without ${member}`);
+  await leavesIsr(s, member);
+  return { member };
 }
 
 /** Three nodes that are both controller and broker, and one broker. The leader is that of the writer's partition. */
@@ -78,7 +81,7 @@ export const kafka: Subject = {
   leader: (s) => partition(s).then(({ leader }) => Object.keys(IDS).find((pod) => IDS[pod] === leader)),
   replicates: async (s) => (await partition(s)).isr.length === 3,
   troubles: {
-    'stopped-link': (s, { leader, replica }) => cutLink(s, leader, replica).then(() => ({})),
+    'stopped-link': (s, { leader }) => cutLink(s, leader),
     async 'far-behind'(s, { replica }) {
       const repair = await throttle(s, replica);
       await s.faults.pause(replica);
@@ -88,10 +91,10 @@ export const kafka: Subject = {
       return { repair };
     },
     // Kafka has no read-only mode. It refuses writes while a partition has too few replicas in sync.
-    async 'read-only'(s, { leader, replica }) {
-      await cutLink(s, leader, replica);
+    async 'read-only'(s, { leader }) {
+      const { member } = await cutLink(s, leader);
       await configure(s, TOPIC, 'orders', { 'min.insync.replicas': '3' });
-      return { writes: 'refused', repair: () => configure(s, TOPIC, 'orders', {}) };
+      return { member, writes: 'refused', repair: () => configure(s, TOPIC, 'orders', {}) };
     },
     async 'sole-copy'(s) {
       await create(s, 'single', [100]);
@@ -99,6 +102,7 @@ export const kafka: Subject = {
       const keepsSoleCopy = async () => (await s.writer.call('readAll', 'single')).includes(SOLE);
       return {
         member: 'kafka-broker-0',
+        isConfigured: true,
         keepsSoleCopy,
         repair: () => admin(s, 'deleteTopics', { topics: ['single'] }),
       };

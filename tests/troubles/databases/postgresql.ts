@@ -47,13 +47,12 @@ async function lockOut(s: Stage, leader: string, standbys: readonly string[], ch
   return () => sql(s, leader, "alter role replicator login password 'change-me-too'");
 }
 
+async function outrun(s: Stage, leader: string, replica: string) {
+  await sql(s, leader, "select pg_logical_emit_message(true, 'ballast', repeat('x', 8000000))");
+  await holds(s, replica, 'pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 7e6');
+}
+
 const shared = {
-  async 'far-behind'(s, { leader, replica }) {
-    await sql(s, replica, 'select pg_wal_replay_pause()');
-    await sql(s, leader, "select pg_logical_emit_message(true, 'ballast', repeat('x', 8000000))");
-    await holds(s, replica, 'pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 7e6');
-    return { repair: () => sql(s, replica, 'select pg_wal_replay_resume() where pg_is_in_recovery()') };
-  },
   async 'read-only'(s, { leader }) {
     await alter(s, leader, 'set default_transaction_read_only = on');
     return {
@@ -116,6 +115,11 @@ export const postgresql: Subject = {
   },
   troubles: {
     ...shared,
+    async 'far-behind'(s, { leader, replica }) {
+      await sql(s, replica, 'select pg_wal_replay_pause()');
+      await outrun(s, leader, replica);
+      return { repair: () => sql(s, replica, 'select pg_wal_replay_resume()') };
+    },
     async 'stopped-link'(s, { replica }) {
       const source = await sql(s, replica, 'show primary_conninfo');
       await alter(s, replica, `set primary_conninfo = $$${source} port=1$$`);
@@ -186,6 +190,16 @@ export const patroni: Subject = {
       writes: 'quiet',
       repair: await lockOut(s, leader, [replica]),
     }),
+    // Patroni would resume a paused replay.
+    async 'far-behind'(s, { leader, replica }) {
+      async function signalReplay(signal: string) {
+        const pid = await sql(s, replica, "select pid from pg_stat_activity where backend_type = 'startup'");
+        if (pid !== '') await s.exec(replica, ['sh', '-c', `kill -${signal} ${pid}`]);
+      }
+      await signalReplay('STOP');
+      await outrun(s, leader, replica);
+      return { repair: () => until('replay continues', () => signalReplay('CONT')) };
+    },
     // Patroni's status needs no login, so this is the replication password.
     'wrong-password': async (s, { leader, replica }) => ({
       looksLike: 'stopped-link',

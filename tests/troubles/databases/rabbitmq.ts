@@ -76,7 +76,12 @@ export const rabbitmq: Subject = {
       await evaluate(s, member, declaration('single', 'classic'));
       await s.writer.call('send', 'single', 'sole');
       const keepsSoleCopy = async () => (await s.writer.call('peek', 'single')).includes('sole');
-      return { member, keepsSoleCopy, repair: () => s.exec(member, ['rabbitmqctl', 'delete_queue', 'single']) };
+      return {
+        member,
+        isConfigured: true,
+        keepsSoleCopy,
+        repair: () => s.exec(member, ['rabbitmqctl', 'delete_queue', 'single']),
+      };
     },
     'no-leader': async (s, { leader, replica }) => ({
       writes: 'refused',

@@ -68,6 +68,7 @@ export const sentinels: Subject = {
       await monitor(s, last, 'other', 'redis-data-1.redis-data 6390');
       return {
         member: last,
+        isConfigured: true,
         keepsSoleCopy: async () => (await askAll(s, 'MASTER other')).some(Boolean),
         repair: () => sentinel(s, last, 'REMOVE other'),
       };
