@@ -93,6 +93,7 @@ function replicationProblems(report: MemberFacts, data: SetDataFacts, maxLag: nu
 const problemsOf = (report: MemberFacts, data: SetDataFacts, maxLag: number): readonly DataProblem[] => [
   ...problem(isPartlyReadOnly(report) ? 'risk' : 'blocking', whyNotWritable(report), report.name),
   ...commitProblems(report),
+  ...(report.mayStop?.why?.reason === 'DataOutsideVolume' ? problem('warning', report.mayStop.why, report.name) : []),
   ...replicationProblems(report, data, maxLag),
   ...(data.members.length > 1 ? problem('risk', whyUnique(report), report.name) : []),
 ];

@@ -1,11 +1,16 @@
-// A database on a full disk reports itself writable until the write that fails.
+// What a database does not report about its files: that its disk is full, and that some of them are on no persistent volume.
+import DISK from './disk.sh?raw' with { type: 'text' };
+import { mountHolding } from '../base/facts/lasting.ts';
+import { unless } from '../base/member-facts.ts';
+import { shortened } from '../base/text.ts';
+import { trouble } from './reasons.ts';
 import { isUnknown, unknown } from '../base/fact.ts';
 import { reason } from '../base/reason.ts';
-import type { Report, Session } from '../databases/driver.ts';
+import type { Peer, Report, Session } from '../databases/driver.ts';
 import { shell } from '../databases/shell/script.ts';
 
 const MIN_FREE_KIB = 1024;
-const DF = 'df -Pk -- "$1" && df -Pi -- "$1"';
+
 
 function writesAfter(output: string, directory: string): Report['writes'] {
   const [blocks, inodes] = [...output.matchAll(/ (\d+) +\d+ +(\d+) +(?:\d+%|-) /g)].map(([, total, free]) => ({
@@ -22,21 +27,30 @@ function writesAfter(output: string, directory: string): Report['writes'] {
   );
 }
 
-/** Checks the data directory of each leader that accepts writes by its own account. */
-export async function withDiskChecked(
-  reports: Readonly<Record<string, Report>>,
-  session: Session,
-): Promise<Readonly<Record<string, Report>>> {
-  const checks = session.members.map(async (peer): Promise<[string, Report][]> => {
-    const report = reports[peer.name];
-    const { role, directory, persistent, writes } = report ?? {};
-    if (role !== 'leader' || !directory?.startsWith('/') || persistent === false) return [];
-    if (!writes || isUnknown(writes) || (writes.refusal !== null && !writes.partial)) return [];
-    const found = await session.exec(peer, shell([DF], directory)).then(
-      (output) => writesAfter(output, directory),
-      ({ message }: Error) => unknown(`df failed: ${message}`),
-    );
-    return [[peer.name, { ...report, writes: found ?? writes }]];
+function isPersistent(path: string, { container, pod }: Peer): boolean {
+  const volume = pod.spec.volumes?.find(({ name }) => name === mountHolding(path, container)?.name);
+  return volume !== undefined && !('emptyDir' in volume) && !('ephemeral' in volume);
+}
+
+type Reports = Readonly<Record<string, Report>>;
+
+/** Checks the leader's data directory. Its followers replicate its layout, so what it would lose in a restart, they would too. */
+export async function withDiskChecked(reports: Reports, session: Session): Promise<Reports> {
+  const leader = session.members.find(({ name }) => reports[name]?.role === 'leader');
+  const { directory, persistent, writes } = (leader && reports[leader.name]) ?? {};
+  if (leader === undefined || !directory?.startsWith('/') || persistent === false) return reports;
+  const output = await session.exec(leader, shell([DISK], directory)).catch((error: Error) => error);
+  const accepts = writes && !isUnknown(writes) && (writes.refusal === null || writes.partial);
+  const failed = output instanceof Error;
+  const found = failed ? unknown(`df failed: ${output.message}`) : writesAfter(output, directory);
+  const paths = failed ? [] : (output.match(/(?<=^elsewhere=)\/.*/gm) ?? []);
+  const checked = session.members.map((peer): [string, Report] => {
+    const report = reports[peer.name] ?? {};
+    const path = isPersistent(directory, peer) ? paths.find((each) => !isPersistent(each, peer)) : undefined;
+    const why = failed
+      ? trouble.StorageUnknown({ member: leader.name, error: shortened(output.message) })
+      : path && trouble.DataOutsideVolume({ member: peer.name, directory: shortened(path) });
+    return [peer.name, { ...report, ...(why && report.role != null && { mayStop: unless(why) }), ...(peer === leader && accepts && found && { writes: found }) }];
   });
-  return { ...reports, ...Object.fromEntries((await Promise.all(checks)).flat()) };
+  return { ...reports, ...Object.fromEntries(checked) };
 }

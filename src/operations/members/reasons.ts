@@ -56,6 +56,10 @@ export const trouble = reasons({
     `${p.member} cannot commit: ${p.setting} requires ${counted(p.needed, 'replica')}, and it has ${p.connected}`,
   CommitsUnreplicated: (p: Shortage) =>
     `${p.member} commits asynchronously: ${p.setting} asks for ${counted(p.needed, 'replica')}, and it has ${p.connected}`,
+  DataOutsideVolume: (p: Member & { directory: string }) =>
+    `${p.member} has data in ${p.directory}, which is not on a persistent volume and would be lost with the pod. Move it to a claim`,
+  StorageUnknown: (p: Member & { error: string }) =>
+    `the data directory of ${p.member} could not be examined, which needs df and readlink in its image: ${p.error}`,
   SoleCopies: (p: Member & { count: number; examples: readonly string[] }) =>
     `${p.member} holds the only copy of ${p.examples.length === 0 ? counted(p.count, 'item') : `${p.examples.join(', ')}${p.count > p.examples.length ? ` and ${p.count - p.examples.length} more` : ''}`}`,
 });

@@ -178,6 +178,7 @@ const DATABASES = {
     postgresql,
     {
       IdentityDiffers: { 0: { identity: '8' } },
+      DataOutsideVolume: { 0: { directory: '/data/linked' } },
       DiskFull: { 0: { directory: '/full' } },
       AheadOfLeader: { 2: { received: 99 } },
       ReplicationDown: { 1: { receiver: null } },
@@ -232,6 +233,7 @@ const DATABASES = {
 
 const DF = {
   '/full': 'a 900 900 0 100% /data\na 90 1 89 1% /data\n',
+  '/data/linked': 'a 9000 900 8100 10% /data\nelsewhere=/data/wal\nelsewhere=/tmp/space\n',
   '/roomy': 'a 9000 900 8100 10% /data\na 0 0 0 - /data\n',
 };
 

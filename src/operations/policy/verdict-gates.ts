@@ -19,7 +19,7 @@ export const isPrepared = (pod: Pod, { status: { action } }: Pick<PolicySnapshot
 /** Why the database objects to a restart of this pod. A member that is down takes nothing more with it, unless it is recovering. */
 export function stopGate(pod: Pod, snapshot: PolicySnapshot, purpose: 'Update' | 'Stop'): Reason | null {
   const report = reportOf(pod.metadata.name ?? '', snapshot);
-  const down = isDown(pod, snapshot);
+  const down = isDown(pod, snapshot) && report?.mayStop?.why?.reason !== 'DataOutsideVolume';
   const recovering = report && whyRecovering(report);
   if (recovering || (down && !isPrepared(pod, snapshot))) return recovering ?? null;
   const objection = report && objectionToStop(report);

@@ -31,6 +31,7 @@ export type Fate = 'kept' | 'lost' | 'unknown';
 /** What becomes of the files of a pod that is deleted while its claims stay. */
 export function fateOfFiles(pod: Pod, world: World): Fate {
   if (!hasRun(pod)) return 'kept';
+  if (reportOf(pod, world)?.mayStop?.why?.reason === 'DataOutsideVolume') return 'lost';
   const set = asSet(pod, world);
   if (roleOf(set, world) !== null) {
     const loss = dataLossOf(set, world);

@@ -1,0 +1,21 @@
+# shellcheck shell=sh
+# Prints the free space and inodes of the data directory $1, and "elsewhere=PATH" for each part of the data that it only links to.
+df -Pk -- "$1" && df -Pi -- "$1" || exit
+# linked LINK FILE...: prints the target of a link if one of the files exists.
+linked() {
+  link=$1; shift
+  for file; do
+    [ -e "$file" ] || continue
+    target=$(readlink "$link") || exit
+    echo "elsewhere=$target"
+    return
+  done
+}
+# PostgreSQL's WAL and tablespaces, and MySQL's databases. A tablespace that has only temporary files does not count.
+for each in "$1"/* "$1"/pg_tblspc/*; do
+  [ ! -L "$each" ] || linked "$each" "$each/archive_status" "$each"/PG_*/[0-9]*/* "$each"/*.ibd "$each"/*.frm
+done
+# MariaDB's tables with a DATA DIRECTORY.
+for each in "$1"/*/*.isl; do
+  [ ! -f "$each" ] || echo "elsewhere=$(cat "$each")"
+done

@@ -1,0 +1,24 @@
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { pod } from '../base/testing/objects.ts';
+import { withDiskChecked } from './disk.ts';
+
+it.for([
+  ['a tablespace', 'mkdir -p out/PG_15/5; touch out/PG_15/5/9; ln -s "$PWD/out" data/pg_tblspc/1', 'DataOutsideVolume'],
+  ['the WAL', 'mkdir out/archive_status; ln -s "$PWD/out" data/pg_wal', 'DataOutsideVolume'],
+  ['a table of MariaDB', 'mkdir data/shop; echo "$PWD/out/t.ibd" >data/shop/t.isl', 'DataOutsideVolume'],
+  ['a temporary tablespace', 'mkdir -p out/PG_15/pgsql_tmp; ln -s "$PWD/out" data/pg_tblspc/1', undefined],
+  ['the log', 'touch out/server.log; ln -s "$PWD/out" data/log', undefined],
+])('judges %s outside the claim', async ([, layout, expected], { onTestFinished }) => {
+  const cwd = mkdtempSync(join(tmpdir(), 'perdure-disk-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  execFileSync('sh', ['-ec', `mkdir -p out data/pg_tblspc; ${layout}`], { cwd });
+  const directory = join(cwd, 'data');
+  const members = [{ name: 'db', pod: pod(0), container: { volumeMounts: [{ name: 'data', mountPath: directory }] } }];
+  const exec = async (_, [program, ...args]) => execFileSync(program, args, { encoding: 'utf8' });
+  const { db } = await withDiskChecked({ db: { role: 'leader', directory, writes: { refusal: null } } }, { members, exec });
+  expect([db.mayStop?.why.reason, db.writes]).toEqual([expected, { refusal: null }]);
+});
