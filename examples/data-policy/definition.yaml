@@ -328,6 +328,11 @@ spec:
                         description: When this was recorded.
                         type: string
                         format: date-time
+                      survivors:
+                        description: Members that may still have data whose loss was accepted.
+                        type: array
+                        items:
+                          type: string
                       lost:
                         description: "Set while the leader does not have this data: reason, params and message."
                         type: object

@@ -60,11 +60,15 @@ export function whyMembersAreWeak(facts: readonly MemberFacts[], singleLeader: b
   return members.length === 0 ? WEAK.NoLeader({}) : WEAK.SeveralLeaders({ members });
 }
 
+/** No recovery ends these. A throwaway cluster rarely has the archive, and the drill itself shows what a volume loses. */
+const OF_THE_SET_UP = ['PostgresArchiveFailing', 'DataOutsideVolume'];
+
 /** Lag is ignored, because the clients are writing. The members' values are compared afterwards. */
 export function whyDataIsWeak(data: SetDataFacts, singleLeader: boolean): Reason | undefined {
   const { problems, unknown } = assessData(data, Number.POSITIVE_INFINITY);
   const problem = problems.find(
-    ({ severity, why }) => severity !== 'risk' && (singleLeader || why.reason !== 'MultipleLeaders'),
+    ({ severity, why }) =>
+      severity !== 'risk' && !OF_THE_SET_UP.includes(why.reason) && (singleLeader || why.reason !== 'MultipleLeaders'),
   );
   const silent = unknown.find(({ fact }) => fact === 'state');
   return (

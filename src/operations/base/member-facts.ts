@@ -69,6 +69,8 @@ export interface Commit {
 export interface SoleCopies {
   readonly count: number;
   readonly examples: readonly string[];
+  /** They are writes that bypassed the leader, and not a choice of layout. */
+  readonly errant?: boolean;
 }
 
 export const soleCopiesOf = (names: readonly string[]): SoleCopies => ({
@@ -102,6 +104,8 @@ export interface KnownData {
   readonly position?: number;
   readonly items?: number;
   readonly observedAt: string;
+  /** Members from before a loss that was accepted. MariaDB reuses GTIDs, so they can replicate again and still have the lost data. */
+  readonly survivors?: readonly string[];
   /** Set while the leader does not have this data. `leader` is its name, term and identity. `run` is dropped once it has written past the position. */
   readonly lost?: Reason & { readonly leader: string; readonly run?: string };
 }
@@ -132,6 +136,8 @@ export interface MemberFacts extends SafetyFacts {
   readonly lag?: number;
   /** How far its log extends past that of its leader, which was queried after it. */
   readonly ahead?: number;
+  /** What the assessment should mention, although no gate depends on it. */
+  readonly notices?: readonly { readonly severity: 'warning' | 'risk'; readonly why: Reason }[];
   /** What makes it keep old log files: PostgreSQL's replication slots. */
   readonly retained?: readonly { readonly name: string; readonly bytes: number; readonly active: boolean }[];
   /** The part of the data that it leads or follows, if the database has several leaders. */

@@ -95,7 +95,14 @@ const problemsOf = (report: MemberFacts, data: SetDataFacts, maxLag: number): re
   ...commitProblems(report),
   ...(report.mayStop?.why?.reason === 'DataOutsideVolume' ? problem('warning', report.mayStop.why, report.name) : []),
   ...replicationProblems(report, data, maxLag),
-  ...(data.members.length > 1 ? problem('risk', whyUnique(report), report.name) : []),
+  ...(data.members.length > 1
+    ? problem(
+        report.soleCopies?.known && report.soleCopies.value.errant ? 'warning' : 'risk',
+        whyUnique(report),
+        report.name,
+      )
+    : []),
+  ...(report.notices ?? []).flatMap(({ severity, why }) => problem(severity, why, report.name)),
 ];
 
 function unknownOf(report: MemberFacts, data: SetDataFacts, maxLag: number): readonly UnknownFact[] {

@@ -74,7 +74,9 @@ function recordAfter(
     if (loss !== null) return { ...known, lost: { ...loss, leader: key, run } };
   }
   const { id, position, items } = identity;
+  const survivors = (known?.survivors ?? []).filter((name) => members.some((each) => each.name === name));
   return {
+    ...(survivors.length > 0 && { survivors }),
     ...{ member, identity: id, observedAt: rfc3339(at) },
     setUid: sets.find((set) => ordinalIn(set, member) >= 0)?.metadata.uid ?? '',
     ...(shard !== undefined && { shard }),
@@ -101,6 +103,26 @@ export function withHistory(
     return recordAfter(kept.find(inShard), data.members.filter(inShard), data, sets) ?? [];
   });
   return history.length === 0 ? data : { ...data, history };
+}
+
+/** Starts a new history from the leader's present data. */
+export function withLossAccepted(
+  data: SetDataFacts,
+  stored: readonly KnownData[],
+  sets: readonly StatefulSet[],
+): SetDataFacts {
+  const { history = [] } = withHistory(data, stored, sets);
+  const accepted = withHistory(
+    data,
+    history.filter(({ lost }) => lost === undefined),
+    sets,
+  );
+  // Where the members share an identity, it goes on showing which of them have the old data.
+  const isPerServer = data.members.some(({ identity }) => identity?.known && identity.value.of === 'server');
+  if (!isPerServer || !history.some(({ lost }) => lost)) return accepted;
+  if (accepted.history === undefined) return { ...data, history };
+  const others = (leader: string): string[] => data.members.map(({ name }) => name).filter((name) => name !== leader);
+  return { ...data, history: accepted.history.map((each) => ({ ...each, survivors: others(each.member) })) };
 }
 
 /** Why the database no longer has the data that the policy saw. */

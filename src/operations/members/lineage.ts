@@ -78,9 +78,9 @@ export function lagsOf(member: MemberFacts, data: SetDataFacts): Lags {
   return { received: behind(member.received), applied: behind(member.applied) };
 }
 
-/** The lags to show. Followers without a leader may all be equally far behind, and one without a link misses the next write. */
+/** The lags to show. Followers without a single leader may all be equally far behind, and one without a link misses the next write. */
 export function shownLags(member: MemberFacts, data: SetDataFacts): Lags {
-  if (!data.votes && data.verdicts !== true && leadersIn(data).length === 0) return NO_LAGS;
+  if (!data.votes && data.verdicts !== true && leadersIn(data).length !== 1) return NO_LAGS;
   const lags = lagsOf(member, data);
   const { link } = member;
   return lags.received === 0 && link !== undefined && !(link.known && link.value.receiving) ? NO_LAGS : lags;

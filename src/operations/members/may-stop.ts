@@ -13,7 +13,7 @@ type Quorum = { responding: number; voters: number; quorum: number };
 /** Why a member may not stop now. "It" is that member. */
 export const needed = reasons({
   OnlyCopy: (p: { amount?: number; unit: string; unknown: readonly string[] }) =>
-    `it holds the only ${p.amount === undefined ? 'known copy of the data' : `copy of the last ${p.amount} ${p.unit}`}${p.unknown.length === 0 ? '' : `; the state of ${listed(p.unknown)} is unknown`}`,
+    `${p.amount === undefined ? 'no other member is known to be in sync with it' : `it holds the only copy of the last ${p.amount} ${p.unit}`}${p.unknown.length === 0 ? '' : `; the state of ${listed(p.unknown)} is unknown`}`,
   DivergedWrites: (_: Record<string, never>) =>
     'it is one of several leaders and may hold writes that no other member has',
   NeededForCommits: (p: { leader: string; needed: number; connected: number; setting: string }) =>

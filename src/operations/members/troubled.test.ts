@@ -179,6 +179,9 @@ const DATABASES = {
     {
       IdentityDiffers: { 0: { identity: '8' } },
       DataOutsideVolume: { 0: { directory: '/data/linked' } },
+      PostgresArchiveFailing: { 0: { unarchived: '0001' } },
+      PostgresFsyncOff: { 0: { fsync: false } },
+      PostgresBadSetting: { 0: { badSetting: 'postgresql.conf line 3' } },
       DiskFull: { 0: { directory: '/full' } },
       AheadOfLeader: { 2: { received: 99 } },
       ReplicationDown: { 1: { receiver: null } },
@@ -297,6 +300,11 @@ describe.each(PROFILES.map(({ name }) => name))('the profile %s', (name) => {
         ).toEqual([]);
       }
   });
+});
+
+it('does not count a delayed standby for remote_apply', async () => {
+  const data = await query('postgresql', postgresql({ 0: { waitsForApply: true }, 1: { delayed: true } }));
+  expect(data.members[0].commit.value.by).toEqual(['web-2']);
 });
 
 it('keeps the only electable Elasticsearch node', async () => {

@@ -1,4 +1,5 @@
 // Where the profile's long actions enter a rollout, a scale-down or an eviction.
+
 import { rfc3339 } from '../../base/time.ts';
 import type { ActionStatus } from '../base/data-policy.ts';
 import { isReady } from '../base/facts/pod-facts.ts';
@@ -9,6 +10,7 @@ import type { Step } from '../databases/driver.ts';
 import { hasAction } from '../members/query.ts';
 import { causeOf, responds } from '../members/verdicts.ts';
 import { actionEvent, newAction } from './action-state.ts';
+import { withOverrideWarning } from './data-gates.ts';
 import { type Decision, type DecisionBase, held, holdingWith, overrideCommand } from './decision.ts';
 import { about, gate, progress } from './reasons.ts';
 import { allMembers, isStopped } from './sets.ts';
@@ -41,7 +43,8 @@ export function afterStep(action: ActionStatus, result: Step | Error): ActionSta
 function awaiting(action: ActionStatus, subject: string, snapshot: PolicySnapshot, base: DecisionBase): Decision {
   const isStuck = action.blocked === true || action.error !== undefined;
   const override = isStuck ? overrideCommand(snapshot, subject) : undefined;
-  const why = about(action.member ?? snapshot.facts.name, describeAction(action), override);
+  const state = isStuck ? withOverrideWarning(subject, describeAction(action), snapshot) : describeAction(action);
+  const why = about(action.member ?? snapshot.facts.name, state, override);
   if (action.blocked === true) return holdingWith(why, snapshot, { ...base, action });
   return { ...base, action, phase: 'Updating', why };
 }

@@ -95,6 +95,12 @@ it.each([
   expect(['evict', 'update'].map((action) => outcomeOf({}, action, 2, snapshot))).toEqual([outcome, outcome]);
 });
 
+it('says when an override would delete data, whatever the hold is for', () => {
+  const { why } = decide(snapshotOf({ unready: [1] }, 'destroy'));
+  expect(why).toMatchObject({ reason: 'MemberNotReady', params: { overrideDeletesData: true } });
+  expect(decide(snapshotOf({ unready: [1] }, 'remove')).why.params.overrideDeletesData).toBeUndefined();
+});
+
 it('judges a retried eviction again', () => {
   const status = { permit: { member: 'web-2', uid: 'pod-uid-2', reason: 'Stop', since: ago(1) } };
   expect(outcomeOf({ status }, 'evict')).toBe('yes');
@@ -168,6 +174,12 @@ describe('the history', () => {
     const snapshot = snapshotOf({ ...observing({}, { id: 'b' }, { id: 'b' }), override: 'acceptData' });
     expect(decide(snapshot)).toMatchObject({ overrideUsed: true, events: [{ reason: 'DataAccepted' }] });
     expect(outcomes({ reports: everywhere({ id: 'b' }), status: snapshot.status })).toEqual(all('yes'));
+  });
+
+  it('keeps the claims of replicas that reconnect to a rewound primary with the same GTIDs', () => {
+    const scene = observing({ of: 'server' }, { of: 'server', position: 2 }, { of: 'server' });
+    const { status } = snapshotOf({ ...scene, override: 'acceptData' });
+    expect(outcomes({ ...scene, status })).toEqual(onlyDestroy('MayHoldLostData'));
   });
 
   it('ends with its StatefulSet', () => {

@@ -13,7 +13,7 @@ import { whyCommitsNeed } from '../members/may-stop.ts';
 import { trouble } from '../members/reasons.ts';
 import { containerFor } from '../members/select.ts';
 import { errorOf, responds, verdicts } from '../members/verdicts.ts';
-import { beforeDeletingData, gate, unlessDowntimeAllowed } from './reasons.ts';
+import { beforeDeletingData, gate, overrideDeletesData, unlessDowntimeAllowed } from './reasons.ts';
 import { allMembers } from './sets.ts';
 import { type ObjectSnapshot, type PolicySnapshot, reportOf } from './snapshot.ts';
 
@@ -79,12 +79,21 @@ const deletesData = ({ facts: { set }, spec }: ObjectSnapshot): boolean =>
     ? !spec.allowDataLoss
     : set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete';
 
+/** Whatever a member is held for, its user must learn that an override would destroy its data. */
+export function withOverrideWarning(member: string, why: Reason, snapshot: ObjectSnapshot): Reason {
+  const isLeaving = snapshot.facts.condemned.some(({ metadata }) => metadata.name === member);
+  const destroys =
+    (isLeaving && deletesData(snapshot)) || snapshot.claimsAtRisk?.[member]?.reason === 'ClaimTerminating';
+  return destroys ? overrideDeletesData(member, why) : why;
+}
+
 /**
  * Why the remaining members may not have everything that this one has. A lower position is no proof: a rewound leader overtakes
  * its followers with other writes. A live link is, because the database accepts a follower only on its own history.
  */
 function whyUnproven(report: MemberFacts, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   if (isEmpty(report)) return null;
+  if (data.history?.some(({ survivors }) => survivors?.includes(report.name))) return gate.MayHoldLostData({});
   const remaining = allMembers(snapshot).flatMap(({ name }) => reportOf(name, snapshot) ?? []);
   const [unwritable] = remaining.flatMap((each) => (isPartlyReadOnly(each) ? null : whyNotWritable(each)) ?? []);
   if (unwritable !== undefined) return unwritable;

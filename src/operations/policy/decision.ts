@@ -4,6 +4,7 @@ import { type ActionStatus, OVERRIDE_ANNOTATION, type Permit, type Phase } from 
 import { isReady } from '../base/facts/pod-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
+import { withOverrideWarning } from './data-gates.ts';
 import { type Action, about, holding, progress, type Statement } from './reasons.ts';
 import type { PolicySnapshot } from './snapshot.ts';
 
@@ -97,7 +98,11 @@ export function held(
   snapshot: PolicySnapshot,
   base: DecisionBase,
 ): Decision {
-  return holdingWith(about(name, holding(name, action, closed), overrideCommand(snapshot, name)), snapshot, base);
+  return holdingWith(
+    about(name, holding(name, action, withOverrideWarning(name, closed, snapshot)), overrideCommand(snapshot, name)),
+    snapshot,
+    base,
+  );
 }
 
 export const switchoverRequested = ({ from, to }: Switchover): Statement =>

@@ -1,6 +1,7 @@
 import type { KnownLeader, PolicyStatus } from '../base/data-policy.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import { shortened } from '../base/text.ts';
+import { whySplit } from '../members/health.ts';
 import { responds } from '../members/verdicts.ts';
 import { about, progress, type Statement } from './reasons.ts';
 import { leaderAfter } from './roles.ts';
@@ -30,7 +31,9 @@ export function leadersAfter(
   const events: Statement[] = [];
   for (const shard of [...shards].sort()) {
     const last = before.find((each) => each.shard === shard);
-    const leader = leaderAfter(last, { ...data, members: data.members.filter((each) => shardOf(each) === shard) });
+    const own = { ...data, members: data.members.filter((each) => shardOf(each) === shard) };
+    // A leader has not been replaced while it still accepts writes.
+    const leader = whySplit(own) === null ? leaderAfter(last, own) : last;
     if (leader === undefined) continue;
     const inShard = shard === undefined ? {} : { shard };
     leaders.push({ ...leader, ...inShard });

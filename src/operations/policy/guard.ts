@@ -1,3 +1,4 @@
+import { parseTime } from '../../base/time.ts';
 import type { InformerFactory } from '../../client/informer-factory.ts';
 import { controllerOf, keyOf, objectKey } from '../../client/meta.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -34,6 +35,8 @@ export interface GuardedWrite {
 
 /** Retries after a conflict with another writer of the policy. */
 const MAX_TRIES = 5;
+/** Each renewal of a preparation can make the controller's own write conflict, so a client's retries do not all renew it. */
+const RENEWAL_MS = 20_000;
 /** A kubelet deletes a pod only after its containers have exited. */
 const NODES = /^system:node(:|$)/;
 const CONTROLLERS = /^system:(?!serviceaccount:(?!kube-system:))/;
@@ -162,9 +165,11 @@ export class Guard {
   }
 
   /** Stores the action for the controller to run, or marks it as still wanted. */
-  #prepare({ policy, snapshot }: PolicyTarget, action: ActionStatus): Promise<void> {
+  async #prepare({ policy, snapshot }: PolicyTarget, action: ActionStatus): Promise<void> {
     const { status = {} } = policy;
     const now = this.#options.clock.now();
+    const { uid, wantedAt = '' } = status.action ?? {};
+    if (uid === action.uid && now - parseTime(wantedAt) < RENEWAL_MS) return;
     const started = actionEvent(progress.ActionStarted, action, snapshot);
     const next: PolicyStatus = {
       ...(status.phase === 'Settled' ? withPhase(status, 'Waiting', started, now) : status),

@@ -45,7 +45,7 @@ const hasFormat = ({ members, format }: Formats): string =>
   `${listed(members)} ${members.length === 1 ? 'has' : 'have'} data in format ${format}`;
 const FORMAT_FIX = 'Use an image that can read it, or restore an earlier backup';
 const restartsEmpty = (why: string, { hasFollowers }: Restart): string =>
-  `it is the leader and ${why}, so it may restart empty${hasFollowers ? ' and its followers would replicate that' : ''}. Persist its data on a volume, or set rollout.allowDataLoss`;
+  `it is the leader and ${why}, so it may restart empty${hasFollowers ? ' and its followers would replicate that' : ''}. Make it persist its data on a volume, in a way that its next start reads, or set rollout.allowDataLoss`;
 
 /** Why a member does not count as healthy. */
 export const health = reasons({
@@ -109,6 +109,7 @@ export const gate = reasons({
     `it is the upstream of ${listed(p.members)}. Point that replication at a member that remains`,
   LastPersistentCopy: (_: None) =>
     'none of the remaining members is known to persist its data (for a cache, set rollout.allowDataLoss)',
+  MayHoldLostData: (_: None) => 'it may still have the data that the leader lost, unless you have rebuilt it since',
   ClaimTerminating: (p: { claim: string }) =>
     `its claim ${p.claim} is being deleted, and would go with the pod. Back up its data, then delete the pod yourself`,
   ClaimUnknown: (p: { claim: string; error: string }) =>
@@ -194,7 +195,14 @@ export const beforeDeletingData = (why: Reason): Reason =>
   inContext(
     why,
     { deletesData: true },
-    `its data would be deleted, and ${why.message}. Fix that, or keep the data on a claim with persistentVolumeClaimRetentionPolicy.whenScaled: Retain`,
+    `its data would be deleted, and ${why.message}. To remove it without that proof, keep its data on a claim with persistentVolumeClaimRetentionPolicy.whenScaled: Retain`,
+  );
+
+export const overrideDeletesData = (member: string, why: Reason): Reason =>
+  inContext(
+    why,
+    { overrideDeletesData: true },
+    `${why.message}. An override permanently deletes the data of ${member}`,
   );
 
 export const oneAtATime = (why: Reason): Reason =>

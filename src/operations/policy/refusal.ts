@@ -1,6 +1,7 @@
 import { forbidden, StatusError } from '../../schema/status.ts';
 import { withOverrideHint } from '../base/data-policy.ts';
 import type { Reason } from '../base/reason.ts';
+import { withOverrideWarning } from './data-gates.ts';
 import { overrideCommand } from './decision.ts';
 import type { GuardedWrite } from './guard.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
@@ -20,8 +21,9 @@ function errorFor(kind: GuardedWrite['kind'], name: string, text: string): Statu
 
 /** The guard's rejection of a write. Its status has these causes: `DataPolicy`, the reason's code, and the database's own if it objected. */
 export class Refusal extends StatusError {
-  constructor({ kind, object }: GuardedWrite, { reason, message, params }: Reason, snapshot: ObjectSnapshot) {
+  constructor({ kind, object }: GuardedWrite, why: Reason, snapshot: ObjectSnapshot) {
     const { name = '' } = object.metadata;
+    const { reason, message, params } = withOverrideWarning(name, why, snapshot);
     const { status } = errorFor(kind, name, withOverrideHint(message, overrideCommand(snapshot, name)));
     const { reason: cause = [] } = (params.cause ?? {}) as { reason?: string };
     const causes = [CAUSE, reason, cause].flat().map((code) => ({ reason: code, message }));

@@ -1,4 +1,5 @@
 import type { KubeObject } from '../../schema/object.ts';
+import { isTerminating } from '../base/facts/pod-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { formatBarrier } from './format-barrier.ts';
@@ -19,7 +20,13 @@ export async function whyChangeRejected(
   const [had, wanted] = [before, next].map(({ spec }): number => spec?.replicas ?? 1) as [number, number];
   if (had > 0 && wanted === 0 && whenScaled === 'Delete') return gate.ScaleToZeroDeletesVolumes({});
   const [old, image] = [before, next].map((set) => dataImage(set as unknown as StatefulSet, snapshot));
-  const startsOthers = wanted > had && getsNewTemplate(wanted - 1, snapshot.facts);
+  // Taking a held scale-down back starts no pod, and must work while the members do not answer.
+  const kept = new Set(snapshot.facts.condemned.filter((pod) => !isTerminating(pod)).map((pod) => pod.metadata.name));
+  const first = had + (next.spec?.ordinals?.start ?? 0);
+  const isUndo =
+    wanted - had <= kept.size &&
+    Array.from({ length: wanted - had }).every((_, n) => kept.has(`${snapshot.facts.name}-${first + n}`));
+  const startsOthers = wanted > had && !isUndo && getsNewTemplate(wanted - 1, snapshot.facts);
   if ((old === image && !startsOthers) || (snapshot.status.formats ?? []).length === 0) return null;
   const names = snapshot.facts.members.map(({ name }) => name);
   return formatBarrier(names, await query(), image);

@@ -9,7 +9,7 @@ import {
   withOverrideHint,
 } from '../base/data-policy.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
-import { whyDataLost, withHistory } from '../members/history.ts';
+import { whyDataLost, withHistory, withLossAccepted } from '../members/history.ts';
 import { approvalOf } from './approval.ts';
 import { type Decision, overrideCommand } from './decision.ts';
 import { leadersAfter } from './failovers.ts';
@@ -47,7 +47,9 @@ function learnedFormats(snapshot: PolicySnapshot): readonly ObservedFormat[] {
 /** Compares the reports with the stored history. A cache that may lose its data has none. */
 function compared(data: SetDataFacts, { facts, partners = [], status, spec, override }: ObjectSnapshot): SetDataFacts {
   const sets = [facts, ...partners.map((each) => each.facts)].map(({ set }) => set);
-  return spec.allowDataLoss ? data : withHistory(data, override === ACCEPT_DATA ? [] : (status.history ?? []), sets);
+  return spec.allowDataLoss
+    ? data
+    : (override === ACCEPT_DATA ? withLossAccepted : withHistory)(data, status.history ?? [], sets);
 }
 
 /** Adds what the members reported. */

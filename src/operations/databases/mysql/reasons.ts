@@ -3,6 +3,8 @@ import { counted, listed } from '../../base/text.ts';
 
 type None = Record<string, never>;
 
+const KEEP = 'The primary may have lost data, so back this member up before you rebuild either';
+
 const withError = (errno: number): string => (errno === 0 ? '' : ` with error ${errno}`);
 
 /** MariaDB uses these too. */
@@ -12,9 +14,9 @@ export const mysql = reasons({
   MysqlApplierStopped: (p: { errno: number }) =>
     `its replication SQL thread has stopped${withError(p.errno)}; see SHOW REPLICA STATUS`,
   MysqlErrantTransactions: (p: { count: number; gtids: string; source: string }) =>
-    `it has ${counted(p.count, 'transaction')} that ${p.source} lacks (${p.gtids}); reconcile the data, or rebuild this member`,
+    `it has ${counted(p.count, 'transaction')} that ${p.source} lacks (${p.gtids}). ${KEEP}`,
   MysqlAheadOfSource: (p: { file: string; offset: number; source: string }) =>
-    `it has read up to ${p.file}:${p.offset}, which is not in the binary log of ${p.source}; rebuild this member`,
+    `it has read up to ${p.file}:${p.offset}, which is not in the binary log of ${p.source}. ${KEEP}`,
   MysqlOtherSource: (p: { host: string; source: string }) =>
     `it replicates from ${p.host}, which is not the primary ${p.source}`,
   MysqlLastReplica: (p: { broken: readonly string[] }) =>

@@ -67,5 +67,6 @@ export function localWritesOf({ before }: Sample, primary: Sample | undefined): 
       origin.endsWith(`-${before.id}`) && !known.some((each) => each.origin === origin && each.sequence >= sequence)
     );
   });
-  return soleCopiesOf([...new Set(local)].map((gtid) => `transactions that were written on it, up to GTID ${gtid}`));
+  const names = [...new Set(local)].map((gtid) => `transactions that were written on it, up to GTID ${gtid}`);
+  return { ...soleCopiesOf(names), errant: primary !== undefined };
 }

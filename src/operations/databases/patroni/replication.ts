@@ -7,13 +7,14 @@ import { reason } from '../../base/reason.ts';
 import type { Report, Responses } from '../driver.ts';
 import {
   commitOf,
+  hazardsOf,
   isRow,
   PAUSED,
   type Row,
-  retainedBy,
   type Sender,
   type Server,
   sendersOf,
+  withoutStalled,
   writesOf,
 } from '../postgresql/replication.ts';
 
@@ -82,13 +83,16 @@ export function derive(own: Responses, all: readonly Responses[]): Report {
   const [, config, text] = own.answers;
   const parsed: unknown = typeof text === 'string' && /^\{.*\]\}\s*$/s.test(text) ? JSON.parse(text) : undefined;
   const row = isRow(parsed) ? parsed : undefined;
+  const paused = all.filter((each) => statusOf(each).xlog?.paused);
   const hasConfig = isRecord(config) && !(config instanceof Error);
   return {
-    ...(row && retainedBy(row)),
+    ...(row && hazardsOf(own.peer.name, row)),
     ...(row?.directory && { directory: row.directory }),
     writes: row
       ? writesOf(row)
       : unknown(`cannot query PostgreSQL; set PATRONI_SUPERUSER_PASSWORD in the container (${failure(text)})`),
-    commit: hasConfig ? commitIn(own, all, config, row) : unknown(`GET /config failed: ${failure(config)}`),
+    commit: hasConfig
+      ? withoutStalled(commitIn(own, all, config, row), row, paused)
+      : unknown(`GET /config failed: ${failure(config)}`),
   };
 }

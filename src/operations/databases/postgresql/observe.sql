@@ -1,5 +1,15 @@
 -- One row, on a primary or a standby. "received" is the end of the WAL, and "applied" is what queries see.
 -- A primary's timeline comes from its current WAL file, because the control file is updated only at the next checkpoint.
+-- The block finds a line of the configuration that would keep the server from starting, if the user may read it. pg_file_settings
+-- also has an error for a valid value that needs a restart, and marks that as pending while it is read.
+do $block$ begin
+  perform set_config('perdure.bad_setting', place, true) from (
+    select concat(sourcefile, ' line ', sourceline) as place from pg_file_settings f where error not like '%without restarting%'
+      and (select pending_restart from pg_settings where lower(name) = lower(f.name)) is not true
+    union all select 'pg_hba.conf line ' || line_number from pg_hba_file_rules where error is not null and type is null
+    limit 1) bad;
+exception when insufficient_privilege then null;
+end $block$;
 with server as (select pg_is_in_recovery() as standby),
 wal as (select standby, case when standby then greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
   else pg_current_wal_flush_lsn() end as received from server),
@@ -29,6 +39,11 @@ select json_build_object(
     or (select source in ('user', 'database', 'database user', 'client') from pg_settings where name = 'synchronous_commit')
     or exists (select from overrides where setting ~* '^synchronous_commit=(on|true|remote)')
     or exists (select from pg_stat_activity where wait_event = 'SyncRep'),
+  'waitsForApply', current_setting('synchronous_commit') = 'remote_apply',
+  'badSetting', nullif(current_setting('perdure.bad_setting', true), ''),
+  'fsync', current_setting('fsync')::bool,
+  'unarchived', (select last_failed_wal from pg_stat_archiver
+    where last_failed_time > greatest(last_archived_time, pg_postmaster_start_time())),
   'databases', (select json_agg(d) from (select datname as name, age(datfrozenxid) as age, coalesce(
     (select split_part(setting, '=', 2)::bool from overrides where setdatabase in (0, pg_database.oid) and setrole = 0
       and setting like 'default_transaction_read_only=%' order by setdatabase desc limit 1),

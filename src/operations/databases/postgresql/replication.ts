@@ -1,5 +1,5 @@
 // The safety facts of PostgreSQL, from the row of observe.sql.
-import { type Commit, type Link, soleCopiesOf, type Writes } from '../../base/member-facts.ts';
+import { type Commit, type Link, soleCopiesOf, unless, type Writes } from '../../base/member-facts.ts';
 import { reasons } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
 import type { Peer, Report, Responses } from '../driver.ts';
@@ -28,6 +28,11 @@ export interface Row {
   readonly standbyNames: string;
   /** Whether some sessions commit synchronously. */
   readonly waits: boolean;
+  readonly waitsForApply: boolean;
+  readonly badSetting: string | null;
+  readonly fsync: boolean;
+  /** The WAL segment that the archiver fails on. */
+  readonly unarchived: string | null;
   readonly databases: readonly { readonly name: string; readonly age: number; readonly readOnly: boolean }[];
   readonly slots: readonly {
     readonly name: string;
@@ -40,6 +45,11 @@ export interface Row {
 const why = reasons({
   PostgresReadOnly: (p: { databases: readonly string[] }) =>
     `default_transaction_read_only is on for database ${listed(p.databases)}`,
+  PostgresFsyncOff: (p: { member: string }) => `fsync is off on ${p.member}, so a power loss can corrupt its data`,
+  PostgresArchiveFailing: (p: { member: string; segment: string }) =>
+    `${p.member} cannot archive WAL segment ${p.segment}, so its WAL grows and the archive falls behind; see pg_stat_archiver`,
+  PostgresBadSetting: (p: { member: string; place: string }) =>
+    `${p.member} would not start again, because of an error in ${p.place}`,
   PostgresWraparound: (p: { database: string }) => `database ${p.database} has run out of transaction IDs; vacuum it`,
 });
 
@@ -112,9 +122,26 @@ export function writesOf({ databases }: Row): Writes {
   return { refusal: why.PostgresReadOnly({ databases: readOnly.slice(0, 10) }), partial };
 }
 
-export const retainedBy = ({ slots }: Row): Report => ({
+/** What endangers its storage or its next start. */
+export const hazardsOf = (member: string, { slots, fsync, unarchived: segment, badSetting: place }: Row): Report => ({
+  ...(place && { mayStop: unless(why.PostgresBadSetting({ member, place })) }),
   retained: slots.map(({ name, bytes, active }) => ({ name, bytes, active })),
+  notices: [
+    ...(place ? [{ severity: 'warning', why: why.PostgresBadSetting({ member, place }) } as const] : []),
+    ...(segment ? [{ severity: 'warning', why: why.PostgresArchiveFailing({ member, segment }) } as const] : []),
+    ...(fsync === false ? [{ severity: 'risk', why: why.PostgresFsyncOff({ member }) } as const] : []),
+  ],
 });
+
+/** With remote_apply, a standby that pauses or delays its replay acknowledges nothing in time. */
+export const withoutStalled = (commit: Commit, row: Row | undefined, stalled: readonly Responses[]): Commit =>
+  row?.waitsForApply
+    ? {
+        ...commit,
+        setting: `${commit.setting} with remote_apply`,
+        by: commit.by.filter((name) => !stalled.some(({ peer }) => peer.name === name)),
+      }
+    : commit;
 
 const isStreaming = ({ receiver }: Row): boolean =>
   receiver !== null && (receiver.status ?? 'streaming') === 'streaming';
@@ -139,10 +166,11 @@ export function derive({ peer, answers: [row] }: Responses, all: readonly Respon
   );
   if (row.role === 'leader') {
     const commit = commitOf(row.waits ? row.standbyNames : '', row.senders, servers);
-    return { ...retainedBy(row), writes: writesOf(row), commit };
+    const stalled = all.filter(({ answers: [its] }) => isRow(its) && (its.paused || its.delayed));
+    return { ...hazardsOf(peer.name, row), writes: writesOf(row), commit: withoutStalled(commit, row, stalled) };
   }
   return {
-    ...retainedBy(row),
+    ...hazardsOf(peer.name, row),
     link: linkOf(row, sendersOf(servers).get(peer.name)?.upstream ?? null),
     soleCopies: soleCopiesOf(
       row.slots.filter(({ unique }) => unique).map(({ name }) => `logical replication slot ${name}`),

@@ -16,6 +16,7 @@ export const DISCOVER: Readonly<Record<string, string>> = {
   PERDURE_TLS_CA: path('tls-ca-cert-file'),
   PERDURE_TLS_CERT: path('tls-cert-file'),
   PERDURE_TLS_KEY: path('tls-key-file'),
+  PERDURE_APPENDONLY: `--appendonly[ "']+(yes|no)`,
   PERDURE_RDB: fileName('dbfilename'),
   PERDURE_AOF: fileName('appendfilename'),
   PERDURE_AOF_DIRECTORY: fileName('appenddirname'),

@@ -1,4 +1,4 @@
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2154
 # Prints persistent:true or persistent:false, or neither if that is unknown, and directory=PATH.
 
 # Prints "=VALUE", or nothing if CONFIG is disabled or the setting does not exist.
@@ -20,10 +20,33 @@ saves_at_shutdown() {
   esac
 }
 
+# Prints yes or no if the command line or a configuration file sets appendonly. CONFIG SET does not outlast a restart.
+appends_at_start() {
+  [ -z "${PERDURE_APPENDONLY:-}" ] || { echo "$PERDURE_APPENDONLY"; return; }
+  for file in "$(printf '%s\n' "$server" | tr -d '\r' | sed -n 's/^config_file://p')" /opt/bitnami/*/etc/redis.conf /opt/bitnami/*/etc/valkey.conf; do
+    [ -r "$file" ] || continue
+    sed -nE 's/^[[:space:]]*appendonly[[:space:]]+"?(yes|no).*/\1/p' "$file" | tail -n 1
+    return
+  done
+}
+
+# Redis 6 does not count CONFIG SET apart from our own CONFIG GET.
+was_reconfigured() {
+  case $(cli INFO commandstats) in *'cmdstat_config|set:'* | *cmdstat_config:*) ;; *) return 1 ;; esac
+}
+
+persists() {
+  case $persistence in
+    *aof_enabled:1*aof_last_write_status:err*) echo false ;;
+    # Turning it on at run time starts a rewrite.
+    *aof_enabled:1*aof_rewrite_in_progress:0*aof_rewrite_scheduled:0*aof_last_rewrite_time_sec:-1*) echo true ;;
+    *aof_enabled:1*)
+      if [ "$(appends_at_start)" = yes ] || ! was_reconfigured || [ "$(saves_at_shutdown)" = true ]; then echo true; fi ;;
+    # If it was turned off at run time, the next start loads the old file.
+    *aof_enabled:0*) if [ "$(appends_at_start)" != yes ] || ! was_reconfigured; then saves_at_shutdown; fi ;;
+  esac
+}
+
 persistence=$(cli INFO persistence)
-case $persistence in
-  *aof_enabled:1*aof_last_write_status:err*) echo persistent:false ;;
-  *aof_enabled:1*) echo persistent:true ;;
-  *aof_enabled:0*) echo "persistent:$(saves_at_shutdown)" ;;
-esac
+echo "persistent:$(persists)"
 echo "directory$(setting dir)"

@@ -2,7 +2,7 @@ import { cause } from '../../base/cause.ts';
 import { overrideOf, withoutOverrideHint } from '../../base/data-policy.ts';
 import { stoppedOperator } from '../../base/facts/operator.ts';
 import { policyOf } from '../../base/facts/policy.ts';
-import { fix } from '../../base/finding.ts';
+import { fix, losesData } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import { OVERRIDE_RISK } from '../fixes.ts';
 
@@ -29,6 +29,10 @@ export const heldByPolicy = cause({
     );
     if (phase !== 'Held') return { severity: phase === 'Paused' ? 'note' : 'waits', says, rule: RULE };
     if (override === undefined) return { severity: 'blocks', says, rule: RULE };
-    return { severity: 'blocks', says, rule: RULE, override, ways: [fix('override once', override, OVERRIDE_RISK)] };
+    const effect =
+      status.params?.overrideDeletesData === true
+        ? losesData(`${subject}, which is deleted with the pod`)
+        : OVERRIDE_RISK;
+    return { severity: 'blocks', says, rule: RULE, override, ways: [fix('override once', override, effect)] };
   },
 });

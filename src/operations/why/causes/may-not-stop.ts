@@ -28,7 +28,7 @@ export const mayNotStop = cause({
           ? 'The database reports whether the other members could keep all data available and writable without this one.'
           : data.votes
             ? 'Voters that do not respond do not count towards the quorum. Without a quorum, the database can neither commit writes nor elect a leader.'
-            : "Replication is asynchronous. Writes that no follower has received are lost with the leader's volume, or in a failover.",
+            : 'Writes that only one member has are lost with its volume or in a failover, and synchronous commits stop without their replicas.',
         source: 'docs/why.md, members that keep data',
       },
     };

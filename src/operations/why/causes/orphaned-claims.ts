@@ -5,6 +5,7 @@ import { setFacts } from '../../base/facts/set-facts.ts';
 import { fix, losesData } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import { counted, listed, namesOf, plural } from '../../base/text.ts';
+import { dataHealthOf } from '../data-health.ts';
 import { RETENTION_RULE, sizeAndAge } from '../messages.ts';
 
 /** Claims of members that the StatefulSet no longer has. */
@@ -16,6 +17,8 @@ export const orphanedClaimsOfSet = cause({
     const orphans = orphanedClaims(facts, world);
     if (orphans.length === 0) return null;
     const names = namesOf(orphans);
+    // While the database is in trouble, one of them may be the best copy that is left.
+    const isTroubled = (dataHealthOf(set, world)?.problems ?? []).some(({ severity }) => severity !== 'risk');
     return {
       severity: 'note',
       says: reason(
@@ -30,11 +33,15 @@ export const orphanedClaimsOfSet = cause({
       rule: RETENTION_RULE,
       ways: [
         fix('list the claims', kubectl(facts.namespace, 'get', 'pvc')),
-        fix(
-          `delete ${plural(names, 'it', 'them')} if the data is no longer needed`,
-          kubectl(facts.namespace, 'delete', 'pvc', ...names),
-          losesData(names.length === 1 ? `pvc ${names[0]}` : `these ${names.length} claims`),
-        ),
+        ...(isTroubled
+          ? []
+          : [
+              fix(
+                `delete ${plural(names, 'it', 'them')} if the data is no longer needed`,
+                kubectl(facts.namespace, 'delete', 'pvc', ...names),
+                losesData(names.length === 1 ? `pvc ${names[0]}` : `these ${names.length} claims`),
+              ),
+            ]),
       ],
     };
   },
