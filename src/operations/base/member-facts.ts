@@ -71,6 +71,8 @@ export interface SoleCopies {
   readonly examples: readonly string[];
   /** They are writes that bypassed the leader, and not a choice of layout. */
   readonly errant?: boolean;
+  /** A restart discards them. */
+  readonly volatile?: boolean;
 }
 
 export const soleCopiesOf = (names: readonly string[]): SoleCopies => ({
@@ -130,6 +132,8 @@ export interface MemberFacts extends SafetyFacts {
   readonly learner?: boolean;
   /** Whether it writes its data to disk. */
   readonly persistent?: boolean | null;
+  /** For Redis: it keeps an append-only file. */
+  readonly appends?: boolean;
   /** Where it writes its data, as a path in its container. */
   readonly directory?: string;
   /** How far it is behind its leader in the profile's unit, if positions cannot tell. */

@@ -1,8 +1,9 @@
 import { isRecord } from '../../base/json.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import type { ActionName, Connection } from '../base/data-policy.ts';
-import type { SafetyFact } from '../base/member-facts.ts';
+import type { MemberFacts, SafetyFact } from '../base/member-facts.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
+import type { Reason } from '../base/reason.ts';
 import type { BackupProfile } from './backup-profile.ts';
 import type { Driver, Report, Responses, Session } from './driver.ts';
 
@@ -95,6 +96,8 @@ export interface DataProfile {
   readonly reports?: readonly SafetyFact[];
   /** Built-in profiles only: an answer that has a role, but lacks one of these, counts as no answer. */
   readonly requires?: readonly ('term' | 'received' | 'voters')[];
+  /** Built-in profiles only: why a member would not load its files if its container changed like this. */
+  readonly whyUnreadable?: (report: MemberFacts, before: Container, after: Container) => Reason | null;
   /** Built-in profiles only: of those with the same images, the first that matches is used. Default: it matches. */
   readonly matches?: (container: Container, set: StatefulSet) => boolean;
   /** Built-in profiles only: runs beside `observe`, and names the profile to use instead, if any. It must not reject. */

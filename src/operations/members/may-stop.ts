@@ -1,7 +1,7 @@
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import { type Reason, reasons } from '../base/reason.ts';
 import { counted, listed } from '../base/text.ts';
-import { isDisconnected, whyBroken, whyNotHealthy, whySplit } from './health.ts';
+import { isDisconnected, whyBroken, whyNotHealthy, whySplit, whyUnique } from './health.ts';
 import { whyDataLost } from './history.ts';
 import { factUnknown, isEmpty, lagsOf, leaderOf, leadersIn, newestTerm, whyDiverged } from './lineage.ts';
 import { objectionToStop } from './verdicts.ts';
@@ -42,6 +42,12 @@ export function whyCommitsNeed(name: string, data: SetDataFacts, purpose: 'resta
   return needed.NeededForCommits({ leader: leader.name, connected, ...rule });
 }
 
+/** Why a restart could discard what only this member has. With verdicts, `mayStop` covers that. */
+export const whyRestartDiscards = (member: MemberFacts, { verdicts }: SetDataFacts): Reason | null =>
+  verdicts === true || (member.soleCopies?.known && member.soleCopies.value.volatile !== true)
+    ? null
+    : whyUnique(member);
+
 /** The members that hold the only known copy of some data, or that the quorum needs. */
 export const irreplaceable = (data: SetDataFacts, maxLag: number): readonly Needed[] =>
   data.verdicts === true ? [] : data.votes ? neededVoters(data, maxLag) : onlyCopies(data, maxLag);
@@ -59,6 +65,7 @@ export function neededMembers(data: SetDataFacts, maxLag = 0): readonly Needed[]
       computed.find((each) => each.name === name)?.why,
       whyDiverged(member, data),
       whyCommitsNeed(name, data, 'restart'),
+      whyRestartDiscards(member, data),
     ].find((each) => each != null && each.reason !== 'FactUnknown');
     return why == null ? [] : [{ name, why }];
   });
@@ -105,7 +112,8 @@ export function mayStop(member: MemberFacts, data: SetDataFacts, maxLag = 0): bo
   if (data.verdicts === true ? member.mayStop === undefined : role === null) return null;
   if (whyDataLost(data) || whySplit(data) || neededMembers(data, maxLag).some((each) => each.name === name))
     return false;
-  if (whyDiverged(member, data) || whyCommitsNeed(name, data, 'restart')) return null;
+  if (whyDiverged(member, data) || whyRestartDiscards(member, data) || whyCommitsNeed(name, data, 'restart'))
+    return null;
   // Another member that does not answer could be a second leader, or hold other data.
   if (data.verdicts === true) return data.members.some(({ identity }) => identity?.known === false) ? null : true;
   if (!data.votes && received === null && data.members.length > 1) return null;

@@ -47,6 +47,12 @@ it.each([
     onlyDestroy('LastPersistentCopy'),
     'healthy',
   ],
+  [
+    'a restart discards its sole copy',
+    { 2: { soleCopies: { count: 1, volatile: true } } },
+    ['SoleCopies', 'SoleCopies', 'yes', 'SoleCopies'],
+    'healthy',
+  ],
   ['two others lead', { 1: { role: 'leader' } }, all('MultipleLeaders'), 'failing'],
   [
     'it refuses the login',

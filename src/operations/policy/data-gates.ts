@@ -9,7 +9,7 @@ import { NOT_RUNNING } from '../members/facts.ts';
 import { isPartlyReadOnly, whyNotFollowing, whyNotWritable, whySplit, whyUnique } from '../members/health.ts';
 import { whyDataLost } from '../members/history.ts';
 import { isEmpty, newestTerm, whyDiverged } from '../members/lineage.ts';
-import { whyCommitsNeed } from '../members/may-stop.ts';
+import { whyCommitsNeed, whyRestartDiscards } from '../members/may-stop.ts';
 import { trouble } from '../members/reasons.ts';
 import { containerFor } from '../members/select.ts';
 import { errorOf, responds, verdicts } from '../members/verdicts.ts';
@@ -69,6 +69,7 @@ export function restartGate(pod: Pod, snapshot: PolicySnapshot): Reason | null {
     whyDiverged(report, data) ??
     whyPositionUnknown(report, data) ??
     whyLeaderUnknown(report, data, snapshot) ??
+    (snapshot.spec.allowDataLoss ? null : whyRestartDiscards(report, data)) ??
     commitGate(report.name, snapshot, 'restart')
   );
 }

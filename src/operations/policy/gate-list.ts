@@ -1,4 +1,5 @@
 // The gates of an update, each evaluated by itself. `updateGate` stops at the first that is closed; this is for people who watch.
+
 import { parseTime } from '../../base/time.ts';
 import type { PolicyStatus } from '../base/data-policy.ts';
 import type { Member } from '../base/facts/set-facts.ts';
@@ -13,6 +14,7 @@ import { quorumGate, roleGate } from './gates.ts';
 import { gate, progress } from './reasons.ts';
 import { allMembers } from './sets.ts';
 import { type PolicySnapshot, reportOf, whyUnhealthy } from './snapshot.ts';
+import { lossByTemplate } from './template-loss.ts';
 import { stopGate } from './verdict-gates.ts';
 
 export interface Gate {
@@ -32,7 +34,7 @@ export interface Gate {
 /** The gate that a reason in a policy's status belongs to. */
 const KINDS: Readonly<Partial<Record<Gate['kind'], RegExp>>> = {
   lag: /^MemberLagging$/,
-  format: /^Image/,
+  format: /^(Image|Template)/,
   backup: /^BackupRequired$/,
   leader: /^(PausedBefore|Switchover|NoSwitchoverCandidate$|PossibleLeader|Leader)/,
   quorum: /^(NoLeader$|MultipleLeaders$|Quorum|NeededFor|Stop|Claim|OnlyCopy$|DivergedWrites$)/,
@@ -40,7 +42,7 @@ const KINDS: Readonly<Partial<Record<Gate['kind'], RegExp>>> = {
     /^(Member|PodMissing$|NoProfile$|ProfileNotFound$|Replication|WrongUpstream$|IdentityDiffers$|AheadOfLeader$|FactUnknown$|ReadyButStateUnknown$)/,
 };
 const NEEDS_INTERVENTION =
-  /^(Image|PausedBefore|SwitchoverUnsupported$|SwitchoverLimitReached$|PossibleLeader|Leader|MultipleLeaders$|NoProfile$|ProfileNotFound$|MemberPositionUnknown$|IdentityDiffers$|AheadOfLeader$|WrongUpstream$)/;
+  /^(Image|Template|PausedBefore|SwitchoverUnsupported$|SwitchoverLimitReached$|PossibleLeader|Leader|MultipleLeaders$|NoProfile$|ProfileNotFound$|MemberPositionUnknown$|IdentityDiffers$|AheadOfLeader$|WrongUpstream$)/;
 
 const switchoverNeeded = ({ to }: Switchover): Reason =>
   reasonOf('SwitchoverNeeded', { to }, (p) => `it is the leader, so the policy first requests a switchover to ${p.to}`);
@@ -127,7 +129,10 @@ export function gateList(next: Member, snapshot: PolicySnapshot): readonly Gate[
     turnGate(next, snapshot),
     ...memberGates(next, snapshot),
     { kind: 'quorum', ...outcome(quorumGate(next, snapshot) ?? stop, isKnown) },
-    { kind: 'format', ...outcome(formatBarrier([next.name], snapshot), isKnown) },
+    {
+      kind: 'format',
+      ...outcome(formatBarrier([next.name], snapshot) ?? (next.pod && lossByTemplate(next.pod, snapshot)), isKnown),
+    },
     ...(spec.requireBackupMs === undefined ? [] : [backup]),
     { kind: 'leader', ...outcome(leader, isKnown) },
   ];

@@ -16,6 +16,7 @@ import { gate, health, progress, unlessDowntimeAllowed } from './reasons.ts';
 import { lossIfLeader, lossOnRestart } from './restart-loss.ts';
 import { allMembers } from './sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnavailable, whyUnhealthy } from './snapshot.ts';
+import { lossByTemplate } from './template-loss.ts';
 import { stopGate } from './verdict-gates.ts';
 
 /** Each attempt may interrupt writes. */
@@ -42,7 +43,7 @@ export function updateGate(next: Member, snapshot: PolicySnapshot): GateResult {
   return (
     objection ??
     possibleLeaderGate(next, snapshot) ??
-    (next.pod && restartGate(next.pod, snapshot)) ??
+    (next.pod && (restartGate(next.pod, snapshot) ?? lossByTemplate(next.pod, snapshot))) ??
     roleGate(next, snapshot)
   );
 }

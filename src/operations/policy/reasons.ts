@@ -110,6 +110,8 @@ export const gate = reasons({
   LastPersistentCopy: (_: None) =>
     'none of the remaining members is known to persist its data (for a cache, set rollout.allowDataLoss)',
   MayHoldLostData: (_: None) => 'it may still have the data that the leader lost, unless you have rebuilt it since',
+  TemplateMovesData: (p: { directory: string }) =>
+    `the new template changes its data directory or volume mount, so it would start without the data that is now in ${p.directory}. Undo that change, or move the data first`,
   ClaimTerminating: (p: { claim: string }) =>
     `its claim ${p.claim} is being deleted, and would go with the pod. Back up its data, then delete the pod yourself`,
   ClaimUnknown: (p: { claim: string; error: string }) =>

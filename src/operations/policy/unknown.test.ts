@@ -17,7 +17,7 @@ const TROUBLES = [
   ...[{ receiving: false }, { applying: false }, { upstream: null }, { upstream: 'web-2' }].map((link) => ({ link })),
   ...[{ needed: 2 }, { needed: 1, by: ['web-2'] }, { needed: 1, by: [] }].map((commit) => ({ commit })),
   { writes: { refusal: { reason: 'ReadOnly', params: {}, message: '' } } },
-  { soleCopies: { count: 1 } },
+  ...[{ count: 1 }, { count: 1, volatile: true }].map((soleCopies) => ({ soleCopies })),
   ...[{ healthy: NO }, { mayStop: NO }, { mayLeave: NO }, { silent: 'timeout', persistent: null }],
 ];
 

@@ -107,7 +107,12 @@ export function reportsOf(all: readonly Answer[], peers: readonly Peer[], maxLag
         : own;
     const member = memberFor(pod, set, answers);
     const mayLeave = unless(whyStaying(member, set));
-    if (own.silent !== undefined) return { ...own, mayLeave };
+    // A member has no users to log in as before its initial sync, but the primary knows its state.
+    const syncing = member?.state === 'STARTUP2' && {
+      value: true,
+      why: mongo.MongoMemberState({ state: member.state }),
+    };
+    if (own.silent !== undefined) return { ...own, mayLeave, ...(syncing && { recovering: syncing }) };
     const hasLag = member?.reachable && own.role !== null;
     return {
       ...own,

@@ -6,6 +6,10 @@ export const server = reasons({
     `it has reached maxmemory (${p.maxmemory} bytes) and can evict nothing`,
   RedisTooFewReplicas: (p: { needed: number; connected: number }) =>
     `min-replicas-to-write is ${p.needed}, and it has ${p.connected}`,
+  TemplateEnablesAof: () =>
+    'the new template turns appendonly on, and it would start empty without that file. First run CONFIG SET appendonly yes on it',
+  TemplateChangesFile: () =>
+    'with the new template it would load another file than it writes now, and could start empty. Save its data to that file first',
   SentinelSilent: () => "its Sentinel does not answer on port 26379 with the server's password",
 });
 
@@ -45,6 +49,7 @@ export const sentinel = reasons({
   NoMasterMonitored: () => 'it monitors no master',
   SentinelsNotDiscovered: (p: { master: string; missing: string[] }) =>
     `it has not discovered ${p.missing.join(', ')} for master ${p.master}`,
+  OnlySentinel: (p: { master: string }) => `no remaining Sentinel monitors master ${p.master}`,
   SentinelMonitorsOther: (p: { master: string; address: string; expected: string }) =>
     `it has master ${p.master} at ${p.address}, but the other Sentinels have it at ${p.expected}`,
   ReplicasNotDiscovered: (p: { master: string }) => `it has not discovered the replicas of master ${p.master}`,

@@ -20,6 +20,12 @@ export function identityOf(info: Info): Identity | Unknown {
   };
 }
 
+/** After CONFIG SET appendonly yes, the file is complete only once the first rewrite has ended. */
+export const appendsIn = (info: Info): boolean =>
+  info.get('aof_enabled') === '1' &&
+  info.get('aof_last_bgrewrite_status') === 'ok' &&
+  ['aof_rewrite_in_progress', 'aof_rewrite_scheduled'].every((name) => info.get(name) === '0');
+
 /** Our own connection's buffers count as used memory and are freed again, so a full server hovers around its limit. */
 function isOutOfMemory(info: Info): boolean {
   const policy = info.get('maxmemory_policy') ?? '';
@@ -92,7 +98,7 @@ export function derive(responses: Responses, all: readonly Responses[]): Report 
   const [own, servers] = [serverOf(responses), all.map(serverOf)];
   const { peer, info } = own;
   if (!info.has('role')) return {};
-  const common = { identity: identityOf(info), ...sentinelFacts(own, servers) };
+  const common = { identity: identityOf(info), appends: appendsIn(info), ...sentinelFacts(own, servers) };
   if (info.get('role') === 'master') {
     const replicas = servers
       .filter((each) => linkOf(each, servers).upstream === peer.name)
@@ -101,5 +107,5 @@ export function derive(responses: Responses, all: readonly Responses[]): Report 
   }
   const local =
     info.get('slave_read_only') === '1' ? [] : ['any keys that were written to it (replica-read-only is off)'];
-  return { ...common, link: linkOf(own, servers), soleCopies: soleCopiesOf(local) };
+  return { ...common, link: linkOf(own, servers), soleCopies: { ...soleCopiesOf(local), volatile: true } };
 }

@@ -42,8 +42,8 @@ persists() {
     *aof_enabled:1*aof_rewrite_in_progress:0*aof_rewrite_scheduled:0*aof_last_rewrite_time_sec:-1*) echo true ;;
     *aof_enabled:1*)
       if [ "$(appends_at_start)" = yes ] || ! was_reconfigured || [ "$(saves_at_shutdown)" = true ]; then echo true; fi ;;
-    # If it was turned off at run time, the next start loads the old file.
-    *aof_enabled:0*) if [ "$(appends_at_start)" != yes ] || ! was_reconfigured; then saves_at_shutdown; fi ;;
+    # If the configuration has it on, the next start loads an old file or none.
+    *aof_enabled:0*) if [ "$(appends_at_start)" != yes ]; then saves_at_shutdown; fi ;;
   esac
 }
 

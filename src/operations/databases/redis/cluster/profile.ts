@@ -8,6 +8,7 @@ import { infoOf, modeIn } from '../info.ts';
 import { DISCOVER, LOGIN } from '../login.ts';
 import { cluster as why } from '../reasons.ts';
 import STORAGE from '../storage.sh?raw' with { type: 'text' };
+import { whyUnreadable } from '../template.ts';
 import WRITES from '../writes.sh?raw' with { type: 'text' };
 import COMMANDS from './commands.sh?raw' with { type: 'text' };
 import { isAlone, isFailing, knows, masterOf, type Node, nodeOf } from './nodes.ts';
@@ -79,6 +80,7 @@ function reportOf(node: Node, cluster: Cluster): Report {
     recovering: recovering === undefined ? { value: false } : { value: true, why: recovering },
     mayStop: mayStop(node, cluster),
     identity: node.identity,
+    appends: node.appends,
     writes: node.slots > 0 ? writesOf(node) : null,
     soleCopies: soleCopiesOn(node, cluster),
   };
@@ -177,6 +179,7 @@ export const redisCluster: DataProfile = {
   unit: 'bytes',
   votes: false,
   verdicts: true,
+  whyUnreadable,
   reports: ['identity', 'writes', 'soleCopies'],
   discover: DISCOVER,
   observe: [],

@@ -1,5 +1,5 @@
 import { commandLine } from '../../../base/facts/settings.ts';
-import { unless } from '../../../base/member-facts.ts';
+import { soleCopiesOf, unless } from '../../../base/member-facts.ts';
 import type { Container } from '../../../base/observed.ts';
 import { type Action, askEach, type Report, type Session } from '../../driver.ts';
 import { imageName } from '../../image-name.ts';
@@ -9,6 +9,7 @@ import { infoOf, modeIn } from '../info.ts';
 import { DISCOVER, LOGIN } from '../login.ts';
 import OBSERVE from './observe.sh?raw' with { type: 'text' };
 import {
+  mastersOnlyOf,
   nextReset,
   type Sentinel,
   sentinelOf,
@@ -40,6 +41,7 @@ const reportOf = (sentinel: Sentinel, all: readonly Sentinel[]): Report => ({
   voters: Math.max(0, ...sentinel.masters.map(({ peers }) => peers.length)) + 1,
   healthy: unless(whyUnhealthy(sentinel, all)),
   writes: { refusal: whyMasterDown(sentinel) },
+  soleCopies: soleCopiesOf(mastersOnlyOf(sentinel, all).map((name) => `the configuration of master ${name}`)),
   mayStop: unless(whyNotStop(sentinel, all)),
 });
 
@@ -83,7 +85,7 @@ export const redisSentinel: DataProfile = {
   unit: 'epochs',
   votes: true,
   verdicts: true,
-  reports: ['writes'],
+  reports: ['writes', 'soleCopies'],
   discover: DISCOVER,
   observe: [],
   driver: { observe, actions: { afterStart, afterLeave: forget } },

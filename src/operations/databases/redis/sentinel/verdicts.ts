@@ -105,11 +105,19 @@ export function whyNotStop(
   return undefined;
 }
 
+/** The masters of one Sentinel that none of the others monitors. */
+export const mastersOnlyOf = (sentinel: Sentinel, others: readonly Sentinel[]): readonly string[] =>
+  sentinel.masters
+    .map(({ name }) => name)
+    .filter((name) => !others.some((other) => other !== sentinel && viewOf(other, name)));
+
 /** The Sentinels that remain in the end must reach each quorum. */
 export function whyNotLeave(member: string, all: readonly Sentinel[]): Reason | undefined {
   const leaving = new Set(all.filter((each) => each.leaving || each.name === member).map(({ id }) => id));
   const remaining = all.filter(({ id }) => !leaving.has(id));
   if (remaining.length === 0) return why.NoMasterMonitored({});
+  const [orphan] = all.filter(({ name }) => name === member).flatMap((own) => mastersOnlyOf(own, remaining));
+  if (orphan !== undefined) return why.OnlySentinel({ master: orphan });
   for (const { name: master, down, quorum, peers } of remaining.flatMap(({ masters }) => masters)) {
     if (down) return why.MonitoredMasterDown({ master });
     const left = 1 + peers.filter((peer) => !peer.down && !leaving.has(peer.id)).length;

@@ -1,0 +1,32 @@
+import { commandLine } from '../../base/facts/settings.ts';
+import type { MemberFacts } from '../../base/member-facts.ts';
+import type { Container } from '../../base/observed.ts';
+import type { Reason } from '../../base/reason.ts';
+import { DISCOVER } from './login.ts';
+import { server as why } from './reasons.ts';
+
+const setting = (name: string, container: Container): string | undefined =>
+  new RegExp(DISCOVER[`PERDURE_${name}`]!).exec(commandLine(container))?.[1];
+
+/**
+ * Redis loads only the append-only file if that is on, and starts empty if the file is missing. That harms only a master that
+ * restarts as a master, so not one that Sentinel switches over first, or whose slots have a replica.
+ */
+export function whyUnreadable(
+  { role, term, appends, soleCopies }: MemberFacts,
+  before: Container,
+  after: Container,
+): Reason | null {
+  if (
+    role !== 'leader' ||
+    (soleCopies === undefined ? term !== null : soleCopies.known && soleCopies.value.count === 0)
+  )
+    return null;
+  const changes = (name: string): boolean => setting(name, before) !== setting(name, after);
+  const willAppend = setting('APPENDONLY', after) === 'yes';
+  if (changes('APPENDONLY') && willAppend && appends !== true) return why.TemplateEnablesAof({});
+  const isOff = changes('APPENDONLY') && setting('APPENDONLY', before) === 'yes';
+  return isOff || ['AOF', 'AOF_DIRECTORY', ...(appends ? [] : ['RDB'])].some(changes)
+    ? why.TemplateChangesFile({})
+    : null;
+}

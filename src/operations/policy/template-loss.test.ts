@@ -1,0 +1,40 @@
+import { expect, it } from 'vitest';
+import { container, over, pod } from '../base/testing/objects.ts';
+import { redis } from '../databases/redis/profile.ts';
+import { updateGate } from './gates.ts';
+import { lossByTemplate } from './template-loss.ts';
+import { snapshotOf } from './testing/scene.ts';
+
+const withTemplate = (snapshot, next) =>
+  over(snapshot, { facts: { set: { spec: { template: { spec: { containers: [container(next)] } } } } } });
+const pgdata = (value) => ({ env: [{ name: 'PGDATA', value }] });
+const mount = (more) => ({ volumeMounts: [{ name: 'data', mountPath: '/data', ...more }] });
+
+it.each([
+  ['another directory on the claim', pgdata('/data/other'), 'TemplateMovesData'],
+  ['a directory outside it', pgdata('/tmp/db'), 'TemplateMovesData'],
+  ['another mount path', mount({ mountPath: '/mnt' }), 'TemplateMovesData'],
+  ['a subPath', mount({ subPath: 'pg' }), 'TemplateMovesData'],
+  ['the same files at another path', { ...pgdata('/mnt'), ...mount({ mountPath: '/mnt', subPath: 'db' }) }, undefined],
+])('judges a template with %s', (_, next, expected) => {
+  const snapshot = withTemplate(snapshotOf({}, 'update'), next);
+  expect(updateGate(snapshot.facts.members[2], snapshot)?.reason).toBe(expected);
+});
+
+it.each([
+  ['--appendonly no', '--appendonly yes', { appends: false }, 'TemplateEnablesAof'],
+  ['--appendonly no', '--appendonly yes', { appends: true }, undefined],
+  ['--appendonly no', '--appendonly yes', { appends: false, term: 1 }, undefined],
+  ['--appendonly yes', '', { appends: true }, 'TemplateChangesFile'],
+  ['', '--dbfilename new.rdb', { appends: false }, 'TemplateChangesFile'],
+  ['--dir /data', '--dir /tmp', {}, 'TemplateMovesData'],
+])('judges a Redis master that goes from "%s" to "%s" with %j', (before, after, report, expected) => {
+  const server = (line) => ({ image: 'redis:7', args: [], command: ['sh', '-c', `exec redis-server ${line}`] });
+  const snapshot = withTemplate(
+    snapshotOf({ profile: redis, reports: { 0: { term: null, ...report } } }),
+    server(after),
+  );
+  expect(lossByTemplate(pod(0, { spec: { containers: [container(server(before))] } }), snapshot)?.reason).toBe(
+    expected,
+  );
+});

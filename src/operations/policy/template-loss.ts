@@ -1,0 +1,44 @@
+// Whether a member would still find its data with the new pod template. ConfigMaps are not read.
+import { posix } from 'node:path';
+import { mountHolding, outlivesPod, withPodSpec } from '../base/facts/lasting.ts';
+import { type Container, NOTHING_OBSERVED, type Pod, type StatefulSet } from '../base/observed.ts';
+import type { Reason } from '../base/reason.ts';
+import { shortened } from '../base/text.ts';
+import { World } from '../base/world.ts';
+import { directoriesOf } from '../databases/directories.ts';
+import { databaseOf } from '../databases/identify.ts';
+import { isEmpty } from '../members/lineage.ts';
+import { containerFor } from '../members/select.ts';
+import { responds } from '../members/verdicts.ts';
+import { gate } from './reasons.ts';
+import { type PolicySnapshot, reportOf } from './snapshot.ts';
+
+/** The persistent volume that holds a path, followed by the path within it. */
+function placeOf(path: string, container: Container, set: StatefulSet): string | undefined {
+  const mount = mountHolding(path, container);
+  if (mount === undefined || !outlivesPod(mount.name, set)) return undefined;
+  return posix.join(mount.name, mount.subPath ?? mount.subPathExpr ?? '', posix.relative(mount.mountPath, path));
+}
+
+function configuredIn(container: Container, set: StatefulSet): readonly string[] {
+  const database = databaseOf(set)?.database;
+  const directories =
+    database === undefined ? [] : directoriesOf(database, container, set, new World(NOTHING_OBSERVED, 0));
+  return directories.flatMap(({ holds, path }) => (holds === 'data' && path) || []);
+}
+
+/** A member that does not answer is not held: its update may be what corrects the path. */
+export function lossByTemplate(pod: Pod, snapshot: PolicySnapshot): Reason | null {
+  const { facts, profile, spec } = snapshot;
+  const report = reportOf(pod.metadata.name ?? '', snapshot);
+  const running = withPodSpec(facts.set, pod);
+  const [before, after] = [containerFor(running, profile), containerFor(facts.set, profile)];
+  if (spec.allowDataLoss || !report || !responds(report) || isEmpty(report) || !before || !after) return null;
+  const [had, gets] = [configuredIn(before, running), configuredIn(after, facts.set)];
+  const used = report.directory?.startsWith('/') ? [report.directory] : had;
+  const next = gets.length === 0 || gets.join() === had.join() ? used : gets;
+  const places = next.map((path) => placeOf(path, after, facts.set));
+  const directory = used.find((path) => ![undefined, ...places].includes(placeOf(path, before, running)));
+  if (directory !== undefined) return gate.TemplateMovesData({ directory: shortened(directory) });
+  return profile?.whyUnreadable?.(report, before, after) ?? null;
+}
