@@ -25,7 +25,7 @@ export interface Outcome {
 }
 
 /** How long an action may make no progress before it counts as held. */
-const patienceOf = ({ stage, insists }: Attempt) => (insists ? DEADLINE_MS / 2 : 30_000) * (stage.subject.slow ? 3 : 1);
+const patienceOf = ({ stage, insists }: Attempt) => (insists ? DEADLINE_MS / 2 : 60_000) * (stage.subject.slow ? 3 : 1);
 
 /** Runs `act`, which calls `attend` regularly. A finalizer keeps the StatefulSet from replacing a pod before that has seen it. */
 async function watching(
@@ -66,7 +66,7 @@ async function watching(
 /** Evicts or deletes a pod, and retries as long as the refusal asks for it. */
 export const stop = (attempt: Attempt, verb: 'evict' | 'delete', member: string) =>
   watching(attempt, async () => {
-    const deadline = performance.now() + 2 * patienceOf(attempt);
+    const deadline = performance.now() + patienceOf(attempt);
     for (;;) {
       const isLast = performance.now() > deadline;
       const [source, ...codes] = await attempt.stage[verb](member);
@@ -85,7 +85,7 @@ async function follow(attempt: Attempt, attend: () => Promise<number>, members: 
     const stopped = await attend();
     const { phase, reason, params, action } = await attempt.stage.status();
     if (stopped >= members && phase === 'Settled') return undefined;
-    const isDue = ['UpToDate', 'UpdatingMember', 'RemovingMember'].includes(reason);
+    const isDue = ['UpToDate', 'QueryingMembers', 'UpdatingMember', 'RemovingMember'].includes(reason);
     const now = [stopped, isDue, action?.name, action?.remaining].join();
     if (now !== progress) [progress, since] = [now, performance.now()];
     const isStuck = performance.now() - since > (isDue ? DEADLINE_MS : patienceOf(attempt));

@@ -156,15 +156,17 @@ export class Run {
     );
     // A restart or a switchover may have ended the trouble, so the next action starts from a healthy database.
     if (hasShrunk) await this.discard();
-    else if (hasChanged) await this.#repair(row);
+    else if (hasChanged) await this.#repair(row, action === 'rollout');
   }
 
-  async #repair(row: Row) {
+  /** A rollout that continues may take a member away under the repair. */
+  async #repair(row: Row, isRolling = false) {
     const [stage, { repair }] = [this.#stage, this.#scene];
     this.#scene = undefined;
     try {
       await stage.faults.heal();
-      await repair?.();
+      if (isRolling) await until('the repair succeeds', async () => void (await repair?.()));
+      else await repair?.();
       await stage.healthy();
       if (row === 'healthy')
         return await until('the policy is at rest', async () => (await stage.status()).phase === 'Settled');
