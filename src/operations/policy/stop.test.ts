@@ -404,8 +404,8 @@ describe('a leader that cannot be switched over', () => {
   const profile = { ...PATRONI, handOver: undefined };
   const storing = (volume) => ({
     spec: {
-      containers: [container({ volumeMounts: [{ name: 'v', mountPath: '/data/' }] })],
-      volumes: [{ name: 'v', ...volume }],
+      containers: [container({ volumeMounts: [{ name: 'data', mountPath: '/data/' }] })],
+      volumes: [{ name: 'data', ...volume }],
     },
   });
   const claim = { persistentVolumeClaim: { claimName: 'v' } };
