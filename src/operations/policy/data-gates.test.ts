@@ -4,7 +4,7 @@ import { ago, over } from '../base/testing/objects.ts';
 import { decide } from './decide.ts';
 import { PolicyReader } from './reader.ts';
 import { statusAfter, withAnswers } from './status.ts';
-import { judgeWithoutQuery } from './stop.ts';
+import { judgeStop, judgeWithoutQuery } from './stop.ts';
 import { ACTIONS, KINDS, outcomeOf, snapshotOf } from './testing/scene.ts';
 
 const outcomes = (scene) => Object.keys(ACTIONS).map((action) => outcomeOf(scene, action));
@@ -105,6 +105,17 @@ it('says when an override would delete data, whatever the hold is for', () => {
   const { why } = decide(snapshotOf({ unready: [1] }, 'destroy'));
   expect(why).toMatchObject({ reason: 'MemberNotReady', params: { overrideDeletesData: true } });
   expect(decide(snapshotOf({ unready: [1] }, 'remove')).why.params.overrideDeletesData).toBeUndefined();
+});
+
+it('does not let the database choose a successor that has not applied its log', () => {
+  const profile = { ...KINDS.switching, observe: [{ facts: { applied: {} } }], handOver: { otherwise: {} } };
+  const evict = (reports) => {
+    const snapshot = snapshotOf({ profile, reports });
+    return judgeStop(snapshot.facts.members[0].pod, snapshot, {});
+  };
+  expect(evict({}).switchover.exact).toBeUndefined();
+  expect(evict({ 1: { applied: 1 } }).switchover).toMatchObject({ to: 'web-2', exact: true });
+  expect(evict({ 1: { applied: 1 }, 2: { applied: 1 } }).why.reason).toBe('NoSwitchoverCandidate');
 });
 
 it('judges a retried eviction again', () => {

@@ -64,17 +64,19 @@ export class DatabaseClient {
     action: 'handOver' | 'leave' | 'forget',
     by: string,
     names: Readonly<Record<string, string>>,
+    exact = false,
   ): Promise<string | undefined> {
     const { profile } = target.snapshot;
     if (profile?.[action] === undefined) return undefined;
-    return runAction(profile[action], names, by, this.#access(target, profile)).then(
+    const { otherwise: _, ...first } = profile[action];
+    return runAction(exact ? first : profile[action], names, by, this.#access(target, profile)).then(
       () => undefined,
       (error: Error) => shortened(error.message),
     );
   }
 
-  requestSwitchover(target: Target, { from, to, id = to }: Switchover): Promise<string | undefined> {
-    return this.request(target, 'handOver', from, { leader: from, candidate: to, id });
+  requestSwitchover(target: Target, { from, to, id = to, exact }: Switchover): Promise<string | undefined> {
+    return this.request(target, 'handOver', from, { leader: from, candidate: to, id }, exact);
   }
 
   async step(target: Target, { name, member = '', id, state }: ActionStatus): Promise<Step | Error> {

@@ -42,6 +42,8 @@ export interface Switchover {
   readonly to: string;
   /** The database's own ID for the candidate, if it reports one. */
   readonly id?: string;
+  /** Some follower could not take over, so the request must not fall back to one that lets the database choose. */
+  readonly exact?: true;
 }
 
 /** The fields that every outcome of a decision shares. */

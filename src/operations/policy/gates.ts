@@ -1,8 +1,9 @@
 import { isReady } from '../base/facts/pod-facts.ts';
 import type { Member } from '../base/facts/set-facts.ts';
-import type { SetDataFacts } from '../base/member-facts.ts';
+import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
+import { declares } from '../members/facts.ts';
 import { whyBroken } from '../members/health.ts';
 import { areBothDisconnected, irreplaceable, lagsOf, withoutQuorum } from '../members/may-stop.ts';
 import { trouble } from '../members/reasons.ts';
@@ -140,12 +141,27 @@ export function switchoverTo(
 ): Switchover | undefined {
   const { data, spec } = snapshot;
   const { term = null } = reportOf(from, snapshot) ?? {};
+  const couldLead = (report: MemberFacts): boolean => {
+    const applied = data === null || whyBroken(report, data) !== null ? null : lagsOf(report, data).applied;
+    return report.role === 'follower' && (report.term ?? term) === term && applied !== null && applied <= spec.maxLag;
+  };
   const to = candidates
     .flatMap((member) => (whyUnavailable(member, snapshot) === null ? (reportOf(member.name, snapshot) ?? []) : []))
-    .filter((report) => report.role === 'follower' && (report.term ?? term) === term)
-    .find((report) => {
-      const applied = data === null || whyBroken(report, data) !== null ? null : lagsOf(report, data).applied;
-      return applied !== null && applied <= spec.maxLag;
-    });
-  return to === undefined ? undefined : { from, to: to.name, ...(to.id == null ? {} : { id: to.id }) };
+    .find(couldLead);
+  if (to === undefined) return undefined;
+  const mayChooseBadly =
+    snapshot.profile?.handOver?.otherwise && data?.members.some((each) => each.name !== from && !couldLead(each));
+  return { from, to: to.name, ...(to.id == null ? {} : { id: to.id }), ...(mayChooseBadly && { exact: true }) };
+}
+
+/** What a leader needs before an eviction or deletion. Without a switchover, its database would fail over to a follower that is not ready. */
+export function stepDownGate(name: string, snapshot: PolicySnapshot): GateResult {
+  const { profile, spec } = snapshot;
+  if (profile === undefined || !leadersOf(snapshot).includes(name) || !canSwitchOver(name, snapshot)) return null;
+  const others = allMembers(snapshot).filter((member) => member.name !== name);
+  const mustWait = others.length > 0 && !profile.votes && !spec.allowDowntime && declares(profile, 'applied');
+  return (
+    switchoverTo(name, others, snapshot) ??
+    (mustWait ? gate.NoSwitchoverCandidate({ candidates: others.map((each) => each.name) }) : null)
+  );
 }

@@ -9,7 +9,7 @@ import { drainGate, preparationOf } from './actions.ts';
 import { databaseGate, restartGate, withoutProfile } from './data-gates.ts';
 import { type GateResult, isStale, isSwitchover, permitFor, type Switchover } from './decision.ts';
 import { formatBarrier } from './format-barrier.ts';
-import { canSwitchOver, switchoverTo, updateGate } from './gates.ts';
+import { stepDownGate, updateGate } from './gates.ts';
 import { stillDown } from './permit.ts';
 import { gate, oneAtATime } from './reasons.ts';
 import { lossIfLeader, lossOnRestart } from './restart-loss.ts';
@@ -20,7 +20,6 @@ import {
   getsNewTemplate,
   imageOf,
   isObserved,
-  leadersOf,
   type ObjectSnapshot,
   type PolicySnapshot,
   reportOf,
@@ -200,12 +199,7 @@ export function judgeStop(pod: Pod, snapshot: PolicySnapshot, request: StopReque
   const needed = irreplaceable(data, spec.maxLag).find((each) => each.name === name);
   const closed = needed?.why ?? databaseGate(snapshot) ?? otherUnhealthy(name, snapshot) ?? restartGate(pod, snapshot);
   if (closed !== null || data.verdicts === true) return restart(closed, pod, snapshot);
-  const switches = leadersOf(snapshot).includes(name) && canSwitchOver(name, snapshot);
-  return restart(
-    (switches ? switchoverTo(name, allMembers(snapshot), snapshot) : null) ?? lossOnRestart(pod, snapshot),
-    pod,
-    snapshot,
-  );
+  return restart(stepDownGate(name, snapshot) ?? lossOnRestart(pod, snapshot), pod, snapshot);
 }
 
 /** Updates and removals pass the policy's gates whichever client deletes the pod, even while the policy is paused. */
