@@ -1,5 +1,6 @@
 const LINK = [
   'ReplicationDown',
+  'KafkaMetadataBehind',
   'MysqlReceiverStopped',
   'MasterLinkDown',
   'MonitoredMasterDown',
@@ -32,6 +33,7 @@ export const TROUBLES = {
   'no-leader': [
     'NoLeader',
     'MongoNoPrimary',
+    'QueueWithoutLeader',
     'EtcdNoLeader',
     'SlotsNotServed',
     'ClusterStateFail',
