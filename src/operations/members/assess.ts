@@ -4,7 +4,7 @@ import { type MemberFacts, SAFETY_FACTS, type SafetyFact, type SetDataFacts } fr
 import type { Reason } from '../base/reason.ts';
 import { shortened } from '../base/text.ts';
 import { NOT_RUNNING } from './facts.ts';
-import { isPartlyReadOnly, whyNotHealthy, whyNotWritable, whySplit, whyUnique } from './health.ts';
+import { isPartlyReadOnly, whyBroken, whyNotHealthy, whyNotWritable, whySplit, whyUnique } from './health.ts';
 import { whyDataLost } from './history.ts';
 import { lagsOf, leaderOf, whyDiverged } from './lineage.ts';
 import { trouble } from './reasons.ts';
@@ -78,14 +78,19 @@ function commitProblems({ name: member, commit }: MemberFacts): readonly DataPro
 
 function replicationProblems(report: MemberFacts, data: SetDataFacts, maxLag: number): readonly DataProblem[] {
   const { name: member, link } = report;
-  const [diverged, unhealthy] = [whyDiverged(report, data), whyNotHealthy(report, data, maxLag)];
+  // Lag means nothing between the logs of several leaders.
+  const isSplit = whySplit(data) !== null;
+  const [diverged, unhealthy] = [
+    whyDiverged(report, data),
+    (isSplit ? whyBroken : whyNotHealthy)(report, data, maxLag),
+  ];
   if (unhealthy !== null)
     return [
       ...problem('blocking', diverged, member),
       ...problem('warning', unhealthy.reason === diverged?.reason ? null : unhealthy, member),
     ];
   const { applied: lag } = lagsOf(report, data);
-  if (data.verdicts === true || report.role !== 'follower' || lag === null || lag <= maxLag) return [];
+  if (isSplit || data.verdicts === true || report.role !== 'follower' || lag === null || lag <= maxLag) return [];
   const severity = link?.known && link.value.delayed === true ? 'risk' : 'warning';
   return problem(severity, trouble.ApplyLagging({ member, lag, unit: data.unit }), member);
 }

@@ -46,6 +46,8 @@ export function whyBroken(report: MemberFacts, data: SetDataFacts): Reason | nul
 
 function whyBehind(report: MemberFacts, data: SetDataFacts, maxLag: number): Reason | null {
   const { name: member, term, silent, role } = report;
+  const split = role === 'leader' ? whySplit(data) : null;
+  if (split !== null) return split;
   const latestTerm = newestTerm(data.members);
   if (term !== null && term < latestTerm) return trouble.MemberTermOutdated({ member, term, latestTerm });
   const lag = lagsOf(report, data).received;

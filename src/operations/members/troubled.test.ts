@@ -207,6 +207,7 @@ const DATABASES = {
       ReplicationDown: { 1: { master_link_status: 'down' } },
       IdentityDiffers: { 1: { master_replid: 'b' } },
       RedisCannotPersist: { 0: { ping: 'MISCONF' } },
+      SoleCopies: { 1: { db0: 'keys=6,expires=0' } },
       RedisOutOfMemory: { 0: { maxmemory: 5, used_memory: 6, maxmemory_policy: 'volatile-lru' } },
       CommitsBlocked: { 0: { min_slaves_good_slaves: 2, min_replicas_to_write: 3 } },
     },

@@ -118,6 +118,20 @@ it('does not let the database choose a successor that has not applied its log', 
   expect(evict({ 1: { applied: 1 }, 2: { applied: 1 } }).why.reason).toBe('NoSwitchoverCandidate');
 });
 
+it('does not remove the good follower first if the next removal would be held', () => {
+  const toOne = (report) => {
+    const snapshot = snapshotOf({ reports: { 1: report } }, 'destroy');
+    const { members, condemned } = snapshot.facts;
+    return decide(over(snapshot, { facts: { members: [members[0]], condemned: [...condemned, members[1].pod] } })).why
+      .reason;
+  };
+  expect([{}, DOWN, { silent: 'timeout' }].map(toOne)).toEqual([
+    'RemovingMember',
+    'ReplicationDown',
+    'MemberStateUnknown',
+  ]);
+});
+
 it('judges a retried eviction again', () => {
   const status = { permit: { member: 'web-2', uid: 'pod-uid-2', reason: 'Stop', since: ago(1) } };
   expect(outcomeOf({ status }, 'evict')).toBe('yes');

@@ -129,12 +129,16 @@ function whyContentsNeeded(pod: Pod, data: SetDataFacts, snapshot: PolicySnapsho
 }
 
 /** Another member that is being scaled away could be a second leader, and would be left as the only replica when its own removal is held. */
-function whyOtherLeaverUnknown(pod: Pod, snapshot: PolicySnapshot): Reason | null {
+function otherLeaversGate(pod: Pod, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   for (const other of snapshot.facts.condemned.filter((each) => each !== pod && isReady(each))) {
     const { name: member = '' } = other.metadata;
     const report = reportOf(member, snapshot);
     if (report?.silent !== undefined && !responds(report))
       return trouble.MemberStateUnknown({ member, ...errorOf(report) });
+    if (report?.role !== 'follower' || data.votes || data.verdicts === true) continue;
+    const needsLink = deletesData(snapshot) && !isEmpty(report);
+    const why = whyDiverged(report, data) ?? (needsLink ? whyNotFollowing(report, data) : null);
+    if (why !== null) return why;
   }
   return null;
 }
@@ -152,7 +156,7 @@ export function departureGate(pod: Pod, data: SetDataFacts, snapshot: PolicySnap
   if (members.length > 0) return gate.FeedsReplicas({ members });
   return (
     whyContentsNeeded(pod, data, snapshot) ??
-    whyOtherLeaverUnknown(pod, snapshot) ??
+    otherLeaversGate(pod, data, snapshot) ??
     commitGate(name, snapshot, 'removal')
   );
 }

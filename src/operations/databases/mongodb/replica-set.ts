@@ -121,11 +121,14 @@ export function whyNeeded(member: Member, set: ReplicaSet, removed = false): Rea
   return current >= required ? null : mongo.MongoWriteMajority({ remaining: current, majority: needed, unavailable });
 }
 
+/** A member that is this far behind does not acknowledge a write within a client's usual timeout. */
+const STALLED_SECONDS = 30;
+
 /** Why writes with the default write concern are not acknowledged. An arbiter can keep a primary that has too few secondaries. */
 export function whyUnacknowledged({ members, defaultW = 1 }: ReplicaSet): Reason | null {
   const counted = members.filter(({ config }) => typeof defaultW === 'number' || config.votes > 0);
   const writers = counted.filter(({ config }) => !config.arbiterOnly);
   const needed = typeof defaultW === 'number' ? defaultW : Math.min(Math.floor(counted.length / 2) + 1, writers.length);
-  const up = writers.filter(({ reachable }) => reachable).length;
+  const up = writers.filter(({ reachable, behind }) => reachable && behind <= STALLED_SECONDS).length;
   return up < needed ? mongo.MongoWriteConcernUnmet({ up, needed }) : null;
 }

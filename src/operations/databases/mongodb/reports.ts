@@ -1,5 +1,5 @@
 import { unknown } from '../../base/fact.ts';
-import { type DatabaseVerdict, unless, YES } from '../../base/member-facts.ts';
+import { type DatabaseVerdict, soleCopiesOf, unless, YES } from '../../base/member-facts.ts';
 import type { Reason } from '../../base/reason.ts';
 import { outside, type Peer, type Report } from '../driver.ts';
 import type { Answer } from './answer.ts';
@@ -72,7 +72,13 @@ function safetyFacts({ state, config, lock, lockError = 'no answer' }: Answer, s
   if (state !== 'PRIMARY' && state !== 'STANDALONE') return { ...facts, writes: null };
   if (lock === undefined) return { ...facts, writes: unknown(`currentOp or serverStatus failed: ${lockError}`) };
   const unacknowledged = 'reason' in set ? null : whyUnacknowledged(set);
-  return { ...facts, writes: { refusal: lock === null ? unacknowledged : mongo.MongoWritesLocked({ command: lock }) } };
+  const others = 'reason' in set ? [] : set.members.filter((each) => each !== set.primary && !each.config.arbiterOnly);
+  const isUncopied = others.length > 0 && others.every(({ reachable, behind }) => !reachable || behind > 0);
+  return {
+    ...facts,
+    soleCopies: soleCopiesOf(isUncopied ? ['its latest writes'] : []),
+    writes: { refusal: lock === null ? unacknowledged : mongo.MongoWritesLocked({ command: lock }) },
+  };
 }
 
 /** The facts and verdicts of each pod. */

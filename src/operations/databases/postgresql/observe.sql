@@ -1,12 +1,14 @@
 -- One row, on a primary or a standby. "received" is the end of the WAL, and "applied" is what queries see.
 -- A primary's timeline comes from its current WAL file, because the control file is updated only at the next checkpoint.
--- The block finds a line of the configuration that would keep the server from starting, if the user may read it. pg_file_settings
+-- The block finds what would keep the server from starting again in its role, if the user may read it. pg_file_settings
 -- also has an error for a valid value that needs a restart, and marks that as pending while it is read.
 do $block$ begin
   perform set_config('perdure.bad_setting', place, true) from (
     select concat(sourcefile, ' line ', sourceline) as place from pg_file_settings f where error not like '%without restarting%'
       and (select pending_restart from pg_settings where lower(name) = lower(f.name)) is not true
     union all select 'pg_hba.conf line ' || line_number from pg_hba_file_rules where error is not null and type is null
+    union all select 'its data directory, which has no standby.signal' where pg_is_in_recovery() and not exists
+      (select from unnest('{standby.signal,recovery.signal,recovery.conf}'::text[]) f where (pg_stat_file(f, true)).size is not null)
     limit 1) bad;
 exception when insufficient_privilege then null;
 end $block$;

@@ -49,7 +49,7 @@ const why = reasons({
   PostgresArchiveFailing: (p: { member: string; segment: string }) =>
     `${p.member} cannot archive WAL segment ${p.segment}, so its WAL grows and the archive falls behind; see pg_stat_archiver`,
   PostgresBadSetting: (p: { member: string; place: string }) =>
-    `${p.member} would not start again, because of an error in ${p.place}`,
+    `${p.member} would not start again in its role, because of an error in ${p.place}`,
   PostgresWraparound: (p: { database: string }) => `database ${p.database} has run out of transaction IDs; vacuum it`,
 });
 

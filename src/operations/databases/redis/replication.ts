@@ -1,21 +1,37 @@
 // The safety facts of Redis and Valkey, from INFO and writes.sh.
+
 import { type Unknown, unknown } from '../../base/fact.ts';
 import { commandLine } from '../../base/facts/settings.ts';
-import { type Commit, type Identity, type Link, soleCopiesOf, unless, type Writes } from '../../base/member-facts.ts';
+import {
+  type Commit,
+  type Identity,
+  type Link,
+  type SoleCopies,
+  soleCopiesOf,
+  unless,
+  type Writes,
+} from '../../base/member-facts.ts';
+import { counted } from '../../base/text.ts';
 import { isHostOf, type Peer, type Report, type Responses } from '../driver.ts';
 import { type Info, infoOf } from './info.ts';
 import { cluster, server as why } from './reasons.ts';
 
+const keyspaceIn = (info: Info): readonly string[] =>
+  [...info].flatMap(([name, line]) => (/^db\d+$/.test(name) ? line : []));
+
+/** The number of keys without an expiry. */
+const lastingKeysIn = (info: Info): number =>
+  keyspaceIn(info)
+    .map((line) => /keys=(\d+),expires=(\d+)/.exec(line) ?? [])
+    .reduce((sum, [, keys, expiring]) => sum + Number(keys) - Number(expiring), 0);
+
 export function identityOf(info: Info): Identity | Unknown {
   const [id, parent] = [info.get('master_replid'), info.get('master_replid2')];
   if (id === undefined || info.get('loading') !== '0') return unknown('it has not loaded its data set');
-  const databases = [...info]
-    .filter(([name]) => /^db\d+$/.test(name))
-    .map(([, line]) => /keys=(\d+),expires=(\d+)/.exec(line) ?? []);
   const until = Number(info.get('second_repl_offset')) - 1;
   return {
-    ...{ id, of: 'stream', position: Number(info.get('master_repl_offset')), empty: databases.length === 0 },
-    items: databases.reduce((sum, [, keys, expiring]) => sum + Number(keys) - Number(expiring), 0),
+    ...{ id, of: 'stream', position: Number(info.get('master_repl_offset')), empty: keyspaceIn(info).length === 0 },
+    items: lastingKeysIn(info),
     ...(parent !== undefined && until >= 0 && { parent: { id: parent, until } }),
   };
 }
@@ -76,6 +92,25 @@ function linkOf({ peer, info }: Server, servers: readonly Server[]): Link {
   return { source, upstream: upstream?.peer.name ?? null, receiving: true, applying: true };
 }
 
+/** A key takes at least this much of the replication stream, which bounds what writes between two answers can explain. */
+const MIN_BYTES_PER_KEY = 7;
+
+/** A replica keeps the keys that were written to it after it is made read-only again, until its next full sync. */
+function localKeysOf(info: Info, servers: readonly Server[]): SoleCopies {
+  const master = servers.find(
+    (each) => each.info.get('role') === 'master' && each.info.get('master_replid') === info.get('master_replid'),
+  );
+  const gap = Math.abs(Number(info.get('master_repl_offset')) - Number(master?.info.get('master_repl_offset')));
+  const excess = master === undefined ? 0 : lastingKeysIn(info) - lastingKeysIn(master.info);
+  if (excess > 0 && excess * MIN_BYTES_PER_KEY > gap)
+    return { ...soleCopiesOf([`${counted(excess, 'key')} that its master lacks`]), volatile: true, errant: true };
+  const isWritable = info.get('slave_read_only') !== '1';
+  return {
+    ...soleCopiesOf(isWritable ? ['any keys that were written to it (replica-read-only is off)'] : []),
+    volatile: true,
+  };
+}
+
 const hasSentinel = ({ pod, container }: Peer): boolean =>
   (pod.spec?.containers ?? []).some(
     (each) =>
@@ -92,20 +127,42 @@ function sentinelFacts({ peer, info }: Server, servers: readonly Server[]): Repo
   };
 }
 
+/** After a failover by hand, the former master would restart as a master, and the present one as its replica. */
+function roleFacts({ peer, info }: Server, servers: readonly Server[]): Report {
+  const line = commandLine(peer.container);
+  const hosts = [...line.matchAll(/(?:replicaof|slaveof)[ "']+([\w.-]+)/g)].map(([, host]) => host!);
+  const named = servers.filter((each) => hosts.some((host) => isHostOf(host, each.peer)));
+  const [former] = named;
+  if (
+    former === undefined ||
+    hasSentinel(peer) ||
+    /sentinel/i.test(line) ||
+    named.some((each) => each.info.get('role') === 'master')
+  )
+    return {};
+  const isAffected = former.peer === peer || info.get('role') === 'master';
+  return isAffected && servers.some((each) => each.info.get('role') === 'master')
+    ? { mayStop: unless(why.RoleNotConfigured({ master: former.peer.name })) }
+    : {};
+}
+
 const serverOf = ({ peer, answers }: Responses): Server => ({ peer, info: infoOf(String(answers[0])) });
 
 export function derive(responses: Responses, all: readonly Responses[]): Report {
   const [own, servers] = [serverOf(responses), all.map(serverOf)];
   const { peer, info } = own;
   if (!info.has('role')) return {};
-  const common = { identity: identityOf(info), appends: appendsIn(info), ...sentinelFacts(own, servers) };
+  const common = {
+    identity: identityOf(info),
+    appends: appendsIn(info),
+    ...roleFacts(own, servers),
+    ...sentinelFacts(own, servers),
+  };
   if (info.get('role') === 'master') {
     const replicas = servers
       .filter((each) => linkOf(each, servers).upstream === peer.name)
       .map((each) => each.peer.name);
     return { ...common, writes: writesOf(info), commit: commitOf(info, replicas) };
   }
-  const local =
-    info.get('slave_read_only') === '1' ? [] : ['any keys that were written to it (replica-read-only is off)'];
-  return { ...common, link: linkOf(own, servers), soleCopies: { ...soleCopiesOf(local), volatile: true } };
+  return { ...common, link: linkOf(own, servers), soleCopies: localKeysOf(info, servers) };
 }

@@ -35,7 +35,17 @@ was_reconfigured() {
   case $(cli INFO commandstats) in *'cmdstat_config|set:'* | *cmdstat_config:*) ;; *) return 1 ;; esac
 }
 
+# Redis goes on writing to an append-only file that was deleted.
+aof_is_gone() {
+  [ -r "${data_directory#=}" ] || return 1
+  aof=$(setting appenddirname)
+  if [ -n "$aof" ]; then set -- "${data_directory#=}/${aof#=}"/*.aof
+  else aof=$(setting appendfilename); set -- "${data_directory#=}/${aof#=}"; fi
+  [ ! -e "$1" ]
+}
+
 persists() {
+  case $persistence in *aof_enabled:1*) ! aof_is_gone || { echo false; return; } ;; esac
   case $persistence in
     *aof_enabled:1*aof_last_write_status:err*) echo false ;;
     # Turning it on at run time starts a rewrite.
@@ -47,6 +57,6 @@ persists() {
   esac
 }
 
-persistence=$(cli INFO persistence)
+persistence=$(cli INFO persistence) data_directory=$(setting dir)
 echo "persistent:$(persists)"
-echo "directory$(setting dir)"
+echo "directory$data_directory"

@@ -20,3 +20,10 @@ it.each([
     `persistent:${expected}\n`,
   );
 });
+
+it('notices an append-only file that was deleted', () => {
+  const client = `cli() { case $* in *persistence) echo '${aof(1, -1)}' ;; *' dir') printf 'dir\\n/\\n' ;; CONFIG*) printf '%s\\ngone\\n' "$3" ;; esac; }`;
+  expect(execFileSync('sh', ['-c', `${client}\n${STORAGE}`], { encoding: 'utf8' })).toBe(
+    'persistent:false\ndirectory=/\n',
+  );
+});

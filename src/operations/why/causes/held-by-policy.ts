@@ -1,7 +1,9 @@
 import { cause } from '../../base/cause.ts';
+import { kubectl } from '../../base/commands.ts';
 import { overrideOf, withoutOverrideHint } from '../../base/data-policy.ts';
 import { stoppedOperator } from '../../base/facts/operator.ts';
 import { policyOf } from '../../base/facts/policy.ts';
+import { setFacts } from '../../base/facts/set-facts.ts';
 import { fix, losesData } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import { OVERRIDE_RISK } from '../fixes.ts';
@@ -29,10 +31,13 @@ export const heldByPolicy = cause({
     );
     if (phase !== 'Held') return { severity: phase === 'Paused' ? 'note' : 'waits', says, rule: RULE };
     if (override === undefined) return { severity: 'blocks', says, rule: RULE };
+    const { namespace, name, replicas, condemned } = setFacts(set, world);
+    const scaleBack = kubectl(namespace, 'scale', 'sts', name, `--replicas=${replicas + condemned.length}`);
+    const undo = condemned.length === 0 ? [] : [fix('take the scale-down back', scaleBack)];
     const effect =
       status.params?.overrideDeletesData === true
         ? losesData(`${subject}, which is deleted with the pod`)
         : OVERRIDE_RISK;
-    return { severity: 'blocks', says, rule: RULE, override, ways: [fix('override once', override, effect)] };
+    return { severity: 'blocks', says, rule: RULE, override, ways: [...undo, fix('override once', override, effect)] };
   },
 });
