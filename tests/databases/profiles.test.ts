@@ -59,7 +59,7 @@ describe.skipIf(kubectl === undefined)('the profile of', () => {
     await soon(() => refusal(0)).toBe('');
     await run(1, 'redis-cli', 'REPLICAOF', '127.0.0.1', '1');
     await run(0, 'redis-cli', 'SET', 'a', '2');
-    expect(await refusal(0)).toMatch(/it holds the only copy of the last \d+ bytes/);
+    expect(await refusal(0)).toMatch(/no other member is known to be in sync with it/);
   });
 
   it.skipIf(!has('redis-server')).each([

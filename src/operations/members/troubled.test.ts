@@ -164,6 +164,7 @@ const ETCD = {
 };
 const MYSQL = {
   MysqlReceiverStopped: { 1: { slave_io_running: 'Connecting' } },
+  WritesRefused: { 0: { tx_read_only: 'ON' } },
   MysqlReadOnly: { 0: { read_only: 'ON' } },
   WrongUpstream: { 0: { slaves_connected: 1 }, 1: { master_host: 'other' } },
   CommitsBlocked: { 0: { rpl_semi_sync_master_enabled: 'ON', rpl_semi_sync_master_timeout: 1e9 } },

@@ -63,7 +63,9 @@ export function healthWithoutQuery(snapshot: ObjectSnapshot): HealthStatus | und
   if (isStopped(snapshot)) return unknown(health.ScaledToZero({}));
   const unready = { ...snapshot, facts: { ...snapshot.facts, minReadySeconds: 0 } };
   const [down] = governedMembers(snapshot).flatMap((member) => whyUnavailable(member, unready) ?? []);
-  return down !== undefined && (status.health?.state ?? 'healthy') === 'healthy' ? unknown(down) : status.health;
+  const { state, problems: [first] = [] } = status.health ?? {};
+  const hasFinding = state !== 'healthy' && first !== undefined && !Object.hasOwn(health, first.reason);
+  return down !== undefined && !hasFinding ? unknown(down) : status.health;
 }
 
 /** Keeps a record that differs only by a recent, small change of its figures. An idle Redis advances its position by pings alone. */

@@ -21,7 +21,7 @@ export const mysql = reasons({
     `it replicates from ${p.host}, which is not the primary ${p.source}`,
   MysqlLastReplica: (p: { broken: readonly string[] }) =>
     `it is the last replica that receives the primary's writes (not replicating: ${listed(p.broken)})`,
-  MysqlReadOnly: (_: None) => 'read_only is on',
+  MysqlReadOnly: (p: { setting: string }) => `${p.setting} is on`,
   MysqlNoSource: (_: None) => 'it is read-only and has no replication source',
   MysqlNoQuorum: (_: None) => 'no member is ONLINE in a group that has a majority',
   MysqlSeparateGroups: (_: None) => 'the members have formed separate groups, which may hold different writes',

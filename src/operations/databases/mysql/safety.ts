@@ -20,7 +20,10 @@ export const identityOf = ({ id, hasGtids, logged, applied }: Server): Identity 
   ...(hasGtids && { position: sizeOf(union(logged, applied)) }),
 });
 
-export const writesOf = ({ readOnly }: Server): Writes => ({ refusal: readOnly ? mysql.MysqlReadOnly({}) : null });
+export function writesOf({ readOnly, frozenBy }: Server): Writes {
+  const setting = readOnly ? 'read_only' : frozenBy;
+  return { refusal: setting === undefined ? null : mysql.MysqlReadOnly({ setting }) };
+}
 
 const isReceiving = ({ receiver }: Channel): boolean => receiver === 'Yes';
 const channelTo = (source: Sample, { now }: Sample): Channel | undefined =>

@@ -41,6 +41,8 @@ export interface Server {
   readonly format: string;
   readonly directory: string;
   readonly readOnly: boolean;
+  /** What else stops its writes. A global read lock shows only once a statement has waited for it. */
+  readonly frozenBy: string | undefined;
   readonly galera: boolean;
   /** Whether each transaction gets a GTID. */
   readonly hasGtids: boolean;
@@ -69,7 +71,7 @@ const ENTITIES: Row = { lt: '<', gt: '>', amp: '&', quot: '"' };
 /** Counted in the size of an encrypted binary log, but not in its offsets. */
 const ENCRYPTION_HEADER_BYTES = 512;
 
-/** A commit that waits longer than this for a replica counts as blocked. The default timeout is 10 s. */
+/** A write that waits longer than this counts as blocked. It is the default timeout for a semisynchronous replica. */
 const MAX_STALL_MS = 10_000;
 
 const modern = (name: string): string => name.toLowerCase().replace('master', 'source').replace('slave', 'replica');
@@ -138,6 +140,10 @@ export function parseServer(xml: string): Server {
     format: formatOf(version),
     directory: (variables.datadir ?? '').replace(/\/$/, ''),
     readOnly: !/^(0|OFF)$/.test(variables.read_only ?? ''),
+    frozenBy:
+      Number(having('locked_seconds')[0]?.locked_seconds) * 1000 >= MAX_STALL_MS
+        ? 'a global read lock'
+        : ['tx_read_only', 'transaction_read_only', 'innodb_read_only'].find((name) => variables[name] === 'ON'),
     galera: variables.wsrep_on === 'ON',
     hasGtids: (variables.gtid_mode ?? variables.log_bin) === 'ON',
     logged: union(executed, parseGtidPosition(own.gtid_binlog_pos ?? '')),

@@ -14,7 +14,9 @@ case $version in
   *) executed='@@global.gtid_executed AS gtid_executed' ;;
 esac
 sql --xml --column-names -e "$replication SELECT @@version AS version, $executed;
+  SELECT MAX(time) AS locked_seconds FROM information_schema.processlist WHERE state IN ('Waiting for global read lock', 'Waiting for backup lock');
   SHOW GLOBAL STATUS WHERE Variable_name = 'Slaves_connected' OR Variable_name LIKE 'Rpl_semi_sync%status' OR Variable_name LIKE 'Rpl_semi_sync%clients';
   SHOW GLOBAL VARIABLES WHERE Variable_name LIKE 'rpl_semi_sync%' OR Variable_name IN
-  ('server_id', 'server_uuid', 'datadir', 'read_only', 'log_bin', 'gtid_mode', 'wsrep_on', 'group_replication_group_name',
+  ('server_id', 'server_uuid', 'datadir', 'read_only', 'tx_read_only', 'transaction_read_only', 'innodb_read_only',
+  'log_bin', 'gtid_mode', 'wsrep_on', 'group_replication_group_name',
   'group_replication_single_primary_mode')"

@@ -1,6 +1,7 @@
-import { cause } from '../../base/cause.ts';
+import { cause, type Found } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
-import { overrideOf, withoutOverrideHint } from '../../base/data-policy.ts';
+import type { DataPolicy } from '../../base/data-policy.ts';
+import { OVERRIDE_ANNOTATION, overrideOf, withoutOverrideHint } from '../../base/data-policy.ts';
 import { stoppedOperator } from '../../base/facts/operator.ts';
 import { policyOf } from '../../base/facts/policy.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
@@ -13,15 +14,32 @@ const RULE = {
   source: 'docs/data-policies.md',
 };
 
+function unusedOverride({ metadata: { namespace = '', name = '', annotations } }: DataPolicy): Found | null {
+  const subject = annotations?.[OVERRIDE_ANNOTATION];
+  if (subject === undefined) return null;
+  return {
+    severity: 'warning',
+    says: reason(
+      'OverridePending',
+      { subject },
+      (p) =>
+        `its DataPolicy has an unused override for ${p.subject}, whose next update, eviction or removal skips every check`,
+    ),
+    rule: { ...RULE, text: 'An override stays until it is used, even by a scale-down that deletes claims.' },
+    ways: [fix('withdraw it', kubectl(namespace, 'annotate', 'datapolicy', name, `${OVERRIDE_ANNOTATION}-`))],
+  };
+}
+
 /** A rollout or scale-down that a DataPolicy is holding or carrying out. The finding has the reason from the policy's status. */
 export const heldByPolicy = cause({
   id: 'held-by-policy',
   kind: 'StatefulSet',
   applies(set, world) {
-    const status = policyOf(set, world)?.status ?? {};
+    const policy = policyOf(set, world);
+    const status = policy?.status ?? {};
     const { phase, subject } = status;
     const override = overrideOf(status);
-    if (phase === undefined || phase === 'Settled') return null;
+    if (phase === undefined || phase === 'Settled') return policy === undefined ? null : unusedOverride(policy);
     // The status of a stopped operator is stale: `no-operator` reports that instead.
     if (phase !== 'Paused' && stoppedOperator(world) !== undefined) return null;
     const text = withoutOverrideHint(status);
