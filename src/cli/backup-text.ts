@@ -64,7 +64,9 @@ export function backupLines(result: BackupResult): readonly string[] {
     ...(deletedLogPieces > 0
       ? [`deleted ${counted(deletedLogPieces, 'log piece')} from before the remaining backups`]
       : []),
-    ...unreplaced.map((each) => `kept ${each}: newer backups are not known to hold the same data. Delete it when you no longer need it`),
+    ...unreplaced.map(
+      (each) => `kept ${each}: newer backups are not known to hold the same data. Delete it when you no longer need it`,
+    ),
     ...left.map((each) => `left ${each}: it has files that Perdure did not write`),
   ];
 }

@@ -19,6 +19,9 @@ it.for([
   const directory = join(cwd, 'data');
   const members = [{ name: 'db', pod: pod(0), container: { volumeMounts: [{ name: 'data', mountPath: directory }] } }];
   const exec = async (_, [program, ...args]) => execFileSync(program, args, { encoding: 'utf8' });
-  const { db } = await withDiskChecked({ db: { role: 'leader', directory, writes: { refusal: null } } }, { members, exec });
+  const { db } = await withDiskChecked(
+    { db: { role: 'leader', directory, writes: { refusal: null } } },
+    { members, exec },
+  );
   expect([db.mayStop?.why.reason, db.writes]).toEqual([expected, { refusal: null }]);
 });

@@ -1,16 +1,16 @@
 // What a database does not report about its files: that its disk is full, and that some of them are on no persistent volume.
-import DISK from './disk.sh?raw' with { type: 'text' };
+
+import { isUnknown, unknown } from '../base/fact.ts';
 import { mountHolding } from '../base/facts/lasting.ts';
 import { unless } from '../base/member-facts.ts';
-import { shortened } from '../base/text.ts';
-import { trouble } from './reasons.ts';
-import { isUnknown, unknown } from '../base/fact.ts';
 import { reason } from '../base/reason.ts';
+import { shortened } from '../base/text.ts';
 import type { Peer, Report, Session } from '../databases/driver.ts';
 import { shell } from '../databases/shell/script.ts';
+import DISK from './disk.sh?raw' with { type: 'text' };
+import { trouble } from './reasons.ts';
 
 const MIN_FREE_KIB = 1024;
-
 
 function writesAfter(output: string, directory: string): Report['writes'] {
   const [blocks, inodes] = [...output.matchAll(/ (\d+) +\d+ +(\d+) +(?:\d+%|-) /g)].map(([, total, free]) => ({
@@ -50,7 +50,14 @@ export async function withDiskChecked(reports: Reports, session: Session): Promi
     const why = failed
       ? trouble.StorageUnknown({ member: leader.name, error: shortened(output.message) })
       : path && trouble.DataOutsideVolume({ member: peer.name, directory: shortened(path) });
-    return [peer.name, { ...report, ...(why && report.role != null && { mayStop: unless(why) }), ...(peer === leader && accepts && found && { writes: found }) }];
+    return [
+      peer.name,
+      {
+        ...report,
+        ...(why && report.role != null && { mayStop: unless(why) }),
+        ...(peer === leader && accepts && found && { writes: found }),
+      },
+    ];
   });
   return { ...reports, ...Object.fromEntries(checked) };
 }
