@@ -38,6 +38,10 @@ function commitGate(name: string, { data, spec }: PolicySnapshot, purpose: 'rest
   return why && unlessDowntimeAllowed(why);
 }
 
+/** Unless the database gives verdicts, a member that answers without a role could still be a second leader. */
+const isStateKnown = (report: MemberFacts, data: SetDataFacts): boolean =>
+  data.verdicts === true ? responds(report) : report.role !== null || report.learner === true;
+
 /** Without its position, a member could be ahead of the leader. If the database says what is wrong with it, the driver has checked that. */
 const whyPositionUnknown = ({ name: member, received, healthy }: MemberFacts, data: SetDataFacts): Reason | null =>
   received === null && healthy === undefined && !data.votes && data.verdicts !== true && data.members.length > 1
@@ -45,8 +49,7 @@ const whyPositionUnknown = ({ name: member, received, healthy }: MemberFacts, da
     : null;
 
 /** A Ready member whose state is unknown may be the leader, and may lack this one's data or wait for its acknowledgements. */
-function whyLeaderUnknown(report: MemberFacts, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
-  if (report.identity === undefined) return null;
+function whyLeaderUnknown(data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   for (const { name: member, pod } of allMembers(snapshot)) {
     const other = reportOf(member, snapshot);
     const mayLead = other?.identity?.known === false || (data.verdicts !== true && other?.role === null);
@@ -62,13 +65,13 @@ export function restartGate(pod: Pod, snapshot: PolicySnapshot): Reason | null {
   const atRisk = claimsAtRisk?.[pod.metadata.name ?? ''];
   if (atRisk !== undefined) return atRisk;
   const report = reportOf(pod.metadata.name ?? '', snapshot);
-  if (data === null || report === undefined || !responds(report))
+  if (data === null || report === undefined || !isStateKnown(report, data))
     return isReady(pod) ? gate.ReadyButStateUnknown(errorOf(report)) : null;
   if (!isReady(pod) && report.role === null) return null;
   return (
     whyDiverged(report, data) ??
     whyPositionUnknown(report, data) ??
-    whyLeaderUnknown(report, data, snapshot) ??
+    whyLeaderUnknown(data, snapshot) ??
     (snapshot.spec.allowDataLoss ? null : whyRestartDiscards(report, data)) ??
     commitGate(report.name, snapshot, 'restart')
   );
@@ -117,7 +120,7 @@ function whyContentsNeeded(pod: Pod, data: SetDataFacts, snapshot: PolicySnapsho
   const report = reportOf(pod.metadata.name ?? '', snapshot);
   const runs = isRunning(pod, snapshot);
   const deletes = deletesData(snapshot) || snapshot.claimsAtRisk?.[pod.metadata.name ?? ''] !== undefined;
-  if (report === undefined || !responds(report)) {
+  if (report === undefined || !isStateKnown(report, data)) {
     // Without identities, the database's `mayLeave` is all the evidence there is.
     if (data.verdicts === true && data.members.every(({ identity }) => identity === undefined)) return null;
     const why = verdicts.LeaveUnknown(report === undefined ? { error: NOT_RUNNING } : errorOf(report));

@@ -8,6 +8,8 @@ import { mayStop } from '../members/may-stop.ts';
 import { ACTIONS, KINDS, outcomeOf, snapshotOf } from './testing/scene.ts';
 
 const SEEDS = Number(process.env.PERDURE_SEEDS ?? 100);
+/** An unhealthy second leader, and a follower that is ahead but not Ready. */
+const RARE_SEEDS = [804, 849, 947];
 const NO = { value: false };
 
 const TROUBLES = [
@@ -72,7 +74,7 @@ it.each(Object.entries(KINDS))(
   (_, profile) => {
     const violations = [];
     const counts = { yes: 0, no: 0 };
-    for (let seed = 0; seed < SEEDS; seed++) {
+    for (const seed of [...Array(SEEDS).keys(), ...RARE_SEEDS]) {
       const scene = sceneOf(profile, seed);
       const before = yesesOf(scene);
       counts[before.includes('destroy') ? 'yes' : 'no']++;
