@@ -74,9 +74,9 @@ function recordAfter(
     if (loss !== null) return { ...known, lost: { ...loss, leader: key, run } };
   }
   const { id, position, items } = identity;
-  const survivors = (known?.survivors ?? []).filter((name) => members.some((each) => each.name === name));
   return {
-    ...(survivors.length > 0 && { survivors }),
+    // One that is down or scaled away may come back on the same claim.
+    ...(known?.survivors && { survivors: known.survivors }),
     ...{ member, identity: id, observedAt: rfc3339(at) },
     setUid: sets.find((set) => ordinalIn(set, member) >= 0)?.metadata.uid ?? '',
     ...(shard !== undefined && { shard }),

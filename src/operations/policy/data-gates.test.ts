@@ -132,6 +132,11 @@ it('does not remove the good follower first if the next removal would be held', 
   ]);
 });
 
+it.each(['DataOutsideVolume', 'StorageUnknown'])('keeps a member that is not Ready for %s', (reason) => {
+  const mayStop = { value: false, why: { reason, params: {}, message: '' } };
+  expect(outcomeOf({ reports: { 2: { mayStop } }, unready: [2] }, 'evict')).toBe('StopUnsafe');
+});
+
 it('judges a retried eviction again', () => {
   const status = { permit: { member: 'web-2', uid: 'pod-uid-2', reason: 'Stop', since: ago(1) } };
   expect(outcomeOf({ status }, 'evict')).toBe('yes');
@@ -211,6 +216,9 @@ describe('the history', () => {
     const scene = observing({ of: 'server' }, { of: 'server', position: 2 }, { of: 'server' });
     const { status } = snapshotOf({ ...scene, override: 'acceptData' });
     expect(outcomes({ ...scene, status })).toEqual(onlyDestroy('MayHoldLostData'));
+    const before = snapshotOf({ ...scene, status });
+    const whileAway = withAnswers(before, { ...before.data, members: before.data.members.slice(0, 2) }, before.now);
+    expect(outcomeOf({ ...scene, status: whileAway.status }, 'destroy')).toBe('MayHoldLostData');
   });
 
   it('ends with its StatefulSet', () => {
