@@ -124,12 +124,12 @@ describe('architecture', () => {
       'databases',
       'members',
       'policy',
-      'schedules',
-      'operator',
       'why',
       'check',
       'monitor',
       'backup',
+      'schedules',
+      'operator',
       '',
     ];
     const rank = (name: string) => order.indexOf(layerOf(name.slice('operations/'.length)));

@@ -93,20 +93,8 @@ describe.skipIf(!canRun || !hasPostgres)('an application', () => {
     expect(readdirSync(safetyCopy)).toContain('volume.data-pg-0.tar');
   });
 
-  it('still has its database saved where no mover can start', async () => {
-    const { status } = await site.run(
-      'backup',
-      'sts/pg',
-      store,
-      '-n',
-      'shop',
-      '--mover-image',
-      'example/none',
-      '--pending-timeout',
-      '1s',
-    );
-    expect(status.inventory.notSaved).toEqual([
-      { name: 'volume exports (volumeClaimTemplate)', reason: expect.stringContaining('no mover') },
-    ]);
+  it('is not backed up without a claim that no mover can copy', async () => {
+    const flags = ['-n', 'shop', '--mover-image', 'example/none', '--pending-timeout', '1s'];
+    await expect(site.run('backup', 'sts/pg', store, ...flags)).rejects.toThrow('--volumes none');
   });
 });

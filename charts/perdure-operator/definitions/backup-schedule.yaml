@@ -100,7 +100,7 @@ spec:
                   items:
                     type: string
                 resources:
-                  description: The resource requests and limits of the Jobs.
+                  description: "The resource requests and limits of the Jobs. Default: small requests, and the workload's limits with at least 512Mi of memory."
                   type: object
                   x-kubernetes-preserve-unknown-fields: true
                 timeZone:
@@ -108,6 +108,10 @@ spec:
                   type: string
                 timeout:
                   description: "A run fails after this long. Default: 24h. A duration such as 90m or 30d."
+                  type: string
+                  pattern: ^([0-9]{1,6}[smhdw])+$
+                pendingTimeout:
+                  description: "How long a mover or a restored pod may lack a node, volume or image. Default: 10m. A duration such as 90m or 30d."
                   type: string
                   pattern: ^([0-9]{1,6}[smhdw])+$
                 suspend:

@@ -3,6 +3,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
 import { containerFor, type DataProfile } from '../members/index.ts';
+import { movedTo } from './owners.ts';
 import { isWorkload } from './workload.ts';
 
 interface Move {
@@ -40,6 +41,7 @@ export function setApart(saved: readonly KubeObject[], { from, to, profile, test
   };
   const objects = saved
     .map((object) => withTexts(object, edit))
+    .map((object) => (from === to ? object : { ...object, metadata: movedTo(to, object.metadata) }))
     .map((object) => {
       if (object.kind === 'Service' && test) return unpublished(object);
       const needsVariable = isWorkload(object) && namespaceVariable !== undefined && shares.size === 0;

@@ -24,6 +24,7 @@ import {
 } from '../base/data-policy.ts';
 import type { Container, Pod, StatefulSet } from '../base/observed.ts';
 import { DATA_PROFILES } from '../databases/profile.ts';
+import { withClaimMetadata } from './claim-metadata.ts';
 import { claimSizesOf, claimUidsOf, namedClaimsOf, RESTORE_ANNOTATION } from './claims.ts';
 import { withManagersOf } from './field-managers.ts';
 import { isDeployment } from './workload.ts';
@@ -157,7 +158,7 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
       .filter(selectsBy('podSelector'))
       .filter(({ spec }) => !labelSelectorMatcher(spec.podSelector).matches({})),
     ...namedClaims,
-    withoutPolicyPartition(set, policies.length > 0),
+    withClaimMetadata(withoutPolicyPartition(set, policies.length > 0), claims),
     ...policies,
   ];
   return {

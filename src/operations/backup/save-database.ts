@@ -69,7 +69,7 @@ async function copyDatabase(
   return { data: await into.write('data', (output) => member.run(commands.save, {}, { output }), survey?.bytes) };
 }
 
-/** The claims that the database's own backup does not cover. Where no mover can run, the database is still saved. */
+/** The claims that the database's own backup does not cover. */
 async function copyOtherClaims(context: Context, source: Surveyed, order: SaveOrder, into: Into) {
   const { options, savedClaims } = order;
   const { set, profile, container, survey } = source;
@@ -90,10 +90,10 @@ async function copyOtherClaims(context: Context, source: Surveyed, order: SaveOr
     return { volumes, copied: new Map([...elsewhere, ...copiedVolumes(volumes, plan.omitted)]) };
   } catch (error) {
     if (!(error instanceof MoverUnavailable)) throw error;
-    context.warn(`only the database is saved, not its other claims: ${error.message}`);
-    const unsaved = new Set(plan.groups.flatMap(({ volumes }) => volumes.map(({ volume }) => volume)));
-    const omitted = [...unsaved].map((name) => ({ name, reason: 'no mover pod could be started to copy it' }));
-    return { volumes: [], copied: new Map([...elsewhere, ...copiedVolumes([], [...plan.omitted, ...omitted])]) };
+    throw new OperationError(
+      `its other claims could not be copied: ${error.message}\nTo save only the database, pass --volumes none.`,
+      { cause: error },
+    );
   }
 }
 

@@ -30,6 +30,7 @@ export interface ScheduleSpec {
   readonly resources?: object;
   readonly timeZone?: string;
   readonly timeout?: string;
+  readonly pendingTimeout?: string;
   readonly suspend?: boolean;
   readonly backup: { readonly schedule: string; readonly withSecrets?: boolean; readonly snapshots?: string };
   readonly log?: { readonly schedule: string };

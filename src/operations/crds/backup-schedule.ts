@@ -35,9 +35,12 @@ const spec = object(
     image: text("The image of the Jobs. Default: the operator's."),
     moverImage: text('The image of the mover pods. Default: that of the Jobs.'),
     imagePullSecrets: strings('The names of Secrets for pulling the image of the Jobs.'),
-    resources: freeForm('The resource requests and limits of the Jobs.'),
+    resources: freeForm(
+      "The resource requests and limits of the Jobs. Default: small requests, and the workload's limits with at least 512Mi of memory.",
+    ),
     timeZone: text('The time zone of the schedules. Default: UTC.'),
     timeout: duration('A run fails after this long. Default: 24h.'),
+    pendingTimeout: duration('How long a mover or a restored pod may lack a node, volume or image. Default: 10m.'),
     suspend: flag('Start no run.'),
     backup: object(
       'Full backups. The first one starts at once.',

@@ -25,6 +25,7 @@ import { decideSchedule, type JobState } from './decide.ts';
 import { jobFor, SCHEDULE_LABEL } from './job.ts';
 import { jobStateOf } from './job-state.ts';
 import { writeScheduleMetrics } from './metrics.ts';
+import { readSubject } from './subject.ts';
 
 export interface BackupSchedulesOptions {
   readonly client: Client;
@@ -117,8 +118,9 @@ export class BackupSchedules {
         is: 'rejected',
         error: 'there is no image for its Job. Set spec.image, or start the operator with --job-image',
       };
+    const subject = await readSubject(client, schedule, this.#sets.list());
     try {
-      await client.create({ ...JOBS, namespace }, jobFor(schedule, task, run, image));
+      await client.create({ ...JOBS, namespace }, jobFor(schedule, task, run, image, subject));
     } catch (error) {
       if (isStatus(error, 'Forbidden') || isStatus(error, 'Invalid'))
         return { is: 'rejected', error: (error as Error).message };

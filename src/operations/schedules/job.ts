@@ -1,12 +1,27 @@
 import { fnv32a } from '../../base/hash.ts';
 import type { KubeObject } from '../../schema/object.ts';
+import { largest } from '../backup/claims.ts';
+import { helperPod, memberResources, RESTRICTED, type Resources } from '../backup/pods/helper-pod.ts';
 import { type ActiveRun, type BackupSchedule, durationMs, subjectOf, type Task } from '../base/backup-schedule.ts';
+import type { StatefulSet } from '../base/observed.ts';
+import type { Subject } from './subject.ts';
 
 /** On a Job: the UID of its schedule, and its task. */
 export const SCHEDULE_LABEL = 'perdure.dev/backup-schedule';
 const TASK_LABEL = 'perdure.dev/task';
 const KEY_DIRECTORY = '/key';
 const USER = 65532;
+/** Not /tmp, where a volume would hide a Perdure that is installed there. */
+const SCRATCH = '/scratch';
+const REQUESTS = { cpu: '10m', memory: '128Mi' };
+const LEAST_MEMORY_LIMIT = '512Mi';
+
+/** Where the member has limits, a quota may require them. */
+function resourcesLike(workload: StatefulSet): Resources {
+  const { cpu, memory } = memberResources(workload).limits;
+  const limits = { ...(cpu && { cpu }), ...(memory && { memory: largest([memory, LEAST_MEMORY_LIMIT])! }) };
+  return { requests: REQUESTS, limits };
+}
 
 /** The number counts a task's runs, so two operators choose the same name. The hash tells a recreated schedule from the earlier one. */
 export const jobName = ({ name = '', uid = '' }: KubeObject['metadata'], task: Task, number: number): string =>
@@ -27,18 +42,27 @@ export function commandOf(
   const common = ['--report-file=/dev/termination-log', ...option('key-file', encryptionKey && `${KEY_DIRECTORY}/key`)];
   const source = [`--namespace=${metadata.namespace}`, '--', `${kind}/${name}`, store];
   if (task === 'log') return ['perdure', 'backup', ...common, '--log', ...source];
-  const mover = `--mover-image=${moverImage}`;
+  const pods = [`--mover-image=${moverImage}`, `--pending-timeout=${durationMs(spec.pendingTimeout ?? '10m') / 1000}s`];
   if (task === 'test') {
     const where = test?.namespace === undefined ? '--test' : `--test-in=${test.namespace}`;
     const path = `${store.replace(/\/+$/, '')}/${name}`;
-    return ['perdure', 'restore', ...common, mover, where, ...option('storage-class', test?.storageClass), '--', path];
+    return [
+      'perdure',
+      'restore',
+      ...common,
+      ...pods,
+      where,
+      ...option('storage-class', test?.storageClass),
+      '--',
+      path,
+    ];
   }
   return [
     ...[
       'perdure',
       'backup',
       ...common,
-      mover,
+      ...pods,
       `--unless-since=${dueAt}`,
       ...(backup.withSecrets ? ['--with-secrets'] : []),
     ],
@@ -49,15 +73,22 @@ export function commandOf(
   ];
 }
 
-export function jobFor(schedule: BackupSchedule, task: Task, run: ActiveRun, image: string): KubeObject {
+export function jobFor(
+  schedule: BackupSchedule,
+  task: Task,
+  run: ActiveRun,
+  image: string,
+  subject?: Subject,
+): KubeObject {
   const { apiVersion, kind, metadata, spec } = schedule;
-  const { storeClaim, encryptionKey, credentialsSecret, serviceAccountName, resources, timeout = '24h' } = spec;
+  const { storeClaim, encryptionKey, credentialsSecret, serviceAccountName, timeout = '24h' } = spec;
+  const { resources = subject && resourcesLike(subject.workload), imagePullSecrets } = spec;
   const key = encryptionKey && {
     secretName: encryptionKey.secret,
     items: [{ key: encryptionKey.key ?? 'key', path: 'key' }],
   };
   const volumes = [
-    { name: 'tmp', mountPath: '/tmp', source: { emptyDir: {} } },
+    { name: 'tmp', mountPath: SCRATCH, source: { emptyDir: {} } },
     ...(storeClaim
       ? [{ name: 'store', mountPath: '/backups', source: { persistentVolumeClaim: { claimName: storeClaim } } }]
       : []),
@@ -67,23 +98,27 @@ export function jobFor(schedule: BackupSchedule, task: Task, run: ActiveRun, ima
     ...{ name: 'perdure', image, resources, terminationMessagePolicy: 'FallbackToLogsOnError' },
     // The kubelet would expand $(NAME).
     command: commandOf(schedule, task, run, spec.moverImage ?? image).map((word) => word.replaceAll('$', '$$$$')),
-    env: [{ name: 'RESTIC_CACHE_DIR', value: '/tmp/restic' }],
+    env: [
+      { name: 'RESTIC_CACHE_DIR', value: `${SCRATCH}/restic` },
+      { name: 'TMPDIR', value: SCRATCH },
+    ],
     envFrom: credentialsSecret && [{ secretRef: { name: credentialsSecret } }],
     volumeMounts: volumes.map(({ name, mountPath }) => ({ name, mountPath })),
-    securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+    securityContext: RESTRICTED.container,
   };
   const pod = {
     ...{ serviceAccountName, restartPolicy: 'Never', containers: [container] },
-    imagePullSecrets: spec.imagePullSecrets?.map((name) => ({ name })),
+    imagePullSecrets: imagePullSecrets?.map((name) => ({ name })) ?? subject?.pullSecrets,
+    // The store's volume may be on a node that no member can use.
+    ...(storeClaim && { nodeSelector: undefined, affinity: undefined }),
     // Long enough to run a post hook and clean up.
     terminationGracePeriodSeconds: 120,
-    securityContext: {
-      ...{ runAsNonRoot: true, runAsUser: USER, fsGroup: USER, fsGroupChangePolicy: 'OnRootMismatch' },
-      seccompProfile: { type: 'RuntimeDefault' },
-    },
+    // Always the same user, who owns the files in the store.
+    securityContext: { ...RESTRICTED.pod, runAsUser: USER, fsGroup: USER, fsGroupChangePolicy: 'OnRootMismatch' },
     volumes: volumes.map(({ name, source }) => ({ name, ...source })),
   };
   const labels = { [SCHEDULE_LABEL]: metadata.uid, [TASK_LABEL]: task };
+  const helper = helperPod(subject?.workload, { labels: { ...subject?.labels, ...labels } }, pod);
   const owner = { apiVersion, kind, name: metadata.name, uid: metadata.uid, controller: true };
   const job = {
     ...{ apiVersion: 'batch/v1', kind: 'Job', metadata: { name: run.job, labels, ownerReferences: [owner] } },
@@ -91,7 +126,7 @@ export function jobFor(schedule: BackupSchedule, task: Task, run: ActiveRun, ima
       backoffLimit: task === 'backup' ? 2 : 0,
       activeDeadlineSeconds: Math.max(1, durationMs(timeout) / 1000),
       podReplacementPolicy: 'Failed',
-      template: { metadata: { labels }, spec: pod },
+      template: { metadata: helper.metadata, spec: helper.spec },
     },
   };
   return JSON.parse(JSON.stringify(job));

@@ -1,4 +1,4 @@
-import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS } from '../../../client/resources.ts';
+import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS, STORAGE_CLASSES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import type { Pod } from '../../base/observed.ts';
@@ -23,13 +23,16 @@ export const usersOf = (claim: string, pods: readonly Pod[]): readonly Pod[] =>
       spec.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === claim),
   );
 
-/** Makes a temporary claim take its volume with it, even if its class retains volumes. False if that is not permitted. */
+/** Makes a temporary claim take its volume with it, even if its class retains volumes. False if the volume may stay. */
 export async function deleteVolumeWith({ client }: Context, { metadata, spec }: KubeObject): Promise<boolean> {
   // Only a volume that was provisioned for this very claim.
-  if (spec.volumeName !== `pvc-${metadata.uid}`) return true;
+  if (!spec.volumeName?.endsWith(`-${metadata.uid}`)) return true;
   const patch = { spec: { persistentVolumeReclaimPolicy: 'Delete' } };
-  return client.patch(PERSISTENT_VOLUMES, spec.volumeName, 'merge', patch).then(
-    () => true,
-    () => false,
-  );
+  const volume = await client
+    .patch<KubeObject>(PERSISTENT_VOLUMES, spec.volumeName, 'merge', patch)
+    .catch(() => client.get<KubeObject>(PERSISTENT_VOLUMES, spec.volumeName))
+    .catch(() => null);
+  if (volume !== null) return volume.spec.persistentVolumeReclaimPolicy === 'Delete';
+  const storageClass = await client.get<KubeObject>(STORAGE_CLASSES, spec.storageClassName).catch(() => null);
+  return storageClass?.reclaimPolicy === 'Delete';
 }

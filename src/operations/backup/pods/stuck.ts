@@ -12,8 +12,27 @@ export interface PodState {
 const CRASH_LOOP_RESTARTS = 3;
 const ORDINARY_WAITS = ['ContainerCreating', 'PodInitializing', 'CrashLoopBackOff'];
 
-/** `events`: the reasons of the events about the pod and its claims. */
-export function stateOf(pod: Pod | null, events: readonly string[]): PodState {
+/** An event about a pod or one of its claims. */
+export interface PodEvent {
+  readonly reason: string;
+  readonly message: string;
+  /** What it is about. `clone`: an unbound claim that has a data source. */
+  readonly about: 'pod' | 'claim' | 'clone';
+}
+
+/** The gRPC codes with which a CSI driver reports that it is still working, and those that no retry changes. */
+const UNFINISHED = /code = (Aborted|DeadlineExceeded)\b/;
+const FINAL =
+  /code = (InvalidArgument|NotFound|OutOfRange|PermissionDenied|ResourceExhausted|Unauthenticated|Unimplemented)\b/;
+
+/** Drivers such as CephFS report `ProvisioningFailed` until a clone is complete. */
+function isProvisioning(events: readonly PodEvent[]): boolean {
+  const failures = events.filter(({ reason }) => reason === 'ProvisioningFailed');
+  if (failures.length === 0) return events.some(({ reason }) => reason === 'Provisioning');
+  return failures.every(({ message, about }) => (about === 'clone' ? !FINAL.test(message) : UNFINISHED.test(message)));
+}
+
+export function stateOf(pod: Pod | null, events: readonly PodEvent[]): PodState {
   if (pod === null) return { state: 'blocked', reason: 'the pod has not been created' };
   const { phase, message, conditions = [], initContainerStatuses = [], containerStatuses = [] } = pod.status;
   if (phase === 'Failed' || phase === 'Succeeded') return { state: 'failed', reason: message ?? 'the pod has ended' };
@@ -25,10 +44,9 @@ export function stateOf(pod: Pod | null, events: readonly string[]): PodState {
   if (crashing !== undefined)
     return { state: 'failed', reason: `container ${crashing.name} is in a crash loop`, container: crashing.name };
   if (pod.spec.nodeName === undefined) {
-    if (events.includes('TriggeredScaleUp') || events.includes('Nominated'))
+    if (events.some(({ reason }) => reason === 'TriggeredScaleUp' || reason === 'Nominated'))
       return { state: 'starting', reason: 'a node is being added' };
-    if (events.includes('Provisioning') && !events.includes('ProvisioningFailed'))
-      return { state: 'starting', reason: 'its volume is being provisioned' };
+    if (isProvisioning(events)) return { state: 'starting', reason: 'its volume is being provisioned' };
     const scheduled = conditions.find(({ type }) => type === 'PodScheduled');
     return { state: 'blocked', reason: scheduled?.message ?? 'the pod is not scheduled' };
   }

@@ -7,7 +7,7 @@ import type { Pod } from '../../base/observed.ts';
 import { explain, observe, type Subject, summary } from '../../why/index.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { claimIn } from './claims.ts';
-import { type PodState, stateOf } from './stuck.ts';
+import { type PodEvent, type PodState, stateOf } from './stuck.ts';
 
 const POLL_MS = 500;
 /** For what the control plane does by itself. */
@@ -63,21 +63,22 @@ interface PodWait {
 const claimsOf = (pod: Pod | null): readonly string[] =>
   (pod?.spec.volumes ?? []).flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
 
-/** The reasons of the events about a pod and its claims, without those of an earlier restore; null if they cannot be read. */
-async function eventsOf(
-  { client }: Context,
-  { namespace, name }: PodWait,
-  pod: Pod,
-): Promise<readonly string[] | null> {
-  const list = await client.list<KubeObject>({ ...EVENTS, namespace }).catch(() => null);
-  const names = [name, ...claimsOf(pod)];
+/** The events about a pod and its unbound claims, without those of an earlier restore; null if they cannot be read. */
+async function eventsOf(context: Context, { namespace, name }: PodWait, pod: Pod): Promise<readonly PodEvent[] | null> {
+  const list = await context.client.list<KubeObject>({ ...EVENTS, namespace }).catch(() => null);
+  if (list === null) return null;
+  const subjects = new Map<string, PodEvent['about']>([[name, 'pod']]);
+  for (const each of claimsOf(pod)) {
+    const claim = await claimIn(context, namespace, each).catch(() => null);
+    if (claim?.status?.phase !== 'Bound') subjects.set(each, claim?.spec.dataSource ? 'clone' : 'claim');
+  }
   const since = parseTime(pod.metadata.creationTimestamp) - CLAIMS_FIRST_MS;
   const isRecent = ({ lastTimestamp, eventTime }: KubeObject): boolean =>
     !(parseTime(String(lastTimestamp ?? eventTime)) < since);
-  const own = list?.items.filter(
-    (each) => names.includes((each.involvedObject as { name: string }).name) && isRecent(each),
-  );
-  return own?.map(({ reason }) => String(reason)) ?? null;
+  return list.items.filter(isRecent).flatMap(({ involvedObject, reason, message }) => {
+    const about = subjects.get((involvedObject as { name: string }).name);
+    return about === undefined ? [] : { reason: String(reason), message: String(message), about };
+  });
 }
 
 /** The cause as `perdure why` finds it, the end of the log, and what to do about a volume. */

@@ -95,7 +95,9 @@ export async function loadVolumes(run: Run): Promise<void> {
       context.warn('the namespace admits no pod as root, so all restored files belong to the user of the workload');
     for (const [index, ordinal] of (ordinals.length > 0 ? ordinals : [start]).entries()) {
       // A member's claims are mounted together, even those that stay empty, so that all end up in one zone.
-      const claims = memberClaims(set, ordinal, storage.claimSizes).filter(({ spec }) => spec.volumeMode !== 'Block');
+      const claims = memberClaims(set, ordinal, storage.claimSizes, storage.claimMetadata).filter(
+        ({ spec }) => spec.volumeMode !== 'Block',
+      );
       const shared = index === 0 ? namedClaims : [];
       for (const claim of [...claims, ...shared]) await provideClaim(run, claim);
       const mounts = volumesOf(set, `${set.metadata.name}-${ordinal}`).flatMap(

@@ -3,6 +3,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
 import { create, isMarked } from '../created.ts';
 import { nullIfMissing } from '../manifests.ts';
+import { admitted } from '../pods/admit.ts';
 import { claimIn } from '../pods/claims.ts';
 import { untilGone, untilPod } from '../pods/wait.ts';
 import { contentOf } from '../stored-log.ts';
@@ -61,7 +62,7 @@ export async function startLoader(run: DatabaseRun): Promise<void> {
   const { namespace, storage } = target;
   for (const claim of storage.newClaims) await provideNamed(run, claim);
   await provideOtherClaims(run);
-  await create(run, { ...PODS, namespace }, loaderPod(target));
+  await create(run, { ...PODS, namespace }, await admitted(context, target.set, [loaderPod(target)]));
   await untilPod(context, {
     ...{ namespace, name: loaderPodName(target), withinMs: LOADER_MS, patienceMs },
     holds: ({ status }) =>

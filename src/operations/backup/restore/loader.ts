@@ -1,6 +1,7 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Container, StatefulSet } from '../../base/observed.ts';
 import { containerFor } from '../../members/index.ts';
+import { helperAnnotations, helperPod } from '../pods/helper-pod.ts';
 import { isWithin } from '../proof/survey.ts';
 import { volumesOf } from '../proof/volumes.ts';
 import { isDeployment, TEMPLATE_HASH } from '../workload.ts';
@@ -74,24 +75,28 @@ export function loaderPod(target: Loading): KubeObject {
     hostname: firstMember(set),
     volumes: [...volumesOf(set, firstMember(set)), { name: LOADER, emptyDir: {} }],
   };
-  const pod = {
+  const name = loaderPodName(target);
+  if (!storage.loadsInMember)
+    return helperPod(
+      set,
+      { name, annotations: helperAnnotations(set) },
+      {
+        ...common,
+        initContainers: neededInitContainers(inits),
+        containers: [loaderContainer(target)],
+        terminationGracePeriodSeconds: 1,
+      },
+    );
+  const initContainers = [...inits, loaderContainer(target)];
+  return {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: {
-      name: loaderPodName(target),
+      name,
       annotations: metadata?.annotations,
       // From the start, so that the ReplicaSet controller has them in its cache before it counts pods.
       ...(isDeployment(set) && { labels: memberLabels(set) }),
     },
-  };
-  if (storage.loadsInMember) {
-    const initContainers = [...inits, loaderContainer(target)];
-    return {
-      ...pod,
-      spec: { ...common, subdomain: set.spec.serviceName ?? spec.subdomain, initContainers },
-    } as KubeObject;
-  }
-  const initContainers = neededInitContainers(inits);
-  const containers = [loaderContainer(target)];
-  return { ...pod, spec: { ...common, initContainers, containers, terminationGracePeriodSeconds: 1 } } as KubeObject;
+    spec: { ...common, subdomain: set.spec.serviceName ?? spec.subdomain, initContainers },
+  } as KubeObject;
 }

@@ -1,6 +1,9 @@
 import { isRecord } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import type { LabelMatcher } from '../../../schema/selectors.ts';
 import { withTexts } from '../apart.ts';
+import { disowned, INSTANCE_LABEL, isOwnerMark } from '../owners.ts';
+import { selectorOf } from '../pods/labels.ts';
 import { isWorkload } from '../workload.ts';
 
 /** The others are shared with the source, or cluster-scoped. */
@@ -53,18 +56,35 @@ function addressEditor(services: ReadonlyMap<string, string>, from: string, to: 
   return { edit, mentions };
 }
 
-/** The labels by which anything selects the workload's pods. With other values, neither copy nor source selects the other's. */
-function selectingLabels(objects: readonly KubeObject[], workload: KubeObject): readonly (readonly [string, string])[] {
-  const keys = objects.flatMap(({ kind, spec }) => {
-    if (kind === 'Service') return Object.keys(spec.selector ?? {});
-    const { matchLabels = {}, matchExpressions = [] } = spec?.selector ?? spec?.podSelector ?? {};
-    return [...Object.keys(matchLabels), ...(matchExpressions as { key: string }[]).map(({ key }) => key)];
-  });
-  return Object.entries<string>(workload.spec.template.metadata?.labels ?? {}).filter(([key]) => keys.includes(key));
+/** The labels that select the workload's pods or name its application. With other values, neither copy nor source selects the other's. */
+function selectingLabels(
+  objects: readonly KubeObject[],
+  workload: KubeObject,
+  live: readonly LabelMatcher[] | null,
+): readonly (readonly [string, string])[] {
+  const own: Readonly<Record<string, string>> = workload.spec.template.metadata?.labels ?? {};
+  // A selector may also require a label that a pod gets later, such as its role.
+  const maySelect = ({ requirements }: LabelMatcher): boolean =>
+    requirements.every(({ key, operator, values }) => operator !== '=' || !(key in own) || values[0] === own[key]);
+  const selectors = [...objects.map(selectorOf), ...(live ?? []).filter(maySelect)];
+  const keys = selectors.flatMap(({ requirements }) => requirements.map(({ key }) => key));
+  const all = [own, ...objects.map(({ metadata }) => metadata.labels ?? {})].flatMap((each) => Object.entries(each));
+  return [
+    ...Object.entries(own).filter(([key]) => live === null || keys.includes(key)),
+    ...all.filter(([key]) => key === INSTANCE_LABEL || key === 'release' || isOwnerMark(key)),
+  ];
 }
 
-/** The objects of a backup under another name, so that the copy can run beside its source. */
-export function renamed(objects: readonly KubeObject[], to: string, namespace: string): Renamed {
+/**
+ * The objects of a backup under another name, so that the copy can run beside its source.
+ * `live`: the selectors of the Services and budgets that it will run beside; null if they are unknown.
+ */
+export function renamed(
+  objects: readonly KubeObject[],
+  to: string,
+  namespace: string,
+  live: readonly LabelMatcher[] | null = [],
+): Renamed {
   const workload = objects.find(isWorkload)!;
   const from = workload.metadata.name ?? '';
   const inName = new RegExp(`(?<![a-z0-9])${escaped(from)}(?![a-z0-9])`);
@@ -81,7 +101,7 @@ export function renamed(objects: readonly KubeObject[], to: string, namespace: s
   const names = new Map(keys.map(([kind, name]) => [`${kind}/${name}`, other(name)]));
   const nameOf = (kind: string | undefined, name: unknown): unknown => names.get(`${kind}/${name}`) ?? name;
   const labels = new Map(
-    selectingLabels(objects, workload).map(([key, value]) => [
+    selectingLabels(objects, workload, live).map(([key, value]) => [
       `${key}=${value}`,
       other(value).slice(0, 63).replace(/\W+$/, ''),
     ]),
@@ -97,8 +117,7 @@ export function renamed(objects: readonly KubeObject[], to: string, namespace: s
     if (field === 'matchExpressions' && Array.isArray(value.values))
       return { ...value, values: value.values.map((each) => labelOf(String(value.key), each)) };
     if (field === 'services') return mapped((_, each) => nameOf('Service', each));
-    if (field === 'annotations')
-      return Object.fromEntries(Object.entries(value).filter(([key]) => !key.startsWith('meta.helm.sh/')));
+    if (field === 'annotations') return value;
     const [kind, nameField] =
       field === 'secret' ? ['Secret', 'secretName' in value ? 'secretName' : 'name'] : (REFERENCES[field] ?? []);
     const hasLabels = ['labels', 'matchLabels', 'selector'].includes(field);
@@ -120,7 +139,7 @@ export function renamed(objects: readonly KubeObject[], to: string, namespace: s
     const named = object.kind === 'DataPolicy' ? to : name;
     return {
       ...rest,
-      metadata: { ...(rewrite(metadata, '') as object), name: named },
+      metadata: { ...(rewrite(disowned(metadata), '') as object), name: named },
       ...(spec && { spec: rewrite({ ...own, ...free }, '') }),
     } as KubeObject;
   });

@@ -1,6 +1,7 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { containerFor, type DataProfile } from '../../members/index.ts';
+import type { ClaimMetadata } from '../claim-metadata.ts';
 import { largest } from '../claims.ts';
 import type { Backup } from '../format.ts';
 import { kindOf, volumesOf } from '../proof/volumes.ts';
@@ -13,7 +14,7 @@ export interface Storage {
   readonly newClaims: readonly KubeObject[];
   /** Other claims that the pod template names. They are created empty unless they exist. */
   readonly otherClaims: readonly KubeObject[];
-  /** Claims of the other members, where the template's size is too small. */
+  /** Claims of the other members, where they differ from their template. */
   readonly laterClaims: readonly KubeObject[];
   /** Names of the volumes that start empty, and that the loader may write to. */
   readonly writable: readonly string[];
@@ -25,6 +26,7 @@ export interface Storage {
   readonly guessed: readonly string[];
   /** By volumeClaimTemplate: the least size of its claims. */
   readonly claimSizes: Readonly<Record<string, string>>;
+  readonly claimMetadata: ClaimMetadata;
 }
 
 const GIB = 2 ** 30;
@@ -34,25 +36,30 @@ export const firstMember = (set: StatefulSet): string => `${set.metadata.name}-$
 const claimOf = (metadata: object, spec: object | undefined): KubeObject =>
   ({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec }) as KubeObject;
 
-/** A member's claims as the StatefulSet controller would create them, but as large as those that were backed up. */
-function claimsOf(set: StatefulSet, ordinal: number, sizes: Readonly<Record<string, string>>) {
+/** A member's claims as the StatefulSet controller would create them, but with the size and metadata of those that were backed up. */
+function claimsOf(set: StatefulSet, ordinal: number, sizes: Readonly<Record<string, string>>, recorded: ClaimMetadata) {
   return (set.spec.volumeClaimTemplates ?? []).map(({ metadata, spec }) => {
     const asked = spec?.resources?.requests?.storage;
     const storage = largest([asked, sizes[metadata?.name ?? '']]);
+    const own = recorded[`${metadata?.name}/${ordinal}`];
     const claim = claimOf(
       {
         name: `${metadata?.name}-${set.metadata.name}-${ordinal}`,
-        labels: { ...metadata?.labels, ...set.spec.selector?.matchLabels },
-        annotations: metadata?.annotations,
+        labels: { ...metadata?.labels, ...own?.labels, ...set.spec.selector?.matchLabels },
+        annotations: { ...metadata?.annotations, ...own?.annotations },
       },
       { ...spec, resources: { ...spec?.resources, requests: { ...spec?.resources?.requests, storage } } },
     );
-    return { claim, hasGrown: storage !== asked };
+    return { claim, differs: storage !== asked || own !== undefined };
   });
 }
 
-export const memberClaims = (set: StatefulSet, ordinal: number, sizes: Storage['claimSizes']): readonly KubeObject[] =>
-  claimsOf(set, ordinal, sizes).map(({ claim }) => claim);
+export const memberClaims = (
+  set: StatefulSet,
+  ordinal: number,
+  sizes: Storage['claimSizes'],
+  recorded: ClaimMetadata = {},
+): readonly KubeObject[] => claimsOf(set, ordinal, sizes, recorded).map(({ claim }) => claim);
 
 /** The pods that a restore loads: the first member, or all of them if they cannot copy it and this is not a test. */
 export function loadedMembers(set: StatefulSet, profile: DataProfile, test: boolean): readonly string[] {
@@ -63,7 +70,7 @@ export function loadedMembers(set: StatefulSet, profile: DataProfile, test: bool
 /** The StatefulSet and its storage as if the member at this index were the first. */
 export function startingAt(index: number, set: StatefulSet, storage: Storage) {
   const start = startOf(set) + index;
-  const newClaims = memberClaims(set, start, storage.claimSizes);
+  const newClaims = memberClaims(set, start, storage.claimSizes, storage.claimMetadata);
   return {
     set: { ...set, spec: { ...set.spec, ordinals: { start } } },
     storage: { ...storage, newClaims, otherClaims: [] },
@@ -76,6 +83,7 @@ interface Described {
   readonly backup: Backup;
   readonly volumes: readonly PlacedVolume[];
   readonly claimSizes: Storage['claimSizes'];
+  readonly claimMetadata?: ClaimMetadata;
   /** The claims among the backup's manifests. */
   readonly saved: readonly KubeObject[];
   readonly storageClass: string | undefined;
@@ -93,7 +101,7 @@ function dataVolumes({ set, profile, backup: { spec, status }, volumes }: Descri
 }
 
 export function storageOf(described: Described): Storage {
-  const { set, backup, saved, claimSizes: sizes, storageClass: storageClassName } = described;
+  const { set, backup, saved, claimSizes: sizes, claimMetadata = {}, storageClass: storageClassName } = described;
   const data = dataVolumes(described);
   const volumes = volumesOf(set, firstMember(set));
   const named = (holdsData: boolean): readonly string[] =>
@@ -114,11 +122,11 @@ export function storageOf(described: Described): Storage {
   const isScratch = (name: string): boolean =>
     volumes.some((each) => each.name === name && kindOf(set, each) === 'scratch');
   return {
-    newClaims: [...memberClaims(set, startOf(set), sizes), ...dataClaims.map(manifestOf)],
+    newClaims: [...memberClaims(set, startOf(set), sizes, claimMetadata), ...dataClaims.map(manifestOf)],
     otherClaims: otherClaims.map(manifestOf),
     laterClaims: laterOrdinals
-      .flatMap((ordinal) => claimsOf(set, ordinal, sizes))
-      .flatMap(({ claim, hasGrown }) => (hasGrown ? claim : [])),
+      .flatMap((ordinal) => claimsOf(set, ordinal, sizes, claimMetadata))
+      .flatMap(({ claim, differs }) => (differs ? claim : [])),
     writable: volumes
       .filter((each) => {
         const kind = kindOf(set, each);
@@ -128,6 +136,7 @@ export function storageOf(described: Described): Storage {
     dataPaths: backup.status.inventory?.locations?.map(({ path }) => path) ?? [],
     loadsInMember: data.some(isScratch) || isDeployment(set),
     claimSizes: sizes,
+    claimMetadata,
     guessed: [...dataClaims, ...otherClaims].filter((name) => find(name) === undefined),
   };
 }

@@ -1,6 +1,6 @@
 import type { VolumeLayout } from '../../../api/shared/volume-layout.ts';
 import { dns1123Label } from '../../../base/names.ts';
-import { NAMESPACES, STORAGE_CLASSES } from '../../../client/resources.ts';
+import { NAMESPACES, POD_DISRUPTION_BUDGETS, SERVICES, STORAGE_CLASSES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { policySpec } from '../../base/data-policy.ts';
@@ -11,9 +11,12 @@ import { storesPeers } from '../../databases/file-copies.ts';
 import { profileOf } from '../../databases/profile.ts';
 import { type DataProfile, PROFILES, profilesIn } from '../../members/index.ts';
 import { setApart } from '../apart.ts';
+import { recordedClaimMetadata, withoutClaimMetadata } from '../claim-metadata.ts';
 import { type FieldManagers, recordedManagers, withoutManagers } from '../field-managers.ts';
 import type { Backup } from '../format.ts';
+import { disowned, movedTo } from '../owners.ts';
 import { claimIn } from '../pods/claims.ts';
+import { selectorsIn } from '../pods/labels.ts';
 import type { StoredBackup } from '../stored.ts';
 import { isWorkload } from '../workload.ts';
 import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
@@ -89,7 +92,7 @@ async function profileIn(
 }
 
 /** @throws OperationError */
-function underName(
+async function underName(
   context: Context,
   saved: readonly KubeObject[],
   { metadata, spec }: Backup,
@@ -105,7 +108,8 @@ function underName(
     throw new OperationError(
       `members of profile ${profile.name} find each other by a name in their configuration, so a renamed copy could join its source. Restore it into another namespace`,
     );
-  const { mentions, ...result } = renamed(saved, name, metadata.namespace);
+  const live = await selectorsIn(context.client, namespace, [SERVICES, POD_DISRUPTION_BUDGETS]);
+  const { mentions, ...result } = renamed(saved, name, metadata.namespace, live);
   if (mentions.length > 0 && namespace === metadata.namespace)
     context.warn(
       `a name of the source's Services remains in ${listed(mentions, 8)}. If that is an address, the copy connects to its source`,
@@ -156,7 +160,7 @@ export async function targetOf(
   const { metadata, spec, status } = backup;
   if (!manifests.some(isWorkload))
     throw new OperationError(`${address}: its manifests contain no StatefulSet or Deployment`);
-  let saved = resized(manifests.map(withoutManagers), sizes);
+  let saved = resized(manifests.map(withoutClaimMetadata).map(withoutManagers), sizes);
   if (storageClass !== undefined) {
     const found = context.client.get<KubeObject>(STORAGE_CLASSES, storageClass);
     saved = inClass(saved, await found.catch(failedTo(context, '--storage-class')));
@@ -171,7 +175,7 @@ export async function targetOf(
       `profile ${spec.profile} is missing or cannot restore it${withLog ? ' with its log' : ''}`,
     );
 
-  const named = underName(context, saved, backup, profile, choices);
+  const named = await underName(context, saved, backup, profile, choices);
   const replacesSource = inPlace && (await isAtSource(context, backup, namespace));
   const move = { from: metadata.namespace, to: namespace, profile, test, peers };
   const {
@@ -203,7 +207,21 @@ export async function targetOf(
   const claimSizes = Object.fromEntries(
     Object.entries(status.inventory?.claimSizes ?? {}).filter(([volume]) => sizeFor(sizes, volume) === undefined),
   );
-  const storage = storageOf({ ...chosen, profile, backup, claimSizes, saved: objects.filter(isClaim), storageClass });
+  // Other tools act on a claim's labels, and must not act on a test.
+  const claimMetadata = test
+    ? {}
+    : recordedClaimMetadata(manifests.find(isWorkload)!, (marks) =>
+        isMoved ? movedTo(namespace, disowned(marks)) : marks,
+      );
+  const storage = storageOf({
+    ...chosen,
+    claimMetadata,
+    profile,
+    backup,
+    claimSizes,
+    saved: objects.filter(isClaim),
+    storageClass,
+  });
   const templates = (set.spec.volumeClaimTemplates ?? []).map((each) => each.metadata?.name);
   const shared = status.inventory?.locations?.find(({ volume }) => !templates.includes(volume));
   if (shared !== undefined && profile !== undefined && loadedMembers(set, profile, test).length > 1)

@@ -1,8 +1,9 @@
 import { addQuantity, formatQuantity } from '../../../base/quantity.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type LabelSelector, labelSelectorMatcher } from '../../../schema/selectors.ts';
-import type { Pod, StatefulSet } from '../../base/observed.ts';
+import type { NodeSelector, Pod, StatefulSet } from '../../base/observed.ts';
 import { MOVER_LABEL } from '../pods/claims.ts';
+import { helperPod, memberResources, RESTRICTED, type Resources } from '../pods/helper-pod.ts';
 
 export const MOVER = 'mover';
 /** Each claim is mounted below it, under the name that its volume has in the workload's pods. */
@@ -12,6 +13,8 @@ export const ALIVE_FILE = '/mover/alive';
 const WAIT = `trap "exit 0" TERM; touch ${ALIVE_FILE}; while rm ${ALIVE_FILE}; do sleep 300 & wait $!; done`;
 /** Small, because a mover beside a member has to fit on a node that may be full. */
 const REQUESTS = { cpu: '10m', memory: '32Mi' };
+/** For a quota that has no room for a second member. */
+const LEAST_LIMITS = { cpu: '100m', memory: '128Mi' };
 const FALLBACK_UID = 65534;
 
 export interface MoverSpec {
@@ -25,6 +28,8 @@ export interface MoverSpec {
   readonly asRoot: boolean;
   /** Where the volumes are attached. Without it, the scheduler chooses. */
   readonly node?: string | undefined;
+  /** Where its volumes can be provisioned. The scheduler chooses a node that matches all of these. */
+  readonly within?: readonly NodeSelector[] | undefined;
   /** Its new volumes will stay where it runs, so it is placed as a member would be. */
   readonly placesMember?: boolean | undefined;
 }
@@ -73,38 +78,71 @@ function requestsOf({ spec }: StatefulSet): Readonly<Record<string, string>> {
 
 function securityOf({ set, asRoot, readOnly }: MoverSpec) {
   const { securityContext: pod = {}, containers } = set.spec.template.spec;
-  const own = containers.find(({ securityContext }) => securityContext?.runAsUser !== undefined)?.securityContext;
-  const common = { seccompProfile: { type: 'RuntimeDefault' }, seLinuxOptions: pod.seLinuxOptions };
+  const { securityContext: own } =
+    containers.find(({ securityContext }) => securityContext?.runAsUser !== undefined) ?? containers[0]!;
+  const { seLinuxOptions, seccompProfile, appArmorProfile } = { ...pod, ...own };
+  const common = { seccompProfile: RESTRICTED.pod.seccompProfile, seLinuxOptions };
   // Without fsGroup, so that the kubelet changes no owner or mode.
   if (asRoot)
-    return { pod: { ...common, runAsUser: 0, runAsGroup: 0 }, container: { allowPrivilegeEscalation: false } };
+    return {
+      pod: { ...common, runAsUser: 0, runAsGroup: 0 },
+      container: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: own?.readOnlyRootFilesystem },
+    };
   const { fsGroup, supplementalGroups = [] } = pod;
   const groups = readOnly
     ? { supplementalGroups: [...supplementalGroups, ...(fsGroup === undefined ? [] : [fsGroup])] }
     : { supplementalGroups, fsGroup, fsGroupChangePolicy: 'OnRootMismatch' };
   const runAsUser = own?.runAsUser || pod.runAsUser || FALLBACK_UID;
   return {
-    pod: { ...common, ...groups, runAsNonRoot: true, runAsUser, runAsGroup: own?.runAsGroup ?? pod.runAsGroup },
-    container: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+    pod: {
+      ...{ ...RESTRICTED.pod, ...common, ...groups, appArmorProfile, ...(seccompProfile && { seccompProfile }) },
+      ...{ runAsUser, runAsGroup: own?.runAsGroup ?? pod.runAsGroup },
+    },
+    container: { ...own, ...RESTRICTED.container, privileged: false, runAsNonRoot: true, runAsUser },
   };
 }
 
-function placementOf({ set, token, node, placesMember }: MoverSpec): object {
-  const { nodeSelector, affinity, tolerations, priorityClassName, schedulerName } = set.spec.template.spec;
-  if (node !== undefined) return { nodeName: node, tolerations };
-  const common = { nodeSelector, tolerations, schedulerName };
-  return placesMember
-    ? { ...common, priorityClassName, ...spreadLike(set, token) }
-    : { ...common, affinity: { nodeAffinity: affinity?.nodeAffinity } };
+const intersection = (a: NodeSelector, b: NodeSelector): NodeSelector => ({
+  nodeSelectorTerms: (a.nodeSelectorTerms ?? []).flatMap((one) =>
+    (b.nodeSelectorTerms ?? []).map((other) => ({
+      matchExpressions: [...(one.matchExpressions ?? []), ...(other.matchExpressions ?? [])],
+      matchFields: [...(one.matchFields ?? []), ...(other.matchFields ?? [])],
+    })),
+  ),
+});
+
+function placementOf({ set, token, node, within = [], placesMember }: MoverSpec): object {
+  // The node's labels may have changed since the member was scheduled.
+  if (node !== undefined) return { nodeName: node, nodeSelector: undefined, affinity: undefined };
+  if (placesMember) return spreadLike(set, token);
+  if (within.length === 0) return {};
+  const { affinity, tolerations = [] } = set.spec.template.spec;
+  const required = within.concat(affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []);
+  return {
+    affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: required.reduce(intersection) } },
+    // The only such node may be cordoned, with its drain waiting for this backup.
+    tolerations: [
+      ...tolerations,
+      { key: 'node.kubernetes.io/unschedulable', operator: 'Exists', effect: 'NoSchedule' },
+    ],
+  };
 }
 
-/** An idle pod that mounts claims. It has none of the workload's labels, so no Service selects it. */
-export function moverPod(mover: MoverSpec): KubeObject {
-  const { set, name, token, image, mounts, readOnly, placesMember } = mover;
+/** Variants of an idle pod that mounts claims, the best first. Limits slow a copy down, so the first has none. */
+export function moverPods(mover: MoverSpec): readonly KubeObject[] {
+  const member = memberResources(mover.set);
+  const requests = mover.placesMember ? requestsOf(mover.set) : REQUESTS;
+  const least = { requests: { ...member.requests, ...REQUESTS }, limits: { ...member.limits, ...LEAST_LIMITS } };
+  return [{ requests }, { requests, limits: member.limits }, member, least].map((each) => moverPod(mover, each));
+}
+
+function moverPod(mover: MoverSpec, resources: Resources): KubeObject {
+  const { set, name, token, image, mounts, readOnly } = mover;
   const security = securityOf(mover);
   const container = {
     ...{ name: MOVER, image, imagePullPolicy: 'IfNotPresent', command: ['sh', '-c', WAIT] },
-    resources: { requests: placesMember ? requestsOf(set) : REQUESTS },
+    resources,
+    env: [{ name: 'TMPDIR', value: '/mover' }],
     securityContext: security.container,
     volumeMounts: [
       ...mounts.map(({ volume }, index) => ({ name: `claim-${index}`, mountPath: `${VOLUMES}/${volume}`, readOnly })),
@@ -116,13 +154,11 @@ export function moverPod(mover: MoverSpec): KubeObject {
     ...{ ...placementOf(mover), securityContext: security.pod, containers: [container] },
     ...{ restartPolicy: 'Never', terminationGracePeriodSeconds: 1 },
     ...{ automountServiceAccountToken: false, enableServiceLinks: false },
-    imagePullSecrets: set.spec.template.spec.imagePullSecrets,
     volumes: [
       ...mounts.map(({ claim }, index) => ({ name: `claim-${index}`, persistentVolumeClaim: { claimName: claim } })),
       { name: 'work', emptyDir: {} },
       { name: 'credentials', emptyDir: { medium: 'Memory' } },
     ],
   };
-  const metadata = { name, labels: { [MOVER_LABEL]: token } };
-  return JSON.parse(JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata, spec }));
+  return helperPod(set, { name, labels: { [MOVER_LABEL]: token } }, spec);
 }

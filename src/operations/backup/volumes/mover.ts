@@ -1,20 +1,22 @@
 import type { Timer } from '../../../base/clock.ts';
 import { nameSuffix } from '../../../base/random.ts';
-import { PODS } from '../../../client/resources.ts';
+import { PODS, SERVICE_ACCOUNTS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { OperationError } from '../../base/context.ts';
+import { OperationError, pause } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { create, type Recorded } from '../created.ts';
-import { nullIfMissing } from '../manifests.ts';
+import { isMissing, nullIfMissing } from '../manifests.ts';
+import { admitted } from '../pods/admit.ts';
 import { untilGone, untilPod } from '../pods/wait.ts';
 import type { MoverAccess } from '../stores/store.ts';
 import { containerAt, type Member } from '../transfer/member.ts';
 import type { Secrets } from '../transfer/transfer.ts';
-import { ALIVE_FILE, MOVER, type MoverSpec, moverPod } from './mover-pod.ts';
+import { ALIVE_FILE, MOVER, type MoverSpec, moverPods } from './mover-pod.ts';
 
 const IMAGES = { tar: 'debian:12-slim', restic: 'restic/restic:0.18.1' };
 const START_MS = 60 * 60_000;
 const HEARTBEAT_MS = 60_000;
+const QUOTA_POLL_MS = 2000;
 export const PENDING_MS = 40_000;
 
 export interface MoverOptions {
@@ -57,41 +59,61 @@ export class Movers {
     this.access = access;
   }
 
-  #pod(wanted: Omit<MoverSpec, 'set' | 'name' | 'token' | 'image'>): KubeObject {
+  /** The workload, without a ServiceAccount that a restore has yet to create. */
+  async #workload(): Promise<StatefulSet> {
+    const { metadata, spec } = this.#set;
+    const { serviceAccountName: account, ...pod } = spec.template.spec;
+    const accounts = { ...SERVICE_ACCOUNTS, namespace: metadata.namespace ?? '' };
+    const isAbsent = account && (await this.#run.context.client.get(accounts, account).then(() => false, isMissing));
+    return isAbsent ? { ...this.#set, spec: { ...spec, template: { ...spec.template, spec: pod } } } : this.#set;
+  }
+
+  /** @throws MoverUnavailable */
+  async #pod(wanted: Omit<MoverSpec, 'set' | 'name' | 'token' | 'image'>): Promise<KubeObject> {
     const { context, journal } = this.#run;
+    const set = await this.#workload();
     // It ends in a letter, so that nothing takes it for a member.
-    const name = `${this.#set.metadata.name}-${nameSuffix(context.random, 5)}-mover`;
+    const name = `${set.metadata.name}-${nameSuffix(context.random, 5)}-mover`;
     const image = this.#options.moverImage ?? IMAGES[this.access === null ? 'tar' : 'restic'];
-    return moverPod({ ...wanted, set: this.#set, name, image, token: journal.state.token });
+    const variants = moverPods({ ...wanted, set, name, image, token: journal.state.token });
+    const end = context.clock.monotonic() + (this.#options.pendingTimeoutMs ?? PENDING_MS);
+    for (;;)
+      try {
+        return await admitted(context, set, variants);
+      } catch (error) {
+        context.signal.throwIfAborted();
+        const { message } = error as Error;
+        // A quota counts the previous mover for a moment after its deletion.
+        if (!message.includes('exceeded quota') || context.clock.monotonic() > end)
+          throw new MoverUnavailable(`a mover pod was rejected: ${message}`);
+        await pause(context, QUOTA_POLL_MS);
+      }
   }
 
   /** Whether a mover is admitted as root. @throws MoverUnavailable if it is not admitted at all */
   async admit(): Promise<boolean> {
-    const pods = { ...PODS, namespace: this.#set.metadata.namespace ?? '' };
     const tryAs = (asRoot: boolean): Promise<boolean> =>
-      this.#run.context.client
-        .create(pods, this.#pod({ asRoot, mounts: [], readOnly: true }), { dryRun: true })
-        .then(() => asRoot);
-    this.#asRoot ??= await tryAs(true)
-      .catch(() => tryAs(false))
-      .catch((error: Error) => {
-        throw new MoverUnavailable(`a mover pod was rejected: ${error.message}`);
-      });
+      this.#pod({ asRoot, mounts: [], readOnly: true }).then(() => asRoot);
+    this.#asRoot ??= await tryAs(true).catch((error: Error) => {
+      // Quotas are checked last, so root itself was accepted.
+      if (error.message.includes('exceeded quota')) throw error;
+      return tryAs(false);
+    });
     return this.#asRoot;
   }
 
   /** @throws MoverUnavailable */
-  async start(wanted: Pick<MoverSpec, 'mounts' | 'readOnly' | 'node' | 'placesMember'>): Promise<Mover> {
+  async start(wanted: Pick<MoverSpec, 'mounts' | 'readOnly' | 'node' | 'within' | 'placesMember'>): Promise<Mover> {
     const { context } = this.#run;
     const { client, clock } = context;
-    const pod = this.#pod({ ...wanted, asRoot: await this.admit() });
+    const pod = await this.#pod({ ...wanted, asRoot: await this.admit() });
     const [namespace, name] = [this.#set.metadata.namespace ?? '', pod.metadata.name ?? ''];
     const pods = { ...PODS, namespace };
     const { pendingTimeoutMs: patienceMs = PENDING_MS } = this.#options;
     try {
       await create(this.#run, pods, pod);
       await untilPod(context, {
-        ...{ namespace, name, withinMs: START_MS, patienceMs },
+        ...{ namespace, name, withinMs: Math.max(START_MS, patienceMs), patienceMs },
         holds: ({ status }) => status.containerStatuses?.some(({ state }) => state?.running !== undefined) ?? false,
       });
     } catch (error) {

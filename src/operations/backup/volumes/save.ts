@@ -10,10 +10,11 @@ import type { WriteFile } from '../write.ts';
 import { beginSnapshots, readSnapshotsBack, saveArchive, saveSnapshot } from './commands.ts';
 import { consistencyOf, methodFor } from './method.ts';
 import type { Mover } from './mover.ts';
+import type { MoverSpec } from './mover-pod.ts';
 import { type Claim, inspect, type VolumePlan } from './plan.ts';
 import type { Group } from './select.ts';
 import { betweenHooks, type Session } from './session.ts';
-import { claimFromSnapshot, cutSnapshot } from './snapshots.ts';
+import { claimFromSnapshot, cloneTopology, cutSnapshot, SnapshotRejected } from './snapshots.ts';
 
 /** Where the copies go. */
 export interface Into {
@@ -56,6 +57,9 @@ function checkUndisturbed(pods: readonly Pod[], claims: readonly Claim[], hooked
     throw new Error(`${hooked.metadata.name} restarted between its hooks. Try again`);
 }
 
+const nodeOf = (claims: readonly Claim[]): string | undefined =>
+  claims.flatMap(({ users }) => users).find(({ spec }) => spec.nodeName)?.spec.nodeName;
+
 async function saveGroup(
   session: Session,
   plan: VolumePlan,
@@ -68,11 +72,11 @@ async function saveGroup(
   const clones = new Map<Claim, string>();
   for (const claim of claims)
     if (methodFor(claim) === 'snapshot') clones.set(claim, `${claim.name}-${nameSuffix(context.random, 5)}-backup`);
-  const start = async (own: readonly Claim[], node?: string): Promise<Mover> => {
+  const start = async (own: readonly Claim[], place: Pick<MoverSpec, 'node' | 'within'>): Promise<Mover> => {
     const description = `start a mover for ${listed(own.map(({ name }) => name))}`;
     context.report({ kind: 'step', step: 'start-mover', description });
     const mounts = own.map((claim) => ({ volume: claim.volume, claim: clones.get(claim) ?? claim.name }));
-    const mover = await movers.start({ mounts, node, readOnly: true });
+    const mover = await movers.start({ mounts, ...place, readOnly: true });
     if (movers.access !== null) await beginSnapshots(mover);
     return mover;
   };
@@ -83,9 +87,8 @@ async function saveGroup(
   };
 
   const direct = claims.filter((claim) => !clones.has(claim));
-  const node = direct.flatMap(({ users }) => users).find(({ spec }) => spec.nodeName)?.spec.nodeName;
   // Before the hooks, so that the application is not frozen while an image is pulled.
-  let first = direct.length === 0 ? undefined : await start(direct, node);
+  let first = direct.length === 0 ? undefined : await start(direct, { node: nodeOf(direct) });
   const { name = '', uid = '' } = pod?.metadata ?? {};
   const isQuiesced = await betweenHooks(session, { namespace, name, uid }, hooks, async () => {
     for (const [claim, clone] of clones) {
@@ -96,8 +99,16 @@ async function saveGroup(
     checkUndisturbed(await podsIn(context, namespace), claims, hooks.pre && pod);
   });
   if (clones.size > 0) {
-    for (const [{ claim }, clone] of clones) await claimFromSnapshot(session, claim, clone);
-    const mover = await start([...clones.keys()]);
+    for (const [{ claim }, clone] of clones)
+      await claimFromSnapshot(session, claim, clone).catch((error: unknown) => {
+        // Once some claims are written, the member cannot be copied again without snapshots.
+        if (direct.length > 0) failedTo(context, `the snapshot of claim ${claim.metadata.name} cannot be read`)(error);
+        throw error;
+      });
+    const within = await Promise.all(
+      [...clones.keys()].map((each) => cloneTopology(context, each.claim, nodeOf([each]))),
+    );
+    const mover = await start([...clones.keys()], { within: within.flat() });
     await copyAll(mover, [...clones.keys()]);
     first ??= mover;
   }
@@ -123,6 +134,14 @@ async function saveGroup(
 /** Copies one member after the other. */
 export async function saveVolumes(session: Session, plan: VolumePlan, into: Into): Promise<readonly SavedVolume[]> {
   const saved: SavedVolume[] = [];
-  for (const group of plan.groups) saved.push(...(await saveGroup(session, plan, group, into)));
+  for (const group of plan.groups) {
+    const copies = await saveGroup(session, plan, group, into).catch(async (error: unknown) => {
+      if (!(error instanceof SnapshotRejected) || plan.options.snapshots === 'require') throw error;
+      session.context.warn(`no snapshots are used for ${group.name}: ${error.message}`);
+      await session.cleanUp();
+      return saveGroup(session, { ...plan, snapshotClasses: new Map() }, group, into);
+    });
+    saved.push(...copies);
+  }
   return saved;
 }

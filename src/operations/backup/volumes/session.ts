@@ -1,6 +1,7 @@
 import { nameSuffix } from '../../../base/random.ts';
 import { rfc3339 } from '../../../base/time.ts';
 import { PODS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, uncancellable } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { deleteIfMarked, type Recorded } from '../created.ts';
@@ -24,8 +25,12 @@ export interface Session extends Recorded {
 }
 
 async function deleteCreated(context: Context, { created, token }: JournalState): Promise<void> {
+  const onRetained = ({ spec: { volumeName } }: KubeObject): void =>
+    context.warn(
+      `PersistentVolume ${volumeName} keeps a temporary copy of the data, because its reclaim policy could not be changed. Allow backups to patch persistentvolumes, and delete this one with: kubectl patch pv ${volumeName} -p '{"spec":{"persistentVolumeReclaimPolicy":"Delete"}}'`,
+    );
   for (const each of created.toReversed())
-    await deleteIfMarked(context, each, token).catch((error: Error) =>
+    await deleteIfMarked(context, each, token, onRetained).catch((error: Error) =>
       context.warn(`${each.target.resource}/${each.name} may be left behind: ${error.message}`),
     );
 }

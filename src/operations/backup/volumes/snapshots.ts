@@ -2,10 +2,12 @@ import { DRIVER } from '../../../api/shared/attachment.ts';
 import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, STORAGE_CLASSES } from '../../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
-import type { Context } from '../../base/context.ts';
+import { type Context, OperationError } from '../../base/context.ts';
+import type { NodeSelector } from '../../base/observed.ts';
 import { largest } from '../claims.ts';
 import { create, type Recorded } from '../created.ts';
-import { isMissing } from '../manifests.ts';
+import { isMissing, unlessForbidden } from '../manifests.ts';
+import { isRejection } from '../pods/admit.ts';
 import { until } from '../pods/wait.ts';
 
 const GROUP = 'snapshot.storage.k8s.io';
@@ -16,6 +18,13 @@ const IS_DEFAULT = 'snapshot.storage.kubernetes.io/is-default-class';
 const CUT_MS = 10 * 60_000;
 /** Cloud providers upload a snapshot before it can be used. */
 const READY_MS = 12 * 3_600_000;
+
+/** A quota or policy does not admit a snapshot or its temporary claim. */
+export class SnapshotRejected extends OperationError {}
+
+function rejected(error: unknown): never {
+  throw isRejection(error) ? new SnapshotRejected(error.message) : error;
+}
 
 /** Finds the VolumeSnapshotClass of a claim. One that retains snapshots would leave a copy behind each backup. */
 export async function snapshotClassFinder({ client, warn }: Context) {
@@ -59,7 +68,7 @@ export async function cutSnapshot(run: Recorded, { metadata }: KubeObject, class
   const { namespace = '' } = metadata;
   const spec = { volumeSnapshotClassName: className, source: { persistentVolumeClaimName: metadata.name } };
   const snapshot = { apiVersion: `${GROUP}/v1`, kind: 'VolumeSnapshot', metadata: { name }, spec };
-  await create(run, { ...SNAPSHOTS, namespace }, snapshot);
+  await create(run, { ...SNAPSHOTS, namespace }, snapshot).catch(rejected);
   await untilSnapshot(run, namespace, name, 'creationTime', CUT_MS);
 }
 
@@ -74,5 +83,20 @@ export async function claimFromSnapshot(run: Recorded, { metadata, spec, status 
     ...{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name } },
     spec: { storageClassName, accessModes, dataSource, resources: { requests: { storage } } },
   };
-  await create(run, { ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim);
+  await create(run, { ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim).catch(rejected);
+}
+
+/**
+ * Where a clone of this claim can be provisioned: drivers such as TopoLVM clone only beside the source. If its volume may not be read,
+ * that is taken to be the `node` that uses it.
+ */
+export async function cloneTopology(
+  { client }: Context,
+  { spec }: KubeObject,
+  node: string | undefined,
+): Promise<readonly NodeSelector[]> {
+  const volume = await client.get<KubeObject>(PERSISTENT_VOLUMES, spec.volumeName).catch(unlessForbidden);
+  if (volume !== null) return [volume.spec.nodeAffinity?.required ?? []].flat();
+  if (node === undefined) return [];
+  return [{ nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [node] }] }] }];
 }

@@ -1,0 +1,44 @@
+// Labels and annotations that were put on members' claims, and that their templates do not have.
+import type { KubeObject } from '../../schema/object.ts';
+import type { Labels } from '../../schema/selectors.ts';
+import type { StatefulSet } from '../base/observed.ts';
+import { isClaimOf } from './claims.ts';
+import type { Marks } from './owners.ts';
+
+/** Only in a backup, on the StatefulSet. */
+const ANNOTATION = 'perdure.dev/claim-metadata';
+/** These describe one volume, or the data that was on it. */
+const LOCAL = /^((pv|volume|kubectl)\.(alpha\.|beta\.)?kubernetes\.io|perdure\.dev)\//;
+
+/** By `TEMPLATE/ORDINAL`. */
+export type ClaimMetadata = Readonly<Record<string, Marks>>;
+
+const added = (own: Labels = {}, given: Labels = {}): Labels =>
+  Object.fromEntries(Object.entries(own).filter(([key, value]) => given[key] !== value && !LOCAL.test(key)));
+
+/** Records the metadata of its claims in a workload's manifest. */
+export function withClaimMetadata(workload: KubeObject, claims: readonly KubeObject[]): KubeObject {
+  const set = workload as unknown as StatefulSet;
+  const entries = (set.spec.volumeClaimTemplates ?? []).flatMap(({ metadata: template }) =>
+    claims.flatMap(({ metadata: { name = '', ...own } }) => {
+      if (!isClaimOf(set, template?.name ?? '', name)) return [];
+      const labels = added(own.labels, { ...template?.labels, ...set.spec.selector?.matchLabels });
+      const annotations = added(own.annotations, template?.annotations);
+      if (Object.keys({ ...labels, ...annotations }).length === 0) return [];
+      return [[`${template?.name}/${name.split('-').at(-1)}`, { labels, annotations }]];
+    }),
+  );
+  if (entries.length === 0) return withoutClaimMetadata(workload);
+  const annotations = { ...workload.metadata.annotations, [ANNOTATION]: JSON.stringify(Object.fromEntries(entries)) };
+  return { ...workload, metadata: { ...workload.metadata, annotations } };
+}
+
+export function withoutClaimMetadata(manifest: KubeObject): KubeObject {
+  const { [ANNOTATION]: recorded, ...annotations } = manifest.metadata.annotations ?? {};
+  return recorded === undefined ? manifest : { ...manifest, metadata: { ...manifest.metadata, annotations } };
+}
+
+export function recordedClaimMetadata({ metadata }: KubeObject, change: (marks: Marks) => Marks): ClaimMetadata {
+  const recorded: ClaimMetadata = JSON.parse(metadata.annotations?.[ANNOTATION] ?? '{}');
+  return Object.fromEntries(Object.entries(recorded).map(([key, marks]) => [key, change(marks)]));
+}

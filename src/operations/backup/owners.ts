@@ -1,0 +1,43 @@
+// The marks by which Helm, kubectl and GitOps controllers recognise the objects that they may change and prune.
+import type { KubeObject } from '../../schema/object.ts';
+import type { Labels } from '../../schema/selectors.ts';
+
+/** Argo CD can track objects by it, in any namespace. */
+export const INSTANCE_LABEL = 'app.kubernetes.io/instance';
+const RELEASE_NAMESPACE = 'meta.helm.sh/release-namespace';
+
+const CLUSTER_WIDE = [
+  /^argocd\.argoproj\.io\/(tracking-id|instance|installation-id)$/,
+  /^(kustomize|helm)\.toolkit\.fluxcd\.io\/name(space)?$/,
+  /^(applyset\.kubernetes\.io|kapp\.k14s\.io|objectset\.rio\.cattle\.io|configmanagement\.gke\.io|configsync\.gke\.io)\//,
+  /^config\.k8s\.io\/owning-inventory$/,
+];
+/** `kubectl apply --prune` deletes only what has a last-applied configuration. */
+const WITHIN_NAMESPACE =
+  /^(meta\.helm\.sh\/.*|app\.kubernetes\.io\/managed-by|kubectl\.kubernetes\.io\/last-applied-configuration)$/;
+
+/** Whether a label or annotation names an owner, whatever the object's namespace. */
+export const isOwnerMark = (key: string): boolean => CLUSTER_WIDE.some((mark) => mark.test(key));
+
+export type Marks = Pick<KubeObject['metadata'], 'labels' | 'annotations'>;
+
+function without<T extends Marks>(metadata: T, isMark: (key: string) => boolean): T {
+  const { labels, annotations } = metadata;
+  const rest = (all: Labels): Labels => Object.fromEntries(Object.entries(all).filter(([key]) => !isMark(key)));
+  return {
+    ...metadata,
+    ...(labels && { labels: rest(labels) }),
+    ...(annotations && { annotations: rest(annotations) }),
+  };
+}
+
+/** For a copy under another name, which no chart or repository describes. */
+export const disowned = <T extends Marks>(metadata: T): T =>
+  without(metadata, (key) => isOwnerMark(key) || WITHIN_NAMESPACE.test(key));
+
+/** For a copy in another namespace. A Helm release of the same name can adopt it there. */
+export function movedTo<T extends Marks>(namespace: string, metadata: T): T {
+  const isHelms = metadata.annotations?.[RELEASE_NAMESPACE] !== undefined;
+  const rest = without(metadata, (key) => isOwnerMark(key) || (key === INSTANCE_LABEL && !isHelms));
+  return isHelms ? { ...rest, annotations: { ...rest.annotations, [RELEASE_NAMESPACE]: namespace } } : rest;
+}

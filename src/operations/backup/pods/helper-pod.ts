@@ -1,0 +1,59 @@
+// Builds every pod that a backup, restore or schedule runs beside a workload.
+import { compareQuantity } from '../../../base/quantity.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import type { Labels } from '../../../schema/selectors.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+
+/** Nothing sets this condition. A helper is therefore never Ready, and not even a budget for all pods counts it as healthy. */
+const NEVER_READY = { conditionType: 'perdure.dev/never-ready' };
+/** These name a container or an address that only the member has. */
+const MEMBER_ANNOTATION = /^container\.(apparmor|seccomp)\.|^cni\.projectcalico\.org\/ipAddrs/;
+const COMPUTE = ['cpu', 'memory', 'ephemeral-storage'];
+
+/** What the `restricted` Pod Security level requires, besides a user other than root. */
+export const RESTRICTED = {
+  pod: { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } },
+  container: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
+};
+
+export const helperAnnotations = ({ spec }: StatefulSet): Labels =>
+  Object.fromEntries(
+    Object.entries(spec.template.metadata?.annotations ?? {}).filter(([key]) => !MEMBER_ANNOTATION.test(key)),
+  );
+
+export interface Resources {
+  readonly requests: Readonly<Record<string, string>>;
+  readonly limits?: Readonly<Record<string, string>>;
+}
+
+/** Those of the member's largest container, without devices. Quotas and LimitRanges are known to accept them. */
+export function memberResources({ spec }: StatefulSet): Required<Resources> {
+  const compute = (all: Resources['limits'] = {}) =>
+    Object.fromEntries(Object.entries(all).filter(([name]) => COMPUTE.includes(name)));
+  const all = spec.template.spec.containers.map(({ resources }) => ({
+    requests: compute({ ...resources?.limits, ...resources?.requests }),
+    limits: compute(resources?.limits),
+  }));
+  const memory = ({ requests, limits }: Resources): string => limits?.memory ?? requests.memory ?? '0';
+  return all.sort((a, b) => compareQuantity(memory(b), memory(a)))[0]!;
+}
+
+function inheritedFrom({ spec: { template } }: StatefulSet): object {
+  const { nodeSelector, affinity, tolerations, schedulerName, priorityClassName, runtimeClassName } = template.spec;
+  // The ServiceAccount may have pull Secrets too.
+  const { serviceAccountName, imagePullSecrets, securityContext } = template.spec;
+  return {
+    ...{ nodeSelector, tolerations, schedulerName, priorityClassName, runtimeClassName },
+    ...{ serviceAccountName, imagePullSecrets, securityContext },
+    affinity: affinity?.nodeAffinity && { nodeAffinity: affinity.nodeAffinity },
+  };
+}
+
+/**
+ * A pod with the scheduling, ServiceAccount, pull Secrets and security context of a workload's members, and none of their labels.
+ * The fields of `spec` replace the inherited ones, also where they are undefined.
+ */
+export function helperPod(workload: StatefulSet | undefined, metadata: object, spec: object): KubeObject {
+  const whole = { ...(workload && inheritedFrom(workload)), ...spec, readinessGates: [NEVER_READY] };
+  return JSON.parse(JSON.stringify({ apiVersion: 'v1', kind: 'Pod', metadata, spec: whole }));
+}

@@ -1,0 +1,52 @@
+// Labels that satisfy an admission policy without making a helper pod pass for a member.
+import type { Client } from '../../../client/client.ts';
+import { NETWORK_POLICIES, POD_DISRUPTION_BUDGETS, SERVICES } from '../../../client/resources.ts';
+import type { KubeObject, ResourceId } from '../../../schema/object.ts';
+import { type LabelMatcher, type Labels, labelSelectorMatcher, labelSetMatcher } from '../../../schema/selectors.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { unlessForbidden } from '../manifests.ts';
+import { INSTANCE_LABEL, isOwnerMark } from '../owners.ts';
+
+const HELPER = 'perdure-helper';
+
+/** The pods that a Service, budget, NetworkPolicy or workload selects. */
+export const selectorOf = ({ kind, spec }: KubeObject): LabelMatcher =>
+  kind === 'Service' ? labelSetMatcher(spec.selector) : labelSelectorMatcher(spec?.selector ?? spec?.podSelector);
+
+/** The pod selectors of a namespace; null if some may not be listed. */
+export async function selectorsIn(
+  client: Client,
+  namespace: string,
+  resources: readonly ResourceId[] = [SERVICES, POD_DISRUPTION_BUDGETS, NETWORK_POLICIES],
+): Promise<readonly LabelMatcher[] | null> {
+  const lists = resources.map((resource) => client.list<KubeObject>({ ...resource, namespace }));
+  return (await Promise.all(lists).catch(unlessForbidden))?.flatMap(({ items }) => items.map(selectorOf)) ?? null;
+}
+
+/** A pod that matches one of these is adopted, or keeps a member off its node. */
+function ownSelectors({ spec }: StatefulSet): readonly LabelMatcher[] {
+  const { affinity, topologySpreadConstraints = [] } = spec.template.spec;
+  const apart = affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
+  const placing = [...apart, ...topologySpreadConstraints].map(({ labelSelector }) => labelSelector);
+  return [spec.selector, ...placing].map(labelSelectorMatcher);
+}
+
+/** Variants of the member's labels that no selector matches, the safest first. If the selectors are unknown, no value is kept. */
+export function helperLabels(workload: StatefulSet, live: readonly LabelMatcher[] | null): readonly Labels[] {
+  const member = workload.spec.template.metadata?.labels ?? {};
+  // No choice of labels avoids a selector for all pods.
+  const selectors = [...ownSelectors(workload), ...(live ?? [])].filter((each) => !each.matches({}));
+  const used = selectors.filter((each) => each.matches(member)).flatMap(({ requirements }) => requirements);
+  const keys = Object.keys(member).filter((key) => !isOwnerMark(key));
+  const selected = keys.filter((key) => live === null || used.some((each) => each.key === key));
+  const changing = (changed: readonly string[], kept = keys): Labels =>
+    Object.fromEntries(
+      kept.map((key) => [key, changed.includes(key) || key === INSTANCE_LABEL ? HELPER : member[key]!]),
+    );
+  const byValue = keys.filter((key) => used.every((each) => each.key !== key || each.values.length > 0));
+  return [
+    changing(selected, byValue),
+    // A policy may require the value of one label, such as a team, that a selector also uses.
+    ...(live === null || selected.length < 2 ? [] : selected.map((key) => changing([key]))),
+  ].filter((labels) => !selectors.some((each) => each.matches(labels)));
+}

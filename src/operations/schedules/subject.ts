@@ -1,0 +1,41 @@
+import type { Client } from '../../client/client.ts';
+import { DEPLOYMENTS, SERVICE_ACCOUNTS } from '../../client/resources.ts';
+import type { KubeObject, ResourceId } from '../../schema/object.ts';
+import type { Labels } from '../../schema/selectors.ts';
+import { nullIfMissing, unlessForbidden } from '../backup/manifests.ts';
+import { helperLabels, selectorsIn } from '../backup/pods/labels.ts';
+import { type BackupSchedule, covers, subjectOf } from '../base/backup-schedule.ts';
+import type { StatefulSet } from '../base/observed.ts';
+
+/** The workload that a schedule backs up, and what its Jobs take from it. */
+export interface Subject {
+  readonly workload: StatefulSet;
+  readonly labels: Labels | undefined;
+  readonly pullSecrets: readonly object[] | undefined;
+}
+
+/** Of an application, its first StatefulSet. Undefined if there is no workload, or it may not be read. */
+export async function readSubject(
+  client: Client,
+  schedule: BackupSchedule,
+  sets: readonly KubeObject[],
+): Promise<Subject | undefined> {
+  const { namespace = '' } = schedule.metadata;
+  const read = (resource: ResourceId, name: string): Promise<KubeObject | null> =>
+    client
+      .get<KubeObject>({ ...resource, namespace }, name)
+      .catch(nullIfMissing)
+      .catch(unlessForbidden);
+  const { kind, name } = subjectOf(schedule);
+  const found =
+    kind === 'deploy'
+      ? await read(DEPLOYMENTS, name)
+      : sets.find((set) => set.metadata.namespace === namespace && covers(schedule, set));
+  if (!found) return undefined;
+  const workload = found as unknown as StatefulSet;
+  const [labels] = helperLabels(workload, await selectorsIn(client, namespace));
+  // Pull Secrets in a pod replace those of its ServiceAccount, so the account must be known to have none.
+  const account = await read(SERVICE_ACCOUNTS, schedule.spec.serviceAccountName);
+  const hasNone = account !== null && account.imagePullSecrets === undefined;
+  return { workload, labels, pullSecrets: hasNone ? workload.spec.template.spec.imagePullSecrets : undefined };
+}
