@@ -81,6 +81,8 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['given-up', 'Lease', 'a timestamp', "When the control plane began to replace the node's fenced pods.", 'self-fencing.md#why-it-is-safe'],
     ['restore', 'restored and temporary objects', 'an ID', 'The restore or backup that created the object.', 'restore.md#failure-and-interruption'],
     ['managed-fields', 'manifests in a backup', 'JSON', "The object's `managedFields` at the source.", 'restore.md#steps'],
+    ['claim-metadata', 'StatefulSet in a backup', 'JSON', "The labels and annotations that its members' claims had beyond their templates.", 'restore.md#steps'],
+    ['never-ready', 'Pod, as a readiness gate', 'never set', 'Keeps a helper pod out of Services and disruption budgets.', 'volume-backups.md#helper-pods'],
   ]),
   ...keys('perdure.dev', 'taint', 'Perdure', [
     ['self-fenced', 'Node', '', 'The node has fenced itself, so its volumes are detached at once.', 'self-fencing.md#timeline'],

@@ -8,6 +8,8 @@ import { unlessForbidden } from '../manifests.ts';
 import { INSTANCE_LABEL, isOwnerMark } from '../owners.ts';
 
 const HELPER = 'perdure-helper';
+/** Asks a webhook for a sidecar, which would keep a Job from completing. */
+const INJECTS = /inject|^istio\.io\//;
 
 /** The pods that a Service, budget, NetworkPolicy or workload selects. */
 export const selectorOf = ({ kind, spec }: KubeObject): LabelMatcher =>
@@ -37,7 +39,7 @@ export function helperLabels(workload: StatefulSet, live: readonly LabelMatcher[
   // No choice of labels avoids a selector for all pods.
   const selectors = [...ownSelectors(workload), ...(live ?? [])].filter((each) => !each.matches({}));
   const used = selectors.filter((each) => each.matches(member)).flatMap(({ requirements }) => requirements);
-  const keys = Object.keys(member).filter((key) => !isOwnerMark(key));
+  const keys = Object.keys(member).filter((key) => !isOwnerMark(key) && !INJECTS.test(key));
   const selected = keys.filter((key) => live === null || used.some((each) => each.key === key));
   const changing = (changed: readonly string[], kept = keys): Labels =>
     Object.fromEntries(
