@@ -47,6 +47,7 @@ const refuse = (response: ServerResponse, status: number, code: string, headers 
 /** A bucket with Object Lock that holds one object. `interfere` returns something if it has answered in its place. */
 function bucket(interfere: Answer = () => undefined) {
   const seen = { requests: [] as string[], keys: new Set<string>(), parts: [] as Buffer[] };
+  let upload: string | string[] = '';
   const listener = async (request: IncomingMessage, response: ServerResponse): Promise<unknown> => {
     const body = await buffer(request).catch(() => Buffer.alloc(0));
     const { method, headers } = request;
@@ -54,9 +55,13 @@ function bucket(interfere: Answer = () => undefined) {
     seen.requests.push(`${method} ${pathname} ${headers.range ?? ''}`.trim());
     seen.keys.add(/Credential=(\w+)/.exec(headers.authorization ?? '')?.[1] ?? '');
     if (interfere(request, response)) return;
+    upload = headers['x-amz-meta-upload'] ?? upload;
     if (query.has('uploads')) return response.end('<R><UploadId>u</UploadId></R>');
     if (method === 'POST') return response.end('<R><ETag>e</ETag></R>');
-    if (method === 'HEAD') return response.writeHead(200, { 'content-length': Buffer.concat(seen.parts).length }).end();
+    if (method === 'HEAD')
+      return response
+        .writeHead(200, { 'content-length': Buffer.concat(seen.parts).length, 'x-amz-meta-upload': upload })
+        .end();
     if (method !== 'PUT') return response.writeHead(204).end();
     if (Object.keys(headers).some((name) => name.includes('checksum'))) return refuse(response, 501, 'NotImplemented');
     if (headers['content-md5'] !== createHash('md5').update(body).digest('base64'))
@@ -227,8 +232,10 @@ it('asks a metadata service only when a variable says so', async () => {
 });
 
 it.each([100, data.length])('leaves another backup with the same name alone (%i bytes)', async (bytes) => {
-  const { store, requests } = await storeWith(
-    ({ headers }, response) => headers['if-none-match'] === '*' && refuse(response, 412, 'PreconditionFailed'),
+  const { store, requests } = await storeWith(({ headers, method }, response) =>
+    method === 'HEAD'
+      ? response.writeHead(200, { 'content-length': bytes, 'x-amz-meta-upload': 'other' }).end()
+      : headers['if-none-match'] === '*' && refuse(response, 412, 'PreconditionFailed'),
   );
   const draft = await store.begin('db-1');
   await expect(draft.write('data', Readable.from([data.subarray(0, bytes)]))).rejects.toThrow(
@@ -245,4 +252,27 @@ it('writes to a store that has no conditional writes', async () => {
   );
   await upload(store);
   expect(Buffer.concat(parts).equals(data)).toBe(true);
+});
+
+it('tries a conditional write only once where it is not implemented', async () => {
+  const { store, requests } = await storeWith(
+    ({ headers }, response) => 'if-none-match' in headers && response.writeHead(501).end(),
+  );
+  for (const _ of [1, 2]) await upload(store, Readable.from([Buffer.from('ab')]));
+  expect([requests.length, pausedMs]).toEqual([3, 0]);
+});
+
+it.each([100, data.length])('recognizes its own object after a lost response (%i bytes)', async (bytes) => {
+  let attempts = 0;
+  const { store, parts } = await storeWith(({ headers, socket }, response) => {
+    if (!('if-none-match' in headers)) return false;
+    return ++attempts === 1 ? void socket.destroy() : refuse(response, 412, 'PreconditionFailed');
+  });
+  await upload(store, Readable.from([data.subarray(0, bytes)]));
+  expect([attempts, Buffer.concat(parts).length]).toEqual([2, bytes]);
+});
+
+it('does not take a truncated listing for a complete one', async () => {
+  const { store } = await storeWith((_, response) => response.end('<R><IsTruncated>true</IsTruncated></R>'));
+  await expect(store.list('')).rejects.toThrow('truncated');
 });

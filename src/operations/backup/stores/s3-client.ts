@@ -27,6 +27,8 @@ interface SdkError extends Error {
 /** The SDK's client for one bucket. It follows the bucket to its region, and names the object in its errors. */
 export class Bucket {
   readonly name: string;
+  /** Until the store refuses one: some S3-compatible stores have none. */
+  hasConditionalWrites = true;
   readonly #config: S3ClientConfig;
   #region: string;
   #client: S3Client;

@@ -16,6 +16,12 @@ export function pauseAfter(clock: Clock, failures: number): Promise<void> {
   );
 }
 
+export const statusOf = (error: unknown): number | undefined =>
+  (error as { readonly $metadata?: { readonly httpStatusCode?: number } } | undefined)?.$metadata?.httpStatusCode;
+
+export const isNotImplemented = (error: Error | undefined): boolean =>
+  error?.name === 'NotImplemented' || statusOf(error) === 501;
+
 const tokenAfter = (failures: number) => ({ getRetryCount: () => failures, getRetryDelay: () => 0 });
 
 /** The SDK decides which errors are transient. Its own strategy gives up within seconds, too early for a long upload. */
@@ -28,10 +34,11 @@ export function retryStrategy(
     acquireInitialRetryToken: async () => tokenAfter(0),
     async refreshRetryTokenForRetry(token, { errorType, error }) {
       const failures = token.getRetryCount() + 1;
-      hasAnswered ||= error?.$metadata?.httpStatusCode !== undefined;
+      hasAnswered ||= statusOf(error) !== undefined;
       const attempts = maxAttempts ?? (hasAnswered ? ATTEMPTS : ATTEMPTS_BEFORE_ANY_ANSWER);
       // BadDigest: the body was damaged on its way.
-      if (failures >= attempts || (errorType === 'CLIENT_ERROR' && error?.name !== 'BadDigest')) throw error;
+      const isRefused = errorType === 'CLIENT_ERROR' && error?.name !== 'BadDigest';
+      if (failures >= attempts || isRefused || isNotImplemented(error)) throw error;
       await pauseAfter(clock, failures);
       return tokenAfter(failures);
     },

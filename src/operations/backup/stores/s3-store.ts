@@ -52,6 +52,8 @@ export class S3Store implements BackupStore {
         if (file.length > 0) found.set(name, [...(found.get(name) ?? []), file.join('/')]);
       }
       ContinuationToken = page.NextContinuationToken;
+      if (page.IsTruncated && !ContinuationToken)
+        throw this.#bucket.failure(this.#prefix, new Error('the listing is truncated, and has no continuation token'));
     } while (ContinuationToken);
     return found;
   }

@@ -6,25 +6,50 @@ import {
   CreateMultipartUploadCommand,
   HeadObjectCommand,
   PutObjectCommand,
+  type S3Client,
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
+import { systemRandom, uuid } from '../../../base/random.ts';
 import type { Bucket } from './s3-client.ts';
 import { MAX_PARTS, partsOf } from './s3-parts.ts';
+import { isNotImplemented, statusOf } from './s3-retries.ts';
 
 /** Cleaning up must not keep the user from the error that caused it. */
 const ABORT_MS = 10_000;
 
 const withChecksum = (Body: Buffer) => ({ Body, ContentMD5: createHash('md5').update(Body).digest('base64') });
 
+/** Stored with an object, to tell it from that of another upload. */
+const newMetadata = () => ({ upload: uuid(systemRandom) });
+type UploadMetadata = ReturnType<typeof newMetadata>;
+
 /** Two backups that start in the same second have the same name; the second must not replace the first one's data. */
-async function unlessItExists(send: (condition: { readonly IfNoneMatch?: string }) => Promise<unknown>): Promise<void> {
-  await send({ IfNoneMatch: '*' }).catch((error: Error) => {
-    // Some S3-compatible stores have no conditional writes.
-    if (error.name === 'NotImplemented') return send({});
-    throw error.name === 'PreconditionFailed'
-      ? new Error('another backup has this name; run the command again')
-      : error;
-  });
+function unlessItExists(
+  bucket: Bucket,
+  Key: string,
+  { upload }: UploadMetadata,
+  send: (client: S3Client, condition: { readonly IfNoneMatch?: string }) => Promise<unknown>,
+): Promise<unknown> {
+  const create = (client: S3Client): Promise<unknown> =>
+    bucket.hasConditionalWrites
+      ? send(client, { IfNoneMatch: '*' }).catch((error: Error) => {
+          if (!isNotImplemented(error)) throw error;
+          bucket.hasConditionalWrites = false;
+          return create(client);
+        })
+      : send(client, {});
+  return bucket.call(Key, (client) =>
+    create(client).catch(async (error: Error) => {
+      const exists = error.name === 'PreconditionFailed' || statusOf(error) === 412;
+      if (!exists && error.name !== 'NoSuchUpload') throw error;
+      // An earlier attempt may have succeeded, and its response been lost.
+      const stored = await client.send(new HeadObjectCommand({ Bucket: bucket.name, Key })).catch(() => null);
+      if (stored?.Metadata?.upload === upload) return;
+      if (!exists) throw error;
+      const cause = stored === null ? 'it exists already, and cannot be read' : 'another backup has this name';
+      throw new Error(`${cause}; run the command again`);
+    }),
+  );
 }
 
 const putOf = (bucket: Bucket, Key: string, body: Buffer) => ({ Bucket: bucket.name, Key, ...withChecksum(body) });
@@ -33,9 +58,10 @@ export async function putObject(bucket: Bucket, Key: string, body: Buffer): Prom
   await bucket.call(Key, (client) => client.send(new PutObjectCommand(putOf(bucket, Key, body))));
 }
 
-function createObject(bucket: Bucket, Key: string, body: Buffer): Promise<void> {
-  return bucket.call(Key, (client) =>
-    unlessItExists((condition) => client.send(new PutObjectCommand({ ...putOf(bucket, Key, body), ...condition }))),
+async function createObject(bucket: Bucket, Key: string, body: Buffer): Promise<void> {
+  const Metadata = newMetadata();
+  await unlessItExists(bucket, Key, Metadata, (client, condition) =>
+    client.send(new PutObjectCommand({ ...putOf(bucket, Key, body), Metadata, ...condition })),
   );
 }
 
@@ -69,18 +95,20 @@ class MultipartUpload {
   readonly #id: { readonly Bucket: string; readonly Key: string; readonly UploadId: string | undefined };
   readonly #parts: CompletedPart[] = [];
   readonly #stop = new AbortController();
-  #bytes = 0;
+  readonly #metadata: UploadMetadata;
 
-  private constructor(bucket: Bucket, Key: string, UploadId: string | undefined) {
+  private constructor(bucket: Bucket, Key: string, UploadId: string | undefined, metadata: UploadMetadata) {
+    this.#metadata = metadata;
     this.#bucket = bucket;
     this.#id = { Bucket: bucket.name, Key, UploadId };
   }
 
   static async begin(bucket: Bucket, Key: string): Promise<MultipartUpload> {
+    const Metadata = newMetadata();
     const { UploadId } = await bucket.call(Key, (client) =>
-      client.send(new CreateMultipartUploadCommand({ Bucket: bucket.name, Key })),
+      client.send(new CreateMultipartUploadCommand({ Bucket: bucket.name, Key, Metadata })),
     );
-    return new MultipartUpload(bucket, Key, UploadId);
+    return new MultipartUpload(bucket, Key, UploadId, Metadata);
   }
 
   async add(body: Buffer): Promise<void> {
@@ -96,24 +124,13 @@ class MultipartUpload {
       client.send(new UploadPartCommand(input), { abortSignal: this.#stop.signal }),
     );
     this.#parts.push({ PartNumber, ETag });
-    this.#bytes += body.length;
   }
 
   async complete(): Promise<void> {
-    const { Bucket, Key } = this.#id;
-    await this.#bucket.call(Key, async (client) => {
-      try {
-        const input = { ...this.#id, MultipartUpload: { Parts: this.#parts } };
-        await unlessItExists((condition) =>
-          client.send(new CompleteMultipartUploadCommand({ ...input, ...condition })),
-        );
-      } catch (error) {
-        // An earlier attempt may have succeeded, and its response been lost.
-        if ((error as Error).name !== 'NoSuchUpload') throw error;
-        const stored = await client.send(new HeadObjectCommand({ Bucket, Key })).catch(() => null);
-        if (stored?.ContentLength !== this.#bytes) throw error;
-      }
-    });
+    const input = { ...this.#id, MultipartUpload: { Parts: this.#parts } };
+    await unlessItExists(this.#bucket, input.Key, this.#metadata, (client, condition) =>
+      client.send(new CompleteMultipartUploadCommand({ ...input, ...condition })),
+    );
   }
 
   async abort(): Promise<void> {
