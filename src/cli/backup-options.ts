@@ -6,7 +6,7 @@ import type { RunReport } from '../operations/base/backup-schedule.ts';
 import { UserError } from './output.ts';
 
 /** A termination message has 4,096 bytes. */
-const MAX_ERROR_LENGTH = 1000;
+export const MAX_MESSAGE_LENGTH = 1000;
 
 export interface SharedOptions {
   readonly moverImage?: string;
@@ -40,7 +40,7 @@ export async function reporting({ reportFile }: SharedOptions, work: () => Promi
   write(
     await work().catch((error: Error) => {
       const { needsBackup } = (error.cause ?? {}) as RunReport;
-      write({ error: error.message.slice(0, MAX_ERROR_LENGTH), ...(needsBackup && { needsBackup }) });
+      write({ error: error.message.slice(0, MAX_MESSAGE_LENGTH), ...(needsBackup && { needsBackup }) });
       throw error;
     }),
   );

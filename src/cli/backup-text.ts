@@ -1,6 +1,15 @@
 import { type Consistency, scopeOf, storedBytes } from '../operations/backup/format.ts';
+import { RETENTION_REASONS } from '../operations/backup/retention/messages.ts';
 import { counted, shellQuote } from '../operations/base/text.ts';
-import type { BackupResult, Check, ListedBackup, Omission, RestorePlan, RestoreResult } from '../operations/index.ts';
+import type {
+  BackupResult,
+  Check,
+  ListedBackup,
+  Omission,
+  RestorePlan,
+  RestoreResult,
+  RetentionPlan,
+} from '../operations/index.ts';
 import { humanBytes } from './progress-display.ts';
 
 const MAX_OMISSIONS = 20;
@@ -60,16 +69,31 @@ export function backupLines(result: BackupResult): readonly string[] {
       : [`Counted for the restore check: ${counted(objectCount, 'object')} with ${total} rows or keys.`]),
     ...omissionLines('Not saved:', inventory.notSaved),
     `Not restored yet. To test it: perdure restore ${shellQuote(path)} --test`,
+    ...(result.retention?.accepted ?? []).map((name) => `accepted the change after ${name}`),
     ...deleted.map((each) => `deleted ${each}`),
     ...(deletedLogPieces > 0
       ? [`deleted ${counted(deletedLogPieces, 'log piece')} from before the remaining backups`]
       : []),
-    ...unreplaced.map(
-      (each) => `kept ${each}: newer backups are not known to hold the same data. Delete it when you no longer need it`,
-    ),
-    ...left.map((each) => `left ${each}: it has files that Perdure did not write`),
+    ...unreplaced.map((each) => `kept ${each}: ${RETENTION_REASONS.Changed}`),
+    ...left.map((each) => `left ${each}: ${RETENTION_REASONS.ForeignFiles}`),
   ];
 }
+
+export const retentionLines = ({ backups, logPieces, leftovers }: RetentionPlan): readonly string[] => [
+  'Dry run. After a new backup with the same data as the latest one, retention would:',
+  ...table([
+    ['  keep', 'the new backup', ''],
+    ...backups.map(({ name, reason, change }) => [
+      reason === 'Outdated' ? '  delete' : '  keep',
+      name,
+      change?.message ?? RETENTION_REASONS[reason],
+    ]),
+    ...leftovers.map((name) => ['  delete', name, 'it belongs to no remaining backup']),
+    ...(logPieces.length > 0
+      ? [['  delete', counted(logPieces.length, 'log piece'), 'not needed by a remaining backup']]
+      : []),
+  ]),
+];
 
 export function listLines(store: string, backups: readonly ListedBackup[]): readonly string[] {
   if (backups.length === 0) return [`No backups in ${store}.`];

@@ -1,8 +1,9 @@
 import { type Command, Option } from 'commander';
 import { parsedObject } from '../base/json.ts';
+import { retentionWarnings } from '../operations/backup/retention/messages.ts';
 import { durationMs, type RunReport } from '../operations/base/backup-schedule.ts';
 import type { BackupOptions, BackupResult, OperationContext } from '../operations/index.ts';
-import { reporting, type SharedOptions, withSharedOptions } from './backup-options.ts';
+import { MAX_MESSAGE_LENGTH, reporting, type SharedOptions, withSharedOptions } from './backup-options.ts';
 import { withCommon } from './common.ts';
 import { UserError } from './output.ts';
 import type { ReachOptions } from './reach.ts';
@@ -15,6 +16,8 @@ interface Options
   readonly selector?: string;
   readonly log?: boolean;
   readonly keepFor?: number;
+  readonly acceptChange?: readonly string[];
+  readonly dryRun?: boolean;
 }
 
 const SUBJECT = /^(?:(sts|statefulsets?)|(deploy|deployments?)|(release|app))\/([a-z0-9.-]+)$/;
@@ -50,6 +53,12 @@ export function registerBackup(program: Command): void {
       periodOf,
     )
     .option('--keep-since <time>', 'with --keep or --keep-for, also keep those needed to restore to this time or later')
+    .option(
+      '--accept-change <backup>',
+      'accept that the data shrank or was replaced after this backup, so that it ages out; repeatable',
+      (name: string, earlier: readonly string[] = []) => [...earlier, name],
+    )
+    .option('--dry-run', 'take no backup; show what --keep and --keep-for would delete after one, and why')
     .option('--unless-since <time>', 'take no backup if the store has a good one from this time or later')
     .option('--no-counts', 'do not count rows or keys; a restore then has nothing to compare with')
     .addOption(
@@ -76,7 +85,7 @@ export function registerBackup(program: Command): void {
 }
 
 async function run(subject: string, store: string, options: Options, command: Command): Promise<void> {
-  const [operations, { operate, printResult }, { backupLines, listLines }] = await Promise.all([
+  const [operations, { operate, printResult }, { backupLines, listLines, retentionLines }] = await Promise.all([
     import('../operations/index.ts'),
     import('./operation.ts'),
     import('./backup-text.ts'),
@@ -94,22 +103,42 @@ async function run(subject: string, store: string, options: Options, command: Co
       `${subject} is not a StatefulSet or Deployment. Use sts/NAME, deploy/NAME, release/NAME, app/NAME or "list".`,
     );
   checkCombination(options, application);
-  const save = (context: OperationContext, defaultNamespace: string): Promise<BackupResult> => {
+  const kind = deployment ? 'Deployment' : 'StatefulSet';
+  const selector = application === 'app' ? (options.selector ?? `app.kubernetes.io/instance=${name}`) : undefined;
+  const requestIn = (defaultNamespace: string) => {
     const { namespace = defaultNamespace, keepFor: keepForMs, pendingTimeout: pendingTimeoutMs } = options;
-    const request = { ...options, namespace, name, store, keepForMs, pendingTimeoutMs };
-    if (application === undefined)
-      return operations[options.log ? 'backupLog' : 'backup'](
-        { ...request, kind: deployment ? 'Deployment' : 'StatefulSet' },
-        context,
-      );
-    const selector = application === 'app' ? (options.selector ?? `app.kubernetes.io/instance=${name}`) : undefined;
-    return operations.backupApplication({ ...request, selector }, context);
+    return {
+      ...options,
+      namespace,
+      name,
+      store,
+      selector,
+      keepForMs,
+      pendingTimeoutMs,
+      acceptChanges: options.acceptChange,
+    };
   };
+  if (options.dryRun) {
+    const plan = await operate(options, command, (context, namespace) =>
+      operations.planRetention({ ...requestIn(namespace), kind: application ? 'Application' : kind }, context),
+    );
+    return printResult(options, plan, retentionLines(plan));
+  }
+  const save = (context: OperationContext, namespace: string): Promise<BackupResult> =>
+    application === undefined
+      ? operations[options.log ? 'backupLog' : 'backup']({ ...requestIn(namespace), kind }, context)
+      : operations.backupApplication(requestIn(namespace), context);
   await reporting(options, async (): Promise<RunReport> => {
     const result = await operate(options, command, save);
     const { holdsUntil, consistency } = result.status;
     printResult(options, result, backupLines(result));
-    return { path: result.path, holdsUntil, ...(consistency && { consistency }) };
+    const [warning] = result.retention === undefined ? [] : retentionWarnings(result.retention);
+    return {
+      path: result.path,
+      holdsUntil,
+      ...(consistency && { consistency }),
+      ...(warning && { retentionWarning: warning.slice(0, MAX_MESSAGE_LENGTH) }),
+    };
   });
 }
 
@@ -117,6 +146,7 @@ function checkCombination(options: Options, application: string | undefined): vo
   const { log, keep, keepFor, withSecrets, selector, preHook, postHook } = options;
   if (log && ((keep ?? keepFor) !== undefined || withSecrets))
     throw new UserError('--keep and --with-secrets apply only to full backups and cannot be combined with --log.');
+  if (log && options.acceptChange !== undefined) throw new UserError('--accept-change cannot be combined with --log.');
   if (selector !== undefined && application !== 'app') throw new UserError('--selector applies only to app/NAME.');
   if (application !== undefined && log) throw new UserError('--log applies to one database. Name it as sts/NAME.');
   if (application !== undefined && (preHook ?? postHook) !== undefined)

@@ -11,6 +11,8 @@ export type { RestoreOptions } from './backup/restore/plan.ts';
 export { planRestore, type RestorePlan, restore } from './backup/restore/restore.ts';
 export type { RestoreResult } from './backup/restore/result.ts';
 export type { Query } from './backup/restore/run.ts';
+export type { RetentionPlan, RetentionReason, RetentionVerdict } from './backup/retention/decide.ts';
+export { planRetention } from './backup/retention/dry-run.ts';
 export type { SourceOptions } from './backup/source.ts';
 export type { BackupStore, Draft } from './backup/stores/store.ts';
 export { type OperationContext, OperationError, type Progress } from './base/context.ts';

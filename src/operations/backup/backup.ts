@@ -1,9 +1,14 @@
+import { basename } from 'node:path';
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import { type Context, contextOf, failedTo, type OperationContext, OperationError, pause } from '../base/context.ts';
-import { backupsIn, type Pruned, prune } from './catalog.ts';
+import { backupsIn } from './catalog.ts';
 import { nameAt } from './description.ts';
 import type { Backup } from './format.ts';
 import { Records } from './records.ts';
+import type { Candidate, RetentionRules } from './retention/decide.ts';
+import { candidateOf, clusterTimeOf } from './retention/facts.ts';
+import { retentionWarnings } from './retention/messages.ts';
+import { type Pruned, prune } from './retention/prune.ts';
 import { byAge, hasPassed, isFromFuture } from './retention.ts';
 import type { SaveOptions, SaveOrder } from './save.ts';
 import { saveClaims } from './save-claims.ts';
@@ -18,13 +23,7 @@ import {
 } from './source.ts';
 import { AccessDenied, type BackupStore } from './stores/store.ts';
 
-interface RetentionOptions {
-  /** Then deletes older backups of this workload, except this many good ones and the last verified one. */
-  readonly keep?: number | undefined;
-  /** The same, except those that a restore to any time in this period needs. With `keep`, a backup stays if either keeps it. */
-  readonly keepForMs?: number | undefined;
-  /** A time in RFC 3339: `keep` and `keepForMs` spare the backups that a restore to this time or later needs. */
-  readonly keepSince?: string | undefined;
+interface RetentionOptions extends RetentionRules {
   /** A time in RFC 3339: if the store has a good backup from then or later, returns that instead of taking another. */
   readonly unlessSince?: string | undefined;
 }
@@ -47,10 +46,13 @@ export interface BackupResult extends Backup, Partial<Pruned> {
  */
 export function backup(options: BackupOptions, given: OperationContext): Promise<BackupResult> {
   const context = contextOf(given);
-  return takeBackup(context, options, async () => {
-    const workload = await readWorkload(context, options);
-    return { uid: workload.set.metadata.uid, save: (order) => saveWorkload(context, workload, order, 'backup') };
-  });
+  return takeBackup(context, options, () => findWorkload(context, options));
+}
+
+export async function findWorkload(context: Context, options: SourceOptions): Promise<Subject> {
+  const workload = await readWorkload(context, options);
+  const { uid } = workload.set.metadata;
+  return { uid, workloadUids: [uid], save: (order) => saveWorkload(context, workload, order, 'backup') };
 }
 
 export async function saveWorkload(context: Context, workload: Workload, order: SaveOrder, purpose: 'backup' | 'part') {
@@ -79,9 +81,40 @@ export async function freeName(context: Context, store: BackupStore, subject: st
   }
 }
 
-interface Subject {
+/** A workload or an application. */
+export interface Subject {
   readonly uid: string | undefined;
+  readonly workloadUids: readonly (string | undefined)[];
   save(order: SaveOrder): Promise<Backup>;
+}
+
+/** The newest of these backups that is good, is not from the future, and has this subject's present workloads. */
+export async function newestOf(
+  { clock }: Context,
+  store: BackupStore,
+  { uid, workloadUids }: Subject,
+  backups: readonly Backup[],
+): Promise<Candidate | undefined> {
+  for (const each of byAge(backups)) {
+    if (each.spec.uid !== uid || !hasPassed(each) || parseTime(each.status.holdsUntil) > clock.now()) continue;
+    const candidate = await candidateOf(store, each);
+    if (candidate.isWhole && candidate.workloads?.some(({ spec }) => workloadUids.includes(spec.uid))) return candidate;
+  }
+  return undefined;
+}
+
+/** Undefined if all backups are kept. @throws OperationError if an option is invalid */
+export function rulesOf(options: RetentionOptions): RetentionRules | undefined {
+  const { keep, keepForMs, keepSince, unlessSince } = options;
+  if (keep !== undefined && !(Number.isInteger(keep) && keep >= 1))
+    throw new OperationError(`keep must be a positive integer, not ${keep}`);
+  if (keepForMs !== undefined && !(keepForMs > 0))
+    throw new OperationError(`keepForMs must be positive, not ${keepForMs}`);
+  for (const time of [keepSince, unlessSince])
+    if (time !== undefined && Number.isNaN(parseTime(time)))
+      throw new OperationError(`"${time}" is not a time such as 2026-01-15T12:30:00Z`);
+  const acceptChanges = (options.acceptChanges ?? []).map((path) => basename(path));
+  return (keep ?? keepForMs) === undefined ? undefined : { keep, keepForMs, keepSince, acceptChanges };
 }
 
 /** Names a backup, saves it, records it in the cluster, and applies retention. */
@@ -90,14 +123,10 @@ export async function takeBackup(
   options: DestinationOptions & SaveOptions & RetentionOptions & { readonly namespace: string; readonly name: string },
   find: () => Promise<Subject>,
 ): Promise<BackupResult> {
-  const { namespace, name, keep, keepForMs, keepSince, unlessSince } = options;
-  if (keep !== undefined && !(Number.isInteger(keep) && keep >= 1))
-    throw new OperationError(`keep must be a positive integer, not ${keep}`);
-  if (keepForMs !== undefined && !(keepForMs > 0))
-    throw new OperationError(`keepForMs must be positive, not ${keepForMs}`);
-  for (const time of [keepSince, unlessSince])
-    if (time !== undefined && Number.isNaN(parseTime(time)))
-      throw new OperationError(`"${time}" is not a time such as 2026-01-15T12:30:00Z`);
+  const { namespace, name, unlessSince } = options;
+  const rules = rulesOf(options);
+  if (rules === undefined && options.acceptChanges?.length)
+    context.warn('--accept-change has no effect without --keep or --keep-for');
   const failed = failedTo(context, `the backup of ${namespace}/${name} failed`);
   const destination = await openDestination(options).catch(failed);
   const { store } = destination;
@@ -105,7 +134,7 @@ export async function takeBackup(
     // Before any member is asked: all that was acknowledged by now is in any copy that starts later.
     const named = await freeName(context, store, name);
     const subject = await find();
-    const needsListing = (unlessSince ?? keep ?? keepForMs) !== undefined;
+    const needsListing = (unlessSince ?? rules) !== undefined;
     const listed = needsListing ? await backupsIn(store, name).catch(unlessDenied([])) : [];
     const backups = byAge(listed.map((each) => each.backup));
     const now = context.clock.now();
@@ -113,30 +142,26 @@ export async function takeBackup(
       context.warn(
         `${store.address(metadata.name)} is dated in the future, so it neither counts nor is deleted. Check the clocks`,
       );
-    const existing = backups.find(
-      (each) =>
-        unlessSince !== undefined &&
-        parseTime(each.status.holdsUntil) <= now &&
-        each.spec.uid === subject.uid &&
-        each.metadata.namespace === namespace &&
-        hasPassed(each) &&
-        parseTime(each.status.holdsUntil) >= parseTime(unlessSince),
-    );
+    const recent = backups.filter(({ status }) => parseTime(status.holdsUntil) >= parseTime(unlessSince));
+    const existing = (await newestOf(context, store, subject, recent))?.backup;
     return existing === undefined ? subject.save({ destination, options, ...named }) : { ...existing, existed: true };
   };
   const saved = await save().catch(failed);
   const path = store.address(saved.metadata.name);
   const records = new Records(context);
   await records.saved(saved, path);
-  if (keep === undefined && keepForMs === undefined) return { path, ...saved, warnings: context.warnings };
+  if (rules === undefined) return { path, ...saved, warnings: context.warnings };
   context.report({ kind: 'step', step: 'prune', description: 'delete old backups' });
-  const since = Math.min(
-    ...(keepForMs === undefined ? [] : [parseTime(saved.status.holdsUntil) - keepForMs]),
-    ...(keepSince === undefined ? [] : [parseTime(keepSince)]),
-  );
-  const pruned = await prune(store, saved, keep ?? 1, since).catch(
+  const clusterTime = await clusterTimeOf(context);
+  if (clusterTime !== undefined && isFromFuture(saved, clusterTime))
+    context.warn(`this host's clock is ahead, so retention uses the API server's time, ${rfc3339(clusterTime)}`);
+  const pruned = await prune(store, saved, rules, clusterTime).catch(
     failedTo(context, `${path} is saved, but retention failed`),
   );
+  for (const warning of retentionWarnings(pruned.retention)) context.warn(warning);
+  for (const wanted of rules.acceptChanges ?? [])
+    if (!pruned.retention.backups.some((each) => each.name === wanted))
+      context.warn(`--accept-change ${wanted} has no effect: ${namespace}/${name} has no such backup`);
   await records.deleted(namespace, pruned.deleted);
   return { path, ...saved, ...pruned, warnings: context.warnings };
 }

@@ -2,8 +2,9 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { nameOf, prune } from './catalog.ts';
+import { nameOf } from './catalog.ts';
 import type { Backup } from './format.ts';
+import { prune as applyRetention } from './retention/prune.ts';
 import { openStore } from './stores/index.ts';
 
 let folder: string;
@@ -38,6 +39,8 @@ function put(
   writeFileSync(join(path, 'backup.yaml'), JSON.stringify(backup));
   return backup as unknown as Backup;
 }
+const prune = (store, taken: Backup, keep: number, rules = {}) =>
+  applyRetention(store, taken, { keep, ...rules }, Date.parse(taken.status.holdsUntil));
 const days = () =>
   readdirSync(folder)
     .filter((name) => /^db-202601\d\dt020000z$/.test(name))
@@ -119,7 +122,7 @@ it.each([
   ['all if none is older than the period', 1, 30, [10, 8, 5, 3, 1]],
 ])('keeps by age %s', async (_, keep, days, kept) => {
   const [newest] = [10, 8, 5, 3, 1].map((day) => put(day));
-  await prune(await openStore(folder), newest, keep, Date.parse(newest.status.holdsUntil) - days * 86_400_000);
+  await prune(await openStore(folder), newest, keep, { keepForMs: days * 86_400_000 });
   expect(
     readdirSync(folder)
       .map((name) => Number(name.slice(9, 11)))
@@ -134,22 +137,31 @@ it.for([
   ['a claim that was recreated', onClaim('a'), onClaim('b')],
   ['claims that it did not record', {}, onClaim('b')],
   ['a database that is empty now', { contents: { total: 5 } }, { contents: { total: 0 } }],
+  ['a database that shrank sharply', { contents: { total: 100 } }, { contents: { total: 49 } }],
+  ['a database that is no longer counted', { contents: { total: 5 } }, {}],
   ['a claim that newer ones lack', { volumes: [{ claim: 'uploads', entries: 5 }] }, {}],
-] as const)('keeps the last backup of %s', async ([, before, after]) => {
+] as const)('keeps the backups of %s until the change is accepted', async ([, before, after]) => {
   put(1, { status: before });
   const { metadata } = put(2, { status: before });
   put(3, { status: after });
-  const { unreplaced } = await prune(await openStore(folder), put(4, { status: after }), 1);
-  expect([days(), unreplaced]).toEqual([[2, 4], [join(folder, metadata.name)]]);
+  const store = await openStore(folder);
+  const { unreplaced, retention } = await prune(store, put(4, { status: after }), 1);
+  expect([days(), unreplaced.length]).toEqual([[1, 2, 4], 2]);
+  const acceptChanges = retention.backups.filter(({ change }) => change).map(({ name }) => name);
+  expect(acceptChanges).toEqual([metadata.name]);
+  await prune(store, put(5, { status: after }), 3, { acceptChanges });
+  expect(days()).toEqual([2, 4, 5]);
+  await prune(store, put(6, { status: after }), 3);
+  expect(days()).toEqual([4, 5, 6]);
 });
 
-it('keeps the last backup of an application that was installed again', async () => {
+it('keeps the backups of an application that was installed again', async () => {
   const all = ['first', 'first', 'second'].map((uid, index) => {
     put(index + 1, { uid, name: `part-${index}` });
     return put(index + 1, { status: { parts: [{ name: `part-${index}` }] } });
   });
   await prune(await openStore(folder), all[2], 1);
-  expect(days()).toEqual([2, 3]);
+  expect(days()).toEqual([1, 2, 3]);
 });
 
 it('does not take a damaged backup for the last verified one', async () => {
@@ -163,4 +175,25 @@ it('neither counts nor deletes backups from the future', async () => {
   for (const day of [1, 2, 29, 30]) put(day);
   await prune(await openStore(folder), put(3), 2);
   expect(days()).toEqual([2, 3, 29, 30]);
+});
+
+it('lets data shrink gradually', async () => {
+  const all = [100, 70, 45, 30].map((total, index) => put(index + 1, { status: { contents: { total } } }));
+  await prune(await openStore(folder), all[3], 3);
+  expect(days()).toEqual([2, 3, 4]);
+});
+
+it('deletes nothing if a description cannot be read', async () => {
+  put(1);
+  writeFileSync(join(folder, put(2).metadata.name, 'backup.yaml'), '');
+  const { retention } = await prune(await openStore(folder), put(3), 1);
+  expect([days(), retention.suspended?.reason]).toEqual([[1, 2, 3], 'IncompleteListing']);
+});
+
+it('stops deleting when a restore starts', async () => {
+  const store = await openStore(folder);
+  const remove = store.remove.bind(store);
+  store.remove = (name, files) => store.begin('restoring.db.until-9999999999-a').then(() => remove(name, files));
+  const { retention } = await prune(store, [1, 2, 3].map((day) => put(day))[2], 1);
+  expect([days(), retention.suspended?.reason]).toEqual([[2, 3], 'RestoreRunning']);
 });

@@ -5,6 +5,8 @@ import { type BackupStore, DESCRIPTION } from './stores/store.ts';
 
 /** The name of a workload or application, and the time. */
 export const NAME = /^(.+)-\d{8}t\d{6}z$/;
+/** A backup or a part of one: its subject, date, and what follows the time. */
+export const ENTRY = /^(.+)-(\d{4})(\d\d)(\d\d)t\d{6}z(\.(?:sts|deploy)\..+)?$/;
 
 export const nameAt = (subject: string, time: string): string =>
   `${subject}-${time.replace(/[-:]/g, '').toLowerCase()}`;

@@ -35,7 +35,7 @@ export interface ScheduleSpec {
   readonly backup: { readonly schedule: string; readonly withSecrets?: boolean; readonly snapshots?: string };
   readonly log?: { readonly schedule: string };
   readonly test?: { readonly schedule: string; readonly namespace?: string; readonly storageClass?: string };
-  readonly retention?: { readonly count?: number; readonly age?: string };
+  readonly retention?: { readonly count?: number; readonly age?: string; readonly acceptChanges?: readonly string[] };
   readonly objectives?: { readonly rpo?: string; readonly rto?: string };
 }
 
@@ -68,7 +68,12 @@ export interface TaskStatus {
 export interface ScheduleStatus {
   readonly observedGeneration?: number;
   readonly tasks?: { readonly [T in Task]?: TaskStatus };
-  readonly lastBackup?: { readonly holdsUntil: string; readonly path?: string; readonly consistency?: string };
+  readonly lastBackup?: {
+    readonly holdsUntil: string;
+    readonly path?: string;
+    readonly consistency?: string;
+    readonly retentionWarning?: string;
+  };
   /** Of the newest backup, or of the log after it. */
   readonly holdsUntil?: string;
   readonly lastTest?: {
@@ -96,6 +101,8 @@ export interface RunReport {
   readonly path?: string;
   readonly holdsUntil?: string;
   readonly consistency?: string;
+  /** Why backups stay beyond the retention rules. */
+  readonly retentionWarning?: string;
   readonly verified?: boolean;
   readonly rtoSeconds?: number;
 }

@@ -66,6 +66,9 @@ const spec = object(
     retention: object('Which backups stay. The last verified one always does. Default: all.', {
       count: integer('How many good backups stay.', { minimum: 1 }),
       age: duration('The backups that a restore to any time in this period needs stay too.'),
+      acceptChanges: strings(
+        'Backups after which the data shrank or was replaced on purpose. They and the earlier backups of their data then age out.',
+      ),
     }),
     objectives: object('The limits that the conditions report on.', {
       rpo: duration('How old the newest data in the store may be.'),
@@ -108,6 +111,7 @@ const status = object('What has run, and whether the objectives are met.', {
     path: text('The location to pass to perdure restore.'),
     holdsUntil: text('When it started.'),
     consistency: text('application-consistent, crash-consistent or live.'),
+    retentionWarning: text('Why older backups stay beyond spec.retention, and what to do.'),
   }),
   holdsUntil: text('The time of the newest data in the store, in a backup or in the log.'),
   lastTest: object('The latest restore test that did not fail.', {

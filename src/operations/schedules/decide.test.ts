@@ -118,3 +118,12 @@ it('never lets retention delete the backup that a test reads', () => {
   const { command } = jobFor(schedule, 'backup', task().active, 'image').spec.template.spec.containers[0];
   expect(command).toContain(`--keep-since=${task('test').active.dueAt}`);
 });
+
+it('reports a change that holds retention, and passes on its acceptance', () => {
+  const { decide, end, schedule, task } = scheduleWith({ retention: { count: 1, acceptChanges: ['db-1'] } });
+  decide(0);
+  const { command } = jobFor(schedule, 'backup', task().active, 'image').spec.template.spec.containers[0];
+  expect(command).toContain('--accept-change=db-1');
+  end(MINUTE, 'backup', 'succeeded', { retentionWarning: 'it shrank' });
+  expect(schedule.status.lastBackup.retentionWarning).toBe('it shrank');
+});

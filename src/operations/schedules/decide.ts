@@ -80,7 +80,7 @@ class Draft {
 
 function recordSuccess(draft: Draft, task: Task, run: ActiveRun, job: Extract<JobState, { report: RunReport }>): void {
   const { startedAt, endedAt, report } = job;
-  const { path, consistency, verified = false, rtoSeconds } = report;
+  const { path, consistency, retentionWarning, verified = false, rtoSeconds } = report;
   draft.change(task, { lastSuccessTime: endedAt, error: undefined });
   draft.count(task, 'succeeded');
   if (task !== 'log')
@@ -94,7 +94,15 @@ function recordSuccess(draft: Draft, task: Task, run: ActiveRun, job: Extract<Jo
   const holdsUntil = report.holdsUntil ?? (task === 'backup' ? run.dueAt : startedAt);
   if (!(parseTime(draft.status.holdsUntil) > parseTime(holdsUntil))) draft.set({ holdsUntil });
   if (task === 'backup')
-    draft.set({ lastBackup: { holdsUntil, ...(path && { path }), ...(consistency && { consistency }) } });
+    draft.set({
+      lastBackup: {
+        holdsUntil,
+        ...(path && { path }),
+        ...(consistency && { consistency }),
+        ...(retentionWarning && { retentionWarning }),
+      },
+    });
+  if (retentionWarning) draft.events.push({ type: 'Warning', reason: 'RetentionHeld', message: retentionWarning });
   if (run.thenTest) draft.change('test', { requested: 'Run' });
 }
 

@@ -68,6 +68,7 @@ export function commandOf(
     ],
     ...[...option('snapshots', backup.snapshots), ...option('selector', spec.target?.selector)],
     ...[...option('keep', retention?.count), ...option('keep-for', retention?.age)],
+    ...(retention?.acceptChanges ?? []).flatMap((each) => option('accept-change', each)),
     // A running test reads the backup that was the newest when it began.
     ...[...option('keep-since', retention && status?.tasks?.test?.active?.dueAt), ...source],
   ];

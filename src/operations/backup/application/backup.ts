@@ -2,12 +2,13 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, contextOf, failedTo, type OperationContext, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
-import { type BackupOptions, type BackupResult, saveWorkload, takeBackup } from '../backup.ts';
+import { type BackupOptions, type BackupResult, type Subject, saveWorkload, takeBackup } from '../backup.ts';
 import { removeParts } from '../catalog.ts';
 import { type Backup, FORMAT_VERSION, type Inventory, type Omission, storedBytes, weakest } from '../format.ts';
 import { OnlyFollowers } from '../leader.ts';
 import { manifestOf } from '../manifests.ts';
 import { volumesOf } from '../proof/volumes.ts';
+import { OTHER_SECRETS } from '../retention/change.ts';
 import { endOf, type SaveOrder, totalsOf } from '../save.ts';
 import { saveClaims } from '../save-claims.ts';
 import { type Workload, workloadOf } from '../source.ts';
@@ -40,14 +41,17 @@ interface SavedPart {
  */
 export function backupApplication(options: ApplicationOptions, given: OperationContext): Promise<BackupResult> {
   const context = contextOf(given);
+  return takeBackup(context, options, () => findApplication(context, options));
+}
+
+export async function findApplication(context: Context, options: ApplicationOptions): Promise<Subject> {
   const { namespace, name, selector, withSecrets = false } = options;
   const uid = selector === undefined ? `release ${name}` : `selector ${selector}`;
-  return takeBackup(context, options, async () => {
-    if (options.volumes === 'none') throw new OperationError('an application cannot be saved without its volumes');
-    const found = await objectsOf(context, namespace, options, withSecrets);
-    if (!found.objects.some(isWorkload)) throw new OperationError(`${uid} has no StatefulSet or Deployment`);
-    return { uid, save: (order) => saveApplication(context, { namespace, name, uid, ...found }, order) };
-  });
+  if (options.volumes === 'none') throw new OperationError('an application cannot be saved without its volumes');
+  const found = await objectsOf(context, namespace, options, withSecrets);
+  const workloadUids = found.objects.filter(isWorkload).map(({ metadata }) => metadata.uid);
+  if (workloadUids.length === 0) throw new OperationError(`${uid} has no StatefulSet or Deployment`);
+  return { uid, workloadUids, save: (order) => saveApplication(context, { namespace, name, uid, ...found }, order) };
 }
 
 /** Databases come first, so that the files that their rows refer to are in the backup, and they run first after a restore. */
@@ -113,7 +117,7 @@ function inventoryOf({ objects, unread }: Application, parts: readonly SavedPart
         reason: 'none of its StatefulSets or Deployments mounts it',
       })),
     ...unread.map((name) => ({ name, reason: 'no permission to list them' })),
-    ...(withSecrets ? [] : [{ name: 'other Secrets', reason: 'Secrets are saved only with --with-secrets' }]),
+    ...(withSecrets ? [] : [{ name: OTHER_SECRETS, reason: 'Secrets are saved only with --with-secrets' }]),
     { name: 'custom resources and cluster-scoped objects', reason: 'unknown: they are not searched for' },
   ];
   return {

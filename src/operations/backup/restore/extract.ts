@@ -3,6 +3,7 @@ import { contextOf, failedTo, type OperationContext, OperationError } from '../.
 import { listed } from '../../base/text.ts';
 import type { Backup, SavedVolume } from '../format.ts';
 import { isWithin } from '../proof/survey.ts';
+import { whileReading } from '../retention/markers.ts';
 import { extractInto, untar } from '../stores/local-files.ts';
 import { withProgress } from '../transfer/progress.ts';
 import { ordinalIn } from './choose-volumes.ts';
@@ -76,7 +77,7 @@ export async function extract(
   const { volume, inner } = locate(stored.backup, options.path, options.member);
   const { archive, restic, claim } = volume;
   context.report({ kind: 'step', step: 'extract', description: `extract ${options.path} from claim ${claim}` });
-  const restored = await extractInto(options.to, posix.basename(options.path), async (directory) => {
+  const fill = async (directory: string): Promise<string> => {
     if (archive === undefined) {
       const path = posix.join('/', volume.volume, inner);
       await stored.store.repository!.extract(restic!.snapshot, path, directory);
@@ -86,6 +87,9 @@ export async function extract(
     for await (const _ of withProgress(context, stored.stored(archive), archive.bytes));
     await untar(() => withProgress(context, stored.data(archive), archive.source.bytes), inner, directory);
     return inner;
-  }).catch(failedTo(context, `${options.path} could not be extracted`));
+  };
+  const restored = await whileReading(context, stored, () =>
+    extractInto(options.to, posix.basename(options.path), fill),
+  ).catch(failedTo(context, `${options.path} could not be extracted`));
   return { path: stored.address, claim, restored };
 }

@@ -3,6 +3,7 @@ import { type Context, contextOf, type OperationContext, uncancellable } from '.
 import { shellQuote } from '../../base/text.ts';
 import type { Omission } from '../format.ts';
 import { Records } from '../records.ts';
+import { whileReading } from '../retention/markers.ts';
 import { CLEAN_UP, Execution, recordTest, testPassed, UNDO } from './execution.ts';
 import { partsOf } from './parts.ts';
 import { type Plan, planOf, type Request, type RestoreOptions, requestOf } from './plan.ts';
@@ -62,7 +63,9 @@ export async function restore(options: RestoreOptions, given: OperationContext):
   const record = (status: object): Promise<void> =>
     records.restored(test ? metadata.namespace : namespace, order, { startedAt, ...status });
   try {
-    const result = await execute(context, request, await plansOf(context, request));
+    const result = await whileReading(context, stored, async () =>
+      execute(context, request, await plansOf(context, request)),
+    );
     const { text: _, warnings: __, path: ___, notRestored: ____, ...status } = result;
     await record({ phase: 'Succeeded', ...status });
     return result;

@@ -98,7 +98,7 @@ export class DirectoryStore implements BackupStore {
 
   async remove(name: string, files: readonly string[]): Promise<void> {
     const path = this.address(name);
-    for (const file of descriptionFirst(files)) await rm(join(path, file));
+    for (const file of descriptionFirst(files)) await rm(join(path, file), { force: true });
     await rmdir(path);
   }
 }

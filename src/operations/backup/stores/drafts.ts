@@ -6,8 +6,8 @@ import { isOwnFile } from './store.ts';
 export const DRAFT_SUFFIX = '.part';
 /** Names the process that writes a draft. */
 const WRITER = 'writer.json';
-/** The drafts of backups and of log pieces, and nothing else that a user may keep in the store. */
-const DRAFT = /(-\d{8}t\d{6}z|^log\..+-[0-9a-f]{4})\.part$/;
+/** The drafts of backups, log pieces and restore markers, and nothing else that a user may keep in the store. */
+const DRAFT = /(-\d{8}t\d{6}z|^log\..+-[0-9a-f]{4}|^restoring\..+\.until-\d+-\w+)\.part$/;
 /** A writer on another host, or in another container, counts as dead after this long without a write. */
 const ABANDONED_MS = 24 * 3_600_000;
 /** The writer is recorded right after the directory is created. */

@@ -9,10 +9,13 @@ import { RETRIES_FULL_STORE, resticErrors } from './restic-output.ts';
 /** restic exited with an error. */
 export class ResticFailed extends Error {
   readonly status: number | null;
+  /** It could not write its lock file. */
+  readonly cannotLock: boolean;
 
   constructor(status: number | null, stderr: string) {
     super(`restic: ${resticErrors(stderr) || `it exited with status ${status}`}`);
     this.status = status;
+    this.cannotLock = /Save\(<lock\/|unable to create lock/.test(stderr);
   }
 
   /** Before 0.17, restic has no exit status for this or for a lock. */
@@ -25,13 +28,15 @@ export class ResticFailed extends Error {
   }
 }
 
-/** Its stderr. Interrupts it if the store is full. */
+const RETRIES_READ_ONLY = /Save\(<lock\/.*retrying.*(read-only|denied|forbidden|not permitted|authoriz)/i;
+
+/** Its stderr. Interrupts it if the store is full or read-only, where it would retry for minutes. */
 async function errorsOf(child: ChildProcessWithoutNullStreams): Promise<string> {
   const isFull = new RegExp(RETRIES_FULL_STORE, 'i');
   const lines: string[] = [];
   for await (const line of createInterface({ input: child.stderr })) {
     lines.push(line);
-    if (isFull.test(line) && !child.killed) child.kill('SIGINT');
+    if ((isFull.test(line) || RETRIES_READ_ONLY.test(line)) && !child.killed) child.kill('SIGINT');
   }
   return lines.join('\n');
 }

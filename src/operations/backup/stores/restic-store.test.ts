@@ -1,31 +1,55 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
-import { expect, it } from 'vitest';
+import { Readable } from 'node:stream';
+import { buffer, text } from 'node:stream/consumers';
+import { beforeEach, expect, it } from 'vitest';
 import { ResticStore } from './restic-store.ts';
 
-it.skipIf(spawnSync('restic', ['version']).status !== 0)(
-  'trusts neither its cache nor an incomplete listing',
+const hasRestic = spawnSync('restic', ['version']).status === 0;
+let folder: string;
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'perdure-restic-'));
+  return () => rmSync(folder, { recursive: true });
+});
+const env = () => ({ PATH: process.env.PATH, RESTIC_PASSWORD: 'test', RESTIC_CACHE_DIR: join(folder, 'cache') });
+const open = () => new ResticStore(join(folder, 'repository'), env());
+
+it.skipIf(!hasRestic)(
+  'keeps prune out while it reads, and still reads a read-only repository',
   { timeout: 120_000 },
-  async ({ onTestFinished }) => {
-    const folder = mkdtempSync(join(tmpdir(), 'perdure-restic-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
-    const env = { PATH: process.env.PATH, RESTIC_PASSWORD: 'test', RESTIC_CACHE_DIR: join(folder, 'cache') };
-    const open = () => new ResticStore(join(folder, 'repository'), env);
-    const damage = (kind: string): void => {
-      const directory = join(folder, 'repository', kind);
-      for (const name of readdirSync(directory)) {
-        rmSync(join(directory, name));
-        writeFileSync(join(directory, name), Buffer.alloc(100));
-      }
-    };
-    const store = open();
-    await (await store.begin('db')).finish('description');
-    damage('index');
-    await expect(text(store.read('db', 'backup.yaml'))).rejects.toThrow('restic');
-    damage('snapshots');
-    await expect(open().remove('db', ['data'])).rejects.toThrow('could not list every snapshot');
+  async () => {
+    const [store, repository, data] = [open(), join(folder, 'repository'), Buffer.alloc(8 << 20)];
+    await (await store.begin('db')).write('data', Readable.from([data]));
+    const reading = store.read('db', 'data');
+    await reading.next();
+    const { stderr } = spawnSync('restic', ['-r', repository, 'prune'], { env: env(), encoding: 'utf8' });
+    await buffer(reading);
+    expect(stderr).toContain('already locked');
+
+    // Permissions do not stop root.
+    if (spawnSync('mount', ['--bind', '-o', 'ro', repository, repository]).status !== 0)
+      chmodSync(join(repository, 'locks'), 0o500);
+    const read = await buffer(store.read('db', 'data')).finally(() => spawnSync('umount', [repository]));
+    expect(read.equals(data)).toBe(true);
   },
 );
+
+it.skipIf(!hasRestic)('trusts neither its cache nor an incomplete listing', { timeout: 120_000 }, async () => {
+  const damage = (kind: string): void => {
+    const directory = join(folder, 'repository', kind);
+    for (const name of readdirSync(directory)) {
+      rmSync(join(directory, name));
+      writeFileSync(join(directory, name), Buffer.alloc(100));
+    }
+  };
+  const store = open();
+  await (await store.begin('db')).finish('description');
+  damage('index');
+  await expect(text(store.read('db', 'backup.yaml'))).rejects.toThrow('restic');
+  damage('snapshots');
+  const later = open();
+  await expect(later.remove('db', ['data'])).rejects.toThrow('could not list every snapshot');
+  expect(later.listingError()).toBeDefined();
+});

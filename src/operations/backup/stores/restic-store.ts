@@ -13,6 +13,7 @@ const TAG = 'perdure';
 const FRESH_MS = 5000;
 const LOCK_WAIT_MS = 10 * 60_000;
 const LOCK_RETRY_MS = 5000;
+const READERS = ['snapshots', 'stats', 'dump', 'restore'];
 
 /** A snapshot that is one file of a backup. */
 interface Entry {
@@ -36,6 +37,9 @@ function entryOf({ id, tags = [], summary }: Listed): Entry {
   return { id, name, file, revision, bytes: summary?.total_bytes_processed };
 }
 
+const newestIn = (entries: readonly Entry[], name: string, file: string): Entry | undefined =>
+  entries.filter((each) => each.name === name && each.file === file).sort((a, b) => b.revision - a.revision)[0];
+
 /** Keeps each file of a backup as a snapshot with the tags `perdure`, `backup=NAME` and `file=FILE`. */
 export class ResticStore implements BackupStore, Repository {
   readonly repository: Repository = this;
@@ -45,6 +49,7 @@ export class ResticStore implements BackupStore, Repository {
   #entries: readonly Entry[] = [];
   #listedAt = Number.NEGATIVE_INFINITY;
   #exists = false;
+  #canLock = true;
   /** Why a listing was incomplete. It is never reset, because a caller may still act on that listing. */
   #unlisted: string | undefined;
 
@@ -54,12 +59,13 @@ export class ResticStore implements BackupStore, Repository {
     this.#env = env;
   }
 
-  #stream(args: readonly string[], input?: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
+  #stream(args: readonly string[], input?: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     // The local cache would hide damaged snapshots, indexes and trees from a reader.
-    const uncached = args.includes('--no-lock') ? ['--no-cache'] : [];
+    const uncached = READERS.includes(args[0]!) ? ['--no-cache'] : [];
     return restic(this.#address, this.#env, [...args, ...uncached], input, (stderr) => {
       // restic skips a snapshot that it cannot load, and exits with 0.
-      if (args[0] === 'snapshots' && /ignoring|could not load/i.test(stderr)) this.#unlisted = resticErrors(stderr);
+      if (args[0] === 'snapshots' && /ignoring|could not load/i.test(stderr))
+        this.#unlisted = `restic could not list every snapshot. Run restic check. ${resticErrors(stderr)}`;
     });
   }
 
@@ -70,14 +76,33 @@ export class ResticStore implements BackupStore, Repository {
         return await work();
       } catch (error) {
         if (!(error instanceof ResticFailed && error.isLocked) || waited >= LOCK_WAIT_MS || !mayRetry()) throw error;
+        if (waited > 0) await sleep(LOCK_RETRY_MS);
+        await text(this.#stream(['unlock'])).catch(() => Promise.reject(error));
       }
-      if (waited > 0) await sleep(LOCK_RETRY_MS);
-      await text(this.#stream(['unlock']));
     }
   }
 
   #run(...args: readonly string[]): Promise<string> {
     return this.#whenUnlocked(() => text(this.#stream(args)));
+  }
+
+  /** Reads under a shared lock, which keeps `prune` from moving the data. A repository that cannot be locked is read without one. */
+  async *#readLocked(...args: readonly string[]): AsyncGenerator<Buffer> {
+    const start = async () => {
+      const output = this.#stream([...args, ...(this.#canLock ? [] : ['--no-lock'])]);
+      return { output, first: await output.next() };
+    };
+    const { output, first } = await this.#whenUnlocked(start).catch((error: unknown) => {
+      if (!(error instanceof ResticFailed && (error.isLocked || error.cannotLock))) throw error;
+      this.#canLock = false;
+      return start();
+    });
+    try {
+      if (!first.done) yield first.value;
+      yield* output;
+    } finally {
+      await output.return(undefined);
+    }
   }
 
   async #load(maxAgeMs = FRESH_MS): Promise<readonly Entry[]> {
@@ -93,9 +118,7 @@ export class ResticStore implements BackupStore, Repository {
   }
 
   async #find(name: string, file: string): Promise<Entry> {
-    const newest = (entries: readonly Entry[]): Entry | undefined =>
-      entries.filter((each) => each.name === name && each.file === file).sort((a, b) => b.revision - a.revision)[0];
-    const found = newest(this.#entries) ?? newest(await this.#load(0));
+    const found = newestIn(this.#entries, name, file) ?? newestIn(await this.#load(0), name, file);
     if (found === undefined) throw new Error(`the repository has no snapshot of ${name}/${file}`);
     return found;
   }
@@ -145,11 +168,15 @@ export class ResticStore implements BackupStore, Repository {
     return files;
   }
 
+  listingError(): string | undefined {
+    return this.#unlisted;
+  }
+
   async *read(name: string, file: string): AsyncGenerator<Buffer> {
     const { id } = await this.#find(name, file);
-    const dump = (): AsyncIterable<Buffer> => this.#stream(['dump', '--no-lock', id, `/${file}`]);
-    if (file !== DESCRIPTION) return yield* dump();
-    if (!this.#descriptions.has(id)) this.#descriptions.set(id, Buffer.from(await text(dump())));
+    if (file !== DESCRIPTION) return yield* this.#readLocked('dump', id, `/${file}`);
+    if (!this.#descriptions.has(id))
+      this.#descriptions.set(id, Buffer.from(await this.#run('dump', '--no-lock', id, `/${file}`)));
     yield this.#descriptions.get(id)!;
   }
 
@@ -178,16 +205,13 @@ export class ResticStore implements BackupStore, Repository {
   }
 
   async replace(name: string, file: string, content: string): Promise<void> {
-    const { revision } = await this.#find(name, file);
+    const revision = newestIn(await this.#load(), name, file)?.revision ?? 0;
     await this.#write(name, file, Readable.from([Buffer.from(content)]), revision + 1);
   }
 
   async remove(name: string, files: readonly string[]): Promise<void> {
     const own = (await this.#load()).filter((each) => each.name === name && files.includes(each.file));
-    if (this.#unlisted !== undefined)
-      throw new Error(
-        `${name} is not deleted, because restic could not list every snapshot. Run restic check. ${this.#unlisted}`,
-      );
+    if (this.#unlisted !== undefined) throw new Error(`${name} is not deleted, because ${this.#unlisted}`);
     await this.#forget(own.filter(({ file }) => file === DESCRIPTION));
     await this.#forget(own.filter(({ file }) => file !== DESCRIPTION));
   }
@@ -208,19 +232,12 @@ export class ResticStore implements BackupStore, Repository {
   }
 
   async verify(snapshot: string): Promise<void> {
-    for await (const _ of this.#stream(['dump', '--no-lock', snapshot, '/']));
+    for await (const _ of this.#readLocked('dump', snapshot, '/'));
   }
 
   async extract(snapshot: string, path: string, directory: string): Promise<void> {
-    await this.#run(
-      'restore',
-      snapshot,
-      '--no-lock',
-      '--verify',
-      '--include',
-      resticPattern(path),
-      '--target',
-      directory,
+    await text(
+      this.#readLocked('restore', snapshot, '--verify', '--include', resticPattern(path), '--target', directory),
     );
   }
 

@@ -1,9 +1,14 @@
 /** A backup is a few files under one name, and is complete once this one exists. */
 export const DESCRIPTION = 'backup.yaml';
+/** Exists in a backup once the user has accepted that the data changed after it. */
+export const ACCEPTED = 'accepted';
 
-/** Whether Perdure wrote this file of a backup. The last two are left behind by a process that was killed. */
+/** The files under each name. */
+export type Listing = ReadonlyMap<string, readonly string[]>;
+
+/** Whether Perdure wrote this file of a backup. `.tmp` files and `writer.json` are left behind by a process that was killed. */
 export const isOwnFile = (file: string): boolean =>
-  /^((data|manifests\.yaml|volume\.[a-z0-9.-]+\.tar)(\.age)?|snapshot\.[a-z0-9.-]+|backup\.yaml|backup\.yaml\.tmp|writer\.json)$/.test(
+  /^((data|manifests\.yaml|volume\.[a-z0-9.-]+\.tar)(\.age)?|snapshot\.[a-z0-9.-]+|(backup\.yaml|accepted)(\.tmp)?|writer\.json)$/.test(
     file,
   );
 
@@ -15,12 +20,14 @@ export interface BackupStore {
   /** What a backup is called on the command line. */
   address(name: string): string;
   /** The files under each name with this prefix, including incomplete backups. */
-  list(prefix: string): Promise<ReadonlyMap<string, readonly string[]>>;
+  list(prefix: string): Promise<Listing>;
+  /** Why a listing that succeeded may have been incomplete. */
+  listingError?(): string | undefined;
   read(name: string, file: string): AsyncIterable<Buffer>;
   /** In bytes. */
   sizeOf(name: string, file: string): Promise<number>;
   begin(name: string): Promise<Draft>;
-  /** Atomic: the old text stays until the new one is stored. */
+  /** Writes a small file of a complete backup. Atomic: any old text stays until the new one is stored. */
   replace(name: string, file: string, text: string): Promise<void>;
   /** Deletes these files, the description first, so that a failure leaves nothing that looks like a backup. */
   remove(name: string, files: readonly string[]): Promise<void>;

@@ -15,18 +15,25 @@ check_packs() {
     [ "${found%% *}" = "$pack" ] || { echo "the repository does not hold pack $pack as it was written" >&2; exit 1; }
   done
 }
-# Interrupts the command once a line of its stderr matches $full.
-until_full() {
+# Arguments: a pattern and a command. Interrupts the command once a line of its stderr matches.
+until_error() {
+  pattern=$1
+  shift
   rm -f /mover/saved
   { { sh -c 'echo $$ >/mover/pid; exec "$@"' sh "$@" 2>&1 >&3 && : >/mover/saved; } | while IFS= read -r line; do
     printf '%s\n' "$line" >&2
-    if printf '%s\n' "$line" | grep -Eiq "$full"; then kill -INT "$(cat /mover/pid)" 2>/dev/null || :; fi
+    if printf '%s\n' "$line" | grep -Eiq "$pattern"; then kill -INT "$(cat /mover/pid)" 2>/dev/null || :; fi
   done; } 3>&1
   [ -e /mover/saved ]
 }
-# Only the end of stderr is reported, but the first errors of a restore name the damaged pack, and the rest follow from it.
+# The lock keeps a prune from moving the data. A repository that cannot be locked is read without one.
 restore() {
-  restic restore --no-lock --quiet "$@" 2>/mover/errors && return
+  ! supports restore --retry-lock || set -- --retry-lock 10m "$@"
+  until_error 'Save\(<lock/' restic restore --quiet "$@" 2>/mover/errors && return
+  if grep -Eq 'Save\(<lock/|unable to create lock' /mover/errors; then
+    restic restore --no-lock --quiet "$@" 2>/mover/errors && return
+  fi
+  # Only the end of stderr is reported, but the first errors name the damaged pack, and the rest follow from it.
   { head -n 4 /mover/errors; tail -n 1 /mover/errors; } | cut -c 1-350 >&2
   return 1
 }
@@ -40,7 +47,7 @@ case $action in
     full=$1
     shift
     ! supports backup --retry-lock || set -- --retry-lock 30m "$@"
-    until_full restic backup --json --quiet "$@" ;;
+    until_error "$full" restic backup --json --quiet "$@" ;;
   read-back)
     # A pack is named after its SHA-256.
     packs >/mover/packs-now

@@ -1,0 +1,120 @@
+// Whether a backup is of the same source as an older one, and can restore all that the older one could.
+import type { Backup, SavedVolume } from '../format.ts';
+
+/** Why a backup does not replace an older one. */
+export interface Change {
+  readonly reason: 'OtherWorkload' | 'OtherDatabase' | 'OtherClaim' | 'SmallerScope' | 'Shrank' | 'NotComparable';
+  readonly message: string;
+}
+
+export interface Described {
+  readonly backup: Backup;
+  /** The backup itself, or the parts of an application's. Null if a part cannot be read. */
+  readonly workloads: readonly Backup[] | null;
+}
+
+const uidsOf = ({ status }: Backup) => status.inventory?.claimUids ?? {};
+const identityOf = ({ status }: Backup): string | undefined => status.contents?.identity ?? status.log?.database;
+const lacks = (what: string): Change => ({ reason: 'SmallerScope', message: `the new backup lacks ${what}` });
+const unknown = (message: string): Change => ({ reason: 'NotComparable', message });
+const firstOf = <T>(all: readonly T[], changeIn: (each: T) => Change | undefined): Change | undefined =>
+  all.map(changeIn).find(Boolean);
+
+function shrinkage(what: string, unit: string, now: number, before: number): Change | undefined {
+  if (now >= before / 2) return undefined;
+  return { reason: 'Shrank', message: `${what} shrank from ${before} to ${now} ${unit}` };
+}
+
+function claimChange(newer: Backup, older: Backup, claim: string): Change | undefined {
+  const [now, before] = [uidsOf(newer)[claim], uidsOf(older)[claim]];
+  if (now === before) return undefined;
+  return now === undefined || before === undefined
+    ? unknown(`only one of the backups records the UID of claim ${claim}`)
+    : { reason: 'OtherClaim', message: `claim ${claim} was replaced` };
+}
+
+/** By the database's own ID. Without one, neither backup's member may have had a claim replaced between the two. */
+function identityChange(newer: Backup, older: Backup): Change | undefined {
+  const [now, before] = [identityOf(newer), identityOf(older)];
+  if (now !== undefined && before !== undefined)
+    return now === before
+      ? undefined
+      : { reason: 'OtherDatabase', message: `the database's ID changed from ${before} to ${now}` };
+  const isOfOtherMember = (claim: string): boolean =>
+    claim.replace(/\d+$/, '').endsWith(`-${older.spec.statefulSet}-`) &&
+    ![newer, older].some(({ spec }) => claim.endsWith(`-${spec.member}`));
+  const claims = Object.keys({ ...uidsOf(newer), ...uidsOf(older) }).filter((claim) => !isOfOtherMember(claim));
+  return firstOf(claims, (claim) => claimChange(newer, older, claim));
+}
+
+/** Counts are preferred to bytes, because an empty database has many bytes. */
+function sizeChange(newer: Backup, older: Backup): Change | undefined {
+  const what = `database ${older.spec.statefulSet}`;
+  const [now, before] = [newer.status.contents?.total, older.status.contents?.total];
+  const bytes = ({ status }: Backup): number =>
+    (status.source ?? status).bytes + (status.databaseFiles?.fileBytes ?? 0);
+  if (before === undefined) return shrinkage(what, 'bytes', bytes(newer), bytes(older));
+  return now === undefined
+    ? unknown(`the new backup has no counts of ${what}`)
+    : shrinkage(what, 'rows or keys', now, before);
+}
+
+function databaseChange(newer: Backup, older: Backup): Change | undefined {
+  if (older.spec.method !== undefined) return undefined;
+  if (newer.spec.method !== undefined) return lacks(`the database's own backup of ${older.spec.statefulSet}`);
+  return identityChange(newer, older) ?? sizeChange(newer, older);
+}
+
+function volumeChange(newer: Backup, older: Backup, before: SavedVolume): Change | undefined {
+  const what = `claim ${before.claim}`;
+  const now = newer.status.volumes?.find(({ claim }) => claim === before.claim);
+  if (now === undefined) return lacks(what);
+  const bytes = ({ archive, restic }: SavedVolume): number => archive?.source.bytes ?? restic?.fileBytes ?? 0;
+  return (
+    claimChange(newer, older, before.claim) ??
+    // An empty volume has one entry, its root.
+    shrinkage(what, 'files', now.entries - 1, before.entries - 1) ??
+    shrinkage(what, 'bytes', bytes(now), bytes(before))
+  );
+}
+
+/** In the inventory of an application: the Secrets that none of its pods uses. */
+export const OTHER_SECRETS = 'other Secrets';
+
+function secretsChange(newer: Backup, { status: { inventory } }: Backup): Change | undefined {
+  const lost = newer.status.inventory?.notSaved.find(({ name }) =>
+    name === OTHER_SECRETS
+      ? !inventory?.notSaved.some((each) => each.name === name)
+      : name.startsWith('Secret ') && inventory?.saved.includes(name),
+  );
+  return lost && lacks(lost.name);
+}
+
+const otherWorkload = ({ spec }: Backup): Change => ({
+  reason: 'OtherWorkload',
+  message: `${spec.statefulSet} was recreated, restored or removed, or that backup is from another cluster`,
+});
+
+function workloadChange(candidates: readonly Backup[], older: Backup): Change | undefined {
+  // A UID is also unique across clusters.
+  const newer = candidates.find(({ spec }) => spec.uid === older.spec.uid);
+  if (newer === undefined) return otherWorkload(older);
+  return (
+    databaseChange(newer, older) ??
+    firstOf(older.status.volumes ?? [], (volume) => volumeChange(newer, older, volume)) ??
+    secretsChange(newer, older)
+  );
+}
+
+const hasData = ({ spec, status }: Backup): boolean => spec.method === undefined || (status.volumes?.length ?? 0) > 0;
+
+/** Undefined if the newer backup replaces the older one. */
+export function changeBetween(newer: Described, older: Described): Change | undefined {
+  const [now, before] = [newer.workloads, older.workloads];
+  if (newer.backup.spec.uid !== older.backup.spec.uid) return otherWorkload(older.backup);
+  if (now === null || before === null) return unknown('a part of one of the backups cannot be read');
+  return (
+    firstOf(before.some(hasData) ? before.filter(hasData) : before, (each) => workloadChange(now, each)) ??
+    secretsChange(newer.backup, older.backup)
+  );
+}

@@ -1,0 +1,215 @@
+// The one decision on what retention deletes.
+// Invariant: a backup is deleted only if the new backup is good and replaces it, or the user has accepted that it does not.
+import { compareText } from '../../../base/json.ts';
+import { parseTime } from '../../../base/time.ts';
+import { ENTRY, isReadable } from '../description.ts';
+import { isAfter, startOf } from '../log.ts';
+import { piecesIn } from '../log-pieces.ts';
+import { hasPassed } from '../retention.ts';
+import { ACCEPTED, DESCRIPTION, isOwnFile, type Listing } from '../stores/store.ts';
+import { type Change, changeBetween, type Described } from './change.ts';
+import { markersIn } from './markers.ts';
+
+/** Files without a description that are this old belong to no backup that is still running. */
+const ABANDONED_MS = 7 * 24 * 3_600_000;
+
+export interface Candidate extends Described {
+  /** All its files exist, with the size that was written. */
+  readonly isWhole: boolean;
+}
+
+/** What was read from the store and the cluster. */
+export interface RetentionFacts {
+  /** The backup that was just taken. */
+  readonly taken: Candidate;
+  /** The other backups of anything with its name. */
+  readonly others: readonly Candidate[];
+  /** Their files, parts and logs, and the markers of all restores. */
+  readonly listing: Listing;
+  /** Why `others` or `listing` may be incomplete. */
+  readonly listingError: string | undefined;
+  readonly isRestic: boolean;
+  /** The API server's time, if it is known. */
+  readonly clusterTime: number | undefined;
+}
+
+export interface RetentionRules {
+  /** Deletes older backups of the same data, except this many good ones and the last verified one. */
+  readonly keep?: number | undefined;
+  /** The same, except those that a restore to any time in this period needs. With `keep`, a backup stays if either keeps it. */
+  readonly keepForMs?: number | undefined;
+  /** A time in RFC 3339: `keep` and `keepForMs` spare the backups that a restore to this time or later needs. */
+  readonly keepSince?: string | undefined;
+  /** Backups after which the data shrank or was replaced on purpose. They and the earlier backups of their data then age out. */
+  readonly acceptChanges?: readonly string[] | undefined;
+}
+
+/** Only an `Outdated` backup is deleted. docs/retention.md explains each. */
+export type RetentionReason =
+  | 'Outdated'
+  | 'WithinCount'
+  | 'WithinPeriod'
+  | 'LastVerified'
+  | 'Changed'
+  | 'DatedLater'
+  | 'NewerFormat'
+  | 'ForeignFiles'
+  | 'Suspended';
+
+export interface RetentionVerdict {
+  readonly name: string;
+  readonly reason: RetentionReason;
+  /** On the last backup before a change, which is the one to name when accepting it. */
+  readonly change?: Change;
+}
+
+interface Suspension {
+  readonly reason: 'IncompleteListing' | 'RestoreRunning' | 'BackupUnproven';
+  readonly message: string;
+}
+
+/** All names are those of entries in the store. */
+export interface RetentionPlan {
+  /** Why nothing is deleted. */
+  readonly suspended?: Suspension;
+  /** The newest first, without the new backup. */
+  readonly backups: readonly RetentionVerdict[];
+  /** The backups that `acceptChanges` newly lets age out. */
+  readonly accepted: readonly string[];
+  /** To delete, because no remaining backup needs them. */
+  readonly logPieces: readonly string[];
+  /** To delete: the parts of outdated backups, and what killed commands have left. */
+  readonly leftovers: readonly string[];
+}
+
+const nameOf = ({ backup }: Candidate): string => backup.metadata.name;
+const timeOf = ({ backup }: Candidate): number => parseTime(backup.status.holdsUntil);
+const isGood = ({ backup, isWhole }: Candidate): boolean => isWhole && hasPassed(backup);
+const isVerified = ({ backup }: Candidate): boolean => backup.status.verifiedAt !== undefined;
+const hasLog = ({ backup }: Candidate): boolean => backup.status.log !== undefined;
+const isApplication = ({ backup }: Candidate): boolean => backup.spec.method === 'application';
+
+/** A time that two sources agree has passed: the new backup, and the API server or else the previous backup. */
+function agreedTime({ taken, others, clusterTime }: RetentionFacts): number {
+  const second = clusterTime ?? Math.max(...others.map(timeOf).filter((time) => time < timeOf(taken)));
+  return Math.min(timeOf(taken), second);
+}
+
+export function suspensionOf(facts: RetentionFacts): Suspension | undefined {
+  const { taken, listing, listingError, isRestic } = facts;
+  if (listingError !== undefined) return { reason: 'IncompleteListing', message: listingError };
+  if (!isGood(taken)) return { reason: 'BackupUnproven', message: `${nameOf(taken)} is not known to be intact` };
+  // restic repacks the data of every backup in its repository.
+  const running = markersIn(listing).find(
+    ({ subject, expiresAt }) =>
+      expiresAt > agreedTime(facts) && (isRestic || subject === taken.backup.spec.statefulSet),
+  );
+  return (
+    running && {
+      reason: 'RestoreRunning',
+      message: `a restore of ${running.subject} is reading the store (marker ${running.name})`,
+    }
+  );
+}
+
+/** The good backups that stay, the newest first, each with those of them that replace it. */
+type Survivors = Map<Candidate, ReadonlySet<Candidate>>;
+
+/** Includes the successors of each successor, so that data may shrink gradually. */
+function successorsOf(survivors: Survivors, isReplacedBy: (newer: Candidate) => boolean): ReadonlySet<Candidate> {
+  const found = new Set<Candidate>();
+  for (const [newer, later] of [...survivors].reverse())
+    if (!found.has(newer) && isReplacedBy(newer)) for (const each of [newer, ...later]) found.add(each);
+  return found;
+}
+
+function judge(facts: RetentionFacts, { keep = 1, keepForMs, keepSince, acceptChanges = [] }: RetentionRules) {
+  const { taken, others, listing } = facts;
+  const since = Math.min(
+    ...(keepForMs === undefined ? [] : [agreedTime(facts) - keepForMs]),
+    ...(keepSince === undefined ? [] : [parseTime(keepSince)]),
+  );
+  const filesOf = (each: Candidate): readonly string[] => listing.get(nameOf(each)) ?? [];
+  const reasonFor = (older: Candidate, successors: readonly Candidate[]): RetentionReason => {
+    if (!successors.includes(taken)) return 'Changed';
+    if (successors.length < keep) return 'WithinCount';
+    // A restore to the start of the period needs a backup from before it, from which the log can be replayed.
+    const needsLog = hasLog(older) && hasLog(taken);
+    if (!successors.some((each) => timeOf(each) <= since && (hasLog(each) || !needsLog))) return 'WithinPeriod';
+    if (isVerified(older) && !successors.some(isVerified)) return 'LastVerified';
+    return filesOf(older).every(isOwnFile) ? 'Outdated' : 'ForeignFiles';
+  };
+  const survivors: Survivors = new Map([[taken, new Set()]]);
+  const isCurrent = (each: Candidate): boolean => each === taken || survivors.get(each)!.has(taken);
+  const accepted: Candidate[] = [];
+  const verdictOn = (older: Candidate): Omit<RetentionVerdict, 'name'> => {
+    if (!isReadable(older.backup)) return { reason: 'NewerFormat' };
+    if (!(timeOf(older) < timeOf(taken))) return { reason: 'DatedLater' };
+    const isReplacedBy = (newer: Candidate): boolean => changeBetween(newer, older) === undefined;
+    const isAccepted = filesOf(older).includes(ACCEPTED);
+    const isNamed = acceptChanges.includes(nameOf(older)) || accepted.some(isReplacedBy);
+    const accepts = !isAccepted && isNamed && !isReplacedBy(taken);
+    if (accepts) accepted.push(older);
+    const successors = successorsOf(survivors, isAccepted || accepts ? isCurrent : isReplacedBy);
+    const reason = reasonFor(older, [...successors]);
+    if (reason !== 'Outdated' && isGood(older)) survivors.set(older, successors);
+    const change = successors.size === 0 && changeBetween(taken, older);
+    return { reason, ...(change && { change }) };
+  };
+  const backups = others
+    .filter(({ backup }) => backup.metadata.namespace === taken.backup.metadata.namespace)
+    .filter((each) => isApplication(each) === isApplication(taken))
+    .sort((a, b) => compareText(b.backup.status.holdsUntil, a.backup.status.holdsUntil))
+    .map((each): RetentionVerdict => ({ name: nameOf(each), ...verdictOn(each) }));
+  return { backups, accepted: accepted.map(nameOf) };
+}
+
+type Reasons = ReadonlyMap<string, RetentionReason>;
+
+/** These have been replaced, and are restored without the log. It would otherwise grow without limit. */
+const WITHOUT_LOG: readonly (RetentionReason | undefined)[] = ['Outdated', 'LastVerified', 'ForeignFiles'];
+
+function unneededLog({ taken, others, listing }: RetentionFacts, reasons: Reasons): readonly string[] {
+  const isReplaced = (each: Candidate): boolean => WITHOUT_LOG.includes(reasons.get(nameOf(each)));
+  const needing = [taken, ...others].filter((each) => !isReplaced(each)).map(({ backup }) => backup);
+  const sets = new Map([taken, ...others.filter(isReplaced)].map(({ backup: { spec } }) => [spec.uid, spec]));
+  return [...sets.values()].flatMap((set) => {
+    const spans = needing.filter(({ spec }) => spec.uid === set.uid).flatMap(({ status }) => status.log ?? []);
+    return piecesIn(listing, set)
+      .filter((piece) => !spans.some((span) => span.database === piece.database && isAfter(piece, startOf(span))))
+      .map(({ name }) => name);
+  });
+}
+
+function leftoversOf(facts: RetentionFacts, reasons: Reasons): readonly string[] {
+  const { taken, listing, isRestic } = facts;
+  const now = agreedTime(facts);
+  const ofBackups = [...listing.keys()].filter((name) => {
+    const [, subject, year, month, day, part = ''] = ENTRY.exec(name) ?? [];
+    const owner = name.slice(0, name.length - part.length);
+    if (subject !== taken.backup.spec.statefulSet) return false;
+    if (listing.get(owner)?.includes(DESCRIPTION)) return part !== '' && reasons.get(owner) === 'Outdated';
+    // Other stores clean up by themselves, and their unfinished backups may be a user's.
+    return (part !== '' || isRestic) && parseTime(`${year}-${month}-${day}T23:59:59Z`) < now - ABANDONED_MS;
+  });
+  return [...ofBackups, ...markersIn(listing).flatMap(({ name, expiresAt }) => (expiresAt <= now ? name : []))];
+}
+
+export function decideRetention(facts: RetentionFacts, rules: RetentionRules): RetentionPlan {
+  const { backups, accepted } = judge(facts, rules);
+  const suspended = suspensionOf(facts);
+  if (suspended !== undefined) {
+    const spared = backups.map((each) =>
+      each.reason === 'Outdated' ? { ...each, reason: 'Suspended' as const } : each,
+    );
+    return { suspended, backups: spared, accepted, logPieces: [], leftovers: [] };
+  }
+  const reasons = new Map(backups.map(({ name, reason }) => [name, reason]));
+  const isOwn = (name: string): boolean => facts.listing.get(name)!.every(isOwnFile);
+  return {
+    backups,
+    accepted,
+    logPieces: unneededLog(facts, reasons).filter(isOwn),
+    leftovers: leftoversOf(facts, reasons).filter(isOwn),
+  };
+}

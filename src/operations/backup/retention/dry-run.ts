@@ -1,0 +1,53 @@
+import { contextOf, failedTo, type OperationContext, OperationError } from '../../base/context.ts';
+import { type ApplicationOptions, findApplication } from '../application/backup.ts';
+import { type BackupOptions, findWorkload, freeName, newestOf, rulesOf } from '../backup.ts';
+import { backupsIn } from '../catalog.ts';
+import { type Backup, FORMAT_VERSION } from '../format.ts';
+import { totalsOf } from '../save.ts';
+import { openDestination } from '../source.ts';
+import { decideRetention, type RetentionPlan } from './decide.ts';
+import { clusterTimeOf, readFacts } from './facts.ts';
+import { retentionWarnings } from './messages.ts';
+
+/**
+ * What retention would delete after a backup with these options, if that held the same data as the latest one. Changes nothing.
+ * @example const { backups } = await planRetention({ namespace: 'shop', name: 'db', store: '/backups', keep: 3 }, { client });
+ * @throws OperationError
+ */
+export async function planRetention(
+  options: BackupOptions | (ApplicationOptions & { readonly kind: 'Application' }),
+  given: OperationContext,
+): Promise<RetentionPlan & { readonly warnings: readonly string[] }> {
+  const context = contextOf(given);
+  const { namespace, name: statefulSet } = options;
+  const rules = rulesOf(options);
+  if (rules === undefined) throw new OperationError('without --keep or --keep-for, retention deletes nothing');
+  try {
+    const { store } = await openDestination(options);
+    const isApplication = options.kind === 'Application';
+    const subject = await (isApplication ? findApplication(context, options) : findWorkload(context, options));
+    const { name, holdsUntil } = await freeName(context, store, statefulSet);
+    const backups = (await backupsIn(store, statefulSet)).map(({ backup }) => backup);
+    const latest = await newestOf(context, store, subject, backups);
+    const { log, inventory } = latest?.backup.status ?? {};
+    const backup: Backup = {
+      ...{ apiVersion: 'perdure.dev/v1alpha1', kind: 'Backup', metadata: { name, namespace } },
+      spec: {
+        ...{ formatVersion: FORMAT_VERSION, statefulSet, uid: subject.uid, profile: '', member: '' },
+        ...(isApplication && { method: 'application' }),
+      },
+      status: {
+        ...{ holdsUntil, position: null, version: null, format: null, readBack: true, ...totalsOf([]) },
+        ...(inventory && { inventory }),
+        // It would start after all the log that is archived.
+        ...(log && { log: { ...log, term: Number.MAX_SAFE_INTEGER } }),
+      },
+    };
+    const taken = { backup, workloads: latest?.workloads ?? [], isWhole: true };
+    const plan = decideRetention(await readFacts(store, taken, await clusterTimeOf(context)), rules);
+    for (const warning of retentionWarnings(plan)) context.warn(warning);
+    return { ...plan, warnings: context.warnings };
+  } catch (error) {
+    return failedTo(context, `the retention of ${namespace}/${statefulSet} could not be planned`)(error);
+  }
+}

@@ -1,0 +1,41 @@
+import { parseTime } from '../../../base/time.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import type { Context } from '../../base/context.ts';
+import { hasItsSize, readBackups, workloadsIn } from '../catalog.ts';
+import type { Backup } from '../format.ts';
+import { logsOf } from '../log-pieces.ts';
+import type { BackupStore } from '../stores/store.ts';
+import type { Candidate, RetentionFacts } from './decide.ts';
+import { MARKER_PREFIX } from './markers.ts';
+
+const REVIEWS = { group: 'authentication.k8s.io', version: 'v1', resource: 'selfsubjectreviews' };
+
+/** Every user may create a SelfSubjectReview. The API server stamps it with its time, and does not store it. */
+export async function clusterTimeOf({ client }: Context): Promise<number | undefined> {
+  const review: KubeObject = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview', metadata: {} };
+  const answer = await client.create(REVIEWS, review).catch(() => undefined);
+  const time = parseTime(answer?.metadata.creationTimestamp);
+  return Number.isNaN(time) ? undefined : time;
+}
+
+export async function candidateOf(store: BackupStore, backup: Backup): Promise<Candidate> {
+  return { backup, workloads: await workloadsIn(store, backup), isWhole: await hasItsSize(store, backup) };
+}
+
+export async function readFacts(
+  store: BackupStore,
+  taken: Candidate,
+  clusterTime: number | undefined,
+): Promise<RetentionFacts> {
+  const { metadata, spec } = taken.backup;
+  // The log comes first, so that the base backup of every piece is listed too.
+  const log = await store.list(logsOf(spec.statefulSet));
+  const entries = await store.list(spec.statefulSet);
+  const { found, errors } = await readBackups(store, entries, spec.statefulSet);
+  const others: Candidate[] = [];
+  for (const { backup } of found)
+    if (backup.metadata.name !== metadata.name) others.push(await candidateOf(store, backup));
+  const listing = new Map([...log, ...entries, ...(await store.list(MARKER_PREFIX))]);
+  const listingError = store.listingError?.() ?? errors[0];
+  return { taken, others, listing, listingError, isRestic: store.repository !== undefined, clusterTime };
+}

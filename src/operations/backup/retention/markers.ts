@@ -1,0 +1,54 @@
+// A restore marks the store while it reads, so that retention on any host waits. The name of a marker holds all its data.
+import { Readable } from 'node:stream';
+import { nameSuffix } from '../../../base/random.ts';
+import type { Context } from '../../base/context.ts';
+import { ENTRY } from '../description.ts';
+import type { StoredBackup } from '../stored.ts';
+import type { Draft, Listing } from '../stores/store.ts';
+
+export const MARKER_PREFIX = 'restoring.';
+const MARKER = /^restoring\.(.+)\.until-(\d+)-\w+(\.part)?$/;
+const LIFETIME_MS = 30 * 60_000;
+const RENEW_MS = 10 * 60_000;
+
+export const markersIn = (listing: Listing) =>
+  [...listing.keys()].flatMap((name) => {
+    const [, subject, seconds] = MARKER.exec(name) ?? [];
+    return subject === undefined ? [] : { name, subject, expiresAt: Number(seconds) * 1000 };
+  });
+
+/** Suspends the retention of this backup's workload during `work`. A store that cannot be written causes only a warning. */
+export async function whileReading<T>(
+  { clock, random, warn }: Pick<Context, 'clock' | 'random' | 'warn'>,
+  { store, backup }: Pick<StoredBackup, 'store' | 'backup'>,
+  work: () => Promise<T>,
+): Promise<T> {
+  const subject = ENTRY.exec(backup.metadata.name)?.[1] ?? backup.spec.statefulSet;
+  // A marker is a draft that is never finished, so no release takes it for a backup.
+  const drafts: Draft[] = [];
+  const mark = async (): Promise<void> => {
+    const until = Math.ceil((clock.now() + LIFETIME_MS) / 1000);
+    try {
+      const draft = await store.begin(`${MARKER_PREFIX}${subject}.until-${until}-${nameSuffix(random)}`);
+      drafts.push(draft);
+      await draft.write('data', Readable.from([Buffer.from(`${backup.metadata.name}\n`)]));
+    } catch {
+      warn(`${store.address('')} cannot be written, so retention will not wait for this restore`);
+    }
+  };
+  let marking = mark();
+  await marking;
+  const renew = (): void => {
+    marking = marking.then(mark);
+    timer = clock.setTimer(RENEW_MS, renew);
+  };
+  let timer = clock.setTimer(RENEW_MS, renew);
+  try {
+    return await work();
+  } finally {
+    timer.cancel();
+    await marking;
+    // One that cannot be removed expires.
+    for (const draft of drafts) await draft.discard().catch(() => {});
+  }
+}

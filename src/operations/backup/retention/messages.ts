@@ -1,0 +1,23 @@
+import type { RetentionPlan, RetentionReason } from './decide.ts';
+
+export const RETENTION_REASONS: Readonly<Record<RetentionReason, string>> = {
+  Outdated: 'enough newer good backups replace it',
+  WithinCount: 'fewer good backups replace it than --keep asks for',
+  WithinPeriod: 'a restore within the period needs it',
+  LastVerified: 'no backup that replaces it is verified',
+  Changed: 'the new backup is not known to hold the same data',
+  DatedLater: 'it is dated after the new backup',
+  NewerFormat: 'a newer release of Perdure wrote it',
+  ForeignFiles: 'it has files that Perdure did not write',
+  Suspended: 'it is outdated, but retention is suspended',
+};
+
+/** Why backups stay beyond the rules, and what the user can do. */
+export const retentionWarnings = ({ suspended, backups }: RetentionPlan): readonly string[] => [
+  ...(suspended === undefined ? [] : [`retention is suspended: ${suspended.message}`]),
+  ...backups.flatMap(({ name, change }) =>
+    change === undefined
+      ? []
+      : `retention keeps ${name} and the earlier backups of its data: ${change.message}. If that is expected, let them age out: pass --accept-change ${name} to the next backup, or add that name to spec.retention.acceptChanges of the BackupSchedule`,
+  ),
+];
