@@ -367,6 +367,11 @@ spec:
                       description: The backups that a restore to any time in this period needs stay too. A duration such as 90m or 30d.
                       type: string
                       pattern: ^([0-9]{1,6}[smhdw])+$
+                    acceptChanges:
+                      description: Backups after which the data shrank or was replaced on purpose. They and the earlier backups of their data then age out.
+                      type: array
+                      items:
+                        type: string
                 objectives:
                   description: The limits that the conditions report on.
                   type: object
@@ -484,6 +489,9 @@ spec:
                       type: string
                     consistency:
                       description: application-consistent, crash-consistent or live.
+                      type: string
+                    retentionWarning:
+                      description: Why older backups stay beyond spec.retention, and what to do.
                       type: string
                 holdsUntil:
                   description: The time of the newest data in the store, in a backup or in the log.
