@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -31,8 +31,14 @@ it.skipIf(!hasRestic)(
     // Permissions do not stop root.
     if (spawnSync('mount', ['--bind', '-o', 'ro', repository, repository]).status !== 0)
       chmodSync(join(repository, 'locks'), 0o500);
+    const script = readFileSync(join(import.meta.dirname, '../volumes/restic.sh'), 'utf8');
+    const mover = spawnSync('sh', ['-c', script.replace(/\/(mover|volumes)/g, folder), 'sh', 'load', 'latest', ''], {
+      env: { ...env(), RESTIC_REPOSITORY: repository },
+      encoding: 'utf8',
+    });
     const read = await buffer(store.read('db', 'data')).finally(() => spawnSync('umount', [repository]));
     expect(read.equals(data)).toBe(true);
+    expect(mover).toMatchObject({ status: 0, stderr: '' });
   },
 );
 
