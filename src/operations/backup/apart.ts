@@ -2,6 +2,7 @@ import { isRecord } from '../../base/json.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
+import { QUIET } from '../databases/background-work.ts';
 import { containerFor, type DataProfile } from '../members/index.ts';
 import { movedTo } from './owners.ts';
 import { isWorkload } from './workload.ts';
@@ -27,7 +28,8 @@ interface Apart {
 /** Rewrites a backup's objects so that the copy neither joins nor disturbs its source. */
 export function setApart(saved: readonly KubeObject[], { from, to, profile, test, peers = [] }: Move): Apart {
   const { rewrite = [], shares: signs = [], namespaceVariable } = profile?.backup ?? {};
-  const rules = [...rewrite, ...addressRules([...saved, ...peers], from, to)];
+  const quiet = test ? (QUIET.get(profile?.name)?.rewrite ?? []) : [];
+  const rules = [...rewrite, ...quiet, ...addressRules([...saved, ...peers], from, to)];
   const [changed, shares] = [new Set<string>(), new Set<string>()];
   const edit: Edit = (text, key, where) => {
     for (const { match, says } of signs)
@@ -44,6 +46,8 @@ export function setApart(saved: readonly KubeObject[], { from, to, profile, test
     .map((object) => (from === to ? object : { ...object, metadata: movedTo(to, object.metadata) }))
     .map((object) => {
       if (object.kind === 'Service' && test) return unpublished(object);
+      // The test may have to take addresses out of it later.
+      if (object.immutable && test) return { ...object, immutable: false };
       const needsVariable = isWorkload(object) && namespaceVariable !== undefined && shares.size === 0;
       return needsVariable ? withNamespaceIn(namespaceVariable, object, profile) : object;
     });

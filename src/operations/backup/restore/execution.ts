@@ -72,6 +72,8 @@ export class Execution {
     if (!this.#hasBegun) await this.#begin();
     while (this.#steps.length > 0 && this.#steps[0]!.name !== before) {
       const step = this.#steps.shift()!;
+      // A test finds out only while it runs whether it may start anything.
+      if (this.#run.target.staysStopped !== undefined && this.#plan.starting.includes(step)) continue;
       context.signal.throwIfAborted();
       this.#announce(step);
       this.#begun.add(step.name);

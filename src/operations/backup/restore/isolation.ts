@@ -1,14 +1,11 @@
 // Keeps the copy in a restore test away from everything outside its namespace.
-import { NODES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import type { Context } from '../../base/context.ts';
-import type { Condition, Container, StatefulSet } from '../../base/observed.ts';
+import type { Container, StatefulSet } from '../../base/observed.ts';
 import { containerFor, type DataProfile } from '../../members/index.ts';
-import { unlessForbidden } from '../manifests.ts';
 import { MOVER_LABEL } from '../pods/claims.ts';
-import { kindOf, sourceOf, type Volume } from '../proof/volumes.ts';
+import { kindOf, sourceOf, type Volume, volumesOf } from '../proof/volumes.ts';
 
-const ISOLATION = 'perdure-restore-test';
+export const ISOLATION = 'perdure-restore-test';
 /** Network plugins differ in whether an address rule matches the API server, so it is allowed by port. */
 const API_PORTS = [443, 6443, 8443];
 
@@ -24,25 +21,15 @@ function egressPolicy(name: string, podSelector: object | null, egress: readonly
 /** Its members keep their leader state in Kubernetes. */
 export const needsApi = (profile: DataProfile | undefined): boolean => profile?.backup?.stateAnnotations !== undefined;
 
-/** The pods reach only each other and DNS, and the API server if they need it. */
+/** The pods reach only each other and DNS, and the API server if they need it. Movers count as outside, which the probe relies on. */
 export function isolationPolicies(set: StatefulSet, profile: DataProfile | undefined): readonly KubeObject[] {
   const allButMovers = { matchExpressions: [{ key: MOVER_LABEL, operator: 'DoesNotExist' }] };
   const dns = { ports: ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 })) };
   const api = { ports: API_PORTS.map((port) => ({ protocol: 'TCP', port })) };
   return [
-    egressPolicy(ISOLATION, allButMovers, [{ to: [{ podSelector: {} }] }, dns]),
+    egressPolicy(ISOLATION, allButMovers, [{ to: [{ podSelector: allButMovers }] }, dns]),
     ...(needsApi(profile) ? [egressPolicy(`${ISOLATION}-${set.metadata.name}`, set.spec.selector, [api])] : []),
   ];
-}
-
-/** Null if that is unknown. Only Perdure's nodes report it. */
-export async function enforcesPolicies({ client }: Context): Promise<boolean | null> {
-  const items = (await client.list<KubeObject>(NODES).catch(unlessForbidden))?.items ?? [];
-  const reported = items.map(
-    ({ status }) => status?.conditions?.find(({ type }: Condition) => type === 'NetworkPolicyEnforced')?.status,
-  );
-  if (reported.includes('False')) return false;
-  return reported.length > 0 && reported.every((status) => status === 'True') ? true : null;
 }
 
 type PodSpec = StatefulSet['spec']['template']['spec'];
@@ -53,33 +40,54 @@ interface Confined {
   readonly removed: readonly string[];
 }
 
-const withPod = (set: StatefulSet, spec: PodSpec): StatefulSet => ({
+export const withPod = (set: StatefulSet, spec: PodSpec, metadata = set.spec.template.metadata): StatefulSet => ({
   ...set,
-  spec: { ...set.spec, template: { ...set.spec.template, spec } },
+  spec: { ...set.spec, template: { metadata, spec } },
 });
 
-/** Without the host's namespaces and ports, and with an emptyDir for each outside volume that it could write to. */
+/** Host files that configure a program, such as time zones and CAs. */
+const SYSTEM_FILES = /^\/(etc|usr|lib|sys)\//;
+/** Multus adds interfaces that NetworkPolicies do not cover, and a fixed address is the source's. */
+const NETWORK_ANNOTATION = /^(k8s\.v1\.cni\.cncf\.io|v1\.multus-cni\.io|cni\.projectcalico\.org)\//;
+
+/** The kubelet makes the connections of probes and hooks, so no NetworkPolicy stops them. Without a host they go to the pod. */
+const withoutHosts = (container: Container): Container =>
+  JSON.parse(
+    JSON.stringify(container, (key, value) =>
+      key === 'httpGet' || key === 'tcpSocket' ? { ...value, host: undefined } : value,
+    ),
+  );
+
+/** Without the host's namespaces and ports, and with an emptyDir for each outside volume except read-only configuration. */
 export function unshared(set: StatefulSet): Confined {
   const { hostNetwork, hostPID, hostIPC, ...spec } = set.spec.template.spec;
   const { containers, initContainers = [], volumes = [] } = spec;
   const mounts = [...initContainers, ...containers].flatMap(({ volumeMounts = [] }) => volumeMounts);
-  const isWritable = ({ name, hostPath, csi, nfs }: Volume): boolean =>
-    hostPath?.type === 'Socket' ||
-    (!(csi ?? nfs)?.readOnly && mounts.some((mount) => mount.name === name && !mount.readOnly));
-  const shared = volumes.filter((volume) => kindOf(set, volume) === 'external' && isWritable(volume));
+  const isConfiguration = ({ name, hostPath, csi }: Volume): boolean =>
+    (csi !== undefined || (hostPath?.type !== 'Socket' && SYSTEM_FILES.test(hostPath?.path ?? ''))) &&
+    (csi?.readOnly === true || mounts.every((mount) => mount.name !== name || mount.readOnly));
+  const shared = volumes.filter((volume) => kindOf(set, volume) === 'external' && !isConfiguration(volume));
+  const { annotations = {}, ...metadata } = set.spec.template.metadata ?? {};
+  const networks = Object.keys(annotations).filter((key) => NETWORK_ANNOTATION.test(key));
+  const kept = Object.fromEntries(Object.entries(annotations).filter(([key]) => !networks.includes(key)));
   const unpublished = ({ ports, ...rest }: Container): Container => ({
-    ...rest,
+    ...withoutHosts(rest),
     ...(ports && { ports: ports.map(({ hostPort: _, ...port }) => port) }),
   });
   return {
-    set: withPod(set, {
-      ...spec,
-      containers: containers.map(unpublished),
-      initContainers: initContainers.map(unpublished),
-      volumes: volumes.map((volume) => (shared.includes(volume) ? { name: volume.name, emptyDir: {} } : volume)),
-    }),
+    set: withPod(
+      set,
+      {
+        ...spec,
+        containers: containers.map(unpublished),
+        initContainers: initContainers.map(unpublished),
+        volumes: volumes.map((volume) => (shared.includes(volume) ? { name: volume.name, emptyDir: {} } : volume)),
+      },
+      { ...metadata, annotations: kept },
+    ),
     removed: [
       ...Object.entries({ hostNetwork, hostPID, hostIPC }).flatMap(([field, isSet]) => (isSet ? field : [])),
+      ...networks.map((key) => `the annotation ${key}`),
       ...shared.map((volume) => `the ${sourceOf(volume)} volume ${volume.name}`),
     ],
   };
@@ -89,16 +97,47 @@ export function unshared(set: StatefulSet): Confined {
 export const neededInitContainers = (all: readonly Container[]): readonly Container[] =>
   all.slice(0, all.findLastIndex(({ restartPolicy }) => restartPolicy !== 'Always') + 1);
 
-/** Without sidecars and lifecycle hooks. Init containers stay, because they configure the database. */
-export function databaseOnly(set: StatefulSet, profile: DataProfile | undefined): Confined {
+function keeping(set: StatefulSet, isKept: (container: Container, isSidecar: boolean) => boolean): Confined {
   const { spec } = set.spec.template;
-  const { lifecycle, ...database } = containerFor(set, profile)!;
-  const initContainers = [...neededInitContainers(spec.initContainers ?? [])];
-  const sidecars = [...(spec.initContainers ?? []).slice(initContainers.length), ...spec.containers].filter(
-    ({ name }) => name !== database.name,
+  const { initContainers: inits = [] } = spec;
+  const initContainers = inits.filter((each) => isKept(each, each.restartPolicy === 'Always'));
+  const containers = spec.containers.filter((each) => isKept(each, true));
+  const removed = [...inits, ...spec.containers].filter((each) => ![...initContainers, ...containers].includes(each));
+  return {
+    set: withPod(set, { ...spec, initContainers, containers }),
+    removed: removed.map(({ name }) => `container ${name}`),
+  };
+}
+
+const writtenBy = (set: StatefulSet, { volumeMounts = [] }: Container): readonly Volume[] =>
+  volumesOf(set, '').filter(
+    (volume) =>
+      kindOf(set, volume) !== 'api' && volumeMounts.some(({ name, readOnly }) => name === volume.name && !readOnly),
+  );
+
+/** An init container that can write to no volume prepares nothing: it waits for something else, or tells it something. */
+const prepares = (set: StatefulSet, init: Container): boolean =>
+  writtenBy(set, init).length > 0 || init.volumeDevices !== undefined;
+
+/** With only the containers that can supply files to the database, such as its configuration or certificates. */
+export function withoutBystanders(set: StatefulSet, profile: DataProfile): Confined {
+  const database = containerFor(set, profile)!;
+  const isSupply = (volume: Volume): boolean =>
+    kindOf(set, volume) === 'scratch' && (database.volumeMounts ?? []).some(({ name }) => name === volume.name);
+  return keeping(
+    set,
+    (each, isSidecar) => each === database || (isSidecar ? writtenBy(set, each).some(isSupply) : prepares(set, each)),
+  );
+}
+
+/** Without any sidecar or lifecycle hook. The init containers that prepare its volumes stay. */
+export function databaseOnly(whole: StatefulSet, profile: DataProfile): Confined {
+  const { lifecycle, ...database } = containerFor(whole, profile)!;
+  const { set, removed } = keeping(whole, (each, isSidecar) =>
+    isSidecar ? each.name === database.name : prepares(whole, each),
   );
   return {
-    set: withPod(set, { ...spec, initContainers, containers: [database] }),
-    removed: [...sidecars.map(({ name }) => `container ${name}`), ...(lifecycle ? ['lifecycle hooks'] : [])],
+    set: withPod(set, { ...set.spec.template.spec, containers: [database] }),
+    removed: [...removed, ...(lifecycle ? ['lifecycle hooks'] : [])],
   };
 }

@@ -130,7 +130,8 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
   for (const each of executions.toReversed()) results.unshift(await each.finish());
   const parts = plans.map(({ run }, index) => ({ run, result: results[index]! }));
   const result = stored.backup.status.parts === undefined ? results[0]! : applicationResult(request, parts);
-  if (isJudged) await recordTest(context, stored, testPassed(context, result));
+  const isCutShort = plans.some(({ run: { target } }) => target.needsIsolation && target.staysStopped !== undefined);
+  if (isJudged && !isCutShort) await recordTest(context, stored, testPassed(context, result));
   await executions[0]!.sweep();
   return result;
 }

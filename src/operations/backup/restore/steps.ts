@@ -1,10 +1,12 @@
 import { failedTo, OperationError } from '../../base/context.ts';
 import { counted, listed, plural } from '../../base/text.ts';
+import { QUIET } from '../../databases/background-work.ts';
 import { dataOf, snapshotsOf } from '../description.ts';
 import { withProgress } from '../transfer/progress.ts';
 import { referenceTo } from '../workload.ts';
 import { checkFiles, checkServer } from './checks.ts';
 import { clearPlace, stopAndCopy } from './in-place.ts';
+import { isolate, stopBackgroundWork } from './isolate.ts';
 import { loadData, loadLog, loadOthers, membersOf, recover, startLoader } from './load.ts';
 import { loadDatabaseFiles, loadVolumes } from './load-volumes.ts';
 import { loaderPodName } from './loader.ts';
@@ -105,6 +107,11 @@ function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: P
       commands.recover,
       judging('recover', `recover the database${at !== undefined && pieces.length > 0 ? ` to ${at}` : ''}`, recover),
     ),
+    ...when(target.test && QUIET.get(target.profile.name)?.command, {
+      name: 'quiet',
+      description: 'turn off scheduled jobs',
+      run: on(target, stopBackgroundWork),
+    }),
     ...when(others.length > 0, {
       name: 'load-others',
       description: `load ${listed(others)}`,
@@ -141,6 +148,7 @@ export function loadingSteps(planned: Planned): readonly Step[] {
       description: `prepare namespace ${namespace}${objects.length > 0 ? `: ${names}` : ''}`,
       run: prepare,
     },
+    ...when(target.needsIsolation, { name: 'isolate', description: 'check that the test is isolated', run: isolate }),
     ...when(volumes.length > 0, {
       ...{ name: 'load-volumes', judgesBackup: true, run: loadVolumes },
       description: `restore ${plural(volumes, 'claim')} ${listed(

@@ -20,7 +20,7 @@ import { selectorsIn } from '../pods/labels.ts';
 import type { StoredBackup } from '../stored.ts';
 import { isWorkload } from '../workload.ts';
 import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
-import { databaseOnly, enforcesPolicies, isolationPolicies, needsApi, unshared } from './isolation.ts';
+import { databaseOnly, isolationPolicies, needsApi, unshared, withoutBystanders } from './isolation.ts';
 import { renamed } from './rename.ts';
 import { inClass, resized, type Sizes, sizeFor, withLayout } from './reshape.ts';
 import { loadedMembers, type Storage, storageOf } from './storage.ts';
@@ -68,8 +68,11 @@ export interface Target extends ChosenVolumes {
   readonly changed: readonly string[];
   readonly storage: Storage;
   readonly fieldManagers: FieldManagers;
+  /** A test that must find out whether it is isolated before it runs a container. If not, `isolate` changes the next two fields. */
+  readonly needsIsolation: boolean;
+  set: StatefulSet;
   /** Why a test starts no member. */
-  readonly staysStopped: string | undefined;
+  staysStopped: string | undefined;
 }
 
 export interface DatabaseTarget extends Target {
@@ -125,28 +128,24 @@ async function isAtSource(context: Context, { metadata, status }: Backup, namesp
   return claims.length === 0;
 }
 
-/** The workload as a test runs it, or why it must not start. `database`: the profile whose own backup is restored. */
-async function confined(
+/** The workload as an isolated test runs it. `database`: the profile whose own backup is restored. */
+function confined(
   context: Context,
   saved: StatefulSet,
   database: DataProfile | undefined,
-  { sourceIsGone, start }: Choices,
-): Promise<{ readonly set: StatefulSet; readonly obstacle?: string }> {
+  { sourceIsGone, peers }: Choices,
+): StatefulSet {
   const { set, removed } = unshared(saved);
   if (removed.length > 0)
     context.warn(`the test runs without ${listed(removed, 8)}, which it would share with the source`);
-  if (sourceIsGone || start === false) return { set };
-  const isEnforced = await enforcesPolicies(context);
-  if (isEnforced && !needsApi(database)) return { set };
-  if (database !== undefined) {
-    const alone = databaseOnly(set, database);
-    if (alone.removed.length > 0)
-      context.warn(`the test runs without ${listed(alone.removed, 8)}, because its network may not be isolated`);
-    return alone;
-  }
-  if (isEnforced === false) return { set, obstacle: 'the cluster does not enforce NetworkPolicies' };
-  context.warn('the test is isolated from its source only if the cluster enforces NetworkPolicies');
-  return { set };
+  if (sourceIsGone || database === undefined) return set;
+  if (needsApi(database))
+    context.warn('the test cannot rule out connections to ports 443, 6443 and 8443, which are open for the API server');
+  // The rest of an application, or a user's own profile, may reach the database through a sidecar.
+  else if (peers !== undefined || !PROFILES.some(({ name }) => name === database.name)) return set;
+  const needed = needsApi(database) ? databaseOnly(set, database) : withoutBystanders(set, database);
+  if (needed.removed.length > 0) context.warn(`the test runs the database without ${listed(needed.removed, 8)}`);
+  return needed.set;
 }
 
 /** @throws OperationError if no profile can restore the backup, or the copy could interfere with its source */
@@ -185,14 +184,18 @@ export async function targetOf(
   } = replacesSource ? { objects: saved, changed: [], shares: [] } : setApart(named.objects, move);
   const found = objects.find(isWorkload)!;
   const placed = { ...found, metadata: { ...found.metadata, namespace } } as unknown as StatefulSet;
-  const { set: whole, obstacle } = test
-    ? await confined(context, placed, commands && profile, choices)
-    : { set: placed };
+  const whole = test ? confined(context, placed, commands && profile, choices) : placed;
   const isMoved = namespace !== metadata.namespace || found.metadata.name !== spec.statefulSet;
   const hasPeers =
     commands === undefined && isMoved && (status.volumes?.length ?? 0) > 0 && storesPeers(whole, profile);
   const peerAddresses = "its files may have the addresses of the source's members";
-  const staysStopped = !test ? undefined : choices.start === false ? '--no-start' : hasPeers ? peerAddresses : obstacle;
+  const staysStopped = !test
+    ? undefined
+    : choices.start === false
+      ? '--no-start'
+      : hasPeers
+        ? peerAddresses
+        : undefined;
   if (choices.start === false && (!test || commands !== undefined))
     throw new OperationError('--no-start applies only to a test of a backup of volumes');
   const shares = staysStopped === undefined ? [...signs, ...(hasPeers ? [peerAddresses] : [])] : [];
@@ -246,6 +249,7 @@ export async function targetOf(
     fieldManagers,
     peers,
     staysStopped,
+    needsIsolation: test && staysStopped === undefined && !sourceIsGone,
     objects: rest,
   };
 }

@@ -1,0 +1,109 @@
+// The steps of a restore test that come before any container of the workload runs, and before its database does.
+import { CONFIG_MAPS, NETWORK_POLICIES, NODES, SECRETS, SERVICES } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, failedTo } from '../../base/context.ts';
+import type { Condition } from '../../base/observed.ts';
+import { listed } from '../../base/text.ts';
+import { QUIET } from '../../databases/background-work.ts';
+import type { DataProfile } from '../../members/index.ts';
+import { namesNeeded, nullIfMissing, unlessForbidden } from '../manifests.ts';
+import { referenceTo } from '../workload.ts';
+import { databaseOnly, ISOLATION } from './isolation.ts';
+import { loaderOf, locationsOf } from './load.ts';
+import { offline } from './offline.ts';
+import { type Enforcement, probeEnforcement } from './probe.ts';
+import type { DatabaseRun, Run } from './run.ts';
+
+/** Only Perdure's nodes report it. */
+async function reportedEnforcement({ client }: Context): Promise<Enforcement | undefined> {
+  const items = (await client.list<KubeObject>(NODES).catch(unlessForbidden))?.items ?? [];
+  const reported = items.map(
+    ({ status }) => status?.conditions?.find(({ type }: Condition) => type === 'NetworkPolicyEnforced')?.status,
+  );
+  if (reported.includes('False')) return { is: 'ignored' };
+  return reported.length > 0 && reported.every((status) => status === 'True') ? { is: 'enforced' } : undefined;
+}
+
+/** Policies add up. Another may come from the user, or from a controller that puts one in each namespace. */
+async function enforcementFor(run: Run): Promise<Enforcement> {
+  const { context, target } = run;
+  const list = await context.client
+    .list<KubeObject>({ ...NETWORK_POLICIES, namespace: target.namespace })
+    .catch(unlessForbidden);
+  if (list === null) return { is: 'unknown', why: 'the other NetworkPolicies of its namespace may not be listed' };
+  const others = list.items.flatMap(({ metadata: { name = '' }, spec }) =>
+    spec.egress?.length > 0 && !name.startsWith(ISOLATION) ? name : [],
+  );
+  if (others.length === 0) return (await reportedEnforcement(context)) ?? probeEnforcement(run);
+  context.warn(`the test may also reach whatever NetworkPolicy ${listed(others)} allows`);
+  return probeEnforcement(run);
+}
+
+const configuration = (kind: string | undefined) => (kind === 'Secret' ? SECRETS : CONFIG_MAPS);
+
+/** What its pods use of the ConfigMaps and Secrets that other parts of its application have restored. */
+async function otherConfiguration(
+  { client }: Context,
+  { namespace, set, peers }: Run['target'],
+): Promise<readonly KubeObject[]> {
+  const { configMaps, secrets } = namesNeeded(set);
+  const used = peers.filter(
+    ({ kind, metadata: { name = '' } }) =>
+      (kind === 'Secret' && secrets.has(name)) || (kind === 'ConfigMap' && configMaps.has(name)),
+  );
+  return Promise.all(
+    used.map(({ kind, metadata }) =>
+      client.get<KubeObject>({ ...configuration(kind), namespace }, metadata.name ?? ''),
+    ),
+  );
+}
+
+async function takeOffline({ context, target }: Run, profile: DataProfile, because: string): Promise<void> {
+  const { client, warn } = context;
+  const { namespace, objects } = target;
+  const alone = databaseOnly(target.set, profile);
+  const { set, changed, keepsDns } = offline(
+    alone.set,
+    [...objects, ...(await otherConfiguration(context, target))],
+    profile,
+  );
+  for (const { kind, metadata, data } of changed)
+    await client.patch({ ...configuration(kind), namespace }, metadata.name ?? '', 'merge', { data });
+  for (const { kind, metadata, spec } of [...objects, ...target.peers])
+    if (kind === 'Service' && spec.type === 'ExternalName')
+      await client.delete({ ...SERVICES, namespace }, metadata.name ?? '').catch(nullIfMissing);
+  target.set = set;
+  const without = [...alone.removed, ...(keepsDns ? [] : ['DNS']), "other namespaces' addresses"];
+  warn(`only the database of ${referenceTo(set)} starts, without ${listed(without, 10)}, because ${because}`);
+  const running = [
+    'the database',
+    ...(set.spec.template.spec.initContainers ?? []).map(({ name }) => `init container ${name}`),
+  ];
+  warn(
+    `the test cannot rule out connections from ${listed(running, 10)} to ${keepsDns ? 'a host name, or to ' : ''}an IP address that is public, IPv6, or not in the backup's manifests`,
+  );
+}
+
+/** Unless the test's NetworkPolicy is known to work, narrows the target to a database that is offline, or to its files alone. */
+export async function isolate(run: Run): Promise<void> {
+  const { context, target } = run;
+  const enforcement = await enforcementFor(run);
+  if (enforcement.is === 'enforced') return;
+  if (enforcement.is === 'unknown')
+    context.warn(`the test could not find out whether NetworkPolicies are enforced: ${enforcement.why}`);
+  const because =
+    enforcement.is === 'unknown'
+      ? 'the cluster may not enforce NetworkPolicies'
+      : "the cluster does not enforce the test's NetworkPolicy";
+  if (target.commands !== undefined && target.profile !== undefined) return takeOffline(run, target.profile, because);
+  target.staysStopped = because;
+  context.warn(
+    `${referenceTo(target.set)} is not started, because ${because}. If it cannot reach its source, pass --source-is-gone`,
+  );
+}
+
+export async function stopBackgroundWork(run: DatabaseRun): Promise<void> {
+  await loaderOf(run)
+    .run(QUIET.get(run.target.profile.name)!.command!, locationsOf(run))
+    .catch(failedTo(run.context, "the database's scheduled jobs could not be turned off"));
+}

@@ -1,0 +1,65 @@
+// Where nothing filters the connections of a test, it is left without the addresses to make them.
+import type { KubeObject } from '../../../schema/object.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import type { DataProfile } from '../../members/index.ts';
+import { withTexts } from '../apart.ts';
+import { withPod } from './isolation.ts';
+import { firstMember } from './storage.ts';
+
+/** RFC 6761 reserves the domain. */
+const NOWHERE = 'unreachable.invalid';
+const LOOPBACK = '127.0.0.1';
+/** The ranges that pods and Services have. A public address cannot be told from a version number. */
+const PRIVATE = String.raw`(?:10\.\d+|172\.(?:1[6-9]|2\d|3[01])|192\.168|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7])|127\.[1-9]\d*)\.\d+\.\d+`;
+/** With a prefix length or netmask it is a network, as in pg_hba.conf, unless it is part of a URL. */
+const HOST_ADDRESS = new RegExp(String.raw`(?<=//|@)${PRIVATE}|(?<![\w.])${PRIVATE}(?![\w.]|/\d|\s+255\.)`, 'g');
+const SERVICE_DOMAIN = /\.([a-z0-9-]+)\.svc(?:\.[a-z0-9.-]*[a-z])?(?![\w-])/g;
+const LOOKS_UP = /\b(getent +a?hosts|nslookup|dig +[+"$]|wait_for_dns_lookup|peer-finder)/;
+
+interface Offline {
+  readonly set: StatefulSet;
+  /** The ConfigMaps and Secrets that have changed. */
+  readonly changed: readonly KubeObject[];
+  /** It finds its own members by DNS, and would not start without. */
+  readonly keepsDns: boolean;
+}
+
+/** The names by which the first member may address itself. The kubelet adds its full name. */
+function ownNames(set: StatefulSet, objects: readonly KubeObject[]): string[] {
+  const { namespace } = set.metadata;
+  const forms = (name = ''): string[] => [name, `${name}.${namespace}`, `${name}.${namespace}.svc`];
+  const services = objects.filter(({ kind, spec }) => kind === 'Service' && spec.type !== 'ExternalName');
+  return [
+    ...services.flatMap(({ metadata: { name } }) => [...forms(name), `${name}.${namespace}.svc.cluster.local`]),
+    ...(set.spec.serviceName ? forms(`${firstMember(set)}.${set.spec.serviceName}`) : []),
+  ];
+}
+
+/** Without DNS and host aliases, and without private IP addresses and Services of other namespaces in its configuration. */
+export function offline(given: StatefulSet, objects: readonly KubeObject[], profile: DataProfile): Offline {
+  let keepsDns = profile.votes === true;
+  const edit = (text: string): string => {
+    keepsDns ||= LOOKS_UP.test(text);
+    return text
+      .replace(HOST_ADDRESS, NOWHERE)
+      .replace(SERVICE_DOMAIN, (whole, namespace, at) =>
+        namespace === given.metadata.namespace || text.endsWith('kubernetes', at) ? whole : `.${NOWHERE}`,
+      );
+  };
+  const set = withTexts(given as unknown as KubeObject, edit) as unknown as StatefulSet;
+  const changed = objects.flatMap((object) => {
+    const edited = withTexts(object, edit);
+    return JSON.stringify(edited.data) === JSON.stringify(object.data) ? [] : edited;
+  });
+  const { hostAliases = [], dnsConfig: _, ...spec } = set.spec.template.spec;
+  const local = hostAliases.filter(({ ip }) => ip === LOOPBACK);
+  const names = keepsDns
+    ? { dnsPolicy: 'ClusterFirst', hostAliases: local }
+    : {
+        dnsPolicy: 'None',
+        // Nothing listens there, so a lookup fails at once.
+        dnsConfig: { nameservers: [LOOPBACK] },
+        hostAliases: [...local, { ip: LOOPBACK, hostnames: ['localhost', ...ownNames(set, objects)] }],
+      };
+  return { set: withPod(set, { ...spec, ...names }), changed, keepsDns };
+}

@@ -1,0 +1,80 @@
+// Finds out whether the NetworkPolicy of a restore test has any effect.
+import { PODS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, pause } from '../../base/context.ts';
+import { shell } from '../../databases/shell/script.ts';
+import { MOVER_LABEL } from '../pods/claims.ts';
+import { until } from '../pods/wait.ts';
+import { withMovers } from './load-volumes.ts';
+import script from './probe.sh?raw' with { type: 'text' };
+import type { Run } from './run.ts';
+
+const PORT = '7391';
+/** A network plugin needs a moment to follow a change of labels. */
+const SETTLE_MS = 10_000;
+const RETRY_MS = 300;
+/** One failed connection may be a lost packet. */
+const BLOCKED_IN_A_ROW = 2;
+
+export type Enforcement = { readonly is: 'enforced' | 'ignored' } | { readonly is: 'unknown'; readonly why: string };
+
+/** A connection between two pods that the policy forbids while the client is confined. */
+export interface Link {
+  /** @throws Error if the attempt itself failed */
+  connects(): Promise<boolean>;
+  confine(isConfined: boolean): Promise<void>;
+}
+
+/** A policy is enforced only if the connection works without it, fails with it, and works again without it. */
+export async function tryLink(context: Pick<Context, 'clock' | 'signal'>, link: Link): Promise<Enforcement> {
+  const settlesAt = async (wanted: boolean, times = 1): Promise<boolean> => {
+    const end = context.clock.monotonic() + SETTLE_MS;
+    for (let seen = 0; seen < times; ) {
+      seen = (await link.connects()) === wanted ? seen + 1 : 0;
+      if (seen > 0) continue;
+      if (context.clock.monotonic() > end) return false;
+      await pause(context, RETRY_MS);
+    }
+    return true;
+  };
+  const noControl = { is: 'unknown', why: 'its probe pods cannot reach each other even without the policy' } as const;
+  if (!(await settlesAt(true))) return noControl;
+  await link.confine(true);
+  if (!(await settlesAt(false, BLOCKED_IN_A_ROW))) return { is: 'ignored' };
+  await link.confine(false);
+  return (await settlesAt(true)) ? { is: 'enforced' } : noControl;
+}
+
+/** Tries the test's own policy on two movers in its namespace. To that policy movers are outside, and one without its label is inside. */
+export async function probeEnforcement(run: Run): Promise<Enforcement> {
+  const { context, target, journal } = run;
+  const { client } = context;
+  const pods = { ...PODS, namespace: target.namespace };
+  let found: Enforcement | undefined;
+  await withMovers(run, async (movers) => {
+    const server = await movers.start({ mounts: [], readOnly: true });
+    const caller = await movers.start({ mounts: [], readOnly: true });
+    let address = '';
+    await until(context, `${server.name} has an address`, async () => {
+      address = (await client.get<KubeObject>(pods, server.name)).status.podIP ?? '';
+      return address !== '';
+    });
+    // It ends with its pod. If it ends earlier, the control fails.
+    server.run(shell([script], 'listen', address, PORT)).catch(() => {});
+    found = await tryLink(context, {
+      async connects() {
+        const answer = (await caller.text(shell([script], 'connect', address, PORT))).trim();
+        if (answer !== 'reached' && answer !== 'blocked') throw new Error('its probe gave no answer');
+        return answer === 'reached';
+      },
+      async confine(isConfined) {
+        const labels = { [MOVER_LABEL]: isConfined ? null : journal.state.token };
+        await client.patch(pods, caller.name, 'merge', { metadata: { labels } });
+      },
+    });
+  }).catch(({ message }: Error) => {
+    context.signal.throwIfAborted();
+    found = { is: 'unknown', why: message };
+  });
+  return found!;
+}

@@ -1,0 +1,54 @@
+// What a database does by itself, and how a restore test turns that off.
+import type { BackupProfile } from './backup-profile.ts';
+import postgresqlTarget from './postgresql/target.sh?raw' with { type: 'text' };
+import { ROWS, shell } from './shell/script.ts';
+
+interface Quiet {
+  /** Replaced in its commands, variables and configuration. */
+  readonly rewrite: NonNullable<BackupProfile['rewrite']>;
+  /** Runs on the restored files, before the server starts. */
+  readonly command?: readonly string[];
+}
+
+const onFiles = (...scripts: readonly string[]): readonly string[] =>
+  shell(['set -e; LOCATIONS=$1', ROWS, ...scripts], '{locations}');
+
+/** A literal, or a reference to a variable. */
+const VALUE = String.raw`(?:\$\([^()]*\)|\$\{[^{}]*\}|\$?[\w.-]+)`;
+
+/** Every restore turns off archiving and standby mode. These stop subscriptions, pg_cron and TimescaleDB's jobs. */
+const WORKERS = ['max_logical_replication_workers', 'cron.launch_active_jobs', 'timescaledb.max_background_workers'];
+const postgresql: Quiet = {
+  // The command line takes precedence over postgresql.auto.conf.
+  rewrite: [{ match: `(?<=(?:${WORKERS.join('|')})=["']?)${VALUE}`, to: '0' }],
+  command: onFiles(
+    postgresqlTarget,
+    `grep -q '^9\\.' "$PGDATA/PG_VERSION" || printf '%s = 0\\n' ${WORKERS.join(' ')} >>"$PGDATA/postgresql.auto.conf"`,
+  ),
+};
+
+/** A loaded dump has no replication source. */
+const mariadb: Quiet = {
+  rewrite: [
+    { match: String.raw`((?:^[ \t]*|--)(?:loose[_-])?event[_-]scheduler)(?: *= *(["']?)${VALUE}\2)?`, to: '$1=OFF' },
+  ],
+};
+
+/** MySQL runs events by default. It reads persisted static options as if they ended its command line, and rejects a small timestamp. */
+const NO_EVENTS = {
+  event_scheduler: { Value: 'OFF', Metadata: { Timestamp: 1e15, User: 'perdure', Host: 'localhost' } },
+};
+const PERSISTED = JSON.stringify({ Version: 1, mysql_server: { mysql_server_static_options: NO_EVENTS } });
+const mysql: Quiet = {
+  ...mariadb,
+  command: onFiles(`umask 022; echo '${PERSISTED}' >"$(location datadir)/mysqld-auto.cnf"`),
+};
+
+const redis: Quiet = {
+  rewrite: [{ match: String.raw`((?:^[ \t]*|--)(?:replicaof|slaveof)) +${VALUE}(?:\.[\w.-]+)? +\d+`, to: '$1 no one' }],
+};
+
+/** By the name of a profile. MongoDB and etcd are restored as new clusters, and schedule nothing. */
+export const QUIET: ReadonlyMap<string | undefined, Quiet> = new Map(
+  Object.entries({ postgresql, patroni: postgresql, mariadb, mysql, 'mysql-group-replication': mysql, redis }),
+);
