@@ -1,8 +1,8 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { psqlIn } from '../databases/support/commands.ts';
-import type { Kube } from '../e2e/support/kubectl.ts';
+import { has, type Kube } from '../e2e/support/kubectl.ts';
 import { hasPostgres, postgres } from './support/postgres.ts';
 import { canRun, claimTemplate, Site } from './support/site.ts';
 
@@ -96,5 +96,27 @@ describe.skipIf(!canRun || !hasPostgres)('an application', () => {
   it('is not backed up without a claim that no mover can copy', async () => {
     const flags = ['-n', 'shop', '--mover-image', 'example/none', '--pending-timeout', '1s'];
     await expect(site.run('backup', 'sts/pg', store, ...flags)).rejects.toThrow('--volumes none');
+  });
+
+  it.skipIf(!has('redis-server'))('has a separate copy of a claim that it shares with a database', async () => {
+    const sharing = (name, container) =>
+      deployment(name, {
+        containers: [{ name, ...container, volumeMounts: [{ name: 'data', mountPath: '/data', subPath: name }] }],
+        volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }],
+      });
+    const readinessProbe = { tcpSocket: { port: 6379 }, periodSeconds: 1 };
+    const shared = await site.deploy('shared', [
+      { apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...claimTemplate('data') },
+      sharing('db', { image: 'redis:7.2', command: ['redis-server', '--dir', '/data'], readinessProbe }),
+      sharing('web', { image: 'debian:12', command: ['sleep', 'infinity'] }),
+    ]);
+    await shared.ok(['label', 'deploy', '--all', 'app.kubernetes.io/instance=shared']);
+    await shared.ok(['exec', 'deploy/web', '--', 'sh', '-c', 'echo picture > /data/p']);
+    const own = join(site.home, 'shared');
+    const save = () => site.run('backup', 'app/shared', own, '-n', 'shared', '--keep', '1');
+    const [first, { status, deleted }] = [await save(), await save()];
+    const copy = join(own, status.sharedClaims[0].name);
+    const { restored } = await site.run('restore', copy, '--path', '/data/p', '--to', join(site.home, 'out'));
+    expect([readFileSync(restored, 'utf8'), deleted, readdirSync(own).length]).toEqual(['picture\n', [first.path], 4]);
   });
 });

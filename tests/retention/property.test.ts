@@ -51,12 +51,7 @@ const NEWEST = 'the newest good copy of all data stays';
 it.each([
   ["ignores the database's identity", 'identityChange(newer, older) ??', '', NEWEST],
   ['ignores the UIDs of claims', 'claimChange(newer, older, before.claim) ??', '', NEWEST],
-  [
-    'knows an application only by its name',
-    'if (newer === undefined) return otherWorkload(older)',
-    'if (!newer) return',
-    NEWEST,
-  ],
+  ['knows an application only by its name', 'if (own.length === 0) return otherWorkload(older)', '', NEWEST],
   ['counts a backup that lacks a claim', 'return lacks(what)', 'return', NEWEST],
   ['counts a backup that shrank', 'now >= before / 2', 'now > 0 || before === 0', NEWEST],
   ['counts a damaged backup', 'isWhole && hasPassed(backup)', 'hasPassed(backup)', 'a verified copy stays'],

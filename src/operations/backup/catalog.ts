@@ -72,12 +72,14 @@ export async function backupsOfSet(store: BackupStore, { statefulSet, uid }: Set
   return byAge(all.filter(({ spec }) => spec.uid === uid));
 }
 
+const allParts = ({ status: { parts = [], sharedClaims = [] } }: Backup) => [...parts, ...sharedClaims];
+
 /** Whether all its files still exist with the size that was written. Only a test reads them again. */
 export async function hasItsSize(store: BackupStore, backup: Backup): Promise<boolean> {
   for (const { file, bytes } of dataFilesOf(backup))
     if ((await store.sizeOf(backup.metadata.name, storedName(backup, file)).catch(() => null)) !== bytes) return false;
   for (const snapshot of snapshotsOf(backup)) if (!(await store.repository?.has(snapshot))) return false;
-  for (const { name } of backup.status.parts ?? []) {
+  for (const { name } of allParts(backup)) {
     const part = await describedIn(store, name).catch(() => null);
     if (part === null || !(await hasItsSize(store, part))) return false;
   }
@@ -92,8 +94,7 @@ export async function removeParts(store: BackupStore, name: string): Promise<voi
 
 /** The backup of each workload that it has; null if one cannot be read. */
 export async function workloadsIn(store: BackupStore, backup: Backup): Promise<readonly Backup[] | null> {
-  const { parts } = backup.status;
-  return parts === undefined
+  return backup.status.parts === undefined
     ? [backup]
-    : Promise.all(parts.map(({ name }) => describedIn(store, name))).catch(() => null);
+    : Promise.all(allParts(backup).map(({ name }) => describedIn(store, name))).catch(() => null);
 }

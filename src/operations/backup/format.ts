@@ -59,6 +59,8 @@ export interface BackupStatus extends Measured {
   readonly databaseFiles?: ResticSnapshot & { readonly volumes: readonly string[] };
   /** Of an application: a backup of each workload, in the order in which they are restored. */
   readonly parts?: readonly Part[];
+  /** Of an application: copies of the claims that a workload shares with a database. Each is restored only by its own name. */
+  readonly sharedClaims?: readonly Part[];
 }
 
 const CONSISTENCIES = ['live', 'crash-consistent', 'application-consistent'] as const;

@@ -40,7 +40,7 @@ export class Records {
   saved(backup: Backup, path: string): Promise<void> {
     const { apiVersion, kind, metadata, spec, status } = withoutObjects(backup);
     // The list of volumes can be larger than an object may be.
-    const { volumes: _, ...rest } = status;
+    const { volumes: _, sharedClaims: __, ...rest } = status;
     const object = { apiVersion, kind, metadata, spec: { ...spec, path }, status: rest };
     return this.#try(() =>
       this.#client.create(targetIn(metadata.namespace, 'backups'), object).catch((error: unknown) => {

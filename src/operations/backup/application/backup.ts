@@ -1,10 +1,18 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, contextOf, failedTo, type OperationContext, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { listed } from '../../base/text.ts';
+import { listed, shellQuote } from '../../base/text.ts';
 import { type BackupOptions, type BackupResult, type Subject, saveWorkload, takeBackup } from '../backup.ts';
 import { removeParts } from '../catalog.ts';
-import { type Backup, FORMAT_VERSION, type Inventory, type Omission, storedBytes, weakest } from '../format.ts';
+import {
+  type Backup,
+  FORMAT_VERSION,
+  type Inventory,
+  type Omission,
+  type Part,
+  storedBytes,
+  weakest,
+} from '../format.ts';
 import { OnlyFollowers } from '../leader.ts';
 import { manifestOf } from '../manifests.ts';
 import { volumesOf } from '../proof/volumes.ts';
@@ -30,7 +38,7 @@ interface Application {
 interface SavedPart {
   readonly workload: Workload;
   readonly backup: Backup;
-  /** Claims that it shares with a database, and whose other files are in no part. */
+  /** Claims that it shares with a database, and whose other files are not in this part. */
   readonly unsavedClaims: readonly string[];
 }
 
@@ -81,7 +89,7 @@ async function saveParts(
       if (holdsDatabase && !savedClaims.has(claim.claimName))
         savedClaims.set(
           claim.claimName,
-          `it shares the claim with ${reference}, and only that database's files are saved`,
+          `it shares the claim with ${reference}, and only that database's files are restored. See the backup's sharedClaims for a separate copy`,
         );
     }
     parts.push({ workload, backup, unsavedClaims });
@@ -100,6 +108,41 @@ async function saveParts(
   for (const workload of workloads.filter((each) => !isDatabase(each))) await save(workload, 'part');
   return parts;
 }
+
+/** A restore of the application cannot load these copies, because it gives their claims to the databases. */
+async function saveSharedClaims(context: Context, parts: readonly SavedPart[], order: SaveOrder) {
+  const copies: SavedPart[] = [];
+  for (const part of parts.filter(({ unsavedClaims }) => unsavedClaims.length > 0)) {
+    const { workload, unsavedClaims } = part;
+    const name = `${part.backup.metadata.name}.shared-claims`;
+    const savedClaims = new Map(
+      volumesOf(workload.set, '')
+        .flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? [])
+        .filter((claim) => !unsavedClaims.includes(claim))
+        .map((claim) => [claim, `it belongs to ${part.backup.metadata.name}`]),
+    );
+    const what = `${listed(sharedFilesOf(part))}, which a database also uses`;
+    try {
+      copies.push({ ...part, backup: await saveClaims(context, workload, { ...order, name, savedClaims }, 'backup') });
+      context.warn(
+        `a restore of the application leaves out ${what}. They are saved separately: perdure restore ${shellQuote(order.destination.store.address(name))} --path PATH --to DIRECTORY`,
+      );
+    } catch (error) {
+      context.signal.throwIfAborted();
+      context.warn(`this backup lacks ${what}: ${(error as Error).message}. Give each workload its own claim`);
+    }
+  }
+  return copies;
+}
+
+const sharedFilesOf = ({ workload, unsavedClaims }: SavedPart): readonly string[] =>
+  unsavedClaims.map((claim) => `the files of ${referenceTo(workload.set)} on claim ${claim}`);
+
+const partOf = ({ workload, backup: { metadata, status } }: SavedPart): Part => ({
+  name: metadata.name,
+  workload: referenceTo(workload.set),
+  sha256: status.sha256,
+});
 
 function inventoryOf({ objects, unread }: Application, parts: readonly SavedPart[], withSecrets: boolean): Inventory {
   const claims = objects.filter(({ kind }) => kind === 'PersistentVolumeClaim');
@@ -132,19 +175,14 @@ async function saveApplication(context: Context, application: Application, order
   const { destination, name, holdsUntil, options } = order;
   try {
     const parts = await saveParts(context, objects.filter(isWorkload), order);
-    const all = parts.map(({ backup }) => backup);
+    const shared = await saveSharedClaims(context, parts, order);
+    const all = [...parts, ...shared].map(({ backup }) => backup);
     const components = all.map((each) => ({
       bytes: storedBytes(each),
       sourceBytes: each.status.source?.bytes ?? 0,
       checksum: each.status.sha256,
     }));
-    const unsaved = parts.flatMap(({ workload, unsavedClaims }) =>
-      unsavedClaims.map((claim) => `the files of ${referenceTo(workload.set)} on claim ${claim}`),
-    );
-    if (unsaved.length > 0)
-      context.warn(
-        `this backup lacks ${listed(unsaved)}, which a database also uses. Give each workload its own claim, or pass --volumes only`,
-      );
+    const unsaved = parts.flatMap(sharedFilesOf);
     const backup: Backup = {
       ...{ apiVersion: 'perdure.dev/v1alpha1', kind: 'Backup', metadata: { name, namespace } },
       spec: { formatVersion: FORMAT_VERSION, statefulSet, uid, method: 'application', profile: '', member: '' },
@@ -161,11 +199,8 @@ async function saveApplication(context: Context, application: Application, order
         readBack: all.every(({ status }) => status.readBack),
         inventory: inventoryOf(application, parts, options.withSecrets ?? false),
         consistency: weakest(all.map(({ status }) => status.consistency)),
-        parts: parts.map(({ workload, backup: { metadata, status } }) => ({
-          name: metadata.name,
-          workload: referenceTo(workload.set),
-          sha256: status.sha256,
-        })),
+        parts: parts.map(partOf),
+        ...(shared.length > 0 && { sharedClaims: shared.map(partOf) }),
       },
     };
     const manifests = objects

@@ -97,13 +97,17 @@ const otherWorkload = ({ spec }: Backup): Change => ({
 
 function workloadChange(candidates: readonly Backup[], older: Backup): Change | undefined {
   // A UID is also unique across clusters.
-  const newer = candidates.find(({ spec }) => spec.uid === older.spec.uid);
-  if (newer === undefined) return otherWorkload(older);
-  return (
-    databaseChange(newer, older) ??
-    firstOf(older.status.volumes ?? [], (volume) => volumeChange(newer, older, volume)) ??
-    secretsChange(newer, older)
+  const own = candidates.filter(({ spec }) => spec.uid === older.spec.uid);
+  if (own.length === 0) return otherWorkload(older);
+  // A workload has a second part for the claims that it shares with a database.
+  const changes = own.map(
+    (newer) =>
+      databaseChange(newer, older) ??
+      firstOf(older.status.volumes ?? [], (volume) => volumeChange(newer, older, volume)) ??
+      secretsChange(newer, older),
   );
+  if (changes.includes(undefined)) return undefined;
+  return changes.find((each) => each?.reason !== 'SmallerScope') ?? changes[0];
 }
 
 const hasData = ({ spec, status }: Backup): boolean => spec.method === undefined || (status.volumes?.length ?? 0) > 0;
