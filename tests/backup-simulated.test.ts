@@ -1,5 +1,6 @@
-import { afterEach, beforeEach, describe, expect, inject, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { backup, backupApplication, listBackups, planRestore, restore } from '../src/operations/index.ts';
+import { SIMULATED_PROFILE } from '../src/simulator/backup/rows.ts';
 import { resources, startCluster, type TestCluster } from '../src/testing/index.ts';
 
 const ROWS = Array.from({ length: 50 }, (_, n) => `row ${n}`);
@@ -215,6 +216,20 @@ describe('a backup that is not whole', () => {
     expect([await states(), await objectsIn('tests')]).toEqual([['TestFailed'], []]);
     await load({ testIn: 'tests' });
     expect(await states()).toEqual(['Verified']);
+  });
+
+  it('is called counted if only counts were compared', async () => {
+    const { backup: commands } = SIMULATED_PROFILE.spec;
+    commands.verbatim = false;
+    onTestFinished(() => void Object.assign(commands, { verbatim: true }));
+    await source();
+    await save();
+    expect(await load({ test: true })).toMatchObject({
+      verified: false,
+      evidence: 'counted',
+      text: expect.stringMatching(/^counted: /),
+    });
+    expect(await states()).not.toContain('Verified');
   });
 
   it('is not called verified if nothing was compared', async () => {

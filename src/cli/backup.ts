@@ -61,6 +61,7 @@ export function registerBackup(program: Command): void {
     .option('--dry-run', 'take no backup; show what --keep and --keep-for would delete after one, and why')
     .option('--unless-since <time>', 'take no backup if the store has a good one from this time or later')
     .option('--no-counts', 'do not count rows or keys; a restore then has nothing to compare with')
+    .option('--value-checksums', 'also checksum every value of PostgreSQL, Redis or etcd while counting')
     .addOption(
       choice('--volumes <which>', "the claims to copy; auto: those that the database's own backup does not cover", [
         'auto',

@@ -5,6 +5,7 @@ export { type BackupOptions, type BackupResult, backup } from './backup/backup.t
 export { backupLog } from './backup/backup-log.ts';
 export type { Backup, Consistency, Contents, Inventory, Omission, SavedVolume } from './backup/format.ts';
 export { type BackupState, type ListedBackup, listBackups } from './backup/list.ts';
+export type { Evidence as RestoreEvidence } from './backup/proof/evidence.ts';
 export { type Check, CheckFailed } from './backup/restore/checks.ts';
 export { type ExtractOptions, type ExtractResult, extract } from './backup/restore/extract.ts';
 export type { RestoreOptions } from './backup/restore/plan.ts';

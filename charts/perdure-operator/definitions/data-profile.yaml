@@ -643,6 +643,9 @@ spec:
                     loadsEveryMember:
                       description: "True if members cannot copy the data from the first one: load runs for each, and all start together."
                       type: boolean
+                    verbatim:
+                      description: True if save prints values as they are stored, and load converts none. The backup's checksums then prove the values.
+                      type: boolean
                     keepsPosition:
                       description: False if a restored database does not report the log position of its source.
                       type: boolean

@@ -168,7 +168,7 @@ export interface Counted {
   readonly atLeast: number | null;
   /** Nothing was written during the copy, so the backup holds exactly `count`. */
   readonly exact?: true;
-  /** Of its values, if none changed during the copy. */
+  /** Of the values of those `atLeast` rows or keys. */
   readonly checksum?: string;
 }
 

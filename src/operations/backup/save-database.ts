@@ -113,7 +113,7 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
   const { manifests, claimSizes, claimUids, ...read } = await readManifests(context, given, leader.pods, order);
   const source = await surveySource(context, given);
   const { container, survey } = source;
-  const finishContents = await recordContents(context, source, survey, options.counts ?? true);
+  const finishContents = await recordContents(context, source, survey, options);
   return writeBackup(context, destination, name, async (write, ahead) => {
     const into = { store: destination.store, name, write };
     let counting: Promise<Contents> | undefined;

@@ -18,6 +18,8 @@ export interface SaveOptions extends VolumeOptions {
   readonly withSecrets?: boolean | undefined;
   /** False: does not count rows or keys, so a restore has nothing to compare with. */
   readonly counts?: boolean | undefined;
+  /** Also records checksums of values where the backup is a physical copy. That reads every value of the source. */
+  readonly valueChecksums?: boolean | undefined;
   /**
    * `auto`, the default: copies the claims that the database's own backup does not cover. `none`: copies no claim. `only`: copies all
    * claims instead of taking the database's own backup.

@@ -110,6 +110,9 @@ const backup = object(
     loadsEveryMember: flag(
       'True if members cannot copy the data from the first one: load runs for each, and all start together.',
     ),
+    verbatim: flag(
+      "True if save prints values as they are stored, and load converts none. The backup's checksums then prove the values.",
+    ),
     keepsPosition: flag('False if a restored database does not report the log position of its source.'),
     recover: strings(
       'Replays the loaded log along timeline {term} up to {at}, before any member starts. Prints time, position and notes as JSON.',

@@ -23,7 +23,12 @@ export interface BackupProfile {
   readonly save: Command;
   /** Replaces `save` where a mover reaches the store. */
   readonly files?: FileBackup;
-  /** Prints how much the database holds: after `save` with the survey's `{state}`, after a restore without it. */
+  /** True if `save` prints values as they are stored, and `load` converts none. The backup's checksums then prove the values. */
+  readonly verbatim?: boolean;
+  /**
+   * Prints how much the database holds: after `save` with the survey's `{state}`, after a restore without it.
+   * `{checksums}` is `true` if checksums of the values are wanted even where they are costly.
+   */
   readonly count?: Command;
   /** Puts what `save` printed on new volumes, at the survey's `{locations}`. */
   readonly load: Command;

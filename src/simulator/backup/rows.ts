@@ -9,7 +9,10 @@ export const SIMULATED_PROFILE: KubeObject = {
   metadata: { name: 'simulated' },
   spec: {
     observe: [{ exec: { command: command('role') }, facts: { role: { match: '(\\w+)' } } }],
-    backup: Object.fromEntries(['survey', 'save', 'count', 'load', 'read'].map((name) => [name, command(name)])),
+    backup: {
+      verbatim: true,
+      ...Object.fromEntries(['survey', 'save', 'count', 'load', 'read'].map((name) => [name, command(name)])),
+    },
   },
 };
 

@@ -3,14 +3,17 @@ import type { Kube } from '../../e2e/support/kubectl.ts';
 import { fromConda, fromNpm } from './releases.ts';
 import { imageOf } from './trial.ts';
 
-/** `mongo:VERSION` with the programs of the official image: mongod, mongos, mongosh and the database tools. */
+/** The programs of the official image: mongod, mongos, mongosh and the database tools. */
+export const mongoPrograms = (version: string) => [
+  fromConda(`mongodb=${version}`, 'mongod'),
+  fromConda('mongo-tools', 'mongodump'),
+  fromNpm('mongosh@2.12.0', 'mongosh'),
+  fromConda('nodejs=24', 'node'),
+];
+
+/** `mongo:VERSION` with those programs. */
 export function mongoImage(version: string) {
-  const programs = [
-    fromConda(`mongodb=${version}`, 'mongod'),
-    fromConda('mongo-tools', 'mongodump'),
-    fromNpm('mongosh@2.12.0', 'mongosh'),
-    fromConda('nodejs=24', 'node'),
-  ];
+  const programs = mongoPrograms(version);
   if (programs.includes(null)) return null;
   return imageOf(`mongo:${version}`, programs[0], {
     path: programs.map((program) => dirname(program)),

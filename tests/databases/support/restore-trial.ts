@@ -52,6 +52,7 @@ export async function restoresUnderLoad(t: TrialSet, trial: RestoreTrial): Promi
     const passed = ['checksum', 'placement', 'contents', trial.verifier, 'read', 'query'];
     expect(tested).toMatchObject({
       verified: true,
+      evidence: expect.stringMatching(/^(values|bytes)$/),
       checks: expect.arrayContaining(passed.map((name) => expect.objectContaining({ name, result: 'passed' }))),
     });
 

@@ -5,6 +5,8 @@ import type { Contents, Counted, Reading } from '../format.ts';
 export interface Outcome {
   readonly result: 'passed' | 'failed' | 'skipped' | 'unknown';
   readonly detail: string;
+  /** Of a comparison with the source that passed. `counted`: for some or all objects, only counts or sizes were compared. */
+  readonly compared?: 'values' | 'counted';
 }
 
 /** Keeps `backup.yaml` small. */
@@ -64,29 +66,64 @@ export function compareCounts(expected: readonly Counted[], restored: readonly C
   };
 }
 
-/** Null if the source recorded nothing about its values. With clients, a difference may be their doing. */
-export function compareValues(
-  { objects = [], altered }: Contents,
+/** Adds the checksums to a comparison of counts that passed. With clients, a difference may be their doing. */
+function compareValues(recorded: Contents, restored: readonly Counted[], counts: string, hasClients: boolean): Outcome {
+  const { objects = [], objectCount = objects.length } = recorded;
+  const found = new Map(restored.map((each) => [each.name, each]));
+  // A checksum covers the rows that the backup must hold. It says nothing about a copy that rightly holds more.
+  const comparable = objects.filter(({ name, checksum, atLeast }) => {
+    const copy = found.get(name);
+    return checksum !== undefined && copy?.checksum !== undefined && copy.count === atLeast;
+  });
+  const differing = comparable.filter(({ name, checksum }) => found.get(name)?.checksum !== checksum);
+  if (differing.length > 0) {
+    const names = differing.map(({ name }) => name);
+    const detail = `values differ from the source's in ${listed(names, 5)}`;
+    return hasClients
+      ? { result: 'unknown', detail: `${detail}; clients may have changed them` }
+      : { result: 'failed', detail };
+  }
+  if (comparable.length === 0) return { result: 'passed', compared: 'counted', detail: `counted ${counts}` };
+  // Such as a database, which has no rows of its own.
+  const rowless = objects.filter(({ name, count }) => count === null && found.get(name)?.count === null);
+  const withValues = Math.max(objectCount - rowless.length, restored.filter(({ checksum }) => checksum).length);
+  const rest = withValues - comparable.length;
+  const detail = `${counts}; the values of ${comparable.length} match`;
+  return rest === 0
+    ? { result: 'passed', compared: 'values', detail }
+    : { result: 'passed', compared: 'counted', detail: `${detail}, ${rest} only counted` };
+}
+
+/** Compares a restored database with what its source held, and with the counts that the verifiers of its files `promised`. */
+export function compareContents(
+  recorded: Contents,
+  promised: readonly Counted[],
   restored: readonly Counted[],
   hasClients: boolean,
-): Outcome | null {
-  if (altered !== undefined) return { result: 'unknown', detail: `the backup does not preserve ${altered}` };
-  const found = new Map(restored.map(({ name, checksum }) => [name, checksum]));
-  const expected = objects.filter(({ checksum }) => checksum !== undefined);
-  if (expected.length === 0) return null;
-  const differing = expected.filter(({ name, checksum }) => found.get(name) !== checksum).map(({ name }) => name);
-  if (differing.length === 0)
-    return { result: 'passed', detail: `the checksums of ${counted(expected.length, 'object')} match` };
-  const detail = `values differ from the source's in ${listed(differing, 5)}`;
-  return hasClients
-    ? { result: 'unknown', detail: `${detail}; clients may have changed them` }
-    : { result: 'failed', detail };
+): Outcome {
+  const ofFile = compareCounts(promised, restored);
+  if (ofFile.result === 'failed') return ofFile;
+  const ofSource = compareCounts(recorded.objects ?? [], restored, hasClients);
+  if (ofSource.result === 'failed') return ofSource;
+  if (recorded.altered !== undefined)
+    return { result: 'unknown', detail: `${ofSource.detail}; the backup does not preserve ${recorded.altered}` };
+  if (promised.length > 0 && (recorded.objects === undefined || ofSource.result === 'unknown'))
+    return {
+      result: 'passed',
+      compared: 'counted',
+      detail: 'the database holds what the file does; not compared with the source',
+    };
+  return ofSource.result === 'passed' ? compareValues(recorded, restored, ofSource.detail, hasClients) : ofSource;
 }
 
 /** For a profile that cannot count: its `read` on the restored database, against the same before and after the copy. */
 export function compareReadings(source: readonly Reading[], restored: Reading): Outcome {
   if (source.some(({ sha256 }) => sha256 === restored.sha256))
-    return { result: 'passed', detail: `read prints the same ${restored.bytes} bytes as on the source` };
+    return {
+      result: 'passed',
+      compared: 'values',
+      detail: `read prints the same ${restored.bytes} bytes as on the source`,
+    };
   const least = (field: 'bytes' | 'lines'): number => Math.min(...source.map((each) => each[field]));
   const isSmaller = restored.lines < least('lines') || restored.bytes < least('bytes');
   const wasIdle = new Set(source.map(({ sha256 }) => sha256)).size === 1;
@@ -95,5 +132,9 @@ export function compareReadings(source: readonly Reading[], restored: Reading): 
     return { result: 'failed', detail: `read prints only ${sizes}` };
   if (wasIdle || isSmaller)
     return { result: 'unknown', detail: `read prints different data than on the source: ${sizes}` };
-  return { result: 'passed', detail: `only sizes compared, since the source was being written to: ${sizes}` };
+  return {
+    result: 'passed',
+    compared: 'counted',
+    detail: `only sizes compared, since the source was being written to: ${sizes}`,
+  };
 }

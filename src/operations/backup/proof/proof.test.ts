@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { set } from '../../base/testing/objects.ts';
-import { compareCounts, compareReadings, contentsOf, countedIn } from './contents.ts';
+import { compareContents, compareCounts, compareReadings, contentsOf, countedIn } from './contents.ts';
+import { evidenceOf, verifies } from './evidence.ts';
 import { inventoryOf, unrestorable } from './inventory.ts';
 
 const counts = (...lines: string[]) => countedIn(lines.map((line) => line.split(' ')));
@@ -50,6 +51,36 @@ it.for([
 ] as const)('a profile without counts that reads %s', ([, source, restored, result]) => {
   const reading = (text: string) => ({ sha256: text[0]!, bytes: Number(text.slice(2)), lines: 1 });
   expect(compareReadings(source.map(reading), reading(restored)).result).toBe(result);
+});
+
+it.for([
+  [['db', 't 2 2 exact x'], ['db', 't 2 2 exact x'], 'values'],
+  [['t 2 2 exact x'], ['t 2 2 exact y'], 'failed'],
+  [['t 2 2 exact'], ['t 2 2 exact y'], 'counted'],
+  [['t 2 2 exact x'], ['t 2'], 'counted'],
+  [['t 2 2 exact x', 'busy 5 3'], ['t 2 2 exact x', 'busy 4'], 'counted'],
+  [['t 2 2 exact x', 'locked'], ['t 2 2 exact x', 'locked 4'], 'counted'],
+  [['t 5 3  x'], ['t 4 4  y'], 'counted'],
+  [['t 5 3  x'], ['t 3 3  y'], 'failed'],
+] as const)('a source with %j and a copy with %j: %s', ([source, copy, expected]) => {
+  const { result, compared } = compareContents(contentsOf(counts(...source)), [], counts(...copy), false);
+  expect(compared ?? result).toBe(expected);
+});
+
+it.for([
+  [['checksum bytes', 'check-table bytes'], true, 'none', false],
+  [['checksum bytes', 'structure contents'], false, 'none', false],
+  [['checksum bytes', 'contents contents counted'], false, 'counted', false],
+  [['contents contents counted'], true, 'counted', false],
+  [['checksum bytes', 'contents contents counted'], true, 'bytes', true],
+  [['contents contents counted', 'query contents'], false, 'query', true],
+  [['table-checksums contents values', 'contents contents counted'], false, 'values', true],
+] as const)('the checks %j (verbatim: %s) are evidence of kind %s', ([passed, isVerbatim, ...expected]) => {
+  const checks = passed
+    .map((line) => line.split(' '))
+    .map(([name, proves, compared]) => ({ name, proves, compared, result: 'passed' }));
+  const evidence = evidenceOf(checks, isVerbatim);
+  expect([evidence, verifies(evidence)]).toEqual(expected);
 });
 
 describe('the inventory', () => {

@@ -12,7 +12,10 @@ export async function recordContents(
   context: Context,
   { commands, member }: Source,
   survey: Survey | null,
-  isWanted: boolean,
+  {
+    counts = true,
+    valueChecksums,
+  }: { readonly counts?: boolean | undefined; readonly valueChecksums?: boolean | undefined },
 ): Promise<() => Promise<Contents>> {
   const { identity, altered = [] } = survey ?? {};
   const surveyed = {
@@ -21,7 +24,7 @@ export async function recordContents(
   };
   if (altered.length > 0)
     context.warn(`this backup cannot be verified, because it does not preserve ${surveyed.altered}`);
-  if (!isWanted) return async () => ({ ...surveyed, unknown: 'the backup was taken with --no-counts' });
+  if (!counts) return async () => ({ ...surveyed, unknown: 'the backup was taken with --no-counts' });
   const unknown = (error: unknown): Contents => {
     if (!(error instanceof CommandFailed)) throw error;
     context.warn(`a restore will have nothing to compare with, because the source could not be read: ${error.message}`);
@@ -34,7 +37,7 @@ export async function recordContents(
     return () => {
       announce();
       return member
-        .text(count, { state: survey?.state ?? '' })
+        .text(count, { state: survey?.state ?? '', checksums: valueChecksums ? 'true' : '' })
         .then((text) => ({ ...surveyed, ...contentsOf(countedIn(rowsOf(text))) }), unknown);
     };
   announce();

@@ -2,7 +2,8 @@ import { OperationError } from '../../base/context.ts';
 import { shortened } from '../../base/text.ts';
 import { containerFor } from '../../members/index.ts';
 import type { Counted } from '../format.ts';
-import { compareCounts, compareReadings, compareValues, countedIn, type Outcome } from '../proof/contents.ts';
+import { compareContents, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
+import type { Check } from '../proof/evidence.ts';
 import { surveyOf } from '../proof/survey.ts';
 import { type Member, rowsOf } from '../transfer/member.ts';
 import { CommandFailed } from '../transfer/transfer.ts';
@@ -10,11 +11,7 @@ import { loaderOf, locationsOf } from './load.ts';
 import type { DatabaseRun, Query } from './run.ts';
 import { restoredMember } from './start.ts';
 
-export interface Check extends Outcome {
-  readonly name: string;
-  /** `contents`: it looked at the data in the restored database. Only such a check can verify a backup. */
-  readonly proves: 'bytes' | 'placement' | 'contents';
-}
+export type { Check };
 
 /** The restored data failed a check. */
 export class CheckFailed extends OperationError {
@@ -43,7 +40,7 @@ async function check(
     if (error instanceof CommandFailed) return failed(error.message);
     throw error;
   });
-  found.checks.push({ name, proves, ...outcome });
+  found.checks.push({ name, proves: outcome.compared === undefined ? proves : 'contents', ...outcome });
 }
 
 function throwIfFailed({ found }: DatabaseRun): void {
@@ -65,7 +62,11 @@ async function runVerifiers(
       const value = (kind: string): string | undefined => rows.find(([first]) => first === kind)?.[1];
       for (const [kind, object = '', count] of rows) if (kind === 'expect') expected[object] = Number(count);
       const reason = value('skipped');
-      return reason === undefined ? passed(value('detail') ?? 'no errors') : skipped(reason);
+      if (reason !== undefined) return skipped(reason);
+      return {
+        ...passed(value('detail') ?? 'no errors'),
+        ...(value('compared') === 'values' && { compared: 'values' }),
+      };
     });
   return expected;
 }
@@ -112,14 +113,9 @@ async function contents(run: DatabaseRun, member: Member): Promise<Outcome> {
     ([name, atLeast]): Counted => ({ name, count: null, atLeast }),
   );
   if (count !== undefined && (recorded?.objects !== undefined || promised.length > 0)) {
-    const restored = countedIn(rowsOf(await member.text(count, { state: '' })));
-    const ofFile = compareCounts(promised, restored);
-    const ofSource = compareCounts(recorded?.objects ?? [], restored, !target.test);
-    if (ofFile.result === 'failed') return ofFile;
-    const values = ofSource.result === 'failed' ? null : compareValues(recorded ?? {}, restored, !target.test);
-    if (values !== null) return { ...values, detail: `${ofSource.detail}; ${values.detail}` };
-    const isFileOnly = promised.length > 0 && (recorded?.objects === undefined || ofSource.result === 'unknown');
-    return isFileOnly ? passed('the database holds what the file does; not compared with the source') : ofSource;
+    const checksums = recorded?.objects?.some(({ checksum }) => checksum !== undefined) ? 'true' : '';
+    const restored = countedIn(rowsOf(await member.text(count, { state: '', checksums })));
+    return compareContents(recorded ?? {}, promised, restored, !target.test);
   }
   if (recorded?.read === undefined) return skipped(recorded?.unknown ?? 'a backup of format 1 records no contents');
   const reading = await member.run(read);

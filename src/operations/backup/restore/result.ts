@@ -1,5 +1,6 @@
 import { humanDuration, parseTime } from '../../../base/time.ts';
 import { type Backup, type Consistency, type Omission, scopeOf } from '../format.ts';
+import { type Evidence, evidenceOf, verifies, weakestEvidence } from '../proof/evidence.ts';
 import { referenceTo } from '../workload.ts';
 import type { Check } from './checks.ts';
 import type { Request } from './plan.ts';
@@ -22,8 +23,9 @@ export interface RestoreResult {
   readonly logPieces: number;
   /** By a test. */
   readonly bytesRead?: number;
-  /** No check failed, and at least one has looked at the contents. */
+  /** No check failed, and the evidence is more than counts. */
   readonly verified: boolean;
+  readonly evidence: Evidence;
   readonly checks: readonly Check[];
   /** What the backup did not hold. */
   readonly notRestored: readonly Omission[];
@@ -54,7 +56,7 @@ const CONSISTENCY: Readonly<Record<Consistency, string>> = {
   live: ' (a live copy)',
 };
 
-interface Outcome extends Pick<RestoreResult, 'startedAt' | 'rtoSeconds' | 'holdsUntil' | 'rpoFrom' | 'verified'> {
+interface Outcome extends Pick<RestoreResult, 'startedAt' | 'rtoSeconds' | 'holdsUntil' | 'rpoFrom' | 'evidence'> {
   readonly backup: Backup;
   readonly at: string | undefined;
   readonly test: boolean;
@@ -64,27 +66,40 @@ interface Outcome extends Pick<RestoreResult, 'startedAt' | 'rtoSeconds' | 'hold
 }
 
 function summaryOf({ backup, at, test, subject, did, ...figures }: Outcome) {
-  const { startedAt, rtoSeconds, holdsUntil, verified } = figures;
+  const { startedAt, rtoSeconds, holdsUntil } = figures;
+  const evidence = backup.status.contents?.altered === undefined ? figures.evidence : 'none';
+  const verified = verifies(evidence);
+  const [verdict, scope] = verified
+    ? ['verified', scopeOf(backup)]
+    : evidence === 'counted'
+      ? ['counted', 'counted contents (values not compared)']
+      : ['contents unknown', 'unchecked contents'];
   const secondsTo = (time: string): number => Math.max(0, parseTime(time) - parseTime(holdsUntil)) / 1000;
   const rpoSeconds = secondsTo(at ?? startedAt);
   const seconds = Math.round(rtoSeconds);
   const before = at === undefined || at === holdsUntil ? '' : `${humanDuration(rpoSeconds * 1000)} before ${at} and `;
   const age = `${before}${humanDuration(secondsTo(startedAt) * 1000)} before the restore began${at === undefined ? ' (RPO)' : ''}`;
   const consistency = CONSISTENCY[backup.status.consistency ?? 'application-consistent'];
-  const holds = `${verified ? scopeOf(backup) : 'unchecked contents'}${consistency} until ${holdsUntil}, ${age}`;
-  const who = !test ? subject : verified ? 'verified: it' : 'contents unknown: it';
+  const holds = `${scope}${consistency} until ${holdsUntil}, ${age}`;
+  const who = test ? `${verdict}: it` : subject;
   const what =
     typeof did === 'string' ? `${did} after ${seconds} s (RTO)` : `was restored but not started (${did.stopped})`;
-  return { ...figures, seconds, rpoSeconds, notRestored: omissionsOf(backup), text: `${who} ${what}, with ${holds}` };
+  return {
+    ...figures,
+    verified,
+    evidence,
+    seconds,
+    rpoSeconds,
+    notRestored: omissionsOf(backup),
+    text: `${who} ${what}, with ${holds}`,
+  };
 }
 
 export function resultOf(run: Run): RestoreResult {
   const { context, stored, target, journal, at, found } = run;
   const { namespace, set, test, commands, staysStopped } = target;
   const { startedAt, logPieces, rtoSeconds = 0, safetyCopy } = journal.state;
-  const verified =
-    stored.backup.status.contents?.altered === undefined &&
-    found.checks.some(({ proves, result }) => proves === 'contents' && result === 'passed');
+  const evidence = evidenceOf(found.checks, commands === undefined || commands.verbatim === true);
   const stopped =
     staysStopped ?? (commands === undefined && set.spec.replicas === 0 ? 'it is scaled to zero' : undefined);
   const did = stopped === undefined ? (commands === undefined ? 'became Ready' : 'answered') : { stopped };
@@ -97,7 +112,7 @@ export function resultOf(run: Run): RestoreResult {
       checks: found.checks,
       ...(safetyCopy && safetyCopy !== stored.address && { safetyCopy }),
     },
-    ...summaryOf({ backup: stored.backup, at, test, subject, did, startedAt, rtoSeconds, verified, ...heldBy(run) }),
+    ...summaryOf({ backup: stored.backup, at, test, subject, did, startedAt, rtoSeconds, evidence, ...heldBy(run) }),
     ...(test && found.bytesRead !== undefined && { bytesRead: found.bytesRead }),
     warnings: context.warnings,
   };
@@ -114,10 +129,7 @@ export function applicationResult(
     ...{ backup, at, test, startedAt, subject: `${namespace}/${backup.spec.statefulSet}` },
     ...{ holdsUntil: backup.status.holdsUntil, rpoFrom: 'description', did: stopped ? { stopped } : 'became Ready' },
     rtoSeconds: Math.max(...parts.map(({ result }) => result.rtoSeconds)),
-    verified:
-      backup.status.contents?.altered === undefined &&
-      withData.length > 0 &&
-      withData.every(({ result }) => result.verified),
+    evidence: weakestEvidence(withData.map(({ result }) => result.evidence)),
   });
   const checks = parts.flatMap(({ run, result }) =>
     result.checks.map((check) => ({ ...check, detail: `${referenceTo(run.target.set)}: ${check.detail}` })),

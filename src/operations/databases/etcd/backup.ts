@@ -40,10 +40,11 @@ row detail 'the snapshot matched its own SHA-256, and every page of the database
 /** Snapshots of etcd. A restore makes a new cluster, with new member IDs and a new log. */
 export const etcdBackup: BackupProfile = {
   keepsPosition: false,
+  verbatim: true,
   loadsEveryMember: true,
   survey: inServer(survey),
   save: inServer(save),
-  count: inServer(count, '{state}'),
+  count: inServer(count, '{state}', '{checksums}'),
   load: onFiles(load, '{host}', '{members}', '{token}'),
   read: inServer("etcdctl get '' --from-key"),
   checks: [{ name: 'snapshot-status', stage: 'files', command: onFiles(CHECK_FILE) }],

@@ -35,6 +35,7 @@ export const ledgerStore: DataProfile = {
   ],
   handOver: { http: { port: 8080, path: 'hand-over', post: { to: '{candidate}' } } },
   backup: {
+    verbatim: true,
     survey: shell([SURVEY_LEDGER]),
     save: shell([SAVE_LEDGER]),
     load: shell([LOAD_LEDGER]),

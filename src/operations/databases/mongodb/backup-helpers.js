@@ -16,13 +16,14 @@ function collections() {
         all.push({
           name: `${name}.${info.name}`,
           collection: database.getCollection(info.name),
+          uuid: info.info.uuid,
           options: info.options,
         });
   }
   return all;
 }
 
-// For a standalone server: counters of what may have added documents, and of what may have moved or removed them.
+// For a standalone server: counters of what may have added documents, and of what may have changed, moved or removed them.
 function counters() {
   const { metrics, opcounters, pid, uptimeMillis } = admin.runCommand({ serverStatus: 1 });
   const calls = (name) => Number(metrics.commands[name]?.total ?? 0);
@@ -33,7 +34,8 @@ function counters() {
       calls('findAndModify') +
       calls('create') +
       calls('createIndexes'),
-    removed: Number(metrics.document.deleted) + calls('drop') + calls('dropDatabase'),
+    changed:
+      Number(metrics.document.updated) + Number(metrics.document.deleted) + calls('drop') + calls('dropDatabase'),
     epoch: `${pid}/${calls('renameCollection')}`,
     uptime: Number(uptimeMillis),
   };

@@ -19,9 +19,9 @@ row(...(all.length === 0 ? ['skipped', 'there are no collections'] : ['detail', 
 /** The user's query is an expression of mongosh. Of a cursor, the first document is printed. */
 const QUERY = `db = admin.getSiblingDB(env.PERDURE_DATABASE || 'test');`;
 
-/** Runs a script beside the server, with `argument` in PERDURE_REQUEST. */
-const inServer = (script: string, argument = ''): readonly string[] =>
-  shell([...LOGIN, 'export PERDURE_REQUEST="$1"', mongosh(helpers + script)], argument);
+/** Runs a script beside the server, with its arguments in PERDURE_REQUEST and PERDURE_CHECKSUMS. */
+const inServer = (script: string, ...args: readonly string[]): readonly string[] =>
+  shell([...LOGIN, 'export PERDURE_REQUEST="$1" PERDURE_CHECKSUMS="$2"', mongosh(helpers + script)], ...args);
 
 const DUMP = shell([
   ...LOGIN,
@@ -34,9 +34,11 @@ const DUMP = shell([
 /** A line with the server's settings, and then an archive of mongodump. */
 export const mongodbBackup: BackupProfile = {
   keepsPosition: false,
+  // An archive holds each document's BSON as it is stored, with a CRC of each collection that mongorestore checks.
+  verbatim: true,
   survey: inServer(survey),
   save: DUMP,
-  count: inServer(count, '{state}'),
+  count: inServer(count, '{state}', '{checksums}'),
   load: shell(
     [ROWS, ...LOGIN, 'set -e; LOCATIONS=$1 host=$2', assign('stage', withConnect(stages)), load],
     '{locations}',

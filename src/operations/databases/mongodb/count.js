@@ -1,11 +1,16 @@
 // Runs after the copy. A document that exists now, and was not inserted since the survey, existed during the whole copy.
 const before = env.PERDURE_REQUEST ? EJSON.parse(env.PERDURE_REQUEST) : undefined;
-const counted = [];
-for (const { name, collection, options } of collections()) {
-  const expires =
-    options.expireAfterSeconds !== undefined ||
-    collection.getIndexes().some((index) => index.expireAfterSeconds !== undefined);
-  counted.push({ name, count: collection.countDocuments({}), expires });
+// Sums a hash of each document's BSON, so their order does not matter. mongosh would slow down code that it can see by rewriting it.
+const newChecksum = new Function(
+  'createHash',
+  `let count = 0, sum = 0;
+  const add = (bson) => { count++; sum = (sum + createHash('sha256').update(bson).digest().readUIntBE(0, 6)) % 2 ** 48; };
+  return { add, result: () => ({ count, checksum: sum }) };`,
+);
+function scan(collection) {
+  const { add, result } = newChecksum(require('node:crypto').createHash);
+  collection.find({}, {}, { raw: true }).forEach(add);
+  return result();
 }
 
 // Each returns a function from a collection to the most documents that it may have gained: undefined if it was not written to.
@@ -31,16 +36,31 @@ function changesInOplog() {
 }
 
 function changesInCounters() {
+  // A statement adds to the counters of documents only when it ends.
+  const isWriting = admin.runCommand({ currentOp: 1, op: { $in: ['insert', 'update', 'remove'] } }).inprog.length > 0;
   const now = counters();
   if (now.epoch !== before.epoch || now.uptime < before.uptime) return () => Infinity;
-  return () => (now.added === before.added && now.removed === before.removed ? undefined : now.added - before.added);
+  const isIdle = !isWriting && now.added === before.added && now.changed === before.changed;
+  return () => (isIdle ? undefined : now.added - before.added);
 }
 
-const gained = before === undefined ? () => undefined : hello.setName ? changesInOplog() : changesInCounters();
-for (const { name, count, expires } of counted) {
+const changes = () => (before === undefined ? () => undefined : hello.setName ? changesInOplog() : changesInCounters());
+const wantsChecksums = before !== undefined || env.PERDURE_CHECKSUMS === 'true';
+const gainedInCopy = changes();
+const counted = [];
+for (const { name, collection, options } of collections()) {
+  const expires =
+    options.expireAfterSeconds !== undefined ||
+    collection.getIndexes().some((index) => index.expireAfterSeconds !== undefined);
+  const onlyCounts = !wantsChecksums || expires || gainedInCopy(name) !== undefined;
+  counted.push({ name, expires, ...(onlyCounts ? { count: collection.countDocuments({}) } : scan(collection)) });
+}
+
+const gained = changes();
+for (const { name, count, expires, checksum = '' } of counted) {
   const most = gained(name);
   if (most !== undefined && most >= count) row(name, count, '-');
   else if (expires) row(name, count, 0);
-  else if (most === undefined) row(name, count, count, 'exact');
+  else if (most === undefined) row(name, count, count, 'exact', checksum);
   else row(name, count, count - most);
 }

@@ -1,4 +1,4 @@
-// Prints whether the dump must log in, and then the first line of the backup, which load.sh reads.
+// Prints whether the dump must log in and a hash of the schema, and then the first line of the backup, which load.sh reads.
 const { storage } = admin.runCommand({ getCmdLineOpts: 1 }).parsed;
 const { version } = admin.runCommand({ getParameter: 1, featureCompatibilityVersion: 1 }).featureCompatibilityVersion;
 const settings = {
@@ -16,5 +16,9 @@ if (hello.setName) {
 const layout = [storage?.directoryPerDB, storage?.wiredTiger?.engineConfig?.directoryForIndexes].map(
   (each) => each === true,
 );
-emit(env.PERDURE_PASSWORD && !loginError ? 'login' : 'anonymous');
+const schema = require('node:crypto').createHash('sha256');
+if (!hello.setName)
+  for (const { name, uuid, options, collection } of collections().sort((a, b) => (a.name < b.name ? -1 : 1)))
+    schema.update(EJSON.stringify([name, uuid, options, collection.getIndexes()]));
+emit(`${env.PERDURE_PASSWORD && !loginError ? 'login' : 'anonymous'} ${schema.digest('hex')}`);
 emit(['perdure-mongodb', hello.setName ?? '', oplogMegabytes, ...layout, EJSON.stringify(settings)].join('|'));

@@ -8,3 +8,8 @@ case $header in login*) set -- "$@" --username="$username" --authenticationDatab
 printf '%s\n' "$header" | sed 1d
 # Without a terminal, it reads the password from its input.
 printf '%s\n' "$password" | mongodump "$@"
+# The oplog carries a replica set's schema changes, and mongodump itself fails on a rename.
+case $header in *'perdure-mongodb||'*)
+  after=$(mongo_shell "$script")
+  [ "$after" = "$header" ] || { echo 'the schema changed during the dump. Back up again after the schema change' >&2; exit 1; } ;;
+esac

@@ -1,13 +1,19 @@
 # shellcheck shell=sh disable=SC2154
 # Runs after the copy; $1 holds the counters from before it. No table can have gained more rows since then than the whole server.
 # A restored server is asked without counters.
+# The dump has checksums of its own. These show a change after the load, so they need a server that is idle and runs no events.
+values=$(sql -e "SELECT @@event_scheduler <> 'ON' OR NOT EXISTS (SELECT 1 FROM information_schema.events WHERE status = 'ENABLED')")
+if [ -n "$1" ]; then
+  activity
+  [ "$rows $updates $renames" = "$1" ] || values=0
+elif [ -z "$2" ]; then values=0; fi
 # The checksum is a sum over the rows, so their order does not matter. Adding 0e0 makes a FLOAT print all its digits.
-queries=$(sql --raw -e "SET group_concat_max_len = 16777216;
+queries=$(sql --raw -e "$session
   SELECT CONCAT('SELECT CONVERT(0x', MIN(HEX($table)), ' USING utf8mb4), COUNT(*), ', MIN(engine <=> 'InnoDB'), ', IFNULL(SUM(CRC32(CONCAT_WS(0x2c, ',
-    GROUP_CONCAT(IF($dumped, CONCAT('IFNULL(CRC32(', CONVERT($column USING utf8mb4), IF(data_type IN ('float', 'double'), ' + 0e0', ''), '), -1)'), '0')
+    GROUP_CONCAT(IF($values AND $dumped, CONCAT('IFNULL(CRC32(', CONVERT($column USING utf8mb4), IF(data_type IN ('float', 'double'), ' + 0e0', ''), '), -1)'), '0')
       ORDER BY ordinal_position), '))), 0) FROM ', CONVERT(UNHEX(id) USING utf8mb4), ';') $columns GROUP BY id")
-counts=$(printf '%s\n' "SET time_zone = '+00:00', sql_mode = ''; $queries" | sql)
-gained=0 unchanged=true
+counts=$(printf '%s\n' "$session $queries" | sql)
+gained=0 unchanged=${values#0}
 if [ -n "$1" ]; then
   activity
   gained=$((rows - ${1%% *}))

@@ -14,15 +14,70 @@ settings=$(sql --raw -e "SELECT CONCAT_WS('|', @@lower_case_table_names, @@innod
 # The probes of MariaDB's official image log in with this file.
 probe=$(sql --raw -e 'SELECT @@datadir').my-healthcheck.cnf
 if [ -r "$probe" ]; then probe=$(base64 <"$probe" | tr -d '\n'); else probe=''; fi
-printf '%s\n' "-- perdure-mysql|$settings|$probe"
-# A rename bypasses the snapshot: the dump would hold another table's old rows under that name. The counter misses ALTER TABLE and
-# a statement that is already waiting for its lock, and the IDs miss a rename that is undone.
+# MySQL counts a read of information_schema.plugins as inserted rows, which would make an idle server look busy.
+case $version in
+  *MariaDB*) plugins='(SELECT plugin_name AS name, plugin_library AS dl FROM information_schema.plugins) AS plugins' ;;
+  *) plugins=mysql.plugin ;;
+esac
+# The settings and plugins that decide which tables a server accepts, and how it stores and indexes them.
+options=$(sql -e "$session SHOW GLOBAL VARIABLES WHERE Variable_name IN ('innodb_default_row_format', 'innodb_file_per_table', 'innodb_compression_algorithm',
+    'innodb_ft_min_token_size', 'innodb_ft_max_token_size', 'innodb_ft_enable_stopword', 'ngram_token_size', 'ft_min_word_len', 'ft_max_word_len',
+    'explicit_defaults_for_timestamp', 'div_precision_increment', 'default_week_format', 'aria_block_size', 'myisam_data_pointer_size', 'thread_stack');
+  SELECT 'plugin_load_add', CONCAT(dl, ' --', LOWER(name), '=FORCE') FROM $plugins
+  WHERE dl IS NOT NULL AND (name IN (SELECT engine $tables AND NOT $external) OR name LIKE 'provider%')")
+printf '%s\n' "-- perdure-mysql|$settings|$probe|$(printf '%s\n' "$options" | sed "s/^/--/; s/$tab/=/" | tr '\n' ' ')"
+
+# definitions OPTION...: runs the dump program on all schemas, and on the user's tables in sys, which it leaves out otherwise.
+definitions() (
+  set -- --single-transaction --hex-blob --max-allowed-packet=1G "$@"
+  connect "$dump" --all-databases "$@" || exit
+  names=$(sql --raw -e "$session SELECT table_name $tables AND table_schema = 'sys' ORDER BY 1") || exit
+  [ -n "$names" ] || exit 0
+  echo 'CREATE DATABASE IF NOT EXISTS sys; USE sys;'
+  printf '%s\n' "$names" | while IFS= read -r name; do connect "$dump" "$@" --skip-routines --skip-events -- sys "$name" || exit; done
+)
+schema() {
+  text=$(definitions "$@" --no-data --routines --events --triggers --skip-comments) || return
+  printf '%s\n' "$text" | LC_ALL=C sed -E '/^(SELECT|DO) SETVAL/d; s/ AUTO_INCREMENT=[0-9]+//'
+}
+# A rename bypasses the snapshot: the dump would hold another table's old rows under that name. The counters miss a statement that is
+# already waiting for its lock, and the IDs miss a rename that is undone.
 case $version in *MariaDB* | 5.*) dictionary=innodb_sys_tables ;; *) dictionary=innodb_tables ;; esac
 table_ids() {
-  sql -e "SHOW GLOBAL STATUS LIKE 'Com_rename_table'; SELECT table_id, name FROM information_schema.$dictionary WHERE name NOT LIKE '%#sql%'"
+  sql -e "$session SHOW GLOBAL STATUS WHERE Variable_name IN ('Com_rename_table', 'Com_alter_table');
+    SELECT table_id, name FROM information_schema.$dictionary WHERE name NOT LIKE '%#sql%'"
 }
-before=$(table_ids)
-connect "$dump" --all-databases --single-transaction --routines --events --triggers --hex-blob --max-allowed-packet=1G "$@"
-after=$(table_ids)
-renamed=$(printf '%s\n' "$before" "$after" | LC_ALL=C sort -u | cut -f 1 | uniq -d)
-[ -z "$renamed" ] || { echo 'a table was renamed during the dump, so rows may be missing. Back up again after the schema change' >&2; exit 1; }
+rows() {
+  listing="SELECT id, ordinal_position AS n, CONVERT(data_type USING utf8mb4) AS type, IF($dumped, CONVERT($column USING utf8mb4), NULL) AS c,
+    CONVERT(data_type USING utf8mb4) RLIKE 'char|text|binary|blob|geom|point|linestring|polygon|vector' AS is_bytes $columns WHERE NOT engine <=> 'MEMORY'"
+  # A sequence has no snapshot. Read last, it is ahead of every row.
+  statements=$(printf '%s\n' "$session ${ROWS_SQL%@columns@*}$listing${ROWS_SQL#*@columns@}
+    SELECT CONCAT('SELECT CONCAT(', QUOTE(CONCAT('!DO SETVAL(', name, ', ')), ', next_not_cached_value, '', 0);'') FROM ', name, ';')
+    FROM (SELECT CONVERT($quoted USING utf8mb4) AS name FROM information_schema.tables WHERE table_type = 'SEQUENCE') AS sequences" | sql --raw)
+  echo "SET NAMES utf8mb4; SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', time_zone = '+00:00', foreign_key_checks = 0;"
+  case $version in *MariaDB*) echo 'SET check_constraint_checks = 0;' ;; esac
+  # No name contains the byte 0xff.
+  script=$(printf '%s\n' "$ROWS_SED" | LC_ALL=C sed "s/@tab@/$tab/g; s/@spare@/$(printf '\377')/g")
+  { failed=$({
+    printf '%s\n' "$session SET character_set_results = binary; SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ;
+      START TRANSACTION WITH CONSISTENT SNAPSHOT; SAVEPOINT unlocked; $statements" |
+      { sql --quick --binary-mode --skip-reconnect --skip-force --skip-raw --skip-binary-as-hex --max-allowed-packet=1G || echo client >&4; } |
+      LC_ALL=C sed "$script" >&3 || echo sed
+  } 4>&1); } 3>&1
+  [ -z "$failed" ]
+}
+
+ids_before=$(table_ids)
+schema_before=$(schema "$@")
+# The dump program copies rows only from the schema mysql, which holds the accounts. Triggers come last, so that no row fires one.
+definitions "$@" --routines --events --skip-triggers --where="HEX(DATABASE()) = HEX('mysql')"
+rows
+definitions "$@" --no-create-db --no-create-info --no-data --skip-routines --skip-events --triggers
+schema_after=$(schema "$@")
+ids_after=$(table_ids)
+renamed=$(printf '%s\n' "$ids_before" "$ids_after" | LC_ALL=C sort -u | cut -f 1 | uniq -d)
+if [ -n "$renamed" ] || [ "$schema_before" != "$schema_after" ]; then
+  echo 'the schema changed during the dump, so rows may be missing. Back up again after the schema change' >&2
+  exit 1
+fi
+echo "SELECT 'perdure-end';"

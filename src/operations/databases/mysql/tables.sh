@@ -1,14 +1,26 @@
 # shellcheck shell=sh disable=SC2154,SC2034,SC2016
 # Parts of queries about the user's tables, and `activity`.
 tables="FROM information_schema.tables WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')
-  AND table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')"
+  AND table_schema NOT IN ('mysql', 'information_schema', 'performance_schema') AND NOT (table_schema = 'sys' AND table_name = 'sys_config')"
+# These engines keep their rows in other tables or on other servers.
+external="UPPER(IFNULL(engine, '')) IN ('MRG_MYISAM', 'FEDERATED', 'CONNECT', 'OQGRAPH', 'SPIDER', 'SPHINX', 'VP', 'S3')"
 table="CONCAT(table_schema, '.', table_name)"
 quoted='CONCAT(CHAR(96), REPLACE(table_schema, CHAR(96), CHAR(96, 96)), CHAR(96, 46, 96), REPLACE(table_name, CHAR(96), CHAR(96, 96)), CHAR(96))'
 column='CONCAT(CHAR(96), REPLACE(column_name, CHAR(96), CHAR(96, 96)), CHAR(96))'
 # DISTINCT makes the server list the tables only once.
-columns="FROM information_schema.columns JOIN (SELECT DISTINCT HEX($quoted) AS id, engine $tables) AS listed ON id = HEX($quoted)"
+columns="FROM information_schema.columns JOIN (SELECT DISTINCT HEX($quoted) AS id, engine $tables AND NOT $external) AS listed ON id = HEX($quoted)"
 # A dump has no values of generated columns.
 dumped="IFNULL(generation_expression, '') = ''"
+# Conditions on a JSON column ^. Typed: parsing its text gives another value. A decimal can equal the double that replaces it, but differs
+# in size. Lossy: no SQL expression gives the value either.
+parsed='CAST(CAST(^ AS CHAR) AS JSON)'
+typed_json="(^ <> $parsed OR LOCATE('.', ^) AND (CRC32(^) <> CRC32($parsed) OR JSON_STORAGE_SIZE(JSON_ARRAY(^)) <> JSON_STORAGE_SIZE(JSON_ARRAY($parsed))))"
+case $version in 5.*) lossy_json=$typed_json ;; *) lossy_json="LOCATE('base64:type', REPLACE(^, 'base64:type15:', ''))" ;; esac
+case $version in *MariaDB*) timeout=max_statement_time ;; *) timeout=max_execution_time ;; esac
+# Overrides the server's defaults that would change or cut short a result.
+session="SET NAMES utf8mb4; SET sql_mode = '', time_zone = '+00:00', group_concat_max_len = 1073741824, sql_select_limit = 18446744073709551615,
+  sql_big_selects = 1, max_sort_length = 8192, net_write_timeout = 86400, wait_timeout = 86400, $timeout = 0;
+  SET @typed_json = \"$typed_json\", @lossy_json = \"$lossy_json\";"
 # Sets counters since the server's start: what may have added or removed a row, changed one, or replaced a table.
 activity() {
   case $version in

@@ -47,6 +47,7 @@ const inBackupMode = (script: string): string =>
 
 /** Physical backups of PostgreSQL, with or without Patroni. */
 export const postgresqlBackup: BackupProfile = {
+  verbatim: true,
   survey: inServer([assign('SERVER_SQL', surveyServerSql), assign('DATABASE_SQL', surveyDatabaseSql), survey]),
   save: inServer([inBackupMode(saveSql), COPY, save]),
   files: {
@@ -61,7 +62,7 @@ export const postgresqlBackup: BackupProfile = {
     exclude: { data: `${EMPTY} ${SKIPPED}`.split(' ') },
     excludeNames: ['pgsql_tmp*', 'pg_internal.init*'],
   },
-  count: inServer(['STATE=$1', assign('COUNT_SQL', countSql), count], '{state}'),
+  count: inServer(['STATE=$1 CHECKSUMS=$2', assign('COUNT_SQL', countSql), count], '{state}', '{checksums}'),
   load: onFiles([load]),
   recover: onFiles([programs, assign('RECOVER_SQL', recoverSql), recover], '{term}', '{at}'),
   read: inServer(['pg_dumpall -w']),

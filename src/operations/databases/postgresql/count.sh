@@ -2,5 +2,5 @@
 # A table that is locked or dropped meanwhile is listed without a count, so errors do not stop a session.
 all=$(databases)
 for database in $all; do
-  printf '%s\n' "$COUNT_SQL" | sql -d "$database" -v ON_ERROR_STOP=0 -v before="$STATE"
+  printf '%s\n' "$COUNT_SQL" | sql -d "$database" -v ON_ERROR_STOP=0 -v before="$STATE" -v checksums="$CHECKSUMS"
 done

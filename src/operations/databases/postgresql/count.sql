@@ -11,8 +11,18 @@ select format('select coalesce(array_agg(c.oid), ''{}'') as tables from pg_class
   where datname = current_database() and c.oid >= 16384 and relkind in (''r'', ''m'') and relpersistence = ''p'' and relispopulated
   and %s and %s and %s', format(:'old', 'c'), format(:'old', 'n'), format(:'old', 'd')) as listing \gset
 :listing \gset
+-- The checksum covers the same rows, as text. It is left out if a change of the catalog may have changed how they print.
+set timezone = 'UTC'; set datestyle = 'ISO'; set intervalstyle = 'postgres'; set extra_float_digits = 3; set bytea_output = 'hex'; set lc_monetary = 'C';
+select array(select typrelid from pg_type, unnest(array[oid, typarray]) used where :'checksums' = 'true' and typrelid <> 0
+  and used in (select refobjid from pg_depend where deptype = 'n')) as composites \gset
+select case :'checksums' when 'true' then format('case when not exists (select from pg_enum e where not %s) and not exists (
+    select from pg_attribute a left join pg_type y on y.oid = atttypid
+    where attrelid = any (%%s::oid || %L::oid[])
+    and (not %s or typname ~ ''^_?(reg|aclitem)'' and %L not in ('''', txid_current_snapshot()::text)))
+  then coalesce(sum(hashtextextended(row(t.*)::text collate "C", 0)) filter (where %s), 0) end',
+  format(:'old', 'e'), :'composites', format(:'old', 'a'), :'before', format(:'old', 't')) else 'null' end as checksum \gset
 select format('select %L', name), format(
-    'select %L, count(*), count(*) filter (where %s), case txid_current_snapshot()::text when %L then ''exact'' end from only %s t',
-    name, format(:'old', 't'), :'before', relation)
+    'select %L, count(*), count(*) filter (where %s), case txid_current_snapshot()::text when %L then ''exact'' end, %s from only %s t',
+    name, format(:'old', 't'), :'before', format(:'checksum', relation::oid), relation)
 from unnest(:'tables'::regclass[]) relation,
   regexp_replace(format('%I.%s', current_database(), relation), '[[:cntrl:]]', '?', 'g') name \gexec

@@ -1,6 +1,7 @@
 import type { BackupProfile } from '../backup-profile.ts';
-import { ROWS, shell } from '../shell/script.ts';
+import { assign, ROWS, shell } from '../shell/script.ts';
 import checkRdb from './check-rdb.sh?raw' with { type: 'text' };
+import checksum from './checksum.lua?raw' with { type: 'text' };
 import count from './count.sh?raw' with { type: 'text' };
 import finish from './finish.sh?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
@@ -27,9 +28,10 @@ printf '%s\\n' "\${reply#'(integer) '}"`;
 export const redisBackup: BackupProfile = {
   // Before version 7 a server that starts from an RDB file counts from 0, and so does any that starts from an AOF.
   keepsPosition: false,
+  verbatim: true,
   survey: inServer(survey),
   save: inServer(save),
-  count: inServer(count, '{state}'),
+  count: inServer(`${assign('CHECKSUM', checksum)}\n${count}`, '{state}', '{checksums}'),
   load: onFiles(load),
   finish: onFiles(...LOGIN, finish),
   read: inServer(read),

@@ -2,6 +2,16 @@
 # Runs after the copy; $1 is the replication offset from before it. Each key that was created since then added at least 7 bytes
 # to the offset, which bounds how many of today's keys the copy may lack. A restored server is asked without an offset.
 before=$1 keyspace='' offset=0 all=0 volatile=0 gone=0 dropped=''
+# checksum DATABASE: prints its name, how many keys were read, and their checksum. Prints nothing if a script cannot read them all.
+checksum() {
+  step='0 0 0' field_expiry=$(cli COMMAND INFO HPTTL | sed -n '/^hpttl/p')
+  # shellcheck disable=SC2086
+  while step=$(cli -n "$1" EVAL "$CHECKSUM" 0 $step "$field_expiry"); do
+    case $step in '' | *[!0-9\ ]*) return ;; '0 '*) echo "db$1 ${step#0 }"; return ;; esac
+  done
+}
+# $2 asks for checksums. They come before the offset is read, so that it shows any write during the scan.
+checksums=$([ -z "$2" ] || for database in $(cli INFO keyspace | sed -n 's/^db\([0-9]*\):.*/\1/p'); do checksum "$database"; done)
 info=$(cli INFO | tr -d '\r')
 case $info in *'# Keyspace'*) ;; *) echo "INFO failed: $info" >&2; exit 1 ;; esac
 for line in $info; do
@@ -13,18 +23,20 @@ for line in $info; do
   esac
 done
 [ "$offset" -ge "${before:=$offset}" ] || before=0
-# counted NAME COUNT [exact]
+# counted NAME COUNT [exact [CHECKSUM]]
 counted() {
   least=$(($2 - (offset - before) / 7))
   if [ "$least" -le 0 ]; then row "$1" "$2" -
-  elif [ "$offset" = "$before" ]; then row "$1" "$2" "$least" "${3:-}"
+  elif [ "$offset" = "$before" ]; then row "$1" "$2" "$least" "${3:-}" ${4:+"$4"}
   else row "$1" "$2" "$least"; fi
 }
 for line in $keyspace; do
   keys=${line#*keys=} expiring=${line#*expires=}
   keys=${keys%%,*} expiring=${expiring%%,*}
   all=$((all + keys - expiring)) volatile=$((volatile + expiring))
-  counted "${line%%:*} (keys without expiry)" $((keys - expiring)) exact
+  # A scan may return a key twice. Its checksum is then not used.
+  sum=$(printf '%s\n' "$checksums" | sed -n "s/^${line%%:*} $((keys - expiring)) //p")
+  counted "${line%%:*} (keys without expiry)" $((keys - expiring)) exact "$sum"
 done
 if [ -n "$1" ]; then
   # Before version 7 a restored server does not say how many keys had expired when it loaded them.

@@ -1,0 +1,31 @@
+import type { Outcome } from './contents.ts';
+
+export interface Check extends Outcome {
+  readonly name: string;
+  /** `contents`: it looked at the data in the restored database. No backup is verified without such a check. */
+  readonly proves: 'bytes' | 'placement' | 'contents';
+}
+
+const WEAKEST_FIRST = ['none', 'counted', 'query', 'bytes', 'values'] as const;
+
+/**
+ * What shows that the restored data is the source's. `values`: checksums of all values match. `bytes`: the backup holds the values
+ * as they were stored, its checksums match, and the workload accepts it. `query`: the user's query. `counted`: only counts or sizes.
+ */
+export type Evidence = (typeof WEAKEST_FIRST)[number];
+
+/** `isVerbatim`: no value was converted on its way into or out of the backup. */
+export function evidenceOf(checks: readonly Check[], isVerbatim: boolean): Evidence {
+  const passed = checks.filter(({ result }) => result === 'passed');
+  const ofContents = passed.filter(({ proves }) => proves === 'contents');
+  if (ofContents.length === 0) return 'none';
+  if (ofContents.some(({ compared }) => compared === 'values')) return 'values';
+  if (isVerbatim && passed.some(({ proves }) => proves === 'bytes')) return 'bytes';
+  if (ofContents.some(({ name }) => name === 'query')) return 'query';
+  return ofContents.some(({ compared }) => compared === 'counted') ? 'counted' : 'none';
+}
+
+export const weakestEvidence = (all: readonly Evidence[]): Evidence =>
+  WEAKEST_FIRST.find((each) => all.includes(each)) ?? 'none';
+
+export const verifies = (evidence: Evidence): boolean => evidence !== 'none' && evidence !== 'counted';
