@@ -31,8 +31,21 @@ export function listQuery(options: ListOptions = {}): Record<string, string | nu
   return { labelSelector, fieldSelector, limit, resourceVersion, continue: options.continue };
 }
 
-export function deleteBody({ gracePeriodSeconds, propagationPolicy, preconditions }: DeleteOptions = {}): object {
-  return { kind: 'DeleteOptions', apiVersion: 'v1', gracePeriodSeconds, propagationPolicy, preconditions };
+/** The server ignores the query of a DELETE that has a body. */
+export function deleteBody({
+  gracePeriodSeconds,
+  propagationPolicy,
+  preconditions,
+  dryRun,
+}: DeleteOptions = {}): object {
+  return {
+    kind: 'DeleteOptions',
+    apiVersion: 'v1',
+    gracePeriodSeconds,
+    propagationPolicy,
+    preconditions,
+    ...(dryRun && { dryRun: ['All'] }),
+  };
 }
 
 export const PATCH_TYPES: Readonly<Record<PatchType, string>> = {

@@ -34,8 +34,11 @@ it('sends what a deletion asks for', async () => {
     for await (const chunk of request) text += chunk;
     response.end(JSON.stringify({ kind: 'ConfigMap', asked: JSON.parse(text) }));
   });
-  const deleted = await client.delete({ ...CONFIG_MAPS, namespace: 'a' }, 'b', { propagationPolicy: 'Orphan' });
-  expect(deleted).toMatchObject({ asked: { propagationPolicy: 'Orphan' } });
+  const deleted = await client.delete({ ...CONFIG_MAPS, namespace: 'a' }, 'b', {
+    propagationPolicy: 'Orphan',
+    dryRun: true,
+  });
+  expect(deleted).toMatchObject({ asked: { propagationPolicy: 'Orphan', dryRun: ['All'] } });
 });
 
 it.each([{ tokenFile: 'token' }, { exec: { command: 'login' } }])('follows a token that rotates: %j', async (user) => {
