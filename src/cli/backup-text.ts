@@ -14,7 +14,7 @@ import { humanBytes } from './progress-display.ts';
 
 const MAX_OMISSIONS = 20;
 
-function table(rows: readonly (readonly string[])[]): readonly string[] {
+export function table(rows: readonly (readonly string[])[]): readonly string[] {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
   return rows.map((row) =>
     row
@@ -114,8 +114,25 @@ export const checkLines = (checks: readonly Check[]): readonly string[] => [
   ...table(checks.map(({ result, name, detail }) => [`  ${result}`, name, detail.split('\n')[0] ?? ''])),
 ];
 
-export const restoreLines = ({ text, checks, notRestored, safetyCopy }: RestoreResult): readonly string[] => [
+export const keptLines = (name: string | undefined, namespace: string): readonly string[] =>
+  name === undefined
+    ? []
+    : [
+        'The previous volumes are kept.',
+        `  To go back to them: perdure volumes use ${name} -n ${namespace}`,
+        `  To delete them:     perdure volumes release ${name} -n ${namespace}`,
+      ];
+
+export const restoreLines = ({
   text,
+  checks,
+  notRestored,
+  safetyCopy,
+  keptVolumes,
+  namespace,
+}: RestoreResult): readonly string[] => [
+  text,
+  ...keptLines(keptVolumes, namespace),
   ...(safetyCopy === undefined
     ? []
     : [`The data that it replaced is in ${safetyCopy}. Retention does not delete that copy.`]),

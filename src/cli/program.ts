@@ -19,6 +19,7 @@ import { registerSimulate } from './simulate.ts';
 import { registerStatus } from './status.ts';
 import { registerUi } from './ui.ts';
 import { registerUp } from './up.ts';
+import { registerVolumes } from './volumes.ts';
 import { registerWhy } from './why.ts';
 
 const COMMANDS = [
@@ -42,6 +43,7 @@ const COMMANDS = [
   registerProfile,
   registerBackup,
   registerRestore,
+  registerVolumes,
   registerCompletion,
 ];
 

@@ -19,7 +19,7 @@ export function registerRestore(program: Command): void {
     program
       .command('restore')
       .description(
-        'restore a workload or application from a backup and check its data (overwrites only with --in-place)',
+        'restore a workload or application from a backup and check its data (replaces data only with --in-place)',
       )
       .argument('<backup>', 'STORE/NAME-TIME; or STORE/NAME for the newest backup and the log after it'),
   )
@@ -28,7 +28,12 @@ export function registerRestore(program: Command): void {
     .option('--member <pod>', 'restore only this member, such as db-1')
     .option('--path <path>', 'restore only this file or directory of a saved claim, into --to; needs no cluster')
     .option('--to <directory>', 'the empty local directory for --path')
-    .option('--in-place', 'stop the existing workload, save a safety copy of its claims, and replace their content')
+    .option('--in-place', "fill new volumes, then swap them for the existing workload's, which are kept")
+    .option(
+      '--overwrite',
+      'with --in-place: save the existing volumes to the store and overwrite them, if there is no room for new ones',
+    )
+    .option('--no-safety-copy', 'with --in-place: do not also save the kept volumes to the store')
     .option(
       '--at <time>',
       'recover to this point in time, such as 2026-01-15T12:30:00Z; without a log, to the last backup before it',

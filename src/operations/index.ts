@@ -4,6 +4,14 @@ export { type ApplicationOptions, backupApplication } from './backup/application
 export { type BackupOptions, type BackupResult, backup } from './backup/backup.ts';
 export { backupLog } from './backup/backup-log.ts';
 export type { Backup, Consistency, Contents, Inventory, Omission, SavedVolume } from './backup/format.ts';
+export {
+  type KeptVolumes,
+  listKeptVolumes,
+  type ReleaseVolumesOptions,
+  releaseVolumes,
+  useVolumes,
+  type VolumesOptions,
+} from './backup/kept-volumes.ts';
 export { type BackupState, type ListedBackup, listBackups } from './backup/list.ts';
 export type { Evidence as RestoreEvidence } from './backup/proof/evidence.ts';
 export { type Check, CheckFailed } from './backup/restore/checks.ts';

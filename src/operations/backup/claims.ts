@@ -6,6 +6,14 @@ import { kindOf, templateNames, volumesOf } from './proof/volumes.ts';
 /** On each object that a restore creates: which restore. It deletes nothing that lacks it. */
 export const RESTORE_ANNOTATION = 'perdure.dev/restore';
 
+/** On a claim that was recreated to swap its volume: the UIDs that it had before. */
+export const FORMER_UIDS_ANNOTATION = 'perdure.dev/former-uids';
+
+export const uidsOf = ({ metadata: { annotations, uid } }: KubeObject): readonly string[] => [
+  ...(annotations?.[FORMER_UIDS_ANNOTATION]?.split(',') ?? []),
+  ...(uid === undefined ? [] : [uid]),
+];
+
 export const largest = (sizes: readonly (string | undefined)[]): string | undefined =>
   sizes.filter((size) => size !== undefined).sort((a, b) => compareQuantity(b, a))[0];
 

@@ -12,6 +12,8 @@ import { deleteVolumeWith } from './pods/claims.ts';
 export interface Recorded {
   readonly context: Context;
   readonly journal: { readonly state: JournalState; save(change: Pick<JournalState, 'created'>): Promise<void> };
+  /** Applied to every pod that it creates. */
+  readonly adaptPod?: ((pod: KubeObject) => Promise<KubeObject>) | undefined;
 }
 
 type Named = Pick<KubeObject, 'metadata'>;
@@ -32,7 +34,8 @@ export function announce({ journal }: Recorded, objects: readonly { target: Targ
 
 export async function create(run: Recorded, target: Target, object: Named): Promise<void> {
   await announce(run, [{ target, object }]);
-  await run.context.client.create(target, marked(run, object));
+  const adapted = target.resource === 'pods' ? await run.adaptPod?.(object as KubeObject) : undefined;
+  await run.context.client.create(target, marked(run, adapted ?? object));
 }
 
 /**

@@ -99,6 +99,10 @@ export class Journal<State extends JournalState> {
     this.#holder = nameSuffix(context.random, 12);
   }
 
+  get isHeld(): boolean {
+    return this.#isHeld;
+  }
+
   #data(holder: string): Record<string, string> {
     return { holder, updatedAt: String(this.#context.clock.now()), state: JSON.stringify(this.state) };
   }

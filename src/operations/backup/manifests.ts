@@ -25,7 +25,7 @@ import {
 import type { Container, Pod, StatefulSet } from '../base/observed.ts';
 import { DATA_PROFILES } from '../databases/profile.ts';
 import { withClaimMetadata } from './claim-metadata.ts';
-import { claimSizesOf, claimUidsOf, namedClaimsOf, RESTORE_ANNOTATION } from './claims.ts';
+import { claimSizesOf, claimUidsOf, FORMER_UIDS_ANNOTATION, namedClaimsOf, RESTORE_ANNOTATION } from './claims.ts';
 import { withManagersOf } from './field-managers.ts';
 import { isDeployment } from './workload.ts';
 
@@ -37,6 +37,7 @@ const PRIORITY_CLASSES = { group: 'scheduling.k8s.io', version: 'v1', resource: 
 const LOCAL_ANNOTATIONS = [
   OVERRIDE_ANNOTATION,
   RESTORE_ANNOTATION,
+  FORMER_UIDS_ANNOTATION,
   PARTITION_ANNOTATION,
   'deployment.kubernetes.io/revision',
 ];
@@ -199,7 +200,7 @@ function bindingFor(account: string, binding: KubeObject): readonly KubeObject[]
   return isBound ? [{ ...binding, subjects: [{ kind: 'ServiceAccount', name: account }] }] : [];
 }
 
-function isServiceOf(set: StatefulSet, pods: readonly Pod[], { metadata, spec }: KubeObject): boolean {
+export function isServiceOf(set: StatefulSet, pods: readonly Pod[], { metadata, spec }: KubeObject): boolean {
   // Its policy recreates it.
   if (metadata.ownerReferences?.some(({ kind }) => kind === 'DataPolicy')) return false;
   if (metadata.name === set.spec.serviceName) return true;

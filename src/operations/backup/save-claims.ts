@@ -34,6 +34,7 @@ export async function saveClaims(
     profile,
     options,
     isCovered,
+    keptClaims: order.kept?.claims,
     isDatabaseBackup: purpose !== 'safety-copy',
   });
   if (purpose === 'backup' && plan.groups.length === 0)

@@ -7,7 +7,7 @@ import type { Context } from '../base/context.ts';
 import type { Pod } from '../base/observed.ts';
 import { listed } from '../base/text.ts';
 import type { BackupStatus, Omission, SavedVolume } from './format.ts';
-import { manifestsFor } from './manifests.ts';
+import { manifestOf, manifestsFor } from './manifests.ts';
 import type { Volume } from './proof/volumes.ts';
 import type { Workload } from './source.ts';
 import type { VolumeOptions } from './volumes/plan.ts';
@@ -33,6 +33,8 @@ export interface SaveOrder {
   readonly name: string;
   readonly holdsUntil: string;
   readonly options: SaveOptions;
+  /** Saves these instead of the claims and objects in service. `claims` maps their present names to those that they had. */
+  readonly kept?: { readonly claims: ReadonlyMap<string, string>; readonly objects: readonly KubeObject[] } | undefined;
   /** Claims that another part of the same backup has: null if it has all files, else why the rest is missing. */
   readonly savedClaims?: ReadonlyMap<string, string | null>;
 }
@@ -52,7 +54,13 @@ export async function readManifests(
   const found = await manifestsFor(context.client, wanted);
   if (found.unread.length > 0)
     context.warn(`no permission to read ${found.unread.join(', ')}, so the backup does not include them`);
-  return { ...found, withSecrets };
+  const manifests = found.manifests.map((each) => {
+    const kept = order.kept?.objects.find(
+      ({ kind, metadata }) => kind === each.kind && metadata.name === each.metadata.name,
+    );
+    return kept === undefined ? each : manifestOf(kept);
+  });
+  return { ...found, manifests, withSecrets };
 }
 
 /** For the inventory, by the name of a volume: why some of its claims are missing, or null. */

@@ -3,7 +3,7 @@ import type { Readable } from 'node:stream';
 import { type Clock, sleep } from '../../base/clock.ts';
 import type { Client } from '../../client/client.ts';
 import type { ExecRequest, ExecStreams, PodExec } from '../../client/exec.ts';
-import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../client/resources.ts';
+import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type RowsMember, runCommand } from './rows.ts';
 
@@ -25,11 +25,11 @@ async function readRequest(input: Readable): Promise<{ readonly words: readonly 
   }
 }
 
-/** Runs the commands of the simulated database in simulated pods. Its rows live and die with their claim. */
+/** Runs the commands of the simulated database in simulated pods. Its rows live and die with their volume. */
 export class SimulatedContainers implements PodExec {
   readonly #client: Client;
   readonly #clock: Clock;
-  /** By the UID of the claim, or of the pod for any other volume. */
+  /** By the UID of the PersistentVolume, or of the pod for any other volume. */
   readonly #volumes = new Map<string, string[]>();
 
   constructor(client: Client, clock: Clock) {
@@ -46,7 +46,8 @@ export class SimulatedContainers implements PodExec {
     const { name, mountPath = '/' } = spec.containers[0].volumeMounts?.[0] ?? {};
     const claimName = spec.volumes?.find((each: { name: string }) => each.name === name)?.persistentVolumeClaim
       ?.claimName;
-    const owner = claimName && (await this.#client.get({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, claimName));
+    const claim = claimName && (await this.#client.get({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, claimName));
+    const owner = claim && (await this.#client.get(PERSISTENT_VOLUMES, claim.spec.volumeName));
     const uid: string = (owner?.metadata ?? metadata).uid;
     if (!this.#volumes.has(uid)) this.#volumes.set(uid, []);
     return { pod, mountPath, rows: this.#volumes.get(uid)! };

@@ -12,6 +12,7 @@ import { type RestoreResult, resultOf } from './result.ts';
 import { rollBack, watchAbandonedTests } from './roll-back.ts';
 import type { Run } from './run.ts';
 import type { PlannedStep, Step } from './steps.ts';
+import { abortSwap } from './swap-in.ts';
 
 export const UNDO: PlannedStep = { name: 'roll-back', description: 'delete what an interrupted restore left behind' };
 export const CLEAN_UP: PlannedStep = { name: 'clean-up', description: 'delete what the restore created' };
@@ -120,12 +121,23 @@ export class Execution {
     return safetyCopy ?? (replaced?.filesSuffice === 'never' ? replaced.databaseCopy : undefined);
   }
 
+  async #abortSwap(): Promise<Run['undoes']> {
+    const { context, journal } = this.#run;
+    // An earlier run may have put the restored data into service long ago, and by the last step it has passed its checks.
+    const stays =
+      this.#plan.state.rtoSeconds !== undefined ||
+      this.#begun.has('finish') ||
+      (context.signal.aborted && journal.state.reached === 'started');
+    return abortSwap({ ...this.#run, context: { ...context, signal: journal.lost.signal } }, stays);
+  }
+
   /** Deletes what was created, unless clients may have written to it. Returns a value if the safety copy should be restored now. */
   async abort(): Promise<Run['undoes']> {
     const { context, target, journal, stored, undoes } = this.#run;
     const { namespace, set, commands } = target;
     if (!this.#hasBegun) return undefined;
     if (journal.lost.signal.aborted) return void (await journal.release(true));
+    if (this.#run.swaps) return this.#abortSwap();
     const canUndo =
       undoes === undefined &&
       journal.state.replaced !== undefined &&

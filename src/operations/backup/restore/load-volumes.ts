@@ -20,6 +20,7 @@ import { firstMember, memberClaims } from './storage.ts';
 export async function provideClaim(run: Run, claim: KubeObject): Promise<void> {
   const { context, target, journal } = run;
   const { namespace, inPlace } = target;
+  if (run.staging?.claims.some(({ metadata }) => metadata.name === claim.metadata.name)) return;
   const found = await claimIn(context, namespace, claim.metadata.name);
   if (found !== null && (inPlace || isMarked(found, journal.state.token))) return;
   await create(run, { ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim);
@@ -108,7 +109,11 @@ export async function loadVolumes(run: Run): Promise<void> {
       );
       // The volume of a member that was scaled away may have no node to itself.
       const placesMember = replicas === 0 || (ordinal >= start && ordinal < start + replicas);
-      const mover = await movers.start({ mounts, readOnly: false, placesMember: placesMember && !target.inPlace });
+      const mover = await movers.start({
+        mounts,
+        readOnly: false,
+        placesMember: placesMember && (!target.inPlace || run.staging !== undefined),
+      });
       for (const each of volumes.filter(({ claim }) => mounts.some((mount) => mount.claim === claim)))
         await load(run, mover, each).catch((error: unknown) =>
           error instanceof CheckFailed

@@ -1,13 +1,5 @@
-import type { Target as ApiTarget } from '../../../client/client.ts';
-import {
-  CONFIG_MAPS,
-  ENDPOINTS,
-  NAMESPACES,
-  PERSISTENT_VOLUME_CLAIMS,
-  PODS,
-  SECRETS,
-  SERVICE_ACCOUNTS,
-} from '../../../client/resources.ts';
+import { deepEqual } from '../../../base/json.ts';
+import { NAMESPACES, PERSISTENT_VOLUME_CLAIMS, PODS, SECRETS, SERVICE_ACCOUNTS } from '../../../client/resources.ts';
 import { targetOf } from '../../../client/target-of.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { labelSelectorMatcher } from '../../../schema/selectors.ts';
@@ -15,9 +7,9 @@ import { isStatus } from '../../../schema/status.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { DATA_POLICIES } from '../../base/data-policy.ts';
 import { DATA_PROFILES } from '../../databases/profile.ts';
-import { isStateOf } from '../apart.ts';
 import { isClaimOf } from '../claims.ts';
 import { announce, marked } from '../created.ts';
+import { leaderRecords, type Placed } from '../leader-records.ts';
 import { isMissing, namesNeeded, nullIfMissing } from '../manifests.ts';
 import { until } from '../pods/wait.ts';
 import { kindOf, sourceOf, templateNames, volumesOf } from '../proof/volumes.ts';
@@ -31,12 +23,9 @@ import { type Target, TEST_LABEL } from './target.ts';
 export const TEST_OF_LABEL = 'perdure.dev/restore-test-of';
 /** Other workloads may depend on these. Like cluster-scoped objects, they are left as they are if they exist. */
 const SHARED = ['ServiceAccount', 'Role', 'RoleBinding', 'NetworkPolicy'];
+/** These would act on the pods that are running. */
+const AFFECT_PODS = ['Service', 'NetworkPolicy', 'PodDisruptionBudget'];
 export const FIELD_MANAGER = 'perdure-restore';
-
-interface Placed {
-  readonly target: ApiTarget;
-  readonly object: KubeObject;
-}
 
 /** The objects of built-in kinds. */
 const placed = ({ objects, namespace }: Target): readonly Placed[] =>
@@ -48,19 +37,6 @@ const placed = ({ objects, namespace }: Target): readonly Placed[] =>
 /** A test must not start without its own NetworkPolicies. */
 const isLeftAlone = ({ test }: Target, { target, object: { kind = '' } }: Placed): boolean =>
   target.namespace === undefined || (SHARED.includes(kind) && !(test && kind === 'NetworkPolicy'));
-
-/** The objects in which members of such a StatefulSet record their leader. */
-export async function leaderRecords(
-  { client }: Context,
-  { namespace, set, profile }: Target,
-): Promise<readonly Placed[]> {
-  if (profile?.backup?.stateAnnotations === undefined) return [];
-  const found: Placed[] = [];
-  for (const target of [CONFIG_MAPS, ENDPOINTS].map((resource): ApiTarget => ({ ...resource, namespace })))
-    for (const object of (await client.list<KubeObject>(target)).items)
-      if (isStateOf(set, profile, object)) found.push({ target, object });
-  return found;
-}
 
 /**
  * Refuses to overwrite: a StatefulSet, a claim that would be taken for restored data, or a pod that would be taken for a member.
@@ -112,24 +88,45 @@ export async function checkSecrets({ client }: Context, { namespace, set, object
       );
 }
 
+const rejected = (context: Context, { kind, metadata }: KubeObject) =>
+  failedTo(context, `nothing was changed, because ${kind} ${metadata.name} would be rejected`);
+
+/** The objects that exist, and that `prepare` would change. @throws OperationError if the API rejects one in a dry run */
+export async function changedObjects(context: Context, target: Target): Promise<readonly KubeObject[]> {
+  const { client } = context;
+  const options = { fieldManager: FIELD_MANAGER, force: true, dryRun: true };
+  const content = ({ metadata: { labels, annotations }, status: _, ...rest }: KubeObject) => [
+    labels,
+    annotations,
+    rest,
+  ];
+  const changed: KubeObject[] = [];
+  for (const { target: where, object } of placed(target).filter((each) => !isLeftAlone(target, each))) {
+    const { name = '' } = object.metadata;
+    const after = await client
+      .patch<KubeObject>(where, name, 'apply', object, undefined, options)
+      .catch(rejected(context, object));
+    const before = await client.get<KubeObject>(where, name).catch(nullIfMissing);
+    if (before !== null && !deepEqual(content(before), content(after))) changed.push(object);
+  }
+  return changed;
+}
+
 /** A dry run of the workload and of the objects that `prepare` replaces. @throws OperationError if the API rejects one */
 export async function checkAccepted(context: Context, target: Target): Promise<void> {
   const { client } = context;
   const { namespace, set } = target;
-  const rejected = ({ kind, metadata }: KubeObject) =>
-    failedTo(context, `nothing was changed, because ${kind} ${metadata.name} would be rejected`);
-  const options = { fieldManager: FIELD_MANAGER, force: true, dryRun: true };
-  for (const { target: where, object } of placed(target).filter((each) => !isLeftAlone(target, each)))
-    await client.patch(where, object.metadata.name ?? '', 'apply', object, undefined, options).catch(rejected(object));
+  await changedObjects(context, target);
   const workload = set as unknown as KubeObject;
   await client.create({ ...resourceOf(set), namespace }, workload, { dryRun: true }).catch((error: Error) => {
     // Both come after validation, and are caused by the workload that will be deleted.
-    if (!isStatus(error, 'AlreadyExists') && !String(error).includes('exceeded quota')) rejected(workload)(error);
+    if (!isStatus(error, 'AlreadyExists') && !String(error).includes('exceeded quota'))
+      rejected(context, workload)(error);
   });
 }
 
-/** Creates the namespace, the journal, and all objects that the pods need. */
-export async function prepare(run: Run): Promise<void> {
+/** Creates the namespace, the journal, and all objects that the pods need. `missing`: a workload is running, so only what a loader lacks. */
+export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promise<void> {
   const { context, target, journal } = run;
   const { client, warn } = context;
   const { namespace, changed, test, set } = target;
@@ -141,7 +138,7 @@ export async function prepare(run: Run): Promise<void> {
   await until(context, 'the namespace has its service account', () =>
     client.get({ ...SERVICE_ACCOUNTS, namespace }, 'default').then(() => true),
   );
-  for (const { target: where, object } of await leaderRecords(context, target)) {
+  for (const { target: where, object } of scope === 'all' ? await leaderRecords(context, target) : []) {
     await client.delete(where, object.metadata.name ?? '').catch(nullIfMissing);
     warn(`deleted ${where.resource}/${object.metadata.name}, which former members left behind`);
   }
@@ -153,6 +150,7 @@ export async function prepare(run: Run): Promise<void> {
     try {
       const exists = (await client.get(where, name).catch(nullIfMissing)) !== null;
       if (isShared && exists) continue;
+      if (scope === 'missing' && (exists || AFFECT_PODS.includes(object.kind ?? ''))) continue;
       // A rollback deletes only what is marked, so an object that was there before survives a real restore.
       const applied = exists && !test ? object : marked(run, object);
       await client.patch(where, name, 'apply', applied, undefined, { fieldManager: FIELD_MANAGER, force: true });

@@ -11,16 +11,20 @@ import { nullIfMissing } from '../manifests.ts';
 import { claimIn } from '../pods/claims.ts';
 import { isFromFuture } from '../retention.ts';
 import { logAfter } from '../stored-log.ts';
+import { newSetId } from '../swap/swap.ts';
 import { type MoverOptions, PENDING_MS } from '../volumes/mover.ts';
 import { resourceOf } from '../workload.ts';
+import { abandonedSwap } from './abandoned-swap.ts';
 import { type BackupChoice, type FoundBackup, findBackup } from './find.ts';
-import { checkInPlace, inheritedFrom } from './in-place.ts';
+import { canSwap, checkInPlace } from './in-place.ts';
 import { accessFor } from './load-volumes.ts';
 import { loaderPodName } from './loader.ts';
+import { inheritedFrom } from './overwrite.ts';
 import { checkPlace, checkSecrets } from './place.ts';
 import { decideOnLeftovers } from './resume.ts';
 import type { Query, Run } from './run.ts';
 import { checkSpareVolumes } from './spare-volumes.ts';
+import { planStaging, podAdapter } from './staging.ts';
 import type { RestoreState } from './state.ts';
 import { loadingSteps, type Step, startingSteps } from './steps.ts';
 import { firstMember } from './storage.ts';
@@ -36,6 +40,10 @@ export interface RestoreOptions extends BackupChoice, TargetOptions, MoverOption
   readonly queries?: readonly Query[] | undefined;
   /** False: neither compares the contents nor runs the database's verifiers. Not for a test. */
   readonly verify?: boolean | undefined;
+  /** With `inPlace`: saves the existing volumes to the store and overwrites them, instead of filling new ones. */
+  readonly overwrite?: boolean | undefined;
+  /** False: the volumes that `inPlace` keeps are not also saved to the store. Volumes that are overwritten always are. */
+  readonly safetyCopy?: boolean | undefined;
 }
 
 /** The backup that was asked for, and where it goes. */
@@ -57,6 +65,8 @@ export interface Plan {
     readonly journal: FoundJournal<RestoreState>;
     readonly decision: 'resume' | 'roll-back' | 'ignore';
   };
+  /** Undoes an abandoned swap of volumes. After that, the restore has to be planned again. */
+  readonly undoSwap?: (() => Promise<void>) | undefined;
   readonly loading: readonly Step[];
   readonly starting: readonly Step[];
 }
@@ -73,8 +83,12 @@ export async function requestOf({ clock, random }: Context, options: RestoreOpti
   if (test && options.verify === false) throw new OperationError('a restore test always verifies. Omit --no-verify');
   if (options.inPlace && (test || (options.storageClass ?? options.sizes) !== undefined))
     throw new OperationError(
-      '--in-place keeps the existing claims, so it cannot be combined with a test, --storage-class or --size',
+      '--in-place keeps the class and size of the claims, so it cannot be combined with a test, --storage-class or --size',
     );
+  if (!options.inPlace && (options.overwrite || options.safetyCopy === false))
+    throw new OperationError('--overwrite and --no-safety-copy need --in-place');
+  if (options.overwrite && options.safetyCopy === false)
+    throw new OperationError('--overwrite needs a safety copy. Omit --no-safety-copy');
   const found = await findBackup(options);
   const namespace = test
     ? (options.testIn ?? `restore-test-${nameSuffix(random, 8)}`)
@@ -105,6 +119,48 @@ async function decide(context: Context, target: Target, journal: FoundJournal<Re
   throw new OperationError(
     `${namespace}/${set.metadata.name} is an unfinished restore of ${state.path}. Finish it with: perdure restore ${shellQuote(state.path)} -n ${namespace} (and its --at, if any), or delete the ${set.kind}, its claims and ConfigMap ${journalName(journalKey(target))}.`,
   );
+}
+
+type Start = Pick<Plan, 'state' | 'abandoned' | 'undoSwap'> & Pick<Run, 'staging'> & { readonly swaps: boolean };
+
+/** Where the restore starts, given what earlier ones have left. @throws OperationError if it cannot go there */
+async function startOf(
+  context: Context,
+  { options, stored: { backup } }: Request,
+  target: Target,
+  fresh: RestoreState,
+): Promise<Start> {
+  const journal = await abandonedJournal<RestoreState>(context, journalKey(target));
+  const swap = await abandonedSwap(context, target, journal, fresh);
+  if (swap?.undo) return { state: fresh, swaps: !options.overwrite, undoSwap: swap.undo };
+  const abandoned =
+    journal && (swap ? { journal, decision: 'resume' as const } : await decide(context, target, journal, fresh.id));
+  if (abandoned?.decision === 'resume') return { state: abandoned.journal.state, abandoned, swaps: swap !== undefined };
+
+  const isLeftOver = (object: KubeObject): boolean =>
+    abandoned?.decision === 'roll-back' &&
+    (isMarked(object, abandoned.journal.state.token) ||
+      (abandoned.journal.state.test && object.metadata.name === firstMember(target.set)));
+  const { safetyCopy, replaced } =
+    target.inPlace && journal !== null ? await inheritedFrom(context, target, journal) : {};
+  // Claims that an earlier run has begun to overwrite are not worth keeping.
+  const overwrites =
+    options.overwrite ||
+    (replaced ?? safetyCopy) !== undefined ||
+    (abandoned?.decision === 'roll-back' && abandoned.journal.state.created.length > 0);
+  const swaps = target.inPlace && !overwrites && (await canSwap(context, target, backup));
+  await (target.inPlace
+    ? checkInPlace(context, target, backup, swaps, isLeftOver)
+    : checkPlace(context, target, isLeftOver));
+  await checkSecrets(context, target);
+  const staging = swaps ? await planStaging(context, target, backup) : undefined;
+  const state = {
+    ...fresh,
+    safetyCopy,
+    replaced,
+    swap: staging && { staged: staging.id, kept: newSetId(context, 'old') },
+  };
+  return { state, swaps, staging, ...(abandoned && { abandoned }) };
 }
 
 /** Reads the store and the cluster, and changes neither. @throws OperationError for whatever would make the restore fail at once */
@@ -153,34 +209,16 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     at ?? '',
     ...(options.member === undefined ? [] : [options.member]),
   ].join(' ');
-  const journal = await abandonedJournal<RestoreState>(context, journalKey(target));
-  const abandoned = journal === null ? undefined : await decide(context, target, journal, id);
-  const resumed = abandoned?.decision === 'resume' ? abandoned.journal.state : undefined;
-  const isLeftOver = (object: KubeObject): boolean =>
-    abandoned?.decision === 'roll-back' &&
-    (isMarked(object, abandoned.journal.state.token) ||
-      (abandoned.journal.state.test && object.metadata.name === firstMember(target.set)));
-  if (resumed === undefined) {
-    await (target.inPlace
-      ? checkInPlace(context, target, backup, isLeftOver)
-      : checkPlace(context, target, isLeftOver));
-    await checkSecrets(context, target);
-  }
-
-  const token = nameSuffix(context.random, 12);
-  const { safetyCopy, replaced } =
-    target.inPlace && journal !== null ? await inheritedFrom(context, target, journal) : {};
-  const state: RestoreState = resumed ?? {
-    token,
+  const fresh = {
+    token: nameSuffix(context.random, 12),
     id,
     path: address,
     test,
     startedAt,
     logPieces: pieces.length,
     created: [],
-    safetyCopy,
-    replaced,
   };
+  const { state, swaps, staging, ...earlier } = await startOf(context, request, target, fresh);
   const found = { checks: [...(state.checks ?? [])] };
   const ownsNamespace = isTemporary && (part?.isFirst ?? true);
   const run = {
@@ -188,7 +226,10 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     stored,
     pieces,
     at,
-    target,
+    // Its own pod cannot exist beside the one that is running.
+    target: swaps ? { ...target, storage: { ...target.storage, loadsInMember: false } } : target,
+    ...(swaps && { swaps: { savesCopy: options.safetyCopy ?? true } }),
+    ...(staging && { staging, adaptPod: podAdapter(context, namespace, staging) }),
     ownsNamespace,
     queries,
     verify,
@@ -201,8 +242,8 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
   return {
     run,
     state,
-    ...(abandoned && { abandoned }),
-    loading: resumed ? [] : loadingSteps(run),
+    ...earlier,
+    loading: earlier.abandoned?.decision === 'resume' ? [] : loadingSteps(run),
     starting: startingSteps(run),
   };
 }

@@ -1,5 +1,5 @@
 import { rfc3339 } from '../../../base/time.ts';
-import { type Context, contextOf, type OperationContext, uncancellable } from '../../base/context.ts';
+import { type Context, contextOf, type OperationContext, OperationError, uncancellable } from '../../base/context.ts';
 import { shellQuote } from '../../base/text.ts';
 import type { Omission } from '../format.ts';
 import { Records } from '../records.ts';
@@ -26,6 +26,19 @@ async function plansOf(context: Context, request: Request): Promise<readonly Pla
   return plans;
 }
 
+/** The plans, once an abandoned swap of volumes has been undone. */
+async function settledPlans(context: Context, request: Request): Promise<readonly Plan[]> {
+  const plans = await plansOf(context, request);
+  const undoSwap = plans[0]?.undoSwap;
+  if (undoSwap === undefined) return plans;
+  context.report({ kind: 'step', step: UNDO.name, description: UNDO.description });
+  await undoSwap();
+  const settled = await plansOf(context, request);
+  if (settled[0]?.undoSwap)
+    throw new OperationError('what an interrupted restore left behind could not be removed. Try again');
+  return settled;
+}
+
 /**
  * The steps that `restore` would take. Changes nothing.
  * @throws OperationError if the restore would be refused
@@ -35,8 +48,8 @@ export async function planRestore(options: RestoreOptions, given: OperationConte
   const request = await requestOf(context, options);
   const { stored, namespace, test } = request;
   const plans = await plansOf(context, request);
-  const steps = plans.flatMap(({ abandoned, loading, starting }) => [
-    ...(abandoned?.decision === 'roll-back' ? [UNDO] : []),
+  const steps = plans.flatMap(({ abandoned, undoSwap, loading, starting }) => [
+    ...(abandoned?.decision === 'roll-back' || undoSwap ? [UNDO] : []),
     ...loading,
     ...starting,
   ]);
@@ -64,7 +77,7 @@ export async function restore(options: RestoreOptions, given: OperationContext):
     records.restored(test ? metadata.namespace : namespace, order, { startedAt, ...status });
   try {
     const result = await whileReading(context, stored, async () =>
-      execute(context, request, await plansOf(context, request)),
+      execute(context, request, await settledPlans(context, request)),
     );
     const { text: _, warnings: __, path: ___, notRestored: ____, ...status } = result;
     await record({ phase: 'Succeeded', ...status });
@@ -88,10 +101,10 @@ async function putBack(
   context.report({ kind: 'step', step: 'put-back', description: `the restore failed: return to ${safetyCopy}` });
   try {
     const request = {
-      ...(await requestOf(context, { backup, inPlace: true, keyFile, moverImage, pendingTimeoutMs })),
+      ...(await requestOf(context, { backup, inPlace: true, overwrite: true, keyFile, moverImage, pendingTimeoutMs })),
       undoes,
     };
-    await execute(context, request, await plansOf(context, request));
+    await execute(context, request, await settledPlans(context, request));
     context.warn(`the restore failed, and the workload has its previous data again, from ${safetyCopy}`);
     return true;
   } catch (error) {

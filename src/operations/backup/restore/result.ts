@@ -31,6 +31,8 @@ export interface RestoreResult {
   readonly notRestored: readonly Omission[];
   /** Of a restore in place: the backup of what it replaced. */
   readonly safetyCopy?: string;
+  /** Of a restore in place: the name of the volumes that it replaced, for `useVolumes` and `releaseVolumes`. */
+  readonly keptVolumes?: string;
   /** One line for people. */
   readonly text: string;
   readonly warnings: readonly string[];
@@ -98,7 +100,7 @@ function summaryOf({ backup, at, test, subject, did, ...figures }: Outcome) {
 export function resultOf(run: Run): RestoreResult {
   const { context, stored, target, journal, at, found } = run;
   const { namespace, set, test, commands, staysStopped } = target;
-  const { startedAt, logPieces, rtoSeconds = 0, safetyCopy } = journal.state;
+  const { startedAt, logPieces, rtoSeconds = 0, safetyCopy, swap } = journal.state;
   const evidence = evidenceOf(found.checks, commands === undefined || commands.verbatim === true);
   const stopped =
     staysStopped ?? (commands === undefined && set.spec.replicas === 0 ? 'it is scaled to zero' : undefined);
@@ -111,6 +113,7 @@ export function resultOf(run: Run): RestoreResult {
       logPieces,
       checks: found.checks,
       ...(safetyCopy && safetyCopy !== stored.address && { safetyCopy }),
+      ...(swap && { keptVolumes: `${set.metadata.name}-${swap.kept}` }),
     },
     ...summaryOf({ backup: stored.backup, at, test, subject, did, startedAt, rtoSeconds, evidence, ...heldBy(run) }),
     ...(test && found.bytesRead !== undefined && { bytesRead: found.bytesRead }),

@@ -1,3 +1,5 @@
+import type { StatefulSet } from '../../base/observed.ts';
+import type { Swap, VolumeSet } from '../swap/volume-set.ts';
 import type { RestoreState } from './state.ts';
 
 /** What an abandoned restore has left in the namespace. */
@@ -31,4 +33,36 @@ export function decideOnLeftovers(
   if (set === 'own') return isSame ? 'resume' : 'unfinished';
   if (state.reached === 'started' || silentMs > TRUSTED_MS) return 'ignore';
   return isSame && state.reached === 'loaded' && hasVolumes ? 'resume' : 'roll-back';
+}
+
+/** What an abandoned swap of volumes has left. */
+export interface SwapLeftovers {
+  readonly state: Pick<RestoreState, 'id' | 'swap' | 'reached' | 'logPieces'> | undefined;
+  readonly silentMs: number;
+  readonly sets: readonly VolumeSet[];
+  readonly unfinished: Swap | undefined;
+  readonly current: StatefulSet | null;
+}
+
+/** `back`: the set that returns to service before the new restore starts over. */
+type SwapDecision = { readonly resumes: true } | { readonly resumes: false; readonly back: VolumeSet | undefined };
+
+export function decideOnSwap(
+  { state, silentMs, sets, unfinished, current }: SwapLeftovers,
+  wanted: Pick<RestoreState, 'id' | 'logPieces'>,
+): SwapDecision {
+  const kept = sets.find(({ id }) => id === state?.swap?.kept);
+  const isSame = kept !== undefined && state?.id === wanted.id && !state.swap?.isUndoing;
+  const isCurrent = isSame && state.logPieces === wanted.logPieces;
+  if (unfinished !== undefined) {
+    const { incoming, outgoing } = unfinished;
+    // Its record may be out of date if the old workload has gone on running.
+    const isServing = current !== null && current.spec.replicas !== 0;
+    if (isCurrent && incoming.isUnused && !isServing) return { resumes: true };
+    return { resumes: false, back: incoming.isUnused ? outgoing : incoming };
+  }
+  // Once the restored data has been in service for a while, the same command asks for a new restore.
+  if (current === null ? isCurrent && state.reached !== 'started' : isSame && silentMs <= TRUSTED_MS)
+    return { resumes: true };
+  return { resumes: false, back: current === null || state?.swap?.isUndoing ? kept : undefined };
 }

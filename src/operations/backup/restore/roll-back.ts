@@ -3,9 +3,10 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, pause } from '../../base/context.ts';
 import { deleteIfMarked } from '../created.ts';
 import { type Created, findJournal, SILENCE_MS } from '../journal.ts';
+import { leaderRecords } from '../leader-records.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { untilGone } from '../pods/wait.ts';
-import { leaderRecords, TEST_OF_LABEL } from './place.ts';
+import { TEST_OF_LABEL } from './place.ts';
 import type { RestoreState } from './state.ts';
 import type { Target } from './target.ts';
 

@@ -1,7 +1,9 @@
 import type { Context } from '../../base/context.ts';
+import type { Recorded } from '../created.ts';
 import type { Journal } from '../journal.ts';
 import type { StoredBackup } from '../stored.ts';
 import type { Check } from './checks.ts';
+import type { Staging } from './staging.ts';
 import type { RestoreState } from './state.ts';
 import type { DatabaseTarget, Target } from './target.ts';
 
@@ -13,7 +15,7 @@ export interface Query {
 }
 
 /** All that the steps of one restore share. */
-export interface Run {
+export interface Run extends Pick<Recorded, 'adaptPod'> {
   readonly context: Context;
   readonly stored: StoredBackup;
   /** The log that is replayed on it. */
@@ -29,6 +31,10 @@ export interface Run {
   readonly keyFile: string | undefined;
   /** It undoes a failed restore in place. `unused`: no client has seen that restore's data, so it is not saved. */
   readonly undoes?: 'used' | 'unused' | undefined;
+  /** Of a restore in place, until its new volumes are filled. */
+  readonly staging?: Staging | undefined;
+  /** It swaps volumes, and then saves the old ones to the store, or not. */
+  readonly swaps?: { readonly savesCopy: boolean } | undefined;
   readonly journal: Journal<RestoreState>;
   /** Filled in by the steps. */
   readonly found: { checks: Check[]; member?: string; received?: number | null; bytesRead?: number };

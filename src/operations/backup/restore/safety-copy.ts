@@ -1,19 +1,25 @@
 // The backups of what a restore in place replaces.
 
-import { OperationError } from '../../base/context.ts';
+import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import { redisBackup } from '../../databases/redis/backup.ts';
+import { containerFor } from '../../members/index.ts';
 import { freeName } from '../backup.ts';
 import type { Backup } from '../format.ts';
 import { podsIn } from '../pods/claims.ts';
+import { isWithin, surveyOf } from '../proof/survey.ts';
 import { volumesOf } from '../proof/volumes.ts';
 import { hasPassed } from '../retention.ts';
 import type { SaveOrder } from '../save.ts';
 import { saveClaims } from '../save-claims.ts';
 import { saveDatabase } from '../save-database.ts';
-import { openDestination, openSource, workloadOf } from '../source.ts';
+import { openDestination, openSource, type Workload, workloadOf } from '../source.ts';
+import { nameOf } from '../swap/objects.ts';
+import { typed } from '../swap/stop.ts';
+import { objectsOf, parkedName, setsIn } from '../swap/volume-set.ts';
 import { referenceTo, runningPods } from '../workload.ts';
+import { currentOf } from './in-place.ts';
 import type { Run } from './run.ts';
 import type { Replaced } from './state.ts';
 
@@ -28,39 +34,108 @@ async function saveCopy(run: Run, save: (order: SaveOrder) => Promise<Backup>) {
 }
 
 /** Saves the manifests and claims of a stopped workload, and returns the address of that backup. */
-export async function saveFiles(run: Run, set: StatefulSet, claims: readonly string[]): Promise<string> {
+export async function saveFiles(
+  run: Run,
+  set: StatefulSet,
+  claims: readonly string[],
+  kept?: SaveOrder['kept'],
+): Promise<string> {
   const { status, address } = await saveCopy(run, (order) =>
-    saveClaims(run.context, { set, profile: run.target.profile }, order, 'safety-copy'),
+    saveClaims(run.context, { set, profile: run.target.profile }, { ...order, kept }, 'safety-copy'),
   );
   const missing = claims.filter((name) => !status.volumes?.some(({ claim }) => claim === name));
   if (missing.length > 0) throw new Error(`it does not have ${listed(missing)}`);
   return address;
 }
 
+const isUp = async (context: Context, set: StatefulSet): Promise<boolean> =>
+  set.spec.replicas !== 0 &&
+  runningPods(set, await podsIn(context, set.metadata.namespace ?? '')).some(({ status }) =>
+    status.containerStatuses?.some(({ state }) => state?.running !== undefined),
+  );
+
+const areOnClaims = (
+  set: StatefulSet,
+  places: readonly { readonly volume?: string | undefined }[] | undefined,
+): boolean =>
+  places?.every(({ volume }) =>
+    volumesOf(set, '').some((each) => each.name === volume && each.persistentVolumeClaim),
+  ) ?? false;
+
 /** Takes the database's own backup, if one is running. @throws OperationError if that fails */
 export async function saveRunningDatabase(
   run: Run,
   set: StatefulSet,
-): Promise<Pick<Replaced, 'databaseCopy' | 'filesSuffice'>> {
+): Promise<Pick<Replaced, 'databaseCopy' | 'filesSuffice'> & { readonly pod?: string | undefined }> {
   const { context, target } = run;
   const workload = await workloadOf(context, set);
-  const isUp = runningPods(set, await podsIn(context, target.namespace)).some(({ status }) =>
-    status.containerStatuses?.some(({ state }) => state?.running !== undefined),
-  );
-  if (workload.profile?.backup === undefined || set.spec.replicas === 0 || !isUp) return {};
+  if (workload.profile?.backup === undefined || !(await isUp(context, set))) return {};
   try {
     const source = await openSource(context, workload);
     const { status, address: databaseCopy } = await saveCopy(run, (order) => saveDatabase(context, source, order));
-    const claims = volumesOf(set, '').flatMap(({ name, persistentVolumeClaim }) => (persistentVolumeClaim ? name : []));
     const { persistent = true } = source.leader.facts;
-    if (!persistent || !status.inventory?.locations?.every(({ volume }) => claims.includes(volume)))
-      return { databaseCopy, filesSuffice: 'never' };
+    if (!persistent || !areOnClaims(set, status.inventory?.locations))
+      return { databaseCopy, filesSuffice: 'never', pod: source.leader.pod.metadata.uid };
     return { databaseCopy, filesSuffice: source.commands.save === redisBackup.save ? 'after-shutdown' : 'always' };
   } catch (error) {
     context.signal.throwIfAborted();
     throw new OperationError(
-      `nothing was changed, because the running database could not be saved: ${(error as Error).message}. To restore with a safety copy of its files only, stop it first: kubectl scale ${referenceTo(set)} -n ${target.namespace} --replicas=0`,
+      `nothing was changed, because the running database could not be saved: ${(error as Error).message}. To restore and keep only its files, stop it first: kubectl scale ${referenceTo(set)} -n ${target.namespace} --replicas=0`,
       { cause: error },
+    );
+  }
+}
+
+function mountsClaimsAt({ set, profile }: Workload, paths: readonly string[]): boolean {
+  const mounts = (containerFor(set, profile)?.volumeMounts ?? [])
+    .map(({ name: volume, mountPath }) => ({ volume, path: mountPath.replace(/\/+$/, '') }))
+    .sort((a, b) => b.path.length - a.path.length);
+  const places = paths.map((path) => mounts.find((mount) => isWithin(path, mount.path)) ?? {});
+  return mounts.some((mount) => areOnClaims(set, [mount])) && areOnClaims(set, places);
+}
+
+/** If the database does not answer, its mounts decide. */
+async function keepsDataOnClaims({ context, target }: Run, workload: Workload): Promise<boolean> {
+  const { set, profile } = workload;
+  if (profile?.backup?.save === redisBackup.save) return false;
+  const surveyed = async (): Promise<boolean> => {
+    const { leader, member, commands } = await openSource(context, workload);
+    const container = containerFor(set, profile, leader.pod.spec.containers)!;
+    const survey = commands.survey && (await surveyOf(member, commands.survey, container));
+    return leader.facts.persistent !== false && areOnClaims(set, survey?.data);
+  };
+  return surveyed().catch(() => mountsClaimsAt(workload, target.storage.dataPaths));
+}
+
+/** Saves a database that may lose data when it stops. Returns that backup, and its pod's UID, if the claims certainly lack the data. */
+export async function saveVolatileData(run: Run): Promise<{ address: string; pod: string | undefined } | undefined> {
+  const { context, target } = run;
+  const set = await currentOf(context, target);
+  if (set === null || !(await isUp(context, set))) return undefined;
+  const workload = await workloadOf(context, set);
+  if (workload.profile?.backup === undefined || (await keepsDataOnClaims(run, workload))) return undefined;
+  const { databaseCopy: address, filesSuffice, pod } = await saveRunningDatabase(run, set);
+  if (address === undefined) return undefined;
+  context.warn(`the database as it ran before the stop is in ${address}`);
+  return filesSuffice === 'never' ? { address, pod } : undefined;
+}
+
+/** The restore has succeeded and the volumes are kept, so a failure is only a warning. */
+export async function saveKeptVolumes(run: Run): Promise<void> {
+  const { context, target, journal } = run;
+  if (journal.state.safetyCopy !== undefined) return;
+  try {
+    const kept = (await setsIn(context, target.namespace)).find(({ id }) => id === journal.state.swap?.kept)!;
+    const { workload, workloadUid: uid, bindings, id } = kept;
+    const names = bindings.flatMap(({ claim, volume }) => (volume === undefined ? [] : nameOf(claim)));
+    const set = typed({ ...workload, metadata: { ...workload.metadata, ...(uid && { uid }) } });
+    const claims = new Map(names.map((name) => [parkedName(name, id), name]));
+    await journal.save({
+      safetyCopy: await saveFiles(run, set, names, { claims, objects: await objectsOf(context, kept) }),
+    });
+  } catch (error) {
+    context.warn(
+      `the replaced data is only on the kept volumes, because its safety copy failed: ${(error as Error).message}`,
     );
   }
 }

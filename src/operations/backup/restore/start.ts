@@ -29,16 +29,19 @@ const STARTING = /starting up|not yet accepting|LOADING|recovery/;
 export const restoredMember = ({ context, target, found }: DatabaseRun): Member =>
   memberOf(context, target.set, target.profile, found.member ?? firstMember(target.set));
 
-/** The restored pod. If a Deployment's was replaced since an earlier run of this restore, the new one has a generated name. */
+/** The restored pod. A Deployment's has a generated name, unless the data was loaded in it. */
 async function currentMember({ context, target }: DatabaseRun): Promise<string> {
   const { namespace, set } = target;
   if (!isDeployment(set)) return firstMember(set);
   const labelSelector = labelSelectorMatcher(set.spec.selector).toString();
-  const { items } = await context.client.list<KubeObject>({ ...PODS, namespace }, { labelSelector });
-  const pod = podsOfDeployment(set, items as unknown as readonly Pod[]).find(
-    ({ metadata }) => !metadata.deletionTimestamp,
-  );
-  return pod?.metadata.name ?? firstMember(set);
+  let name: string | undefined;
+  await until(context, 'the Deployment has a pod', async () => {
+    const { items } = await context.client.list<KubeObject>({ ...PODS, namespace }, { labelSelector });
+    const pods = podsOfDeployment(set, items as unknown as readonly Pod[]);
+    name = pods.find(({ metadata }) => !metadata.deletionTimestamp)?.metadata.name;
+    return name !== undefined;
+  });
+  return name!;
 }
 
 async function untilAnswer({ context, target, stored, found }: DatabaseRun): Promise<void> {
@@ -70,7 +73,7 @@ export async function startMember(run: DatabaseRun): Promise<void> {
   const sets = { ...resourceOf(set), namespace };
   if ((await context.client.get(sets, set.metadata.name ?? '').catch(nullIfMissing)) === null) {
     await stopLoader(run);
-    if (isDeployment(set)) await joinReplicaSet(run);
+    if (isDeployment(set) && storage.loadsInMember) await joinReplicaSet(run);
     context.signal.throwIfAborted();
     await create(run, sets, {
       ...set,

@@ -26,9 +26,19 @@ export interface RestoreState extends JournalState {
   /** Of a restore in place: the backup of what it replaced. */
   readonly safetyCopy?: string | undefined;
   readonly replaced?: Replaced | undefined;
+  readonly swap?: SwapState | undefined;
 }
 
-/** The workload that a restore in place has begun to replace. Later runs inherit this and `safetyCopy`. */
+/** The volume sets of a restore in place, by their IDs. Their records say how far the swap has come. */
+export interface SwapState {
+  readonly staged: string;
+  readonly kept: string;
+  readonly isUndoing?: boolean;
+  /** The UID of the pod that had data which its claims lack. */
+  readonly volatilePod?: string | undefined;
+}
+
+/** The workload that a restore in place has begun to overwrite. Later runs inherit this and `safetyCopy`. */
 export interface Replaced {
   readonly uid: string | undefined;
   /** Before it was stopped. */

@@ -1,19 +1,22 @@
 import { failedTo, OperationError } from '../../base/context.ts';
-import { counted, listed, plural } from '../../base/text.ts';
+import { counted, listed, namesOf, plural } from '../../base/text.ts';
 import { QUIET } from '../../databases/background-work.ts';
 import { dataOf, snapshotsOf } from '../description.ts';
 import { withProgress } from '../transfer/progress.ts';
 import { referenceTo } from '../workload.ts';
 import { checkFiles, checkServer } from './checks.ts';
-import { clearPlace, stopAndCopy } from './in-place.ts';
 import { isolate, stopBackgroundWork } from './isolate.ts';
 import { loadData, loadLog, loadOthers, membersOf, recover, startLoader } from './load.ts';
 import { loadDatabaseFiles, loadVolumes } from './load-volumes.ts';
 import { loaderPodName } from './loader.ts';
+import { clearPlace, stopAndCopy } from './overwrite.ts';
 import { prepare } from './place.ts';
 import type { DatabaseRun, Run } from './run.ts';
+import { saveKeptVolumes } from './safety-copy.ts';
+import { stage } from './staging.ts';
 import { startMember, startOthers } from './start.ts';
 import { checkWorkload, createWorkload } from './start-workload.ts';
+import { swapIn } from './swap-in.ts';
 import type { DatabaseTarget, Target } from './target.ts';
 
 export interface PlannedStep {
@@ -29,7 +32,7 @@ export interface Step extends PlannedStep {
 }
 
 /** Before anything is created: a damaged copy must not become a database. */
-async function checkChecksums({ context, stored, pieces, target, found }: Run): Promise<void> {
+async function checkChecksums({ context, stored, pieces, target, found, swaps }: Run): Promise<void> {
   const { backup, store, address } = stored;
   const files = [
     ...(backup.spec.method === undefined ? [stored, ...pieces] : []).map((each) => ({
@@ -47,8 +50,9 @@ async function checkChecksums({ context, stored, pieces, target, found }: Run): 
   for (const snapshot of snapshots) {
     if (!(await store.repository?.has(snapshot)))
       throw new OperationError(`${address} is incomplete: snapshot ${snapshot} is missing`);
-    // restic checks all that it restores, but in place the old data would be gone by then.
-    if (target.inPlace) await store.repository?.verify(snapshot).catch(failedTo(context, `${address} is corrupt`));
+    // restic checks all that it restores, but overwritten data would be gone by then.
+    if (target.inPlace && !swaps)
+      await store.repository?.verify(snapshot).catch(failedTo(context, `${address} is corrupt`));
   }
   const restored = [backup.status.databaseFiles, ...target.volumes.map(({ saved }) => saved.restic)].filter(Boolean);
   if (files.length + restored.length === 0) return;
@@ -122,7 +126,7 @@ function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: P
 
 /** Up to volumes that hold the data. An interrupted restore repeats all of these. */
 export function loadingSteps(planned: Planned): readonly Step[] {
-  const { target, pieces } = planned;
+  const { target, pieces, staging, swaps } = planned;
   const { namespace, set, objects, volumes, inPlace } = target;
   const names = listed(
     objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`),
@@ -133,20 +137,22 @@ export function loadingSteps(planned: Planned): readonly Step[] {
       ...{ name: 'checksum', judgesBackup: true, run: checkChecksums },
       description: `verify the checksum of the backup${pieces.length > 0 ? ` and of ${counted(pieces.length, 'log piece')}` : ''}`,
     },
-    ...when(inPlace, {
+    ...when(inPlace && !swaps, {
       name: 'safety-copy',
       description: `stop ${referenceTo(set)}, and save its data as it is`,
       run: stopAndCopy,
     }),
-    ...when(inPlace, {
+    ...when(inPlace && !swaps, {
       name: 'clear',
       description: `delete ${referenceTo(set)}, and empty the claims that are restored`,
       run: clearPlace,
     }),
     {
       name: 'prepare',
-      description: `prepare namespace ${namespace}${objects.length > 0 ? `: ${names}` : ''}`,
-      run: prepare,
+      description: staging
+        ? `create new claims beside ${listed(namesOf(staging.claims), 8)}`
+        : `prepare namespace ${namespace}${objects.length > 0 ? `: ${names}` : ''}`,
+      run: staging ? stage : prepare,
     },
     ...when(target.needsIsolation, { name: 'isolate', description: 'check that the test is isolated', run: isolate }),
     ...when(volumes.length > 0, {
@@ -160,8 +166,7 @@ export function loadingSteps(planned: Planned): readonly Step[] {
   ];
 }
 
-/** From the loaded volumes on. Each can be repeated. */
-export function startingSteps({ target }: Planned): readonly Step[] {
+function workloadSteps({ target }: Planned): readonly Step[] {
   const { set, test, staysStopped } = target;
   const finish = (description: string): readonly Step[] =>
     when(!test, { name: 'finish', description, run: startOthers });
@@ -178,5 +183,23 @@ export function startingSteps({ target }: Planned): readonly Step[] {
     { name: 'start', description: `start ${listed(members)}`, judgesBackup: true, run: on(target, startMember) },
     { name: 'check', description: 'check the restored database', judgesBackup: true, run: on(target, checkServer) },
     ...finish(others > 0 ? `start ${counted(others, 'more member')}` : 'finish'),
+  ];
+}
+
+/** From the loaded volumes on. Each can be repeated. */
+export function startingSteps(planned: Planned): readonly Step[] {
+  const { target, swaps } = planned;
+  return [
+    ...when(swaps, {
+      name: 'swap',
+      description: `stop ${referenceTo(target.set)}, and swap its volumes; the old ones are kept`,
+      run: swapIn,
+    }),
+    ...workloadSteps(planned),
+    ...when(swaps?.savesCopy, {
+      name: 'safety-copy',
+      description: 'save the old volumes to the store',
+      run: saveKeptVolumes,
+    }),
   ];
 }

@@ -12,12 +12,15 @@ import { profileOf } from '../../databases/profile.ts';
 import { type DataProfile, PROFILES, profilesIn } from '../../members/index.ts';
 import { setApart } from '../apart.ts';
 import { recordedClaimMetadata, withoutClaimMetadata } from '../claim-metadata.ts';
+import { uidsOf } from '../claims.ts';
 import { type FieldManagers, recordedManagers, withoutManagers } from '../field-managers.ts';
 import type { Backup } from '../format.ts';
+import { unlessForbidden } from '../manifests.ts';
 import { disowned, movedTo } from '../owners.ts';
-import { claimIn } from '../pods/claims.ts';
 import { selectorsIn } from '../pods/labels.ts';
 import type { StoredBackup } from '../stored.ts';
+import { claimsIn } from '../swap/rebind.ts';
+import { setsIn } from '../swap/volume-set.ts';
 import { isWorkload } from '../workload.ts';
 import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
 import { databaseOnly, isolationPolicies, needsApi, unshared, withoutBystanders } from './isolation.ts';
@@ -39,7 +42,7 @@ export interface TargetOptions {
   readonly member?: string | undefined;
   /** Other sizes for its claims, by the name of their volume, or `*` for all. */
   readonly sizes?: Sizes | undefined;
-  /** Replaces the workload and the content of its claims, after a safety copy of both. */
+  /** Replaces the workload, and gives its claims new volumes. The old ones are kept until they are released. */
   readonly inPlace?: boolean | undefined;
   /** False: in a test of volumes, starts no member. */
   readonly start?: boolean | undefined;
@@ -123,9 +126,14 @@ async function underName(
 /** Another cluster can have a namespace of the same name, but not the same claims. */
 async function isAtSource(context: Context, { metadata, status }: Backup, namespace: string): Promise<boolean> {
   if (namespace !== metadata.namespace) return false;
-  const claims = Object.entries(status.inventory?.claimUids ?? {});
-  for (const [name, uid] of claims) if ((await claimIn(context, namespace, name))?.metadata.uid === uid) return true;
-  return claims.length === 0;
+  const uids = Object.values(status.inventory?.claimUids ?? {});
+  // In the middle of a swap, a claim exists only in its record.
+  const recorded = (await setsIn(context, namespace).catch(unlessForbidden)) ?? [];
+  const claims = [
+    ...(await claimsIn(context, namespace)),
+    ...recorded.flatMap(({ bindings }) => bindings.map(({ claim }) => claim)),
+  ];
+  return uids.length === 0 || claims.flatMap(uidsOf).some((uid) => uids.includes(uid));
 }
 
 /** The workload as an isolated test runs it. `database`: the profile whose own backup is restored. */

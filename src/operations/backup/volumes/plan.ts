@@ -12,7 +12,7 @@ import { runningPods } from '../workload.ts';
 import { type Hooks, hooksFor } from './hooks.ts';
 import { type ClaimState, refusalOf } from './method.ts';
 import type { MoverOptions } from './mover.ts';
-import { type Group, type Selected, selectClaims } from './select.ts';
+import { type Group, type Selected, selectClaims, selectKeptClaims } from './select.ts';
 import { snapshotClassFinder } from './snapshots.ts';
 
 export interface VolumeOptions extends MoverOptions {
@@ -29,6 +29,8 @@ interface VolumeOrder {
   readonly options: VolumeOptions;
   /** False if the database's own backup has its data, or the copy only preserves files that are about to be replaced. */
   readonly isDatabaseBackup: boolean;
+  /** Only these are copied. It maps their present names to those under which the workload used them. */
+  readonly keptClaims?: ReadonlyMap<string, string> | undefined;
   isCovered(volume: Volume): boolean;
 }
 
@@ -73,7 +75,9 @@ export async function planVolumes(context: Context, order: VolumeOrder): Promise
       return { items: [] };
     });
   const [{ items: claims }, pods] = await Promise.all([listing, podsIn(context, namespace)]);
-  const selection = selectClaims({ set, claims, pods, isCovered });
+  const selection = order.keptClaims
+    ? selectKeptClaims(set, claims, order.keptClaims)
+    : selectClaims({ set, claims, pods, isCovered });
   const selected = selection.groups.flatMap(({ volumes }) => volumes);
   const snapshotClasses = new Map<KubeObject, string | undefined>();
   if (options.snapshots !== 'never' && selected.length > 0) {

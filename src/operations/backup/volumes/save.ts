@@ -121,7 +121,7 @@ async function saveGroup(
     const { volume, ordinal, mounts } = claim;
     const how = { copiedFrom: methodFor(claim), consistency: consistencyOf(claim, isQuiesced ? name : undefined) };
     return {
-      claim: claim.name,
+      claim: plan.keptClaims?.get(claim.name) ?? claim.name,
       volume,
       ...(ordinal !== undefined && { ordinal }),
       mounts,

@@ -91,3 +91,41 @@ export function selectClaims({ set, claims, pods, isCovered }: Found): Selection
   }
   return { groups: [...groups].map(([name, volumes]) => ({ name, volumes })), omitted };
 }
+
+/** `names` maps the present names of claims to those under which the workload used them. */
+export function selectKeptClaims(
+  set: StatefulSet,
+  all: readonly KubeObject[],
+  names: ReadonlyMap<string, string>,
+): Selection {
+  const kept = new Map<KubeObject, KubeObject>();
+  for (const claim of all) {
+    const name = names.get(claim.metadata.name ?? '');
+    if (name !== undefined) kept.set({ ...claim, metadata: { ...claim.metadata, name } }, claim);
+  }
+  const others = all.filter(({ metadata }) => ![...names.values()].includes(metadata.name ?? ''));
+  const { groups, omitted } = selectClaims({
+    set,
+    claims: [...kept.keys(), ...others],
+    pods: [],
+    isCovered: () => false,
+  });
+  const inService = groups.flatMap(({ volumes }) => volumes).filter(({ claim }) => !kept.has(claim));
+  return {
+    groups: groups
+      .map(({ name, volumes }) => ({
+        name,
+        volumes: volumes
+          .filter(({ claim }) => kept.has(claim))
+          .map((each) => ({ ...each, claim: kept.get(each.claim)! })),
+      }))
+      .filter(({ volumes }) => volumes.length > 0),
+    omitted: [
+      ...omitted,
+      ...inService.map(({ volume, claim }) => ({
+        name: volume,
+        reason: `claim ${claim.metadata.name} was not replaced`,
+      })),
+    ],
+  };
+}

@@ -1,0 +1,67 @@
+import type { Command } from 'commander';
+import { withCommon } from './common.ts';
+import { operate, printResult } from './operation.ts';
+import type { ReachOptions } from './reach.ts';
+
+interface Options extends ReachOptions {
+  readonly namespace?: string;
+  readonly allNamespaces?: boolean;
+  readonly force?: boolean;
+}
+
+const NAME = 'as "perdure volumes kept" lists it';
+
+export function registerVolumes(program: Command): void {
+  const volumes = program.command('volumes').description('work with the volumes that a restore in place has replaced');
+  const subcommand = (name: string, description: string): Command =>
+    withCommon(volumes.command(name).description(description))
+      .option('-n, --namespace <namespace>', "namespace; default: the context's")
+      .option('--context <context>', 'the kubeconfig context to use')
+      .option('--kubeconfig <file>', 'the kubeconfig to use; default: $KUBECONFIG, then the local cluster');
+  subcommand('kept', 'list the volumes that are kept').option('-A, --all-namespaces', 'in all namespaces').action(list);
+  subcommand('use', 'stop a workload, and start it on kept volumes; its present ones are kept in turn')
+    .argument('<name>', NAME)
+    .action(use);
+  subcommand('release', 'delete kept volumes')
+    .argument('<name>', NAME)
+    .option('--force', 'even if the workload that replaced them is not Ready')
+    .action(release);
+}
+
+const modules = () => Promise.all([import('../operations/index.ts'), import('./backup-text.ts')]);
+
+async function list(options: Options, command: Command): Promise<void> {
+  const [{ listKeptVolumes }, { table }] = await modules();
+  await operate(options, command, async (context, own) => {
+    const namespace = options.allNamespaces ? undefined : (options.namespace ?? own);
+    const kept = await listKeptVolumes({ namespace }, context);
+    const rows = kept.map((each) => [
+      ...[each.namespace, each.name, each.workload, each.state, each.claims.map(({ size }) => size).join('+')],
+      ...[each.keptAt.replace(/\.\d+/, ''), each.reason],
+    ]);
+    const heading = ['NAMESPACE', 'NAME', 'WORKLOAD', 'STATE', 'SIZE', 'SINCE', 'REASON'];
+    const none = `No volumes are kept in ${namespace === undefined ? 'any namespace' : `namespace ${namespace}`}.`;
+    printResult(options, { kept }, rows.length === 0 ? [none] : table([heading, ...rows]));
+  });
+}
+
+async function use(name: string, options: Options, command: Command): Promise<void> {
+  const [{ useVolumes }, { keptLines }] = await modules();
+  const result = await operate(options, command, async (context, own) => {
+    const { namespace = own } = options;
+    return { namespace, ...(await useVolumes({ namespace, name }, context)) };
+  });
+  const { namespace, workload, kept } = result;
+  printResult(options, result, [
+    `${workload} has the volumes ${name} again. To see whether it has started: perdure why ${workload} -n ${namespace}`,
+    ...keptLines(kept, namespace),
+  ]);
+}
+
+async function release(name: string, options: Options, command: Command): Promise<void> {
+  const [{ releaseVolumes }] = await modules();
+  const result = await operate(options, command, (context, own) =>
+    releaseVolumes({ namespace: options.namespace ?? own, name, force: options.force }, context),
+  );
+  printResult(options, result, [...result.deleted.map((claim) => `deleted claim ${claim}`), `released ${name}`]);
+}

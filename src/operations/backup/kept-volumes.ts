@@ -1,0 +1,157 @@
+// Lists, returns to and releases the volumes that restores have replaced.
+import { PODS } from '../../client/resources.ts';
+import { type Context, contextOf, type OperationContext, OperationError } from '../base/context.ts';
+import { listed } from '../base/text.ts';
+import { abandonedJournal } from './journal.ts';
+import { nullIfMissing, unlessForbidden } from './manifests.ts';
+import { MOVER_LABEL, podsIn } from './pods/claims.ts';
+import type { RestoreState } from './restore/state.ts';
+import { memoryHint } from './restore/swap-in.ts';
+import { withSwapLock } from './restore/swap-lock.ts';
+import { parkedBindings } from './swap/bindings.ts';
+import { liveVersionOf, nameOf } from './swap/objects.ts';
+import { missingPermission } from './swap/preflight.ts';
+import { whyLost } from './swap/rebind.ts';
+import { holdersOf, typed } from './swap/stop.ts';
+import { releaseSet, useSet } from './swap/swap.ts';
+import { commandFor, setName, setsIn, unfinishedSwap, type VolumeSet } from './swap/volume-set.ts';
+import { referenceTo } from './workload.ts';
+
+export interface KeptVolumes {
+  readonly name: string;
+  readonly namespace: string;
+  /** Such as `sts/db`. */
+  readonly workload: string;
+  readonly keptAt: string;
+  readonly reason: string;
+  /** `Swapping`: a swap is running, or was interrupted. `Incomplete`: a volume is gone. `Unknown`: volumes may not be read. */
+  readonly state: 'Kept' | 'Swapping' | 'Incomplete' | 'Unknown';
+  readonly claims: readonly { readonly name: string; readonly volume: string; readonly size: string }[];
+}
+
+export interface VolumesOptions {
+  readonly namespace: string;
+  /** As `listKeptVolumes` gives it. */
+  readonly name: string;
+}
+
+export interface ReleaseVolumesOptions extends VolumesOptions {
+  /** Releases them even if the workload that replaced them is not Ready. */
+  readonly force?: boolean | undefined;
+}
+
+const isSwapping = (set: VolumeSet, all: readonly VolumeSet[]): boolean =>
+  Object.values({
+    ...unfinishedSwap(
+      all.filter(({ namespace }) => namespace === set.namespace),
+      nameOf(set.workload),
+    ),
+  }).includes(set);
+
+/** Oldest first. Without a namespace, those of all. */
+export async function listKeptVolumes(
+  { namespace }: { readonly namespace?: string | undefined },
+  given: OperationContext,
+): Promise<readonly KeptVolumes[]> {
+  const context = contextOf(given);
+  const sets = await setsIn(context, namespace);
+  const described = sets.map(async (set): Promise<KeptVolumes> => {
+    const losses = await Promise.all(set.bindings.map((each) => whyLost(context, set, each))).catch(unlessForbidden);
+    const state = losses === null ? 'Unknown' : losses.some((each) => each !== null) ? 'Incomplete' : 'Kept';
+    return {
+      ...{ name: setName(set), namespace: set.namespace, workload: referenceTo(typed(set.workload)) },
+      ...{ keptAt: set.createdAt, reason: set.reason, state: isSwapping(set, sets) ? 'Swapping' : state },
+      claims: parkedBindings(set).map(({ claim, volume }) => ({
+        name: nameOf(claim),
+        volume: volume!.name,
+        size: claim.spec.resources.requests.storage,
+      })),
+    };
+  });
+  return Promise.all(described);
+}
+
+async function find(context: Context, { namespace, name }: VolumesOptions) {
+  const sets = await setsIn(context, namespace);
+  const set = sets.find((each) => setName(each) === name);
+  if (set !== undefined) return { set, sets };
+  throw new OperationError(
+    `namespace ${namespace} keeps no volumes named ${name}${sets.length === 0 ? '' : `, but ${listed(sets.map(setName), 8)}`}`,
+  );
+}
+
+/** The mover of a safety copy that was killed would hold the claims. @throws OperationError if another pod does */
+async function unmount(context: Context, set: VolumeSet): Promise<void> {
+  const { namespace } = set;
+  const claims = parkedBindings(set).map(({ claim }) => nameOf(claim));
+  for (const { metadata } of holdersOf(claims, await podsIn(context, namespace))) {
+    if (metadata.deletionTimestamp) continue;
+    if (metadata.labels?.[MOVER_LABEL] === undefined)
+      throw new OperationError(`pod ${metadata.name} uses a claim of ${setName(set)}. Delete it first`);
+    await context.client.delete({ ...PODS, namespace }, metadata.name ?? '').catch(nullIfMissing);
+  }
+}
+
+async function locked<T>(
+  context: Context,
+  options: VolumesOptions,
+  work: (context: Context, found: Awaited<ReturnType<typeof find>>, abandoned: RestoreState | undefined) => Promise<T>,
+): Promise<T> {
+  const { namespace } = options;
+  const workload = nameOf((await find(context, options)).set.workload);
+  const missing = await missingPermission(context, namespace);
+  if (missing !== undefined) throw new OperationError(`${missing}. Nothing was changed`);
+  const journal = await abandonedJournal<RestoreState>(context, { operation: 'restore', namespace, workload });
+  return withSwapLock(context, namespace, workload, journal, async (within) =>
+    work(within, await find(within, options), journal?.state),
+  );
+}
+
+/**
+ * Stops the workload, and starts it on kept volumes, as it was when it last ran on them. Its present volumes are kept in turn, and
+ * `kept` names them. It does not wait for the pods. After an interruption, the same call finishes the swap.
+ * @throws OperationError
+ */
+export function useVolumes(
+  options: VolumesOptions,
+  given: OperationContext,
+): Promise<{ readonly workload: string; readonly kept?: string; readonly warnings: readonly string[] }> {
+  return locked(contextOf(given), options, async (context, { set }) => {
+    const workload = referenceTo(typed(set.workload));
+    if (set.isUnused)
+      throw new OperationError(`${options.name} belongs to an unfinished restore. Run that restore again`);
+    await unmount(context, set);
+    context.report({ kind: 'step', step: 'swap', description: `stop ${workload}, and swap its volumes` });
+    const kept = await useSet(context, set, `replaced by ${options.name}`);
+    if (set.workloadUid === undefined)
+      context.warn(`${workload} did not exist with these volumes, so it is not started`);
+    if (set.memoryCopy !== undefined) context.warn(memoryHint(set.memoryCopy));
+    return { workload, ...(kept && { kept: setName(kept) }), warnings: context.warnings };
+  });
+}
+
+/** Deletes kept claims, and with them the volumes whose reclaim policy is `Delete`. @throws OperationError */
+export function releaseVolumes(
+  options: ReleaseVolumesOptions,
+  given: OperationContext,
+): Promise<{ readonly deleted: readonly string[]; readonly warnings: readonly string[] }> {
+  return locked(contextOf(given), options, async (context, { set, sets }, abandoned) => {
+    const workload = referenceTo(typed(set.workload));
+    const unfinished = unfinishedSwap(sets, nameOf(set.workload));
+    if (unfinished !== undefined)
+      throw new OperationError(
+        `a swap of the volumes of ${workload} is unfinished. Run that command again, or undo it: ${commandFor('use', unfinished.outgoing)}`,
+      );
+    const current = await liveVersionOf(context, set.namespace, set.workload);
+    const doubt =
+      (abandoned?.reached ?? abandoned?.replaced) !== undefined
+        ? 'is in the middle of a restore'
+        : !(current?.status?.readyReplicas >= (current?.spec.replicas || 1)) && 'is not Ready';
+    if (doubt && !options.force)
+      throw new OperationError(
+        `${workload} ${doubt}, so ${options.name} may have its only usable data. To delete that anyway, pass --force`,
+      );
+    await unmount(context, set);
+    return { deleted: await releaseSet(context, set), warnings: context.warnings };
+  });
+}

@@ -1,0 +1,26 @@
+import type { Target } from '../../client/client.ts';
+import { CONFIG_MAPS, ENDPOINTS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import type { Context } from '../base/context.ts';
+import { isStateOf } from './apart.ts';
+import type { Workload } from './source.ts';
+
+export interface Placed {
+  readonly target: Target;
+  readonly object: KubeObject;
+}
+
+/** The objects in which members of such a StatefulSet record their leader. */
+export async function leaderRecords(
+  { client }: Context,
+  { namespace, set, profile }: Workload & { readonly namespace: string },
+): Promise<readonly Placed[]> {
+  if (profile?.backup?.stateAnnotations === undefined) return [];
+  const found: Placed[] = [];
+  for (const [kind, resource] of Object.entries({ ConfigMap: CONFIG_MAPS, Endpoints: ENDPOINTS })) {
+    const target = { ...resource, namespace };
+    for (const object of (await client.list<KubeObject>(target)).items)
+      if (isStateOf(set, profile, object)) found.push({ target, object: { ...object, apiVersion: 'v1', kind } });
+  }
+  return found;
+}

@@ -1,0 +1,114 @@
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, failedTo, OperationError, uncancellable } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import type { Backup } from '../format.ts';
+import type { FoundJournal } from '../journal.ts';
+import { nullIfMissing } from '../manifests.ts';
+import { podsIn, usersOf } from '../pods/claims.ts';
+import { until, untilGone } from '../pods/wait.ts';
+import { nameOf } from '../swap/objects.ts';
+import { wipe } from '../volumes/commands.ts';
+import { podsOf, referenceTo } from '../workload.ts';
+import { currentOf, replacedClaims, workloadsOf } from './in-place.ts';
+import { withMovers } from './load-volumes.ts';
+import { TRUSTED_MS } from './resume.ts';
+import type { Run } from './run.ts';
+import { saveFiles, saveRunningDatabase } from './safety-copy.ts';
+import type { RestoreState } from './state.ts';
+import type { Target } from './target.ts';
+
+const STOP_MS = 30 * 60_000;
+
+/** An interrupted restore's way back, unless a workload may have been in service on the claims since. */
+export async function inheritedFrom(
+  context: Context,
+  target: Target,
+  { state, updatedAt }: FoundJournal<RestoreState>,
+): Promise<Pick<RestoreState, 'safetyCopy' | 'replaced'>> {
+  const current = await currentOf(context, target);
+  const isRecreated = current !== null && current.metadata.uid !== state.replaced?.uid;
+  if (!isRecreated || context.clock.now() - updatedAt <= TRUSTED_MS) return state;
+  if (state.safetyCopy !== undefined)
+    context.warn(`the data from before an earlier, unfinished restore is in ${state.safetyCopy}`);
+  return {};
+}
+
+/** Records the workload before it is stopped. What an interrupted run recorded stands, unless that workload has been started again. */
+async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
+  const { context, journal, undoes } = run;
+  const { replaced } = journal.state;
+  const { uid } = current.metadata;
+  const { replicas = 1 } = current.spec;
+  // What an unfinished restore has started may be too broken to save, and must not block the way back.
+  const isUnfinished = undoes !== undefined || (replaced !== undefined && replaced.uid !== uid);
+  const saved = await saveRunningDatabase(run, current).catch((error: Error) => {
+    if (!isUnfinished || context.signal.aborted) throw error;
+    return void context.warn('the database of the unfinished restore could not be saved, so only its files are');
+  });
+  if (saved?.databaseCopy !== undefined)
+    context.warn(`the database as it ran before the stop is in ${saved.databaseCopy}`);
+  if (isUnfinished || (replaced !== undefined && replicas === 0)) return;
+  await journal.save({ replaced: { uid, replicas, ...saved }, safetyCopy: undefined });
+}
+
+/** Saves a running database, stops the workload, and copies its claims. If that fails, it is started again. */
+export async function stopAndCopy(run: Run): Promise<void> {
+  const { context, target, stored, journal, undoes } = run;
+  const { namespace, set } = target;
+  const current = await currentOf(context, target);
+  const claims = await boundClaims(context, target, stored.backup);
+  if (current === null && claims.length === 0) return;
+  await journal.acquire();
+  if (current !== null) await recordReplaced(run, current);
+  const { replaced, safetyCopy: earlier } = journal.state;
+  const replicas = replaced?.replicas ?? (current ?? set).spec.replicas ?? 1;
+  const stoppedAt = context.clock.monotonic();
+  const scale = ({ client }: Context, count: number): Promise<unknown> =>
+    client.patch(workloadsOf(target), set.metadata.name ?? '', 'merge', { spec: { replicas: count } });
+  if (current !== null) await scale(context, 0).catch(failedTo(context, `${referenceTo(set)} could not be stopped`));
+  try {
+    const isStopped = async (): Promise<boolean> => {
+      const pods = await podsIn(context, namespace);
+      return (
+        podsOf(current ?? set, pods).length === 0 && claims.every((claim) => usersOf(nameOf(claim), pods).length === 0)
+      );
+    };
+    await until(context, `${referenceTo(set)} has stopped`, isStopped, STOP_MS);
+    if (undoes === 'unused') return;
+    const stopped = current ?? set;
+    const graceMs = 1000 * (stopped.spec.template.spec.terminationGracePeriodSeconds ?? 30);
+    const hasShutDown = stopped.spec.replicas !== 0 && context.clock.monotonic() - stoppedAt < graceMs;
+    const files = await saveFiles(run, { ...stopped, spec: { ...stopped.spec, replicas } }, claims.map(nameOf));
+    const filesSuffice =
+      replaced?.filesSuffice === 'always' || (replaced?.filesSuffice === 'after-shutdown' && hasShutDown);
+    const safetyCopy = earlier ?? (filesSuffice ? files : (replaced?.databaseCopy ?? files));
+    if (safetyCopy !== files && claims.length > 0)
+      context.warn(`the files that this run found on the claims are in ${files}`);
+    await journal.save({ safetyCopy });
+  } catch (error) {
+    if (current !== null) await scale(uncancellable(context), replicas);
+    failedTo(context, 'no claim was changed, because the safety copy failed')(error);
+  }
+}
+
+/** The workload is recreated later. With its new UID, it never adds to the archived log of the data that it replaces. */
+export async function clearPlace(run: Run): Promise<void> {
+  const { context, target, stored } = run;
+  const { namespace, set } = target;
+  const name = set.metadata.name ?? '';
+  await context.client.delete(workloadsOf(target), name, { propagationPolicy: 'Background' }).catch(nullIfMissing);
+  await untilGone(context, workloadsOf(target), name);
+  await withMovers(run, async (movers) => {
+    for (const claim of (await boundClaims(context, target, stored.backup)).map(nameOf)) {
+      const [user] = usersOf(claim, await podsIn(context, namespace));
+      if (user !== undefined) throw new OperationError(`pod ${user.metadata.name} has started to use claim ${claim}`);
+      const mover = await movers.start({ mounts: [{ volume: 'old', claim }], readOnly: false });
+      await wipe(mover, 'old').catch(failedTo(context, `claim ${claim} could not be emptied`));
+      await mover.stop(true);
+    }
+  });
+}
+
+async function boundClaims(context: Context, target: Target, backup: Backup): Promise<readonly KubeObject[]> {
+  return (await replacedClaims(context, target, backup)).filter(({ status }) => status?.phase === 'Bound');
+}

@@ -1,0 +1,103 @@
+// The new volumes of a restore in place, which are filled while the workload still runs on its old ones.
+import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, OperationError } from '../../base/context.ts';
+import { create, type Recorded } from '../created.ts';
+import type { Backup } from '../format.ts';
+import { templateNames, volumesOf } from '../proof/volumes.ts';
+import { besideWorkload, type Surroundings } from '../swap/beside.ts';
+import { parkedClaim, successorOf } from '../swap/bindings.ts';
+import { addressOf, nameOf } from '../swap/objects.ts';
+import { claimsIn } from '../swap/rebind.ts';
+import { surroundingsOf } from '../swap/surroundings.ts';
+import { newSetId } from '../swap/swap.ts';
+import { parkedName } from '../swap/volume-set.ts';
+import { currentOf, databaseVolumes } from './in-place.ts';
+import { changedObjects, prepare } from './place.ts';
+import type { Run } from './run.ts';
+import { memberClaims } from './storage.ts';
+import type { Target } from './target.ts';
+
+export interface Staging {
+  /** Of the volume set. */
+  readonly id: string;
+  /** As they will be in service. */
+  readonly claims: readonly KubeObject[];
+  /** The volumeClaimTemplates that hold the database. */
+  readonly templates: readonly string[];
+  /** ConfigMaps and Secrets that differ from those in service. The loader gets copies of them. */
+  readonly configuration: readonly KubeObject[];
+  readonly surroundings: Surroundings;
+}
+
+/** The claims that the backup fills, and those of a database's other members, which start empty. */
+function restoredClaims(target: Target, backup: Backup): readonly KubeObject[] {
+  const { set, storage, volumes } = target;
+  const { replicas = 1, ordinals } = set.spec;
+  const members = Array.from({ length: Math.max(1, replicas) }, (_, index) => (ordinals?.start ?? 0) + index);
+  const ofDatabase = databaseVolumes(target, backup).map(({ name }) => name);
+  const names = new Set([
+    ...volumes.map(({ claim }) => claim),
+    ...members
+      .flatMap((ordinal) => volumesOf(set, `${set.metadata.name}-${ordinal}`))
+      .flatMap(
+        ({ name, persistentVolumeClaim }) => (ofDatabase.includes(name) && persistentVolumeClaim?.claimName) || [],
+      ),
+  ]);
+  const described = [
+    ...[...members, ...volumes.flatMap(({ saved }) => saved.ordinal ?? [])].flatMap((ordinal) =>
+      memberClaims(set, ordinal, storage.claimSizes, storage.claimMetadata),
+    ),
+    ...storage.newClaims,
+    ...storage.otherClaims,
+  ];
+  return [...names].map((name) => described.find((each) => nameOf(each) === name)!);
+}
+
+export async function planStaging(context: Context, target: Target, backup: Backup): Promise<Staging> {
+  const { namespace, set, commands } = target;
+  const id = newSetId(context, 'new');
+  const existing = await claimsIn(context, namespace);
+  const claims = restoredClaims(target, backup).map((claim) => {
+    const found = existing.find((each) => nameOf(each) === nameOf(claim));
+    return found === undefined ? claim : successorOf(found);
+  });
+  const configuration = (commands === undefined ? [] : await changedObjects(context, target)).filter(
+    ({ kind }) => kind === 'ConfigMap' || kind === 'Secret',
+  );
+  const standIns = new Map(
+    [...claims, ...configuration].map((each) => [`${each.kind}/${nameOf(each)}`, parkedName(nameOf(each), id)]),
+  );
+  const surroundings = await surroundingsOf(context, set, await currentOf(context, target), claims.map(nameOf));
+  const templates = templateNames(set).filter((name) =>
+    databaseVolumes(target, backup).some((each) => each.name === name),
+  );
+  return { id, claims, templates, configuration, surroundings: { ...surroundings, standIns } };
+}
+
+export const podAdapter =
+  ({ client }: Context, namespace: string, { surroundings }: Staging): Recorded['adaptPod'] =>
+  async (pod) => {
+    const [preferred, fallback] = besideWorkload(pod, surroundings);
+    if (fallback === undefined) return preferred!;
+    return client.create({ ...PODS, namespace }, preferred!, { dryRun: true }).then(
+      () => preferred!,
+      () => fallback,
+    );
+  };
+
+/** Creates the new claims, and what the loader needs. Changes no object that exists. */
+export async function stage(run: Run): Promise<void> {
+  const { namespace } = run.target;
+  const { id, claims, configuration } = run.staging!;
+  await run.journal.acquire();
+  for (const claim of claims)
+    await create(run, { ...PERSISTENT_VOLUME_CLAIMS, namespace }, parkedClaim(claim, id)).catch((error: Error) => {
+      throw new OperationError(
+        `nothing was changed, because claim ${nameOf(claim)} cannot have a second volume: ${error.message}. Release what earlier restores have kept (perdure volumes kept -n ${namespace}), raise the quota, or pass --overwrite`,
+      );
+    });
+  for (const each of configuration)
+    await create(run, addressOf(each, namespace), { ...each, metadata: { name: parkedName(nameOf(each), id) } });
+  await prepare(run, 'missing');
+}

@@ -1,0 +1,170 @@
+// The swap of a restore in place, and the way back.
+import { rfc3339Micro } from '../../../base/time.ts';
+import { SECRETS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, OperationError } from '../../base/context.ts';
+import { shellQuote } from '../../base/text.ts';
+import { deleteIfMarked } from '../created.ts';
+import { nullIfMissing, unlessForbidden } from '../manifests.ts';
+import { claimIn, podsIn } from '../pods/claims.ts';
+import { untilGone } from '../pods/wait.ts';
+import { bindingOf } from '../swap/bindings.ts';
+import { nameOf } from '../swap/objects.ts';
+import { volumeOf } from '../swap/rebind.ts';
+import { recordOutgoing, releaseSet, swapVolumes, useSet } from '../swap/swap.ts';
+import {
+  commandFor,
+  createSet,
+  forgetSet,
+  parkedName,
+  recordName,
+  type Swap,
+  setName,
+  setsIn,
+  unfinishedSwap,
+  type VolumeSet,
+} from '../swap/volume-set.ts';
+import { changedObjects, prepare } from './place.ts';
+import type { Run } from './run.ts';
+import { saveVolatileData } from './safety-copy.ts';
+import type { RestoreState } from './state.ts';
+
+type Leftovers = Pick<RestoreState, 'token' | 'created' | 'swap'>;
+
+/** Deletes the restore's pods, and its temporary objects of these resources. */
+async function deleteTemporary(
+  context: Context,
+  { token, created, swap }: Leftovers,
+  resources: readonly string[],
+): Promise<void> {
+  for (const resource of ['pods', ...resources])
+    for (const each of created.filter(({ target }) => target.resource === resource))
+      if (
+        (resource === 'pods' || each.name.endsWith(`-${swap?.staged}`)) &&
+        (await deleteIfMarked(context, each, token))
+      )
+        await untilGone(context, each.target, each.name);
+}
+
+async function recordSwap(run: Run): Promise<Swap> {
+  const { context, target, stored, journal } = run;
+  const { namespace, set } = target;
+  const { id, claims, templates } = run.staging!;
+  await deleteTemporary(context, journal.state, ['configmaps', 'secrets']);
+  const bindings = await Promise.all(
+    claims.map(async (claim) => {
+      const name = parkedName(nameOf(claim), id);
+      const staged = await claimIn(context, namespace, name);
+      if (staged === null || staged.metadata.deletionTimestamp) throw new OperationError(`claim ${name} was deleted`);
+      return bindingOf(claim, await volumeOf(context, staged));
+    }),
+  );
+  const volatile = await saveVolatileData(run);
+  const swap = { ...journal.state.swap!, volatilePod: volatile?.pod };
+  if (volatile !== undefined) await journal.save({ swap, safetyCopy: volatile.address });
+  const incoming: VolumeSet = {
+    ...{
+      namespace,
+      id,
+      createdAt: rfc3339Micro(context.clock.now()),
+      reason: `loaded from ${stored.backup.metadata.name}`,
+    },
+    ...{ workload: set as unknown as KubeObject, isUnused: true, bindings, templates, objects: [] },
+  };
+  await createSet(context, incoming);
+  const outgoing = await recordOutgoing(context, incoming, {
+    ...{ id: swap.kept, reason: `replaced by a restore of ${stored.backup.metadata.name}` },
+    ...{ objects: await changedObjects(context, target), memoryCopy: volatile?.address },
+  });
+  return { incoming, outgoing };
+}
+
+/** Stops the workload, and puts the new volumes and the backup's objects into service. */
+export async function swapIn(run: Run): Promise<void> {
+  const { context, target, staging } = run;
+  const swap = staging
+    ? await recordSwap(run)
+    : unfinishedSwap(await setsIn(context, target.namespace), nameOf(target.set));
+  if (swap === undefined) return;
+  context.signal.throwIfAborted();
+  context.report({
+    kind: 'waiting',
+    reason: `if this is interrupted, run it again, or undo it: ${commandFor('use', swap.outgoing)}`,
+  });
+  await swapVolumes(context, swap);
+  await prepare(run);
+  await forgetSet(context, swap.incoming);
+}
+
+export const memoryHint = (address: string): string =>
+  `the volumes lack what the database had only in its pod. To load that: perdure restore ${shellQuote(address)} --in-place`;
+
+/** Puts a set back into service after a restore or swap that did not finish. */
+export async function swapBack(context: Context, set: VolumeSet): Promise<void> {
+  context.report({ kind: 'step', step: 'put-back', description: `return to the volumes ${setName(set)}` });
+  const kept = await useSet(context, set, 'in service during a restore that was undone');
+  if (kept !== undefined)
+    context.warn(
+      `clients may have written to the volumes ${setName(kept)}, so they are kept. To delete them: ${commandFor('release', kept)}`,
+    );
+}
+
+/** Deletes what a restore has staged. No swap of this workload may be unfinished. */
+export async function discardStaged(
+  context: Context,
+  namespace: string,
+  workload: string,
+  state: Leftovers,
+): Promise<void> {
+  await deleteTemporary(context, state, ['persistentvolumeclaims', 'configmaps', 'secrets']);
+  const sets = (await setsIn(context, namespace)).filter((each) => nameOf(each.workload) === workload);
+  for (const set of sets.filter(({ isUnused }) => isUnused)) await releaseSet(context, set);
+  const id = state.swap?.kept;
+  // A record's Secret is created before it, and deleted after it.
+  if (id && !sets.some((each) => each.id === id))
+    await context.client
+      .delete({ ...SECRETS, namespace }, recordName({ id, workload: { metadata: { name: workload } } as KubeObject }))
+      .catch(nullIfMissing)
+      .catch(unlessForbidden);
+}
+
+/**
+ * Returns to the old volumes after a failure, unless the restored data `stays` in service. Returns a value if the safety copy has to
+ * be loaded too.
+ */
+export async function abortSwap({ context, target, journal }: Run, stays: boolean): Promise<Run['undoes']> {
+  const { namespace, set } = target;
+  const swap = journal.state.swap!;
+  const wayBack = `perdure volumes use ${nameOf(set)}-${swap.kept} -n ${namespace}`;
+  if (!journal.isHeld) return undefined;
+  try {
+    if (stays)
+      return void context.warn(
+        `${namespace}/${nameOf(set)} stays on the restored data, since clients may have written to it. The same command resumes the restore. To undo it: ${wayBack}`,
+      );
+    const kept = (await setsIn(context, namespace)).find(({ id }) => id === swap.kept);
+    if (kept !== undefined) {
+      await journal.save({ swap: { ...swap, isUndoing: true } });
+      await swapBack(context, kept);
+    }
+    context.warn(
+      `the restore failed, and ${namespace}/${nameOf(set)} ${kept ? 'is back on its previous volumes' : 'was not stopped or changed'}`,
+    );
+    await discardStaged(context, namespace, nameOf(set), journal.state);
+    const pods = await podsIn(context, namespace);
+    await journal.release(false);
+    const hasRunOn = pods.some(({ metadata }) => metadata.uid === swap.volatilePod && !metadata.deletionTimestamp);
+    if (kept?.memoryCopy !== undefined && !hasRunOn) return 'used';
+    await journal.save({ safetyCopy: undefined });
+  } catch (error) {
+    const next = journal.state.swap?.isUndoing
+      ? `To return to the previous volumes: ${wayBack}`
+      : `See: perdure volumes kept -n ${namespace}`;
+    context.warn(
+      `the restore could not be undone completely: ${(error as Error).message}. No data was deleted. ${next}`,
+    );
+  } finally {
+    await journal.release(true);
+  }
+  return undefined;
+}

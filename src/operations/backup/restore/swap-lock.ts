@@ -1,0 +1,30 @@
+import { rfc3339Micro } from '../../../base/time.ts';
+import type { Context } from '../../base/context.ts';
+import { type FoundJournal, Journal } from '../journal.ts';
+import type { RestoreState } from './state.ts';
+import { discardStaged } from './swap-in.ts';
+
+/** Runs `work` under the lock that restores take. If it succeeds, an abandoned restore is over, and what it staged is deleted. */
+export async function withSwapLock<T>(
+  given: Context,
+  namespace: string,
+  workload: string,
+  abandoned: FoundJournal<RestoreState> | null,
+  work: (context: Context) => Promise<T>,
+): Promise<T> {
+  const state: RestoreState = abandoned?.state ?? {
+    ...{ token: '', id: '', path: '', test: false, logPieces: 0, created: [] },
+    startedAt: rfc3339Micro(given.clock.now()),
+  };
+  const journal = new Journal(given, { operation: 'restore', namespace, workload }, state);
+  const context = { ...given, signal: AbortSignal.any([given.signal, journal.lost.signal]) };
+  await journal.acquire(abandoned ?? undefined);
+  try {
+    const result = await work(context);
+    if (state.swap !== undefined) await discardStaged(context, namespace, workload, state);
+    await journal.release(false);
+    return result;
+  } finally {
+    await journal.release(abandoned !== null);
+  }
+}

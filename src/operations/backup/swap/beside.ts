@@ -1,0 +1,90 @@
+// Adapts a helper pod, so that it fills new volumes while the workload still runs on the old ones.
+import type { NodeTerm } from '../../../api/shared/node-selector.ts';
+import { isRecord } from '../../../base/json.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+
+/** Where a member's new volumes have to be. A node must match one term of each list. */
+export interface Site {
+  readonly required: readonly (readonly NodeTerm[])[];
+  /** That is where the member is, so the rules that keep members apart are met, and the member has its resources there. */
+  readonly isMembersOwn: boolean;
+}
+
+export interface Surroundings {
+  readonly set: StatefulSet;
+  /** By `KIND/NAME`: the claims, ConfigMaps and Secrets that stand in for those in service. */
+  readonly standIns: ReadonlyMap<string, string>;
+  /** Claims that stay in service, and that only one node can mount. */
+  readonly unavailable: readonly string[];
+  /** By the claim's name in service. */
+  readonly sites: ReadonlyMap<string, Site>;
+  /** The DNS names of the running members. */
+  readonly hostnames: readonly string[];
+}
+
+const REFERENCES: Readonly<Record<string, string>> = {
+  ...{ configMap: 'ConfigMap', configMapRef: 'ConfigMap', configMapKeyRef: 'ConfigMap' },
+  ...{ secret: 'Secret', secretRef: 'Secret', secretKeyRef: 'Secret', persistentVolumeClaim: 'PersistentVolumeClaim' },
+};
+const NAMES = ['name', 'secretName', 'claimName'];
+const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
+
+function withStandIns(value: unknown, standIns: Surroundings['standIns'], kind?: string): unknown {
+  if (Array.isArray(value)) return value.map((each) => withStandIns(each, standIns));
+  if (!isRecord(value)) return value;
+  return Object.fromEntries(
+    Object.entries(value).map(([key, each]) => [
+      key,
+      (NAMES.includes(key) && standIns.get(`${kind}/${each}`)) || withStandIns(each, standIns, REFERENCES[key]),
+    ]),
+  );
+}
+
+const both = (a: readonly NodeTerm[], b: readonly NodeTerm[]): readonly NodeTerm[] =>
+  a.flatMap((first) =>
+    b.map((second) => ({
+      matchExpressions: [...(first.matchExpressions ?? []), ...(second.matchExpressions ?? [])],
+      matchFields: [...(first.matchFields ?? []), ...(second.matchFields ?? [])],
+    })),
+  );
+
+function placementAt({ spec }: KubeObject, { required, isMembersOwn }: Site, set: StatefulSet): object {
+  const { nodeAffinity: own, podAntiAffinity: apart, podAffinity } = spec.affinity ?? {};
+  const lists = [...required, ...(own?.[REQUIRED] ? [own[REQUIRED].nodeSelectorTerms] : [])];
+  const nodeAffinity = { ...own, ...(lists.length > 0 && { [REQUIRED]: { nodeSelectorTerms: lists.reduce(both) } }) };
+  if (isMembersOwn) return { affinity: { nodeAffinity }, topologySpreadConstraints: [] };
+  const fromMembers = set.spec.template.spec.affinity?.podAntiAffinity?.[REQUIRED] ?? [];
+  const podAntiAffinity = { ...apart, [REQUIRED]: [...(apart?.[REQUIRED] ?? []), ...fromMembers] };
+  return { affinity: { nodeAffinity, podAffinity, podAntiAffinity } };
+}
+
+/** The member's node may have no room for its requests a second time. */
+const withoutRequests = (container: { readonly resources?: { readonly requests?: object } }): object => ({
+  ...container,
+  resources: { ...container.resources, requests: { ...container.resources?.requests, cpu: '0', memory: '0' } },
+});
+
+/** Forms of the pod, in order of preference: a LimitRange may reject the first. */
+export function besideWorkload(pod: KubeObject, surroundings: Surroundings): readonly KubeObject[] {
+  const { set, standIns, unavailable, sites, hostnames } = surroundings;
+  const mounted: readonly { name: string; persistentVolumeClaim?: { claimName: string } }[] = pod.spec.volumes ?? [];
+  const claimOf = (volume: (typeof mounted)[number]): string => volume.persistentVolumeClaim?.claimName ?? '';
+  const site = mounted.map((each) => sites.get(claimOf(each))).find((each) => each !== undefined);
+  const volumes = mounted.map((each) =>
+    unavailable.includes(claimOf(each)) ? { name: each.name, emptyDir: {} } : each,
+  );
+  // To the init containers, the other members look stopped. They would otherwise copy or join them.
+  const aliases = hostnames.length > 0 && pod.spec.initContainers?.length > 0 ? [{ ip: '127.0.0.1', hostnames }] : [];
+  const spec = {
+    ...(withStandIns({ ...pod.spec, volumes }, standIns) as KubeObject['spec']),
+    ...(site !== undefined && pod.spec.nodeName === undefined && placementAt(pod, site, set)),
+    hostAliases: [...(pod.spec.hostAliases ?? []), ...aliases],
+  };
+  const small = {
+    ...spec,
+    containers: spec.containers.map(withoutRequests),
+    initContainers: spec.initContainers?.map(withoutRequests),
+  };
+  return [...(site?.isMembersOwn ? [small] : []), spec].map((each) => ({ ...pod, spec: each }));
+}

@@ -1,0 +1,89 @@
+// Which claim each volume is bound to, before and after a swap.
+import { compareQuantity } from '../../../base/quantity.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { OperationError } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { FORMER_UIDS_ANNOTATION, isClaimOf, RESTORE_ANNOTATION, uidsOf } from '../claims.ts';
+import { detached, nameOf } from './objects.ts';
+import { type Binding, parkedName, type Swap, VOLUME_SET_LABEL, type VolumeSet } from './volume-set.ts';
+
+/** On a volume that is retained for the duration of a swap: its own reclaim policy. */
+export const POLICY_ANNOTATION = 'perdure.dev/reclaim-policy';
+const MAX_FORMER_UIDS = 100;
+const OF_BINDING = /^(pv|volume)\.(beta\.)?kubernetes\.io\/(?!storage-class$)/;
+const OF_OWNER = /^(meta\.helm\.sh|argocd\.argoproj\.io|kubectl\.kubernetes\.io|config\.k8s\.io)\//;
+
+const annotationsOf = ({ metadata }: KubeObject, except: RegExp): Record<string, string> =>
+  Object.fromEntries(
+    Object.entries(metadata.annotations ?? {}).filter(([key]) => !except.test(key) && key !== RESTORE_ANNOTATION),
+  );
+
+/** The owners that a StatefulSet's retention policy adds. They are deleted in a swap. */
+export const isWorkloadOwner = ({ kind }: { readonly kind: string }): boolean =>
+  ['StatefulSet', 'Deployment', 'Pod'].includes(kind);
+
+/** A claim that can take the place of this one, with any volume. */
+export function successorOf(claim: KubeObject): KubeObject {
+  const { metadata } = detached(claim);
+  const { volumeName: _, ...spec } = claim.spec;
+  const formerUids = uidsOf(claim).slice(-MAX_FORMER_UIDS).join();
+  const annotations = { ...annotationsOf(claim, OF_BINDING), [FORMER_UIDS_ANNOTATION]: formerUids };
+  const ownerReferences = (metadata.ownerReferences ?? []).filter((owner) => !isWorkloadOwner(owner));
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { ...metadata, annotations, ownerReferences },
+    spec,
+  };
+}
+
+export const withoutSource = ({ spec: { dataSource: _, dataSourceRef: __, ...spec }, ...claim }: KubeObject) =>
+  ({ ...claim, spec }) as KubeObject;
+
+/** The claim under its name out of service, where no deployment tool prunes it. */
+export function parkedClaim(claim: KubeObject, id: string): KubeObject {
+  const name = parkedName(nameOf(claim), id);
+  const metadata = { name, labels: { [VOLUME_SET_LABEL]: id }, annotations: annotationsOf(claim, OF_OWNER) };
+  return withoutSource({ ...claim, metadata });
+}
+
+export function bindingOf(claim: KubeObject, volume: KubeObject | null): Binding {
+  if (volume === null) return { claim: withoutSource(claim) };
+  const { capacity, persistentVolumeReclaimPolicy } = volume.spec;
+  const reclaimPolicy = volume.metadata.annotations?.[POLICY_ANNOTATION] ?? persistentVolumeReclaimPolicy;
+  const { resources } = claim.spec;
+  // After an expansion that has not finished, the claim asks for more than it could bind.
+  const [storage] = [resources.requests.storage, capacity.storage].sort(compareQuantity);
+  return {
+    claim: { ...claim, spec: { ...claim.spec, resources: { ...resources, requests: { storage } } } },
+    volume: { name: nameOf(volume), reclaimPolicy },
+  };
+}
+
+/** Whether a claim has to leave service when this set enters it. */
+export const displaces = ({ bindings, templates, workload }: VolumeSet, claim: string): boolean =>
+  bindings.some((each) => nameOf(each.claim) === claim) ||
+  templates.some((template) => isClaimOf(workload as unknown as StatefulSet, template, claim));
+
+/**
+ * The outgoing set's bindings, with the volumes that have entered service since it was recorded.
+ * @throws OperationError if a volume belongs to neither set
+ */
+export function withNewcomers({ outgoing, incoming }: Swap, inService: readonly Binding[]): readonly Binding[] {
+  const byName = ({ bindings }: VolumeSet) => new Map(bindings.map((each) => [nameOf(each.claim), each]));
+  const [leaving, entering] = [byName(outgoing), byName(incoming)];
+  for (const found of inService) {
+    const name = nameOf(found.claim);
+    const [old, next] = [leaving, entering].map((each) => each.get(name)?.volume?.name);
+    if (found.volume === undefined || [old, next].includes(found.volume.name)) continue;
+    if (old === undefined) leaving.set(name, found);
+    else if (next !== undefined)
+      throw new OperationError(
+        `claim ${name} was recreated with another volume, ${found.volume.name}. Save what you need from it, delete the claim, and try again`,
+      );
+  }
+  return [...leaving.values()];
+}
+
+export const parkedBindings = ({ bindings, id }: VolumeSet): readonly Binding[] =>
+  bindings.flatMap(({ claim, volume }) => (volume === undefined ? [] : { claim: parkedClaim(claim, id), volume }));

@@ -1,0 +1,121 @@
+// What has to hold before a workload is stopped for a swap.
+import {
+  CONFIG_MAPS,
+  PERSISTENT_VOLUME_CLAIMS,
+  PERSISTENT_VOLUMES,
+  STORAGE_CLASSES,
+  SUBJECT_ACCESS_REVIEWS,
+} from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, failedTo, OperationError } from '../../base/context.ts';
+import { nullIfMissing } from '../manifests.ts';
+import { podsIn } from '../pods/claims.ts';
+import { podsOf, referenceTo } from '../workload.ts';
+import { addressOf, nameOf } from './objects.ts';
+import { claimsIn, volumeOf } from './rebind.ts';
+import { claimsOfWorkload, holdersOf, typed } from './stop.ts';
+
+const REVIEWS = { ...SUBJECT_ACCESS_REVIEWS, resource: 'selfsubjectaccessreviews' };
+const ALL = ['get', 'list', 'create', 'patch', 'delete'];
+
+export async function missingPermission({ client }: Context, namespace: string): Promise<string | undefined> {
+  const needed = [
+    ...['get', 'patch'].map((verb) => ({ ...PERSISTENT_VOLUMES, verb })),
+    { ...STORAGE_CLASSES, verb: 'get' },
+    ...ALL.map((verb) => ({ ...PERSISTENT_VOLUME_CLAIMS, namespace, verb })),
+    ...[...ALL, 'update'].map((verb) => ({ ...CONFIG_MAPS, namespace, verb })),
+  ];
+  const answers = await Promise.all(
+    needed.map((resourceAttributes) =>
+      client.create<KubeObject>(REVIEWS, {
+        ...{ apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview' },
+        spec: { resourceAttributes },
+      }),
+    ),
+  );
+  const denied = needed.find((_, index) => answers[index]!.status?.allowed !== true);
+  return denied && `you may not ${denied.verb} ${denied.resource}`;
+}
+
+export const classOf = async ({ client }: Context, { spec }: KubeObject): Promise<KubeObject | null> =>
+  spec.storageClassName ? client.get<KubeObject>(STORAGE_CLASSES, spec.storageClassName).catch(nullIfMissing) : null;
+
+type ClassParameters = Readonly<Record<string, string>>;
+
+/** NFS, SMB, EFS and local-path provisioners can derive a volume's directory from something other than its unique name. */
+const namesPaths = (parameters: ClassParameters): boolean =>
+  parameters.reuseAccessPoint === 'true' ||
+  parameters.ensureUniqueDirectory === 'false' ||
+  Object.entries(parameters).some(
+    ([key, value]) => /^(pathPattern|subDir)$/i.test(key) && !/\bPVName\b|\bpv\.metadata\.name\b/.test(value),
+  );
+
+/** Why these claims cannot be given new volumes, if that is so. */
+export async function whyNoNewVolumes(context: Context, namespace: string, claims: readonly KubeObject[]) {
+  const missing = await missingPermission(context, namespace);
+  if (missing !== undefined) return missing;
+  for (const claim of claims) {
+    const { provisioner, parameters } = (await classOf(context, claim)) ?? ({} as KubeObject);
+    if (provisioner === undefined || provisioner === 'kubernetes.io/no-provisioner' || claim.spec.selector)
+      return `claim ${nameOf(claim)} has no provisioner`;
+    if (namesPaths((parameters ?? {}) as ClassParameters))
+      return `the class of claim ${nameOf(claim)} could give two volumes the same directory`;
+    const volume = await volumeOf(context, claim);
+    if (volume !== null && volume.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] === undefined)
+      return `claim ${nameOf(claim)} has a static volume`;
+  }
+  return undefined;
+}
+
+/** @throws OperationError if stopping the workload would complete the deletion of one of these claims */
+export function checkNotTerminating(workload: KubeObject | null, claims: readonly KubeObject[]): void {
+  const doomed =
+    workload && claimsOfWorkload(typed(workload), claims).find(({ metadata }) => metadata.deletionTimestamp);
+  if (doomed)
+    throw new OperationError(
+      `claim ${nameOf(doomed)} is being deleted, and would go as soon as ${referenceTo(typed(workload))} stops. Nothing was changed. See: perdure why pvc/${nameOf(doomed)} -n ${doomed.metadata.namespace}`,
+    );
+}
+
+/** `isLeftOver`: pods that are deleted first. @throws OperationError if the swap of these claims would lose data or get stuck */
+export async function checkSwappable(
+  context: Context,
+  namespace: string,
+  workload: KubeObject | null,
+  names: readonly string[],
+  isLeftOver: (pod: KubeObject) => boolean = () => false,
+): Promise<void> {
+  const { client } = context;
+  const [claims, pods] = [await claimsIn(context, namespace), await podsIn(context, namespace)];
+  checkNotTerminating(
+    workload,
+    claims.filter((each) => !names.includes(nameOf(each))),
+  );
+  const own = workload === null ? [] : podsOf(typed(workload), pods);
+  const others = pods.filter(
+    (pod) => !own.includes(pod) && !pod.metadata.deletionTimestamp && !isLeftOver(pod as unknown as KubeObject),
+  );
+  const refuse = (reason: string): never => {
+    throw new OperationError(`${reason}. Nothing was changed`);
+  };
+  const mayDelete = (object: KubeObject): Promise<unknown> =>
+    client
+      .delete(addressOf(object, namespace), nameOf(object), { dryRun: true })
+      .catch(failedTo(context, `nothing was changed, because ${object.kind} ${nameOf(object)} cannot be recreated`));
+  for (const claim of claims.filter((each) => names.includes(nameOf(each)))) {
+    const name = nameOf(claim);
+    const [other] = holdersOf([name], others);
+    if (other !== undefined) refuse(`pod ${other.metadata.name} also uses claim ${name}. Delete it first`);
+    const finalizer = claim.metadata.finalizers?.find((each) => each !== 'kubernetes.io/pvc-protection');
+    if (finalizer !== undefined) refuse(`claim ${name} has to be recreated, and has the finalizer ${finalizer}`);
+    const volume = await volumeOf(context, claim);
+    if (volume?.metadata.deletionTimestamp)
+      refuse(`PersistentVolume ${nameOf(volume)} is being deleted, and would go as soon as claim ${name} does`);
+    await mayDelete({ ...claim, apiVersion: 'v1', kind: 'PersistentVolumeClaim' });
+  }
+  if (workload === null) return;
+  const [finalizer] = workload.metadata.finalizers ?? [];
+  if (finalizer !== undefined)
+    refuse(`${referenceTo(typed(workload))} has to be recreated, and has the finalizer ${finalizer}`);
+  await mayDelete(workload);
+}

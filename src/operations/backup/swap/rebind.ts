@@ -1,0 +1,146 @@
+// Moves PersistentVolumes between claims. Each function can be interrupted after any write and called again.
+import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, OperationError } from '../../base/context.ts';
+import { listed } from '../../base/text.ts';
+import { nullIfMissing } from '../manifests.ts';
+import { claimIn } from '../pods/claims.ts';
+import { until } from '../pods/wait.ts';
+import { POLICY_ANNOTATION } from './bindings.ts';
+import { nameOf, restoreManagers } from './objects.ts';
+import { type Binding, parkedName, type VolumeSet } from './volume-set.ts';
+
+const REBIND_MS = 90_000;
+
+export const claimsIn = async ({ client }: Context, namespace: string): Promise<readonly KubeObject[]> =>
+  (await client.list<KubeObject>({ ...PERSISTENT_VOLUME_CLAIMS, namespace })).items;
+
+export const volumeNamed = async ({ client }: Context, name: string | undefined): Promise<KubeObject | null> =>
+  name ? client.get<KubeObject>(PERSISTENT_VOLUMES, name).catch(nullIfMissing) : null;
+
+const areBound = (claim: KubeObject | null | undefined, volume: KubeObject | null): boolean =>
+  !!claim && !!volume && claim.spec.volumeName === nameOf(volume) && volume.spec.claimRef?.uid === claim.metadata.uid;
+
+/** Null if the claim is pending, or has lost its volume. */
+export async function volumeOf(context: Context, claim: KubeObject): Promise<KubeObject | null> {
+  const volume = await volumeNamed(context, claim.spec.volumeName);
+  return areBound(claim, volume) ? volume : null;
+}
+
+/** Why a volume of the set is no longer its own, or null. */
+export async function whyLost(context: Context, { namespace, id }: VolumeSet, { claim, volume }: Binding) {
+  if (volume === undefined) return null;
+  const live = await volumeNamed(context, volume.name);
+  if (live === null) return 'no longer exists';
+  const { claimRef: holder, persistentVolumeReclaimPolicy: policy } = live.spec;
+  if (live.metadata.deletionTimestamp || (policy !== 'Retain' && live.status?.phase !== 'Bound'))
+    return 'is being deleted';
+  const isOwn = holder?.namespace === namespace && [nameOf(claim), parkedName(nameOf(claim), id)].includes(holder.name);
+  return isOwn ? null : 'was given to another claim';
+}
+
+/** From here on, the volumes outlive their claims. */
+export async function retain(context: Context, bindings: readonly Binding[]): Promise<void> {
+  for (const { name, reclaimPolicy } of bindings.flatMap(({ volume }) => volume ?? [])) {
+    if ((await volumeNamed(context, name))?.spec.persistentVolumeReclaimPolicy === 'Retain') continue;
+    const { spec } = await context.client.patch<KubeObject>(PERSISTENT_VOLUMES, name, 'merge', {
+      metadata: { annotations: { [POLICY_ANNOTATION]: reclaimPolicy } },
+      spec: { persistentVolumeReclaimPolicy: 'Retain' },
+    });
+    if (spec.persistentVolumeReclaimPolicy !== 'Retain')
+      throw new OperationError(`an admission policy does not let PersistentVolume ${name} be retained`);
+  }
+}
+
+/** Undoes `retain`, for volumes whose claims will hold them. */
+export async function restorePolicies(
+  context: Context,
+  namespace: string,
+  bindings: readonly Binding[],
+): Promise<void> {
+  for (const { claim, volume } of bindings) {
+    const [holder, live] = [await claimIn(context, namespace, nameOf(claim)), await volumeNamed(context, volume?.name)];
+    const policy = live?.metadata.annotations?.[POLICY_ANNOTATION];
+    if (policy === undefined || !areBound(holder, live) || holder?.metadata.deletionTimestamp) continue;
+    await context.client.patch(PERSISTENT_VOLUMES, nameOf(live!), 'merge', {
+      metadata: { annotations: { [POLICY_ANNOTATION]: null } },
+      spec: { persistentVolumeReclaimPolicy: policy },
+    });
+  }
+}
+
+/** Reserves each volume for its new claim, and returns the claims that are in the way. */
+async function reserve(context: Context, namespace: string, bindings: readonly Binding[]) {
+  const claims = await claimsIn(context, namespace);
+  const obsolete = new Set<KubeObject>();
+  for (const { claim, volume } of bindings) {
+    const name = nameOf(claim);
+    const holder = claims.find((each) => nameOf(each) === name);
+    const isSettled =
+      areBound(holder, await volumeNamed(context, volume?.name)) &&
+      holder?.status?.phase === 'Bound' &&
+      !holder.metadata.deletionTimestamp;
+    if (holder !== undefined && (await volumeOf(context, holder)) === null) obsolete.add(holder);
+    if (volume === undefined) continue;
+    for (const each of claims)
+      if (each.spec.volumeName === volume.name && !(isSettled && each === holder)) obsolete.add(each);
+    if (isSettled) continue;
+    // Before any claim goes: one that a controller recreates then binds this volume, and not an empty one.
+    const claimRef = { namespace, name, uid: null, resourceVersion: null };
+    await context.client.patch(PERSISTENT_VOLUMES, volume.name, 'merge', { spec: { claimRef } });
+  }
+  return [...obsolete];
+}
+
+/** Creates the claim unless it exists, and returns whether it has its volume. */
+async function bind(context: Context, namespace: string, { claim, volume }: Binding): Promise<boolean> {
+  const { client } = context;
+  const holder =
+    (await claimIn(context, namespace, nameOf(claim))) ??
+    (await client.create<KubeObject>(
+      { ...PERSISTENT_VOLUME_CLAIMS, namespace },
+      { ...claim, spec: { ...claim.spec, volumeName: volume?.name } },
+    ));
+  if (volume === undefined) return true;
+  const live = await client.get<KubeObject>(PERSISTENT_VOLUMES, volume.name);
+  // The volume may have been bound again to the obsolete claim of the same name.
+  if (![undefined, holder.metadata.uid].includes(live.spec.claimRef?.uid))
+    await client.patch(PERSISTENT_VOLUMES, volume.name, 'merge', { spec: { claimRef: { uid: null } } });
+  return areBound(holder, live) && [holder, live].every(({ status }) => status?.phase === 'Bound');
+}
+
+/**
+ * Gives each claim its volume. It deletes only claims that have no volume, or one of these, which it retains first.
+ * `keepStopped` is called while claims are being deleted: a pod would hold them.
+ */
+export async function rebind(
+  context: Context,
+  namespace: string,
+  bindings: readonly Binding[],
+  keepStopped: () => Promise<void>,
+): Promise<void> {
+  await retain(context, bindings);
+  const obsolete = await reserve(context, namespace, bindings);
+  const uids = obsolete.map(({ metadata }) => metadata.uid);
+  for (const { name = '', uid = '' } of obsolete.map(({ metadata }) => metadata))
+    await context.client
+      .delete({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name, { preconditions: { uid } })
+      .catch(nullIfMissing);
+  const areGone = async (): Promise<boolean> => {
+    const left = (await claimsIn(context, namespace)).filter(({ metadata }) => uids.includes(metadata.uid));
+    if (left.length === 0) return true;
+    await keepStopped();
+    throw new Error(`a pod or a finalizer holds ${listed(left.map(nameOf))}`);
+  };
+  await until(context, 'the former claims are gone', areGone, REBIND_MS);
+  // A quota takes a moment to notice the deletions, so errors are retried.
+  const allBound = async (): Promise<boolean> => {
+    const pending: string[] = [];
+    for (const each of bindings) if (!(await bind(context, namespace, each))) pending.push(nameOf(each.claim));
+    if (pending.length > 0) throw new Error(`waiting for ${listed(pending)}`);
+    return true;
+  };
+  await until(context, 'the claims are bound', allBound, REBIND_MS);
+  for (const { claim } of bindings) await restoreManagers(context, namespace, claim);
+  await restorePolicies(context, namespace, bindings);
+}

@@ -1,0 +1,83 @@
+// Stops and deletes a workload, and none of its claims.
+import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, failedTo, OperationError } from '../../base/context.ts';
+import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { listed, namesOf } from '../../base/text.ts';
+import { nullIfMissing } from '../manifests.ts';
+import { podsIn } from '../pods/claims.ts';
+import { until } from '../pods/wait.ts';
+import { volumesOf } from '../proof/volumes.ts';
+import { claimsFor } from '../volumes/select.ts';
+import { isDeployment, podsOf, referenceTo } from '../workload.ts';
+import { isWorkloadOwner } from './bindings.ts';
+import { addressOf, liveVersionOf, nameOf } from './objects.ts';
+import { claimsIn } from './rebind.ts';
+
+const RETAIN = { whenDeleted: 'Retain', whenScaled: 'Retain' };
+/** In addition to the grace periods. */
+const STOP_MS = 2 * 60_000;
+
+export const typed = (workload: KubeObject): StatefulSet => workload as unknown as StatefulSet;
+
+export const graceMsOf = ({ spec }: StatefulSet): number =>
+  1000 * (spec.template.spec.terminationGracePeriodSeconds ?? 30);
+
+export const claimsOfWorkload = (set: StatefulSet, claims: readonly KubeObject[]): readonly KubeObject[] =>
+  volumesOf(set, '').flatMap((volume) => claimsFor(set, volume, claims));
+
+/** The pods that keep these claims from being deleted. Pods that have ended do too. */
+export const holdersOf = (claims: readonly string[], pods: readonly Pod[]): readonly Pod[] =>
+  pods.filter(({ spec }) =>
+    spec.volumes?.some(({ persistentVolumeClaim }) => claims.includes(persistentVolumeClaim?.claimName ?? '')),
+  );
+
+/** A retention policy of `Delete` makes the set or its pods own the claims. */
+async function disownClaims(context: Context, namespace: string, workload: KubeObject): Promise<void> {
+  const { client } = context;
+  if (Object.values(workload.spec.persistentVolumeClaimRetentionPolicy ?? {}).includes('Delete'))
+    await client.patch(addressOf(workload, namespace), nameOf(workload), 'merge', {
+      spec: { persistentVolumeClaimRetentionPolicy: RETAIN },
+    });
+  await until(context, 'its controller has seen its retention policy', async () => {
+    const live = isDeployment(workload) ? null : await liveVersionOf(context, namespace, workload);
+    return live === null || live.status?.observedGeneration === live.metadata.generation;
+  });
+  for (const { metadata } of claimsOfWorkload(typed(workload), await claimsIn(context, namespace)))
+    if (metadata.ownerReferences?.some(isWorkloadOwner))
+      await client.patch({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, metadata.name ?? '', 'merge', {
+        metadata: { ownerReferences: metadata.ownerReferences.filter((owner) => !isWorkloadOwner(owner)) },
+      });
+}
+
+/** Scales a workload to zero, and waits for its pods to end. */
+export async function stopWorkload(context: Context, namespace: string, workload: KubeObject): Promise<void> {
+  const set = typed(workload);
+  await disownClaims(context, namespace, workload);
+  const policy = !isDeployment(set) && { persistentVolumeClaimRetentionPolicy: RETAIN };
+  await context.client
+    .patch(addressOf(workload, namespace), nameOf(workload), 'merge', { spec: { replicas: 0, ...policy } })
+    .catch(failedTo(context, `${referenceTo(set)} could not be stopped`));
+  let isScaledUp = false;
+  const hasStopped = async (): Promise<boolean> => {
+    isScaledUp = ((await liveVersionOf(context, namespace, workload))?.spec.replicas ?? 0) > 0;
+    const left = namesOf(podsOf(set, await podsIn(context, namespace)));
+    if (isScaledUp || left.length === 0) return true;
+    throw new Error(`perdure why pod/${left.at(-1)} -n ${namespace} explains what holds ${listed(left)}`);
+  };
+  const withinMs = STOP_MS + graceMsOf(set) * (workload.status?.replicas || 1);
+  await until(context, `${referenceTo(set)} has stopped`, hasStopped, withinMs);
+  if (isScaledUp)
+    throw new OperationError(
+      `${referenceTo(set)} was scaled up again. Suspend its autoscaler, operator or GitOps controller first`,
+    );
+}
+
+export async function deleteWorkload(context: Context, namespace: string, workload: KubeObject): Promise<void> {
+  const address = addressOf(workload, namespace);
+  await context.client.delete(address, nameOf(workload), { propagationPolicy: 'Background' }).catch(nullIfMissing);
+  // A GitOps controller may recreate it at once.
+  const isGone = async (): Promise<boolean> =>
+    (await liveVersionOf(context, namespace, workload))?.metadata.uid !== workload.metadata.uid;
+  await until(context, `${referenceTo(typed(workload))} is gone`, isGone);
+}

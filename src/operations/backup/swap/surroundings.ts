@@ -1,0 +1,90 @@
+// Reads what a helper pod has to know about the workload that it runs beside.
+import { matchesNodeTerms, type NodeTerm } from '../../../api/shared/node-selector.ts';
+import { NODES, SERVICES } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import type { Context } from '../../base/context.ts';
+import { isNodeReady } from '../../base/facts/node-facts.ts';
+import type { Node, StatefulSet } from '../../base/observed.ts';
+import { namesOf } from '../../base/text.ts';
+import { isServiceOf, unlessForbidden } from '../manifests.ts';
+import { podsIn } from '../pods/claims.ts';
+import { volumesOf } from '../proof/volumes.ts';
+import { podsOf } from '../workload.ts';
+import type { Site, Surroundings } from './beside.ts';
+import { nameOf } from './objects.ts';
+import { classOf } from './preflight.ts';
+import { claimsIn, volumeOf } from './rebind.ts';
+import { claimsOfWorkload } from './stop.ts';
+
+/** `nodes`: null if they may not be listed. */
+async function siteOf(
+  context: Context,
+  claims: readonly KubeObject[],
+  replaced: readonly string[],
+  nodes: readonly KubeObject[] | null,
+): Promise<Site> {
+  const [all, staying]: [NodeTerm[][], NodeTerm[][]] = [[], []];
+  let hasVolume = false;
+  for (const claim of claims) {
+    const isReplaced = replaced.includes(nameOf(claim));
+    // The provisioner of such a class chooses the place by itself.
+    if (isReplaced && (await classOf(context, claim))?.volumeBindingMode !== 'WaitForFirstConsumer')
+      return { required: [], isMembersOwn: true };
+    const volume = await volumeOf(context, claim);
+    hasVolume ||= volume !== null;
+    const terms = volume?.spec.nodeAffinity?.required?.nodeSelectorTerms;
+    if (terms !== undefined) for (const list of isReplaced ? [all] : [all, staying]) list.push(terms);
+  }
+  const fits = (node: KubeObject): boolean =>
+    isNodeReady(node as unknown as Node) &&
+    !node.spec?.unschedulable &&
+    all.every((terms) => matchesNodeTerms(terms, { name: nameOf(node), labels: node.metadata.labels ?? {} }));
+  const isMembersOwn = hasVolume && (nodes?.some(fits) ?? true);
+  return { required: isMembersOwn ? all : staying, isMembersOwn };
+}
+
+async function hostnamesOf(context: Context, running: StatefulSet): Promise<readonly string[]> {
+  const { namespace = '' } = running.metadata;
+  const { serviceName, template } = running.spec;
+  const pods = podsOf(running, await podsIn(context, namespace));
+  const services = await context.client.list<KubeObject>({ ...SERVICES, namespace }).catch(unlessForbidden);
+  const names = [
+    ...namesOf(services?.items.filter((each) => isServiceOf(running, pods, each)) ?? []),
+    ...(serviceName ? namesOf(pods).map((pod) => `${pod}.${serviceName}`) : []),
+  ];
+  const domains = new Set([
+    '.svc.cluster.local',
+    ...(JSON.stringify(template).match(/\.svc(\.[a-z\d]+(-+[a-z\d]+)*)+/g) ?? []),
+  ]);
+  return names.flatMap((name) => [name, ...['', '.svc', ...domains].map((suffix) => `${name}.${namespace}${suffix}`)]);
+}
+
+/** `set`: the workload that will use the new volumes. `replaced`: the claims that get them. */
+export async function surroundingsOf(
+  context: Context,
+  set: StatefulSet,
+  running: StatefulSet | null,
+  replaced: readonly string[],
+): Promise<Omit<Surroundings, 'standIns'>> {
+  const claims = claimsOfWorkload(set, await claimsIn(context, set.metadata.namespace ?? ''));
+  const nodes = (await context.client.list<KubeObject>(NODES).catch(unlessForbidden))?.items ?? null;
+  const sites = new Map<string, Site>();
+  for (const name of replaced) {
+    const member = `${set.metadata.name}-${/\d+$/.exec(name)?.[0] ?? set.spec.ordinals?.start ?? 0}`;
+    const mounted = volumesOf(set, member).map(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName);
+    sites.set(
+      name,
+      await siteOf(
+        context,
+        claims.filter((each) => mounted.includes(nameOf(each))),
+        replaced,
+        nodes,
+      ),
+    );
+  }
+  const unavailable = claims
+    .filter(({ spec }) => !spec.accessModes.some((mode: string) => mode.endsWith('Many')))
+    .map(nameOf)
+    .filter((name) => !replaced.includes(name));
+  return { set, sites, unavailable, hostnames: running === null ? [] : await hostnamesOf(context, running) };
+}

@@ -1,0 +1,199 @@
+// Exchanges the volumes of a workload for another set. No volume is deleted or written to, and an interrupted swap can be run again in
+// either direction, because both sets are recorded before it begins.
+import { deepEqual } from '../../../base/json.ts';
+import { nameSuffix } from '../../../base/random.ts';
+import { rfc3339Micro } from '../../../base/time.ts';
+import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, OperationError } from '../../base/context.ts';
+import { listed, namesOf } from '../../base/text.ts';
+import { leaderRecords } from '../leader-records.ts';
+import { nullIfMissing } from '../manifests.ts';
+import { podsIn } from '../pods/claims.ts';
+import { until, untilGone } from '../pods/wait.ts';
+import { workloadOf } from '../source.ts';
+import { bindingOf, displaces, parkedBindings, successorOf, withNewcomers } from './bindings.ts';
+import { addressOf, detached, liveVersionOf, nameOf, putObject, restoreManagers } from './objects.ts';
+import { checkSwappable } from './preflight.ts';
+import { claimsIn, rebind, restorePolicies, retain, volumeOf, whyLost } from './rebind.ts';
+import { deleteWorkload, holdersOf, stopWorkload, typed } from './stop.ts';
+import {
+  type Binding,
+  commandFor,
+  createSet,
+  forgetSet,
+  objectsOf,
+  type Swap,
+  setName,
+  setsIn,
+  unfinishedSwap,
+  updateSet,
+  VOLUME_SET_LABEL,
+  type VolumeSet,
+} from './volume-set.ts';
+
+const UNUSED_MS = 60_000;
+
+export const newSetId = ({ random }: Context, age: 'old' | 'new'): string => `${nameSuffix(random, 5)}-${age}`;
+
+async function displacedBy(context: Context, incoming: VolumeSet): Promise<readonly Binding[]> {
+  const claims = (await claimsIn(context, incoming.namespace)).filter((each) => displaces(incoming, nameOf(each)));
+  return Promise.all(claims.map(async (each) => bindingOf(successorOf(each), await volumeOf(context, each))));
+}
+
+/** Records what is in service as the set that `incoming` replaces. `objects`: those that will be overwritten. */
+export async function recordOutgoing(
+  context: Context,
+  incoming: VolumeSet,
+  { objects, ...details }: Pick<VolumeSet, 'id' | 'reason' | 'objects' | 'memoryCopy'>,
+): Promise<VolumeSet> {
+  const { namespace, templates, workload } = incoming;
+  const current = await liveVersionOf(context, namespace, workload);
+  const bindings = await displacedBy(context, incoming);
+  await checkSwappable(
+    context,
+    namespace,
+    current,
+    bindings.map(({ claim }) => nameOf(claim)),
+  );
+  const overwritten = await Promise.all(objects.map((each) => liveVersionOf(context, namespace, each)));
+  const outgoing = {
+    ...{ namespace, createdAt: rfc3339Micro(context.clock.now()), ...details, templates, bindings },
+    ...{ workload: detached(current ?? workload), workloadUid: current?.metadata.uid, replacedBy: incoming.id },
+    objects: overwritten.flatMap((each) => (each === null ? [] : detached(each))),
+  };
+  await createSet(context, outgoing);
+  return outgoing;
+}
+
+async function checkWhole(context: Context, set: VolumeSet): Promise<void> {
+  for (const binding of set.bindings) {
+    const reason = await whyLost(context, set, binding);
+    if (reason !== null)
+      throw new OperationError(
+        `volume set ${setName(set)} is incomplete: PersistentVolume ${binding.volume?.name}, for claim ${nameOf(binding.claim)}, ${reason}`,
+      );
+  }
+}
+
+/** The outgoing set as it is now. A volume that it has lost must not block the way to the other set. */
+async function refreshed(context: Context, { outgoing, incoming }: Swap): Promise<VolumeSet> {
+  const remaining: Binding[] = [];
+  for (const each of outgoing.bindings)
+    remaining.push((await whyLost(context, outgoing, each)) === null ? each : { claim: each.claim });
+  const swap = { incoming, outgoing: { ...outgoing, bindings: remaining } };
+  return { ...outgoing, bindings: withNewcomers(swap, await displacedBy(context, incoming)) };
+}
+
+/** Stops and deletes the workload, and swaps its volumes. The caller starts it again, and forgets the incoming set. */
+export async function swapVolumes(context: Context, swap: Swap): Promise<VolumeSet> {
+  const { incoming } = swap;
+  const { namespace, workload } = incoming;
+  await checkWhole(context, incoming);
+  let outgoing = await refreshed(context, swap);
+  // A claim that is being deleted would take its volume with it as soon as its pod stops.
+  await retain(context, [...outgoing.bindings, ...incoming.bindings]);
+  const current = await liveVersionOf(context, namespace, workload);
+  if (current !== null) await stopWorkload(context, namespace, current);
+  outgoing = await refreshed(context, { incoming, outgoing });
+  const bindings = [...incoming.bindings, ...parkedBindings(outgoing)];
+  const names = [...bindings, ...outgoing.bindings, ...parkedBindings(incoming)].map(({ claim }) => nameOf(claim));
+  const areUnused = async (): Promise<boolean> => {
+    const holders = namesOf(holdersOf(names, await podsIn(context, namespace)));
+    if (holders.length > 0) throw new Error(`delete ${listed(holders)}`);
+    return true;
+  };
+  await until(context, 'no pod uses the claims', areUnused, UNUSED_MS);
+
+  const records = await leaderRecords(context, { namespace, ...(await workloadOf(context, typed(workload))) });
+  if (records.length > 0 && current !== null && current.metadata.uid === outgoing.workloadUid)
+    outgoing = { ...outgoing, leaderRecords: records.map(({ object }) => detached(object)) };
+  if (!deepEqual(outgoing, swap.outgoing)) await updateSet(context, outgoing);
+  // With a new UID, the workload never adds to the archived log of other data.
+  if (current !== null) await deleteWorkload(context, namespace, current);
+  for (const { target, object } of records) await context.client.delete(target, nameOf(object)).catch(nullIfMissing);
+  const keepStopped = async (): Promise<void> => {
+    const recreated = await liveVersionOf(context, namespace, workload);
+    if (recreated === null) return;
+    await stopWorkload(context, namespace, recreated);
+    await deleteWorkload(context, namespace, recreated);
+  };
+  await rebind(context, namespace, bindings, keepStopped);
+  // What is left of the incoming set are the claims that never got a volume.
+  await deleteClaims(context, incoming);
+  return outgoing;
+}
+
+/** Deletes the claims that a set has out of service, and returns their names. */
+export async function deleteClaims(context: Context, { namespace, id }: VolumeSet): Promise<readonly string[]> {
+  const claims = { ...PERSISTENT_VOLUME_CLAIMS, namespace };
+  const { items } = await context.client.list<KubeObject>(claims, { labelSelector: `${VOLUME_SET_LABEL}=${id}` });
+  for (const { name = '', uid = '' } of items.map(({ metadata }) => metadata))
+    await context.client.delete(claims, name, { preconditions: { uid } }).catch(nullIfMissing);
+  for (const claim of items) await untilGone(context, claims, nameOf(claim));
+  return items.map(nameOf);
+}
+
+/** Deletes a set that is not in service, and returns the names of its claims. */
+export async function releaseSet(context: Context, set: VolumeSet): Promise<readonly string[]> {
+  await restorePolicies(context, set.namespace, parkedBindings(set));
+  const claims = await deleteClaims(context, set);
+  await forgetSet(context, set);
+  for (const { name, reclaimPolicy } of set.bindings.flatMap(({ volume }) => volume ?? []))
+    if (reclaimPolicy === 'Retain')
+      context.warn(`PersistentVolume ${name} remains, because its reclaim policy is Retain`);
+  return claims;
+}
+
+/** Whether a swap has at most scaled this set's workload down. */
+async function isInPlace(
+  context: Context,
+  { namespace, workload, workloadUid, bindings }: VolumeSet,
+): Promise<boolean> {
+  const current = await liveVersionOf(context, namespace, workload);
+  if (current === null || current.metadata.uid !== workloadUid || current.metadata.deletionTimestamp) return false;
+  const claims = (await claimsIn(context, namespace)).filter(({ metadata }) => !metadata.deletionTimestamp);
+  return bindings.every(({ volume }) => !volume || claims.some(({ spec }) => spec.volumeName === volume.name));
+}
+
+async function scaleBack(context: Context, { outgoing, incoming }: Swap): Promise<void> {
+  const { namespace, workload } = incoming;
+  const { persistentVolumeClaimRetentionPolicy } = workload.spec;
+  // A user may have scaled it up since.
+  const replicas = (await liveVersionOf(context, namespace, workload))?.spec.replicas || workload.spec.replicas;
+  await context.client.patch(addressOf(workload, namespace), nameOf(workload), 'merge', {
+    spec: { replicas, persistentVolumeClaimRetentionPolicy },
+  });
+  await restoreManagers(context, namespace, workload);
+  await restorePolicies(context, namespace, [...incoming.bindings, ...parkedBindings(outgoing)]);
+}
+
+/**
+ * Puts a set into service, with the workload and configuration that it ran with, and returns the set that is kept in its place.
+ * `reason` is recorded with that one. The caller holds the workload's lock.
+ */
+export async function useSet(context: Context, incoming: VolumeSet, reason: string): Promise<VolumeSet | undefined> {
+  const { namespace, workload } = incoming;
+  const unfinished = unfinishedSwap(await setsIn(context, namespace), nameOf(workload));
+  const others = Object.values<VolumeSet>({ ...unfinished }).filter(({ id }) => id !== incoming.id);
+  if (others.length > 1)
+    throw new OperationError(`another swap is unfinished. Undo it first: ${commandFor('use', unfinished!.outgoing)}`);
+  await checkWhole(context, incoming);
+  const objects = await objectsOf(context, incoming);
+  let outgoing =
+    others[0] ?? (await recordOutgoing(context, incoming, { reason, objects, id: newSetId(context, 'old') }));
+  if (await isInPlace(context, incoming)) await scaleBack(context, { outgoing, incoming });
+  else {
+    // Someone else has recreated the workload, which may have run on these volumes.
+    if (outgoing.isUnused && (await liveVersionOf(context, namespace, workload)) !== null)
+      outgoing = await updateSet(context, { ...outgoing, isUnused: false });
+    outgoing = await swapVolumes(context, { outgoing, incoming });
+    const started = incoming.workloadUid === undefined ? [] : [workload];
+    for (const each of [...objects, ...(incoming.leaderRecords ?? []), ...started])
+      await putObject(context, namespace, each);
+  }
+  await forgetSet(context, incoming);
+  if (!outgoing.isUnused) return outgoing;
+  await releaseSet(context, outgoing);
+  return undefined;
+}

@@ -1,0 +1,128 @@
+// A volume set is one version of a workload's data that is not in service: its claims under other names, and a record of how it ran.
+import { parsedObject } from '../../../base/json.ts';
+import { CONFIG_MAPS, SECRETS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, OperationError } from '../../base/context.ts';
+import { nullIfMissing } from '../manifests.ts';
+import { nameOf } from './objects.ts';
+
+/** On the record, and on the claims, of a volume set: its `id`. */
+export const VOLUME_SET_LABEL = 'perdure.dev/volume-set';
+const FORMAT = 1;
+
+export interface Binding {
+  readonly claim: KubeObject;
+  /** Absent: the claim starts empty. */
+  readonly volume?: { readonly name: string; readonly reclaimPolicy: string } | undefined;
+}
+
+/** Stored in users' clusters: later releases have to read it. */
+export interface VolumeSet {
+  readonly namespace: string;
+  /** Such as `x7k2m-old`. It ends in a letter, so that no StatefulSet takes a claim with this suffix for its own. */
+  readonly id: string;
+  readonly createdAt: string;
+  readonly reason: string;
+  readonly workload: KubeObject;
+  /** Of the workload that ran on it. Absent if none existed. */
+  readonly workloadUid?: string | undefined;
+  /** No workload has run on it, so it holds nothing of the user's. */
+  readonly isUnused?: boolean;
+  /** With the names that the claims have in service. */
+  readonly bindings: readonly Binding[];
+  /** The volumeClaimTemplates that hold a replicated database. No member may keep such a claim from another set. */
+  readonly templates: readonly string[];
+  /** The ConfigMaps, Secrets and Services that its replacement overwrites. */
+  readonly objects: readonly KubeObject[];
+  /** Where its members had recorded their leader when they stopped. */
+  readonly leaderRecords?: readonly KubeObject[];
+  /** The address of a backup with data that the volumes may lack. */
+  readonly memoryCopy?: string | undefined;
+  /** The `id` of the set that replaces it. While both records exist, the swap is unfinished. */
+  readonly replacedBy?: string;
+}
+
+type Named = Pick<VolumeSet, 'id' | 'workload'>;
+
+/** The name that users give. */
+export const setName = ({ workload, id }: Named): string => `${nameOf(workload)}-${id}`;
+export const recordName = (set: Named): string => `perdure-volumes-${setName(set)}`;
+/** The name of a claim while its set is not in service. */
+export const parkedName = (claim: string, id: string): string => `${claim}-${id}`;
+
+export const commandFor = (verb: 'use' | 'release', set: VolumeSet): string =>
+  `perdure volumes ${verb} ${setName(set)} -n ${set.namespace}`;
+
+const isSecret = ({ kind }: KubeObject): boolean => kind === 'Secret';
+
+/** The record names Secrets; their content is in a Secret with the record's name. */
+export function recordOf(set: VolumeSet): KubeObject {
+  const objects = set.objects.map((each) =>
+    isSecret(each) ? { apiVersion: 'v1', kind: 'Secret', metadata: { name: nameOf(each) } } : each,
+  );
+  return {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: recordName(set), labels: { [VOLUME_SET_LABEL]: set.id } },
+    data: { set: JSON.stringify({ format: FORMAT, ...set, objects }) },
+  };
+}
+
+export async function createSet({ client }: Context, set: VolumeSet): Promise<void> {
+  const { namespace } = set;
+  const record = recordOf(set);
+  const secrets = set.objects.filter(isSecret);
+  if (secrets.length > 0) {
+    const data = { secrets: Buffer.from(JSON.stringify(secrets)).toString('base64') };
+    await client.create({ ...SECRETS, namespace }, { ...record, kind: 'Secret', data });
+  }
+  await client.create({ ...CONFIG_MAPS, namespace }, record);
+}
+
+export async function updateSet({ client }: Context, set: VolumeSet): Promise<VolumeSet> {
+  const { data } = recordOf(set);
+  await client.patch({ ...CONFIG_MAPS, namespace: set.namespace }, recordName(set), 'merge', { data });
+  return set;
+}
+
+/** Deletes only the record. */
+export async function forgetSet({ client }: Context, set: VolumeSet): Promise<void> {
+  for (const resource of [CONFIG_MAPS, ...(set.objects.some(isSecret) ? [SECRETS] : [])])
+    await client.delete({ ...resource, namespace: set.namespace }, recordName(set)).catch(nullIfMissing);
+}
+
+/** Its `objects`, with the content of Secrets. */
+export async function objectsOf({ client }: Context, set: VolumeSet): Promise<readonly KubeObject[]> {
+  if (!set.objects.some(isSecret)) return set.objects;
+  const { data } = await client.get<KubeObject>({ ...SECRETS, namespace: set.namespace }, recordName(set));
+  const secrets = JSON.parse(Buffer.from((data as { secrets: string }).secrets, 'base64').toString());
+  return [...set.objects.filter((each) => !isSecret(each)), ...secrets];
+}
+
+/** Oldest first. Without a namespace, those of all. */
+export async function setsIn({ client }: Context, namespace?: string): Promise<readonly VolumeSet[]> {
+  const where = { ...CONFIG_MAPS, ...(namespace !== undefined && { namespace }) };
+  const { items } = await client.list<KubeObject>(where, { labelSelector: VOLUME_SET_LABEL });
+  return items
+    .map(({ metadata, data }) => {
+      const set = parsedObject<VolumeSet & { format: number }>((data as { set?: string } | undefined)?.set ?? '');
+      if (set?.format !== FORMAT)
+        throw new OperationError(
+          `ConfigMap ${metadata.namespace}/${metadata.name} is damaged, or was written by a later version of Perdure`,
+        );
+      return { ...set, namespace: metadata.namespace } as VolumeSet;
+    })
+    .sort((a, b) => a.createdAt.localeCompare(b.createdAt));
+}
+
+export interface Swap {
+  readonly outgoing: VolumeSet;
+  readonly incoming: VolumeSet;
+}
+
+export function unfinishedSwap(sets: readonly VolumeSet[], workload: string): Swap | undefined {
+  const own = sets.filter((each) => nameOf(each.workload) === workload);
+  return own.flatMap((outgoing) =>
+    own.filter(({ id }) => id === outgoing.replacedBy).map((incoming) => ({ outgoing, incoming })),
+  )[0];
+}
