@@ -3,7 +3,7 @@ import { defineConfig } from 'vitest/config';
 export default defineConfig({
   test: {
     include: ['tests/troubles/**/*.test.ts'],
-    testTimeout: 3_600_000,
+    testTimeout: 3 * 3_600_000,
     hookTimeout: 900_000,
     maxConcurrency: Number(process.env.PERDURE_AT_ONCE ?? 6),
     disableConsoleIntercept: true,

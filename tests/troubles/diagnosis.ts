@@ -19,7 +19,7 @@ async function ask(stage: Stage, member: string) {
   return { state, codes, problems, error: new Error(`why says ${state} [${codes}]\n  members: ${reports}`) };
 }
 
-/** Returns the codes by which `why` names the trouble. Volume statistics take a while to arrive. */
+/** Returns the codes by which `why` names the trouble. Volume statistics and timeouts take a while to arrive. */
 export const namesTrouble = (stage: Stage, trouble: Trouble, { member, looksLike, isConfigured }: Situation) =>
   until(
     'why names the trouble',
@@ -29,7 +29,7 @@ export const namesTrouble = (stage: Stage, trouble: Trouble, { member, looksLike
       if ((state === 'fine' && !isConfigured) || named.length === 0) throw error;
       return named.join();
     },
-    trouble === 'full-disk' ? 70_000 : 5000,
+    trouble === 'full-disk' || stage.subject.slow ? 70_000 : 5000,
   );
 
 /** The policy is at rest and would let a member go, and `why` finds nothing wrong. */

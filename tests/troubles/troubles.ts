@@ -33,6 +33,7 @@ export const TROUBLES = {
   'no-leader': [
     'NoLeader',
     'MongoNoPrimary',
+    'KafkaNoController',
     'QueueWithoutLeader',
     'EtcdNoLeader',
     'SlotsNotServed',

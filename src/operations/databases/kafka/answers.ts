@@ -14,16 +14,22 @@ export interface Node {
   /** It adds itself to the quorum whenever it is not a voter. */
   readonly joinsQuorum: boolean;
   readonly epoch: number | null;
+  /** For how long its metadata log has not grown, if that is longer than an active controller allows. */
+  readonly stalledSeconds: number | null;
   readonly version: string | null;
   readonly recovering: boolean;
   readonly listening: boolean;
 }
 
+const STALL_MS = 15_000;
+
 export function parseNode(text: string): Node {
   const field = (name: string): string => new RegExp(`^${name}=(.*)$`, 'm').exec(text)?.[1] ?? '';
   if (!/^\d+$/.test(field('id'))) throw new Error('the server configuration has no numeric node.id');
+  const [age, idleMs] = [Number(field('metadataAge')), Number(field('idleInterval') || 500)];
   return {
     id: Number(field('id')),
+    stalledSeconds: idleMs > 0 && age * 1000 > idleMs + STALL_MS ? age : null,
     cluster: field('cluster') || null,
     isBroker: field('roles').includes('broker'),
     isController: field('roles').includes('controller'),

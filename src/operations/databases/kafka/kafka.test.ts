@@ -7,7 +7,7 @@ import { kafka } from './profile.ts';
 import features from './testing/features.txt?raw' with { type: 'text' };
 import quorum from './testing/quorum.txt?raw' with { type: 'text' };
 import topics from './testing/topics.txt?raw' with { type: 'text' };
-import { reportOf, whyUnknownStays } from './verdicts.ts';
+import { reportOf, whyQueryFailed, whyUnknownStays } from './verdicts.ts';
 
 const nodeText = (id: number) =>
   `id=${id}\nroles=broker${id < 100 ? ',controller' : ''}\nminInSync=2\nlistening=true\n`;
@@ -200,4 +200,14 @@ describe("Kafka's driver", () => {
     const reports = await kafka.driver.observe(recorded({ 'describe --replication': '' }).session);
     expect(reports['kafka-0'].mayStop.why.reason).toBe('KafkaQueryFailed');
   });
+});
+
+it.each([
+  ['metadataAge=40', 'KafkaNoController'],
+  ['metadataAge=1', 'KafkaQueryFailed'],
+  ['metadataAge=40\nidleInterval=0', 'KafkaQueryFailed'],
+  ['', 'KafkaQueryFailed'],
+])('blames a failed query on the controllers only if every metadata log has stalled: %j', (second, reason) => {
+  const nodes = ['metadataAge=60', second].map((lines, id) => parseNode(`${nodeText(id)}${lines}\n`));
+  expect(whyQueryFailed(nodes, 'timed out').reason).toBe(reason);
 });

@@ -4,8 +4,7 @@ import type { Driver, Report } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
 import { afterLeave, afterRollout, cancelDrain, drain } from './actions.ts';
 import { Client } from './client.ts';
-import { KAFKA_REASONS as WHY } from './reasons.ts';
-import { ownReport, reportOf, whyUnknownStays } from './verdicts.ts';
+import { ownReport, reportOf, whyQueryFailed, whyUnknownStays } from './verdicts.ts';
 
 const observe: Driver['observe'] = async (session) => {
   const client = await Client.of(session);
@@ -16,7 +15,7 @@ const observe: Driver['observe'] = async (session) => {
   const reports: Record<string, Report> = {};
   for (const [name, node] of client.nodes) {
     if (cluster instanceof Error) {
-      const unknown = unless(WHY.KafkaQueryFailed({ error: cluster.message }));
+      const unknown = unless(whyQueryFailed([...client.nodes.values()], cluster.message));
       reports[name] = { ...ownReport(node), healthy: unknown, mayStop: unknown, mayLeave: unknown };
     } else reports[name] = { ...reportOf(node, cluster), format };
   }

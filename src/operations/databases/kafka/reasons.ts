@@ -6,6 +6,8 @@ const mebibytes = (bytes: number): string => `${Math.ceil(bytes / 2 ** 20)} MiB`
 
 export const KAFKA_REASONS = reasons({
   KafkaQueryFailed: (p: { error: string }) => `the state of the Kafka cluster is unknown: ${p.error}`,
+  KafkaNoController: (p: { seconds: number }) =>
+    `no node that responds follows an active controller: their metadata logs have not grown for ${p.seconds} s`,
   KafkaLoadingLogs: (p: { id: number }) => `broker ${p.id} is loading or recovering its logs`,
   KafkaNotListening: (p: { id: number }) => `node ${p.id} does not accept connections yet`,
   KafkaMetadataBehind: (p: { id: number }) => `node ${p.id} has not caught up with the active controller`,

@@ -155,3 +155,11 @@ export function reportOf(node: Node, cluster: Cluster): Report {
     ),
   };
 }
+
+/** Without an active controller, Kafka's tools only time out, so the nodes' own files have to show the cause. */
+export function whyQueryFailed(nodes: readonly Node[], error: string): Reason {
+  const stalls = nodes.flatMap(({ stalledSeconds }) => stalledSeconds ?? []);
+  return nodes.length > 0 && stalls.length === nodes.length
+    ? WHY.KafkaNoController({ seconds: Math.min(...stalls) })
+    : WHY.KafkaQueryFailed({ error });
+}
