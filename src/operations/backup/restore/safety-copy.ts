@@ -99,7 +99,7 @@ async function keepsDataOnClaims({ context, target }: Run, workload: Workload): 
   const { set, profile } = workload;
   if (profile?.backup?.save === redisBackup.save) return false;
   const surveyed = async (): Promise<boolean> => {
-    const { leader, member, commands } = await openSource(context, workload);
+    const { leader, member, commands } = await openSource({ ...context, report() {}, warn() {} }, workload);
     const container = containerFor(set, profile, leader.pod.spec.containers)!;
     const survey = commands.survey && (await surveyOf(member, commands.survey, container));
     return leader.facts.persistent !== false && areOnClaims(set, survey?.data);
