@@ -98,7 +98,8 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
       const shop = await install(`kill-${index}`, test);
       const saved = await shop.save();
       for (;;) {
-        const [write, old] = [(count += STRIDE), await shop.write()];
+        count += STRIDE;
+        const [write, old] = [count, await shop.write()];
         if ((await shop.restore([], write)) !== null) return;
         kills++;
         expect((await shop.restore()).verified, `write ${write}`).toBe(true);
