@@ -68,6 +68,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
   ...keys('perdure.dev', 'label', 'Perdure', [
     ['role', 'Pod', '`leader`, `follower`', "The member's role, for Services to select.", 'data-policies.md#services-by-role'],
     ['mover', 'Pod', 'an ID', 'Marks a mover, and names its backup or restore.', 'volume-backups.md#movers'],
+    ['volume-set', 'PersistentVolumeClaim, ConfigMap, Secret', 'an ID', 'Marks volumes that are kept or being filled, and their record.', 'restore-in-place.md'],
     ['backup-schedule', 'Job, Pod', 'a UID', 'The BackupSchedule of a run.', 'backup-schedules.md'],
     ['task', 'Job, Pod', '`backup`, `log`, `test`', 'The task of a run.', 'backup-schedules.md'],
     ['restore-test-of', 'Namespace', 'a StatefulSet name', 'Marks the temporary namespace of a restore test.', 'restore.md#tests'],
@@ -80,6 +81,8 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['self-fencing', 'Lease', 'seconds', 'How soon after this renewal the fenced pods are guaranteed to have stopped.', 'self-fencing.md#why-it-is-safe'],
     ['given-up', 'Lease', 'a timestamp', "When the control plane began to replace the node's fenced pods.", 'self-fencing.md#why-it-is-safe'],
     ['restore', 'restored and temporary objects', 'an ID', 'The restore or backup that created the object.', 'restore.md#failure-and-interruption'],
+    ['former-uids', 'PersistentVolumeClaim', 'UIDs', 'The UIDs that the claim had before its volume was swapped.', 'restore-in-place.md'],
+    ['reclaim-policy', 'PersistentVolume', 'a reclaim policy', 'The policy that the volume gets back after a swap.', 'restore-in-place.md#if-it-fails'],
     ['managed-fields', 'manifests in a backup', 'JSON', "The object's `managedFields` at the source.", 'restore.md#steps'],
     ['claim-metadata', 'StatefulSet in a backup', 'JSON', "The labels and annotations that its members' claims had beyond their templates.", 'restore.md#steps'],
     ['never-ready', 'Pod, as a readiness gate', 'never set', 'Keeps a helper pod out of Services and disruption budgets.', 'volume-backups.md#helper-pods'],
