@@ -586,6 +586,9 @@ describe('a restore in place', () => {
 
   it('names a safety copy with the previous data, wherever a first run was killed', async () => {
     for (let count = 1; await killedAt(count, { inPlace: true }); count += 7) {
+      const hasJournal = (await objectsIn('default')).includes('configmaps/perdure-restore-db');
+      // It was killed after it had finished.
+      if (!hasJournal && (await cluster.pod('db-0').rows()).length === ROWS.length) break;
       const { safetyCopy } = await load({ inPlace: true });
       expect(await cluster.pod('db-0').rows()).toEqual(ROWS);
       await load({ backup: { store: cluster.store, name: safetyCopy.match(/db-before.*/)[0] }, inPlace: true });

@@ -314,6 +314,26 @@ it('restores members that occupy every node and must keep apart', async () => {
   expect(await inService()).toEqual(SAVED);
 });
 
+it('stops a set whose members all crash', async () => {
+  await install();
+  for (const name of await names(PODS))
+    await cluster.client.patch(here(PODS), name, 'merge', {
+      metadata: { annotations: { 'simulate.perdure.dev/crash-loop.db': 'true' } },
+    });
+  await cluster.waitFor(here(STATEFUL_SETS), 'db', ({ status }) => !status.readyReplicas);
+  await run(restore, inPlace());
+  expect(await inService()).toEqual(SAVED);
+});
+
+it('starts over if the data of an unfinished restore has been in service for hours', async () => {
+  await install();
+  await expect(run(restore, inPlace(), failingAt('finish'))).rejects.toThrow('planted');
+  (await rows()).push('since');
+  await cluster.advance(2 * 3_600_000);
+  await run(restore, inPlace());
+  expect(await inService()).toEqual(SAVED);
+});
+
 it('leaves a cordoned node', async () => {
   await install(workload({}, { affinity: APART }));
   await cluster.client.patch(NODES, (await get(PODS, 'db-0')).spec.nodeName, 'merge', {

@@ -76,8 +76,8 @@ export class Execution {
       // A test finds out only while it runs whether it may start anything.
       if (this.#run.target.staysStopped !== undefined && this.#plan.starting.includes(step)) continue;
       context.signal.throwIfAborted();
-      this.#announce(step);
       this.#begun.add(step.name);
+      this.#announce(step);
       await step.run(this.#run).catch((error: unknown) => {
         this.hasJudged = step.judgesBackup === true && !context.signal.aborted && !(error instanceof MoverUnavailable);
         throw context.signal.aborted ? context.signal.reason : error;

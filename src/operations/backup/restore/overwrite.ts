@@ -7,6 +7,7 @@ import { nullIfMissing } from '../manifests.ts';
 import { podsIn, usersOf } from '../pods/claims.ts';
 import { until, untilGone } from '../pods/wait.ts';
 import { nameOf } from '../swap/objects.ts';
+import { unblockScaleDown } from '../swap/stop.ts';
 import { wipe } from '../volumes/commands.ts';
 import { podsOf, referenceTo } from '../workload.ts';
 import { currentOf, replacedClaims, workloadsOf } from './in-place.ts';
@@ -69,6 +70,7 @@ export async function stopAndCopy(run: Run): Promise<void> {
   try {
     const isStopped = async (): Promise<boolean> => {
       const pods = await podsIn(context, namespace);
+      if (current !== null) await unblockScaleDown(context, podsOf(current, pods));
       return (
         podsOf(current ?? set, pods).length === 0 && claims.every((claim) => usersOf(nameOf(claim), pods).length === 0)
       );

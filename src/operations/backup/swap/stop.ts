@@ -1,7 +1,9 @@
 // Stops and deletes a workload, and none of its claims.
-import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
+
+import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
+import { isReady, isTerminating } from '../../base/facts/pod-facts.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { listed, namesOf } from '../../base/text.ts';
 import { nullIfMissing } from '../manifests.ts';
@@ -50,6 +52,14 @@ async function disownClaims(context: Context, namespace: string, workload: KubeO
       });
 }
 
+/** With `OrderedReady`, a scale-down waits for ever if several members are not Ready. */
+export async function unblockScaleDown({ client }: Context, pods: readonly Pod[]): Promise<void> {
+  const broken = pods.filter((pod) => !isReady(pod));
+  if (broken.length < 2 || pods.some(isTerminating)) return;
+  for (const { name = '', namespace = '', uid = '' } of broken.map(({ metadata }) => metadata))
+    await client.delete({ ...PODS, namespace }, name, { preconditions: { uid } }).catch(nullIfMissing);
+}
+
 /** Scales a workload to zero, and waits for its pods to end. */
 export async function stopWorkload(context: Context, namespace: string, workload: KubeObject): Promise<void> {
   const set = typed(workload);
@@ -61,8 +71,10 @@ export async function stopWorkload(context: Context, namespace: string, workload
   let isScaledUp = false;
   const hasStopped = async (): Promise<boolean> => {
     isScaledUp = ((await liveVersionOf(context, namespace, workload))?.spec.replicas ?? 0) > 0;
-    const left = namesOf(podsOf(set, await podsIn(context, namespace)));
-    if (isScaledUp || left.length === 0) return true;
+    const pods = podsOf(set, await podsIn(context, namespace));
+    if (isScaledUp || pods.length === 0) return true;
+    await unblockScaleDown(context, pods);
+    const left = namesOf(pods);
     throw new Error(`perdure why pod/${left.at(-1)} -n ${namespace} explains what holds ${listed(left)}`);
   };
   const withinMs = STOP_MS + graceMsOf(set) * (workload.status?.replicas || 1);
