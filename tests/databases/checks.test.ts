@@ -79,7 +79,9 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     await cli('-n', '3', 'MSET', 'a', 'a-known-value', 'b', '2', 'c1', '', 'c2', '', 'c3', '', 'c4', '');
     await cli('SET', 'session', '1', 'EX', '86400');
     for (const name of ['pg', 'cache'])
-      saved[name] = (await backUp(cluster.kube, `sts/${name}`, join(home, 'store'), '--compress=none')).path;
+      saved[name] = (
+        await backUp(cluster.kube, `sts/${name}`, join(home, 'store'), '--compress=none', '--value-checksums')
+      ).path;
   });
   afterAll(async () => {
     await cluster?.remove();
@@ -95,6 +97,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
       { from: /(with an expiry\s+count: 1\s+atLeast:) \S+/, to: '$1 2' },
       /keys with an expiry has 1, expected/,
     ],
+    ['pg', { from: /checksum: \S+/, to: 'checksum: other' }, /values differ from the source's in postgres\.public\.t/],
     ['cache', { text: 'a-known-value' }, /check redis-check-rdb failed/],
     ['cache', { from: 'name: db3', to: 'name: db4' }, /db4 \(keys without expiry\) is missing/],
   ] as const)('%s with %j', async ([name, fault, message]) => {

@@ -92,12 +92,11 @@ for (const [name, subject] of Object.entries({ postgresql, redis, valkey, mariad
         'count with checksums': () => source.count(state),
       };
       for (const [step, run] of Object.entries(steps)) {
-        const times = [1, 2, 3].map(() => {
-          const start = performance.now();
-          run();
-          return Math.round(performance.now() - start);
-        });
-        console.log(`${name}, ${Math.round(data.length / 1e6)} MB, ${step}: ${times.join(', ')} ms`);
+        const start = performance.now();
+        run();
+        console.log(
+          `${name}, ${Math.round(data.length / 1e6)} MB, ${step}: ${Math.round(performance.now() - start)} ms`,
+        );
       }
     });
   });
