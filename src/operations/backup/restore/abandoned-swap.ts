@@ -11,7 +11,7 @@ import { swapBack } from './swap-in.ts';
 import { withSwapLock } from './swap-lock.ts';
 import type { Target } from './target.ts';
 
-export interface AbandonedSwap {
+interface AbandonedSwap {
   /** Absent if the restore resumes it. */
   readonly undo?: () => Promise<void>;
 }

@@ -36,7 +36,7 @@ export function decideOnLeftovers(
 }
 
 /** What an abandoned swap of volumes has left. */
-export interface SwapLeftovers {
+interface SwapLeftovers {
   readonly state: Pick<RestoreState, 'id' | 'swap' | 'reached' | 'logPieces'> | undefined;
   readonly silentMs: number;
   readonly sets: readonly VolumeSet[];

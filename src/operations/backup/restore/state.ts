@@ -30,7 +30,7 @@ export interface RestoreState extends JournalState {
 }
 
 /** The volume sets of a restore in place, by their IDs. Their records say how far the swap has come. */
-export interface SwapState {
+interface SwapState {
   readonly staged: string;
   readonly kept: string;
   readonly isUndoing?: boolean;

@@ -37,7 +37,7 @@ export function successorOf(claim: KubeObject): KubeObject {
   };
 }
 
-export const withoutSource = ({ spec: { dataSource: _, dataSourceRef: __, ...spec }, ...claim }: KubeObject) =>
+const withoutSource = ({ spec: { dataSource: _, dataSourceRef: __, ...spec }, ...claim }: KubeObject) =>
   ({ ...claim, spec }) as KubeObject;
 
 /** The claim under its name out of service, where no deployment tool prunes it. */

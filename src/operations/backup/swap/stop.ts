@@ -22,8 +22,7 @@ const STOP_MS = 2 * 60_000;
 
 export const typed = (workload: KubeObject): StatefulSet => workload as unknown as StatefulSet;
 
-export const graceMsOf = ({ spec }: StatefulSet): number =>
-  1000 * (spec.template.spec.terminationGracePeriodSeconds ?? 30);
+const graceMsOf = ({ spec }: StatefulSet): number => 1000 * (spec.template.spec.terminationGracePeriodSeconds ?? 30);
 
 export const claimsOfWorkload = (set: StatefulSet, claims: readonly KubeObject[]): readonly KubeObject[] =>
   volumesOf(set, '').flatMap((volume) => claimsFor(set, volume, claims));

@@ -125,7 +125,7 @@ export async function swapVolumes(context: Context, swap: Swap): Promise<VolumeS
 }
 
 /** Deletes the claims that a set has out of service, and returns their names. */
-export async function deleteClaims(context: Context, { namespace, id }: VolumeSet): Promise<readonly string[]> {
+async function deleteClaims(context: Context, { namespace, id }: VolumeSet): Promise<readonly string[]> {
   const claims = { ...PERSISTENT_VOLUME_CLAIMS, namespace };
   const { items } = await context.client.list<KubeObject>(claims, { labelSelector: `${VOLUME_SET_LABEL}=${id}` });
   for (const { name = '', uid = '' } of items.map(({ metadata }) => metadata))
