@@ -14,7 +14,7 @@ const WAYS = ['hook', 'init', 'probe', 'sidecar', 'subscription'];
 /** A Service that the backup does not have, under a name that no rule rewrites. */
 const SOURCE = 'primary.shop';
 const write = (way: string, host = SOURCE): string =>
-  `[ "$HERE" = shop ] || PGAPPNAME=${way} PGCONNECT_TIMEOUT=5 psql -h ${host} -U postgres -c "insert into writes values ('${way}')" || :`;
+  `[ "$HERE" = shop ] || PGAPPNAME=${way} PGCONNECT_TIMEOUT=5 PGHOST=${host} psql -U postgres -c "insert into writes values ('${way}')" || :`;
 const sh = (script: string): string[] => ['sh', '-c', script];
 
 function database(address: string, archive: string) {

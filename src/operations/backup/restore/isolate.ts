@@ -58,7 +58,7 @@ async function otherConfiguration(
   );
 }
 
-async function takeOffline({ context, target }: Run, profile: DataProfile, because: string): Promise<void> {
+async function takeOffline({ context, target, stored }: Run, profile: DataProfile, because: string): Promise<void> {
   const { client, warn } = context;
   const { namespace, objects } = target;
   const alone = databaseOnly(target.set, profile);
@@ -66,6 +66,7 @@ async function takeOffline({ context, target }: Run, profile: DataProfile, becau
     alone.set,
     [...objects, ...(await otherConfiguration(context, target))],
     profile,
+    stored.backup.metadata.namespace,
   );
   for (const { kind, metadata, data } of changed)
     await client.patch({ ...configuration(kind), namespace }, metadata.name ?? '', 'merge', { data });

@@ -73,22 +73,23 @@ it('removes the ways around a NetworkPolicy', () => {
 
 it.each([
   ['psql -h 10.1.2.3', 'psql -h unreachable.invalid'],
+  ['-h queue.shop db.shop:1 menu.shop', '-h queue.unreachable.invalid db.unreachable.invalid:1 menu.shop'],
   ['redis://192.168.0.7/0', 'redis://unreachable.invalid/0'],
   ['queue.shop.svc.cluster.local:80', 'queue.unreachable.invalid:80'],
   ['db-0.db.test.svc 127.0.0.1 0.0.0.0 kubernetes.default.svc', undefined],
   ['host all all 10.0.0.0/8 md5\nhost all all 10.0.0.10 255.0.0.0 md5', undefined],
 ])('takes outside addresses, and no others, out of %j', (text, expected) => {
-  expect(offline(workload(), [config(text)], profile()).changed[0]?.data.text).toBe(expected);
+  expect(offline(workload(), [config(text)], profile(), 'shop').changed[0]?.data.text).toBe(expected);
 });
 
 it('leaves DNS only to a database that looks up its members', () => {
   const set = workload({ hostAliases: [{ ip: '10.0.0.1', hostnames: ['source'] }] });
-  expect(offline(set, [], profile()).set.spec.template.spec).toMatchObject({
+  expect(offline(set, [], profile(), 'shop').set.spec.template.spec).toMatchObject({
     dnsPolicy: 'None',
     hostAliases: [{ ip: '127.0.0.1', hostnames: expect.arrayContaining(['db-0.db']) }],
   });
-  expect(offline(set, [config('getent hosts db')], profile()).keepsDns).toBe(true);
-  for (const name of ['etcd', 'mongodb']) expect(offline(set, [], profile(name)).keepsDns).toBe(true);
+  expect(offline(set, [config('getent hosts db')], profile(), 'shop').keepsDns).toBe(true);
+  for (const name of ['etcd', 'mongodb']) expect(offline(set, [], profile(name), 'shop').keepsDns).toBe(true);
 });
 
 it.each([

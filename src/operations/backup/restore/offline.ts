@@ -36,15 +36,26 @@ function ownNames(set: StatefulSet, objects: readonly KubeObject[]): string[] {
 }
 
 /** Without DNS and host aliases, and without private IP addresses and Services of other namespaces in its configuration. */
-export function offline(given: StatefulSet, objects: readonly KubeObject[], profile: DataProfile): Offline {
+export function offline(
+  given: StatefulSet,
+  objects: readonly KubeObject[],
+  profile: DataProfile,
+  sourceNamespace: string,
+): Offline {
+  // `queue.shop` is certain to be a host only before a port, or after a word that asks for one.
+  const shortName = new RegExp(
+    String.raw`(?<=(?://|@|-h |host[=: ] ?)[\w.-]+\.)${sourceNamespace}(?![\w.-])|(?<=\w\.)${sourceNamespace}(?=:\d)`,
+    'g',
+  );
   let keepsDns = profile.votes === true;
   const edit = (text: string): string => {
     keepsDns ||= LOOKS_UP.test(text);
+    const isAllowed = (namespace: string, dot: number): boolean =>
+      namespace === given.metadata.namespace || text.endsWith('kubernetes', dot);
     return text
       .replace(HOST_ADDRESS, NOWHERE)
-      .replace(SERVICE_DOMAIN, (whole, namespace, at) =>
-        namespace === given.metadata.namespace || text.endsWith('kubernetes', at) ? whole : `.${NOWHERE}`,
-      );
+      .replace(shortName, (whole, at) => (isAllowed(whole, at - 1) ? whole : NOWHERE))
+      .replace(SERVICE_DOMAIN, (whole, namespace, at) => (isAllowed(namespace, at) ? whole : `.${NOWHERE}`));
   };
   const set = withTexts(given as unknown as KubeObject, edit) as unknown as StatefulSet;
   const changed = objects.flatMap((object) => {

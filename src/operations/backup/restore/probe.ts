@@ -59,6 +59,7 @@ export async function probeEnforcement(run: Run): Promise<Enforcement> {
       address = (await client.get<KubeObject>(pods, server.name)).status.podIP ?? '';
       return address !== '';
     });
+    context.report({ kind: 'waiting', reason: 'trying a connection that its NetworkPolicy forbids' });
     // It ends with its pod. If it ends earlier, the control fails.
     server.run(shell([script], 'listen', address, PORT)).catch(() => {});
     found = await tryLink(context, {
