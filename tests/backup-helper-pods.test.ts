@@ -99,6 +99,7 @@ it("gives a mover the pull Secrets of the member's account, and keeps it out of 
   expect((await mover()).spec).toMatchObject({
     imagePullSecrets: [{ name: 'registry' }],
     automountServiceAccountToken: false,
+    readinessGates: [{ conditionType: 'perdure.dev/never-ready' }],
   });
   expect((await get(resources.POD_DISRUPTION_BUDGETS, 'all')).status).toMatchObject({
     currentHealthy: 2,
