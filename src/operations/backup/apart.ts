@@ -25,10 +25,17 @@ interface Apart {
   readonly shares: readonly string[];
 }
 
+const withArguments = (workload: KubeObject, edit: (words: readonly string[]) => readonly string[]): KubeObject =>
+  withContainers(workload, ({ command, args, ...container }) => ({
+    ...container,
+    ...(command && { command: edit(command) }),
+    ...(args && { args: edit(args) }),
+  }));
+
 /** Rewrites a backup's objects so that the copy neither joins nor disturbs its source. */
 export function setApart(saved: readonly KubeObject[], { from, to, profile, test, peers = [] }: Move): Apart {
   const { rewrite = [], shares: signs = [], namespaceVariable } = profile?.backup ?? {};
-  const quiet = test ? (QUIET.get(profile?.name)?.rewrite ?? []) : [];
+  const { rewrite: quiet = [], editArguments } = (test ? QUIET.get(profile?.name) : undefined) ?? {};
   const rules = [...rewrite, ...quiet, ...addressRules([...saved, ...peers], from, to)];
   const [changed, shares] = [new Set<string>(), new Set<string>()];
   const edit: Edit = (text, key, where) => {
@@ -43,6 +50,7 @@ export function setApart(saved: readonly KubeObject[], { from, to, profile, test
   };
   const objects = saved
     .map((object) => withTexts(object, edit))
+    .map((object) => (editArguments && isWorkload(object) ? withArguments(object, editArguments) : object))
     .map((object) => (from === to ? object : { ...object, metadata: movedTo(to, object.metadata) }))
     .map((object) => {
       if (object.kind === 'Service' && test) return unpublished(object);

@@ -6,6 +6,8 @@ import { ROWS, shell } from './shell/script.ts';
 interface Quiet {
   /** Replaced in its commands, variables and configuration. */
   readonly rewrite: NonNullable<BackupProfile['rewrite']>;
+  /** For an option whose values are separate arguments. */
+  readonly editArguments?: (words: readonly string[]) => readonly string[];
   /** Runs on the restored files, before the server starts. */
   readonly command?: readonly string[];
 }
@@ -46,6 +48,10 @@ const mysql: Quiet = {
 
 const redis: Quiet = {
   rewrite: [{ match: String.raw`((?:^[ \t]*|--)(?:replicaof|slaveof)) +${VALUE}(?:\.[\w.-]+)? +\d+`, to: '$1 no one' }],
+  editArguments(words) {
+    const host = words.findLastIndex((word) => /^--(replicaof|slaveof)$/.test(word)) + 1;
+    return host === 0 ? words : words.toSpliced(host, words[host]?.includes(' ') ? 1 : 2, 'no', 'one');
+  },
 };
 
 /** By the name of a profile. MongoDB and etcd are restored as new clusters, and schedule nothing. */

@@ -102,3 +102,13 @@ it.each([
     setApart([config(text)], { from: 'a', to: 'b', profile: profile(name), test }).objects[0].data.text;
   expect([restored(true), restored(false)]).toEqual([expected, text]);
 });
+
+it.each([
+  [['old.example', '6379']],
+  [['old.example 6379']],
+])('turns off --replicaof with the arguments %j', (address) => {
+  const containers = [{ name: 'db', args: ['--replicaof', ...address, '--dir', '/data'] }];
+  const saved = { kind: 'StatefulSet', metadata: { name: 'db' }, spec: { template: { spec: { containers } } } };
+  const [{ spec }] = setApart([saved], { from: 'a', to: 'b', profile: profile('redis'), test: true }).objects;
+  expect(spec.template.spec.containers[0].args).toEqual(['--replicaof', 'no', 'one', '--dir', '/data']);
+});
