@@ -57,7 +57,9 @@ export const kafka: Subject = {
   image: 'apache/kafka:4.1.2',
   install: () => [imageOf(kafka.image, kafkaRelease('4.1.2'), { env: LEAN_JVM })],
   slow: true,
-  adapt({ kind, data }) {
+  adapt({ kind, data, spec }) {
+    // A scale to 0 that deletes claims is refused outright, so the gates for the only plain broker would go untested.
+    if (kind === 'StatefulSet') spec.persistentVolumeClaimRetentionPolicy.whenScaled = 'Retain';
     if (kind === 'ConfigMap')
       Object.assign(data, {
         KAFKA_HEAP_OPTS: '-Xms128m -Xmx256m',
