@@ -39,9 +39,7 @@ export function registerBackup(program: Command): void {
     .option('--log', 'copy only the log (WAL) written since the last run, for point-in-time recovery')
     .option('--with-secrets', 'also save the Secrets that its pods use; anyone who can read the backup can read them')
     .option('--key-file <file>', 'encrypt for the age keys in this file (see age-keygen)')
-    .addOption(
-      choice('--compress <method>', 'default: zstd where Node.js can write it, else gzip', ['zstd', 'gzip', 'none']),
-    )
+    .addOption(choice('--compress <method>', 'default: zstd where available, else gzip', ['zstd', 'gzip', 'none']))
     .option(
       '--keep <count>',
       'then delete older backups, except this many good ones and the last verified one',

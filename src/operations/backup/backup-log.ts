@@ -63,7 +63,7 @@ async function saveLog(context: Context, options: SourceOptions): Promise<Backup
   context.report({ kind: 'step', step: 'copy', description: `copy the log from ${member.name}` });
   const saved = await writeBackup(context, destination, name, async (write) => {
     const range = { fromTerm: next.after.term, from, term, to };
-    const { file: _, ...written } = await write('data', (output) => member.run(log.save, range, { output }));
+    const { file: _, ...written } = await write('data', { member, command: log.save, values: range });
     const status = { holdsUntil: mark.time, position: to, log: piece, ...written };
     return { backup: describe(name, source, status), manifests: [] };
   });

@@ -52,6 +52,8 @@ async function* inBlocks(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer>
 
 export function compressed(content: AsyncIterable<Buffer>, method: Compression | undefined): AsyncIterable<Buffer> {
   if (method === undefined) return content;
+  if (method === 'zstd' && createZstdCompress === undefined)
+    throw new OperationError('neither the container nor this Node.js can write zstd. Use --compress gzip');
   // One frame: Node.js stops reading zstd at the end of the first.
   return method === 'gzip' ? gzipBlocks(content) : through(inBlocks(content), createZstdCompress!(OUTPUT));
 }

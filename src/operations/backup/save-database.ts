@@ -11,12 +11,13 @@ import { type Survey, surveyOf } from './proof/survey.ts';
 import { type Volume, volumesOf } from './proof/volumes.ts';
 import { copiedVolumes, endOf, readManifests, type SaveOrder, savedElsewhere } from './save.ts';
 import { describe, markLog, type Source } from './source.ts';
+import { supports } from './transfer/filters.ts';
 import { layoutOf, saveDatabaseFiles } from './volumes/database-files.ts';
 import { MoverUnavailable } from './volumes/mover.ts';
 import { planVolumes } from './volumes/plan.ts';
 import { type Into, saveVolumes } from './volumes/save.ts';
 import { inSession } from './volumes/session.ts';
-import { writeBackup } from './write.ts';
+import { type Destination, writeBackup } from './write.ts';
 
 interface Surveyed extends Source {
   readonly container: Container;
@@ -66,7 +67,7 @@ async function copyDatabase(
     context.warn("a mover cannot mount all of the database's files, so they pass through the API server");
   }
   context.report({ kind: 'step', step: 'copy', description: `copy the data from ${member.name}` });
-  return { data: await into.write('data', (output) => member.run(commands.save, {}, { output }), survey?.bytes) };
+  return { data: await into.write('data', { member, command: commands.save, expectedBytes: survey?.bytes }) };
 }
 
 /** The claims that the database's own backup does not cover. */
@@ -97,9 +98,22 @@ async function copyOtherClaims(context: Context, source: Surveyed, order: SaveOr
   }
 }
 
+/** All files of a backup have one compression. Where this process cannot write zstd, the member must be their only source. */
+async function destinationFor(
+  { set, member, container, survey }: Surveyed,
+  { destination, options }: SaveOrder,
+): Promise<Destination> {
+  const isOnlySource =
+    options.volumes === 'none' ||
+    volumesOf(set, '').every((volume) => !volume.persistentVolumeClaim || holdsDatabase(container, survey, volume));
+  return destination.prefersZstd && isOnlySource && (await supports(member, 'zstd'))
+    ? { ...destination, compression: 'zstd' }
+    : destination;
+}
+
 /** Takes a database's own backup from its leader. */
 export async function saveDatabase(context: Context, given: Source, order: SaveOrder): Promise<Backup> {
-  const { destination, name, holdsUntil, options } = order;
+  const { name, holdsUntil, options } = order;
   const { set, commands, leader, member } = given;
   const { log } = commands;
   const mark = async (): Promise<Mark | undefined> =>
@@ -114,6 +128,7 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
   const source = await surveySource(context, given);
   const { container, survey } = source;
   const finishContents = await recordContents(context, source, survey, options);
+  const destination = await destinationFor(source, order);
   return writeBackup(context, destination, name, async (write, ahead) => {
     const into = { store: destination.store, name, write };
     let counting: Promise<Contents> | undefined;

@@ -25,7 +25,7 @@ export interface DestinationOptions {
   readonly store: string | BackupStore;
   /** Encrypts for the age keys in this file. */
   readonly keyFile?: string | undefined;
-  /** Default: zstd where Node.js can write it, else gzip. */
+  /** Default: zstd where Node.js or the database's image can write it, else gzip. */
   readonly compress?: Compression | 'none' | undefined;
 }
 
@@ -59,7 +59,8 @@ export async function openDestination({ store: given, keyFile, compress }: Desti
   const store = typeof given === 'string' ? await openStore(given) : given;
   if (recipients !== null && store.repository !== undefined)
     throw new OperationError('restic encrypts by itself, and cannot deduplicate encrypted data. Omit --key-file');
-  return { store, recipients, compression: chooseCompression(store, compress) };
+  const compression = chooseCompression(store, compress);
+  return { store, recipients, compression, prefersZstd: compression === 'gzip' && compress === undefined };
 }
 
 export async function workloadOf({ client }: Context, set: StatefulSet): Promise<Workload> {

@@ -33,10 +33,11 @@ async function backup(keyFile?: string, compression?: 'gzip'): Promise<string> {
   const store = await openStore(join(folder, 'store'));
   const recipients = keyFile === undefined ? null : readKeys(keyFile).recipients;
   await writeBackup(context, { store, recipients, compression }, 'db-1', async (write) => {
-    const { file: _, ...written } = await write('data', async (output) => {
+    const run = async (_command, _values, { output }) => {
       output.write(data);
       return measured;
-    });
+    };
+    const { file: _, ...written } = await write('data', { member: { run }, command: [] });
     const status = {
       holdsUntil: '2026-01-15T12:00:00Z',
       position: 7,

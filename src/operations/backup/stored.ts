@@ -45,6 +45,8 @@ export interface StoredBackup {
   readonly isEdited: boolean;
   /** A file as it is stored, by default `data`. Fails at the end if its checksum is wrong. */
   stored(file?: Omit<StoredFile, 'source'>): AsyncIterable<Buffer>;
+  /** The same, decrypted. */
+  decrypted(file?: Omit<StoredFile, 'source'>): AsyncIterable<Buffer>;
   /** The same, decrypted and decompressed. */
   data(file?: Omit<StoredFile, 'source'>): AsyncIterable<Buffer>;
   /** Changes these fields of `backup.yaml`; undefined removes one. */
@@ -86,11 +88,12 @@ export async function openBackup(store: BackupStore, name: string, keyFile: stri
       const what = bytes === wanted.bytes ? 'SHA-256 mismatch' : `${bytes} bytes instead of ${wanted.bytes}`;
       throw new OperationError(`${address} is corrupt: ${what} in ${file}`);
     }
+    const decrypted: StoredBackup['decrypted'] = (file) =>
+      identities === null ? stored(file) : decrypt(stored(file), identities);
     return {
-      ...{ store, address, stored },
+      ...{ store, address, stored, decrypted },
       ...(await manifestsOf(store, name, readable, identities)),
-      data: (file) =>
-        decompressed(identities === null ? stored(file) : decrypt(stored(file), identities), compressionOf(readable)),
+      data: (file) => decompressed(decrypted(file), compressionOf(readable)),
       async recordTest(status) {
         // A backup that was deleted meanwhile must not look like one again.
         if (!(await store.list(name)).has(name)) throw new OperationError(`${address} was deleted during its test`);

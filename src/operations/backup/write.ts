@@ -1,4 +1,4 @@
-import { PassThrough, Readable, type Writable } from 'node:stream';
+import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { KubeObject } from '../../schema/object.ts';
 import type { Context } from '../base/context.ts';
@@ -8,6 +8,8 @@ import { formatDocuments } from './documents.ts';
 import { type Backup, type Compression, type StoredFile, withoutObjects } from './format.ts';
 import { Digest } from './stores/digest.ts';
 import { AccessDenied, type BackupStore, type Draft } from './stores/store.ts';
+import { supports, ZSTD } from './transfer/filters.ts';
+import type { Member, Values } from './transfer/member.ts';
 import { withProgress } from './transfer/progress.ts';
 import { type Measured, mismatch } from './transfer/receipt.ts';
 
@@ -17,14 +19,19 @@ export interface Destination {
   /** Null: not encrypted. */
   readonly recipients: readonly Buffer[] | null;
   readonly compression?: Compression | undefined;
+  /** gzip was chosen only because this process cannot write zstd. */
+  readonly prefersZstd?: boolean;
 }
 
-/** Stores one file of a backup. `save` writes all data, leaves the stream open, and returns what the source measured. */
-export type WriteFile = (
-  file: string,
-  save: (output: Writable) => Promise<Measured>,
-  expectedBytes?: number,
-) => Promise<StoredFile>;
+interface FileSource {
+  readonly member: Pick<Member, 'run' | 'text'>;
+  readonly command: readonly string[];
+  readonly values?: Values;
+  readonly expectedBytes?: number | undefined;
+}
+
+/** Stores what a command prints as one file of a backup. */
+export type WriteFile = (file: string, from: FileSource) => Promise<StoredFile>;
 
 /** Starts work early that would otherwise follow the last step. */
 interface Ahead {
@@ -76,15 +83,17 @@ export async function writeBackup(
     return digest.result();
   };
   const files: StoredFile[] = [];
-  const write: WriteFile = async (file, save, expectedBytes) => {
+  const write: WriteFile = async (file, { member, command, values, expectedBytes }) => {
+    const filter = compression === 'zstd' && (await supports(member, compression)) ? ZSTD : undefined;
+    const remaining = filter === undefined ? compression : undefined;
     const output = new PassThrough();
     const writing = pipeline(output, (data) =>
-      put(file, compressed(withProgress(context, data), compression), expectedBytes),
+      put(file, compressed(withProgress(context, data), remaining), expectedBytes),
     );
-    const saving = save(output).then(
-      ({ bytes, sha256 }) => {
+    const saving = member.run(command, values, { output, filter }).then(
+      ({ bytes, sha256, wire }) => {
         output.end();
-        return { bytes, sha256 };
+        return { source: { bytes, sha256 }, wire };
       },
       (error: Error) => {
         output.destroy(error);
@@ -93,8 +102,8 @@ export async function writeBackup(
     );
     // Both have to end before the draft is discarded. Whichever fails first makes the other fail with the same error.
     await Promise.allSettled([writing, saving]);
-    const [written, source] = await Promise.all([writing, saving]);
-    const changed = compression !== undefined || recipients !== null ? null : mismatch(source, written);
+    const [written, { source, wire }] = await Promise.all([writing, saving]);
+    const changed = remaining !== undefined || recipients !== null ? null : mismatch(wire ?? source, written);
     if (changed !== null) throw new Error(`the transfer was damaged: ${changed}`);
     files.push({ file, ...written, source });
     return files.at(-1)!;

@@ -6,12 +6,12 @@ import { create, isMarked } from '../created.ts';
 import { snapshotsOf } from '../description.ts';
 import { claimIn } from '../pods/claims.ts';
 import { volumesOf } from '../proof/volumes.ts';
-import { withProgress } from '../transfer/progress.ts';
 import { CommandFailed } from '../transfer/transfer.ts';
 import { isEmpty, loadSnapshot, sendArchive } from '../volumes/commands.ts';
 import { type Mover, Movers } from '../volumes/mover.ts';
 import { CheckFailed } from './checks.ts';
 import type { PlacedVolume } from './choose-volumes.ts';
+import { inputFor } from './input.ts';
 import { loaderPodName } from './loader.ts';
 import type { DatabaseRun, Run } from './run.ts';
 import { firstMember, memberClaims } from './storage.ts';
@@ -56,8 +56,8 @@ async function load(
   context.report({ kind: 'step', step: 'load-volume', description: `load claim ${claim}` });
   if (!(await isEmpty(mover, volume))) throw new Error('its volume is not empty, and a restore never overwrites');
   if (archive === undefined) return void (await loadSnapshot(mover, restic!.snapshot, [volume], verify));
-  const send = (action: 'load' | 'compare'): Promise<void> =>
-    sendArchive(mover, action, volume, archive, withProgress(context, stored.data(archive), archive.source.bytes));
+  const send = async (action: 'load' | 'compare'): Promise<void> =>
+    sendArchive(mover, action, volume, await inputFor(context, mover, stored, archive));
   await send('load');
   if (!verify) return;
   context.report({ kind: 'step', step: 'compare-volume', description: `compare claim ${claim} with the backup` });

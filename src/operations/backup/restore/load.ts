@@ -2,6 +2,7 @@ import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
 import { create, isMarked } from '../created.ts';
+import { dataOf } from '../description.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { admitted } from '../pods/admit.ts';
 import { claimIn } from '../pods/claims.ts';
@@ -9,7 +10,7 @@ import { untilGone, untilPod } from '../pods/wait.ts';
 import { contentOf } from '../stored-log.ts';
 import { type Member, memberOf } from '../transfer/member.ts';
 import { withProgress } from '../transfer/progress.ts';
-import { mismatch } from '../transfer/receipt.ts';
+import { inputFor } from './input.ts';
 import { provideClaim } from './load-volumes.ts';
 import { LOADER, loaderPod, loaderPodName } from './loader.ts';
 import type { DatabaseRun, Run } from './run.ts';
@@ -75,8 +76,8 @@ export async function startLoader(run: DatabaseRun): Promise<void> {
 
 export async function loadData(run: DatabaseRun, members = membersOf(run)): Promise<void> {
   const { context, stored, target } = run;
-  const { source, bytes } = stored.backup.status;
-  const input = withProgress(context, stored.data(), source?.bytes ?? bytes);
+  const loader = loaderOf(run);
+  const file = { ...dataOf(stored.backup), source: stored.backup.status.source };
   const failed = failedTo(context, 'the data could not be loaded');
   const values = {
     ...locationsOf(run),
@@ -84,9 +85,8 @@ export async function loadData(run: DatabaseRun, members = membersOf(run)): Prom
     members: members.join('\n'),
     token: run.journal.state.token,
   };
-  const arrived = await loaderOf(run).run(target.commands.load, values, { input }).catch(failed);
-  const wrong = source && mismatch(source, arrived);
-  if (wrong) failed(new Error(`it is not what the source sent: ${wrong}`));
+  const input = await inputFor(context, loader, stored, file).catch(failed);
+  await loader.run(target.commands.load, values, input).catch(failed);
 }
 
 /** Loads the members after the first, one at a time, since their loaders have one name. */

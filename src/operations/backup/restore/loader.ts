@@ -13,7 +13,7 @@ import type { DatabaseTarget, Target } from './target.ts';
 export const LOADER = 'perdure-restore';
 /** Creating this file lets a member's pod go on to start. */
 export const LOADED_FILE = `/${LOADER}/loaded`;
-const WAIT = `trap "exit 1" TERM; until [ -e ${LOADED_FILE} ]; do sleep 1; done`;
+const WAIT = `trap "exit 1" TERM; until [ -e ${LOADED_FILE} ]; do sleep 1 & wait $!; done`;
 
 type Loading = Pick<DatabaseTarget, 'set' | 'profile' | 'storage'>;
 

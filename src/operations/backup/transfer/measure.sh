@@ -1,6 +1,7 @@
 # shellcheck shell=sh
 # Runs a command, and reports on stderr how it exited and the length and SHA-256 of the data that it printed or was sent.
 # Arguments: a tag for those lines, the direction (out, in, or none to discard the output), the command.
+# perdure_filter may name a command that compresses the output, or decompresses the input.
 perdure_tag=$1 perdure_direction=$2
 shift 2
 report() { printf '\n%s %s\n' "$perdure_tag" "$*" >&2; }
@@ -10,19 +11,26 @@ elif command -v sha256sum >/dev/null; then checksum() { sha256sum; }
 else report lacks sha256sum; exit 0; fi
 for perdure_program in cat tee wc; do command -v $perdure_program >/dev/null || { report lacks $perdure_program; exit 0; }; done
 
-# Copies stdin to stdout. tee writes to this shell's own pipes: the container's user may be unable to open the runtime's.
+# Copies stdin to stdout, and reports under the prefix $1.
+# tee writes to this shell's own pipes: the container's user may be unable to open the runtime's.
 measure() {
   {
-    { { tee /proc/self/fd/4 /proc/self/fd/5 >&3 && report copied; } 4>&1 | report sha256 "$(checksum)"; } 5>&1 | report size "$(wc -lc)"
+    { { tee /proc/self/fd/4 /proc/self/fd/5 >&3 && report "$1copied"; } 4>&1 | report "$1sha256" "$(checksum)"; } 5>&1 | report "$1size" "$(wc -lc)"
   } 3>&1
+}
+filter() { $perdure_filter; report wire exit $?; }
+relay() {
+  if [ -z "${perdure_filter:-}" ]; then measure ''
+  elif [ "$perdure_direction" = in ]; then filter | measure ''
+  else measure '' | filter | measure 'wire '; fi
 }
 
 if [ "$perdure_direction" = in ]; then
-  measure | { "$@" >/dev/null && cat >/dev/null; report exit $?; }
+  relay | { "$@" >/dev/null && cat >/dev/null; report exit $?; }
   exit 0
 fi
 [ "$perdure_direction" = out ] || exec >/dev/null
-{ "$@" </dev/null; report exit $?; } | measure | cat &
+{ "$@" </dev/null; report exit $?; } | relay | cat &
 # A runtime may drop output that is unread when the process exits (kubernetes#124571), so this waits for the client's receipt.
 if ! read -r _; then
   # The client is gone. containerd then keeps stdout open without reading it, so the command would block for ever.

@@ -7,7 +7,7 @@ import { Dialog } from './dialog.ts';
 import { type Secrets, type Streams, type Transferred, transfer } from './transfer.ts';
 
 /** For arguments such as `{from}`. */
-type Values = Readonly<Record<string, string | number>>;
+export type Values = Readonly<Record<string, string | number>>;
 
 /** Runs commands in one container. */
 export interface Member {

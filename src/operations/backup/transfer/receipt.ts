@@ -13,11 +13,14 @@ export interface Receipt {
   readonly sha256?: string;
   /** A program that the image lacks. */
   readonly lacks?: string;
+  /** How the filter exited, and what a compressor printed. */
+  readonly wire?: Receipt;
 }
 
 /** Takes in one line of measure.sh, without its tag. */
 export function withLine(receipt: Receipt, line: string): Receipt {
   const [name, first = '', second = ''] = line.trim().split(/\s+/);
+  if (name === 'wire') return { ...receipt, wire: withLine(receipt.wire ?? {}, line.replace(name, '')) };
   if (name === 'exit') return { ...receipt, exit: Number(first) };
   if (name === 'copied') return { ...receipt, copied: true };
   if (name === 'size') return { ...receipt, lines: Number(first), bytes: Number(second) };

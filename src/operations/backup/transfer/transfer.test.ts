@@ -3,6 +3,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Readable, Writable } from 'node:stream';
+import { gunzipSync, gzipSync } from 'node:zlib';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { contextOf } from '../../base/context.ts';
 import { shell } from '../../databases/shell/script.ts';
@@ -76,6 +77,35 @@ describe.skipIf(process.platform !== 'linux')('a transfer', () => {
       exec(request, { ...streams, input: streams.input.filter((chunk) => chunk[0] !== 0) });
     const input = Readable.from([Buffer.from('one'), Buffer.alloc(100_000)]);
     await expect(run(['cat'], { input }, { exec: cut })).rejects.toThrow('the transfer was damaged');
+  });
+
+  describe('with a filter', () => {
+    const plain = Buffer.alloc(3_000_000);
+    const source = { bytes: plain.length, sha256: sha256(plain) };
+    const zeros = ['head', '-c', String(plain.length), '/dev/zero'];
+    const send = (bytes: Buffer) => run(['cat'], { input: Readable.from([bytes]), filter: 'gzip -dc', source });
+
+    it('measures output before and after compression', async () => {
+      const { output, bytes } = collector();
+      const measured = await run(zeros, { output, filter: 'gzip' }, local({ lose: true }));
+      expect(measured).toMatchObject({ ...source, wire: { sha256: sha256(bytes()) } });
+      expect(gunzipSync(bytes()).equals(plain)).toBe(true);
+    });
+
+    it('fails if compressed output changes on the way', async () => {
+      const client = local({ onSpawn: (child) => child.stdout.prependOnceListener('data', (chunk) => chunk[4]++) });
+      await expect(run(zeros, { ...collector(), filter: 'gzip' }, client)).rejects.toThrow('the transfer was damaged');
+    });
+
+    it('fails if the compressor fails after it has read everything', async () => {
+      await expect(run(zeros, { ...collector(), filter: 'gzip -c - /missing' })).rejects.toThrow('/missing');
+    });
+
+    it('compares decompressed input with its source', async () => {
+      expect(await send(gzipSync(plain))).toMatchObject(source);
+      await expect(send(gzipSync(Buffer.alloc(plain.length, 1)))).rejects.toThrow('not what the source sent');
+      await expect(send(gzipSync(plain).subarray(0, -4))).rejects.toThrow('gzip');
+    });
   });
 
   it('measures output without transferring it', async () => {

@@ -14,10 +14,17 @@ export interface Streams {
   readonly input?: AsyncIterable<Buffer> | undefined;
   /** Is not ended. */
   readonly output?: Writable | undefined;
+  /** A command in the container that compresses the output, or decompresses the input. The latter needs `source`. */
+  readonly filter?: string | undefined;
+  /** What the command must receive as its input. */
+  readonly source?: Measured | undefined;
 }
 
+/** What the command itself printed or received. */
 export interface Transferred extends Measured {
   readonly lines: number;
+  /** The output after its filter. */
+  readonly wire?: Measured;
 }
 
 /** The command ran, and exited with a status other than 0. The message is the end of its stderr. */
@@ -83,13 +90,14 @@ const withoutShell = (message: string): Error | undefined =>
 export async function transfer(
   { client, clock, random, signal }: Context,
   request: ExecRequest,
-  { input, output }: Streams,
+  { input, output, filter, source }: Streams,
   secrets: Secrets = {},
 ): Promise<Transferred> {
   signal.throwIfAborted();
   const tag = `perdure-${nameSuffix(random, 12)}`;
   const direction = input !== undefined ? 'in' : output !== undefined ? 'out' : 'none';
-  const words = requestFor(compact(measure), [tag, direction, ...request.command], secrets);
+  const script = `${assign('perdure_filter', filter ?? '')}\n${compact(measure)}`;
+  const words = requestFor(script, [tag, direction, ...request.command], secrets);
   const digest = new Digest();
   const connection = new AbortController();
   const cancel = (): void => connection.abort(signal.reason);
@@ -99,14 +107,18 @@ export async function transfer(
   let isAcknowledged = false;
   let tail: { cancel(): void } | undefined;
 
+  const compresses = filter !== undefined && direction !== 'in';
+  const wireOf = (receipt: Receipt): Receipt => (compresses ? (receipt.wire ?? {}) : receipt);
   const review = (): void => {
     const { receipt, text } = stderr;
+    const wire = wireOf(receipt);
     tail?.cancel();
     if (receipt.lacks !== undefined) fail(new Error(`the container has no ${receipt.lacks} to verify the transfer`));
     else if (receipt.exit) fail(new CommandFailed(text.trim() || `the command exited with status ${receipt.exit}`));
-    else if (direction === 'in' || isAcknowledged || isWriting || !isComplete(receipt)) return;
-    else if (direction === 'out' && digest.bytes < receipt.bytes)
-      tail = clock.setTimer(TAIL_MS, () => fail(new Error(`only ${digest.bytes} of ${receipt.bytes} bytes arrived`)));
+    else if (receipt.wire?.exit) fail(new Error(text.trim() || `${filter} exited with status ${receipt.wire.exit}`));
+    else if (direction === 'in' || isAcknowledged || isWriting || !isComplete(receipt) || !isComplete(wire)) return;
+    else if (direction === 'out' && digest.bytes < wire.bytes)
+      tail = clock.setTimer(TAIL_MS, () => fail(new Error(`only ${digest.bytes} of ${wire.bytes} bytes arrived`)));
     else {
       isAcknowledged = true;
       acknowledgement.write('\n');
@@ -130,7 +142,7 @@ export async function transfer(
   });
   async function* withData(data: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     yield words;
-    yield* digest.through(data);
+    yield* source === undefined ? digest.through(data) : data;
   }
   acknowledgement.write(words);
   const stdin = input === undefined ? acknowledgement : Readable.from(withData(input), { objectMode: false });
@@ -150,13 +162,15 @@ export async function transfer(
   }
   connection.signal.throwIfAborted();
   const { receipt } = stderr;
-  if (!isComplete(receipt) || !receipt.copied)
+  const wire = wireOf(receipt);
+  if (!isComplete(receipt) || !receipt.copied || !isComplete(wire) || !wire.copied)
     throw (
       withoutShell(stderr.text) ??
       new Error(stderr.text.trim() || 'the command ended before the transfer was confirmed')
     );
-  const here = digest.result();
-  const wrong = direction === 'none' ? null : direction === 'in' ? mismatch(here, receipt) : mismatch(receipt, here);
-  if (wrong !== null) throw new Error(`the transfer was damaged: ${wrong}`);
-  return { bytes: receipt.bytes, sha256: receipt.sha256, lines: receipt.lines };
+  const here = source ?? digest.result();
+  const wrong = direction === 'none' ? null : direction === 'in' ? mismatch(here, receipt) : mismatch(wire, here);
+  if (wrong !== null)
+    throw new Error(`${source ? 'it is not what the source sent' : 'the transfer was damaged'}: ${wrong}`);
+  return { bytes: receipt.bytes, sha256: receipt.sha256, lines: receipt.lines, ...(compresses && { wire: here }) };
 }

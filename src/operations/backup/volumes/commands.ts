@@ -1,11 +1,9 @@
 // What a mover does with one volume.
-import type { Writable } from 'node:stream';
 import { parsedObject } from '../../../base/json.ts';
 import { compact } from '../../databases/shell/script.ts';
-import type { ResticSnapshot, StoredFile } from '../format.ts';
+import type { ResticSnapshot } from '../format.ts';
 import { RETRIES_FULL_STORE, resticErrors, resticPattern } from '../stores/restic-output.ts';
-import { mismatch } from '../transfer/receipt.ts';
-import { CommandFailed } from '../transfer/transfer.ts';
+import { CommandFailed, type Streams } from '../transfer/transfer.ts';
 import type { WriteFile } from '../write.ts';
 import type { Mover } from './mover.ts';
 import { VOLUMES } from './mover-pod.ts';
@@ -33,8 +31,11 @@ export async function saveArchive(
   write: WriteFile,
   expectedBytes: number,
 ) {
-  const save = (output: Writable) => mover.run(script(tarScript, 'save', volume), {}, { output });
-  const archive = await write(`volume.${claim}.tar`, save, expectedBytes);
+  const archive = await write(`volume.${claim}.tar`, {
+    member: mover,
+    command: script(tarScript, 'save', volume),
+    expectedBytes,
+  });
   const [entries = 0, status] = (await mover.text(script(tarScript, 'saved', volume))).trim().split(/\s+/).map(Number);
   return { archive, entries, hasChanged: status !== 0 };
 }
@@ -44,11 +45,9 @@ export async function sendArchive(
   mover: Mover,
   action: 'load' | 'compare',
   volume: string,
-  { source }: StoredFile,
-  input: AsyncIterable<Buffer>,
+  input: Streams,
 ): Promise<void> {
-  const wrong = mismatch(source, await mover.run(script(tarScript, action, volume), {}, { input }));
-  if (wrong !== null) throw new Error(`it is not what the source sent: ${wrong}`);
+  await mover.run(script(tarScript, action, volume), {}, input);
 }
 
 /** Shows that the mover reaches the repository, and notes what that holds. */

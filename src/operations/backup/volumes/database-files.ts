@@ -77,10 +77,7 @@ export async function saveDatabaseFiles(
     backupMode.proceed();
     const state = await backupMode.expect('stopped');
     onFixed();
-    const both = [
-      write('data', (output) => member.run(files.rest, { state }, { output })),
-      readSnapshotsBack(mover),
-    ] as const;
+    const both = [write('data', { member, command: files.rest, values: { state } }), readSnapshotsBack(mover)] as const;
     // Both have to end before the backup is discarded.
     await Promise.allSettled(both);
     const [data] = await Promise.all(both);

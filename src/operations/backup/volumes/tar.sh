@@ -23,11 +23,11 @@ case $1 in
     # Only root can set owners, and the mode of the mount point.
     if [ "$(id -u)" = 0 ]; then set -- --same-owner; else set -- --no-same-owner --strip-components=1; fi
     # tar only warns if it cannot set an xattr.
-    errors=$(with_xattrs -xpf - --delay-directory-restore --warning=no-timestamp "$@" 2>&1) || errors=${errors:-tar failed}
+    errors=$(with_xattrs -xpf - --blocking-factor=128 --delay-directory-restore --warning=no-timestamp "$@" 2>&1) || errors=${errors:-tar failed}
     fail_unless_empty "$errors"
     sync -f . ;;
   compare)
-    differences=$(tar -df - --numeric-owner 2>&1) || differences=${differences:-tar failed}
+    differences=$(tar -df - --blocking-factor=128 --numeric-owner 2>&1) || differences=${differences:-tar failed}
     [ "$(id -u)" = 0 ] || differences=$(printf '%s\n' "$differences" | grep -vE '^\./?: |: (Uid|Gid) differs$') || :
     fail_unless_empty "$differences" ;;
 esac

@@ -9,12 +9,18 @@ create() {
   case $1 in tablespace-*) mkdir -p "$PGDATA/pg_tblspc"; ln -s "$2" "$PGDATA/pg_tblspc/${1#*-}" ;; esac
 }
 own() { chown -R "$(stat -c %u:%g "$PGDATA/PG_VERSION")" "$2" 2>/dev/null || :; }
+# Without -f, sync waits for every file system of the node.
+flush() { sync -f "$2" 2>/dev/null || sync; }
 umask 077
 each empty
 each create
 cd "$PGDATA" || exit 1
-# Before version 15, pg_basebackup does not fill the last block of its archive, and BusyBox tar rejects that.
-{ cat; head -c 1024 /dev/zero; } | tar -xhf -
+if tar --version 2>/dev/null | grep -q GNU; then
+  tar -xhf - --blocking-factor=128 --read-full-records --warning=no-alone-zero-block
+else
+  # Before version 15, pg_basebackup does not fill the last block of its archive, and BusyBox tar rejects that.
+  { cat; head -c 1024 /dev/zero; } | tar -xhf -
+fi
 wal=$(location wal)
 if [ "${wal:-$PGDATA/pg_wal}" != "$PGDATA/pg_wal" ]; then
   mv pg_wal/* "$wal/"
@@ -22,4 +28,4 @@ if [ "${wal:-$PGDATA/pg_wal}" != "$PGDATA/pg_wal" ]; then
   ln -s "$wal" pg_wal
 fi
 [ "$(id -u)" != 0 ] || each own
-sync
+each flush
