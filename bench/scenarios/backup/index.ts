@@ -14,18 +14,28 @@ const KINDS = (['compressible', 'random'] as const).filter((kind) => kind === (p
 
 type Add = (name: string, value: number, unit: Figure['unit']) => void;
 
-function compare(add: Add, name: string, seconds: number, other: string, otherSeconds: number): void {
+function compare(add: Add, name: string, seconds: number, others: Readonly<Record<string, number>>): void {
   add(name, seconds, 's');
-  add(`${name} / ${other} (${otherSeconds.toFixed(1)} s)`, seconds / otherSeconds, '×');
+  for (const [other, otherSeconds] of Object.entries(others)) {
+    add(`${name}: ${other}`, otherSeconds, 's');
+    add(`${name} / ${other}`, seconds / otherSeconds, '×');
+  }
 }
 
 /** Leaves a backup in the store. */
 function full(site: Site, store: string, add: Add): void {
-  const tar = join(site.home, 'base');
-  const base = site.run('pg_basebackup', '-D', tar, '--format=tar', '--compress=1', '--checkpoint=fast');
-  rmSync(tar, { recursive: true });
-  const own = site.perdure('backup', 'sts/db', store, '--compress=gzip');
-  compare(add, 'full', own.seconds, 'pg_basebackup', base.seconds);
+  const baseBackup = (compression: string): number => {
+    const tar = join(site.home, 'base');
+    const { seconds } = site.run('pg_basebackup', '-D', tar, '-Ft', `--compress=${compression}`, '--checkpoint=fast');
+    rmSync(tar, { recursive: true });
+    return seconds;
+  };
+  const [gzip, zstd] = [baseBackup('gzip:1'), baseBackup('zstd:1')];
+  const withValues = site.perdure('backup', 'sts/db', store, '--value-checksums');
+  rmSync(store, { recursive: true });
+  const own = site.perdure('backup', 'sts/db', store);
+  compare(add, 'full', own.seconds, { 'pg_basebackup with gzip': gzip, 'pg_basebackup with zstd': zstd });
+  add('full: added by --value-checksums', withValues.seconds - own.seconds, 's');
   add('full: stored', JSON.parse(own.stdout).status.bytes / 2 ** 20, 'MiB');
   add('full: peak memory', own.peakMiB, 'MiB');
 }
@@ -51,8 +61,8 @@ function increment(site: Site, rows: number, value: string, add: Add): void {
   const { seconds, stdout, peakMiB } = site.perdure('backup', 'sts/db', own);
   site.emptyBucket();
   const { bytes, databaseFiles } = JSON.parse(stdout).status;
-  compare(add, 'increment', seconds, 'restic', other.seconds);
-  compare(add, 'increment without counts', uncounted.seconds, 'restic', other.seconds);
+  compare(add, 'increment', seconds, { restic: other.seconds });
+  compare(add, 'increment without counts', uncounted.seconds, { restic: other.seconds });
   add('increment: stored, of the data', (100 * (databaseFiles.addedBytes + bytes)) / databaseFiles.fileBytes, '%');
   add('increment: peak memory', peakMiB, 'MiB');
 }
@@ -81,7 +91,9 @@ async function restore(site: Site, store: string, otherSeconds: number, add: Add
   await site.scale(0);
   wipe(site);
   const checked = site.perdure('restore', join(store, 'db'), '-n', 'copy');
-  compare(add, 'restore', JSON.parse(checked.stdout).rtoSeconds, 'pgBackRest', otherSeconds);
+  const { rtoSeconds } = JSON.parse(checked.stdout);
+  compare(add, 'restore', rtoSeconds, { pgBackRest: otherSeconds });
+  add('restore: checks after the first query', checked.seconds - rtoSeconds, 's');
   add('restore: peak memory', checked.peakMiB, 'MiB');
 }
 

@@ -40,7 +40,13 @@ const postgres = (replicas: number): object =>
 
 const MINIO = statefulSet('s3', 1, {
   ...{ image: 'minio', command: ['sh', '-c', 'mkdir -p /data/bench; exec minio server /data'] },
-  env: variables({ MINIO_ROOT_USER: 'bench', MINIO_ROOT_PASSWORD: PASSWORD, MINIO_UPDATE: 'off', MINIO_CI_CD: 'on' }),
+  env: variables({
+    MINIO_ROOT_USER: 'bench',
+    MINIO_ROOT_PASSWORD: PASSWORD,
+    MINIO_UPDATE: 'off',
+    MINIO_CALLHOME_ENABLE: 'off',
+    MINIO_CI_CD: 'on',
+  }),
   readinessProbe: { httpGet: { port: 9000, path: '/minio/health/cluster' }, periodSeconds: 1 },
 });
 
