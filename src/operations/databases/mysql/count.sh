@@ -26,3 +26,5 @@ fi
   elif [ "$gained" = 0 ]; then row "$name" "$count" "$count" exact ${unchanged:+"$checksum"}
   else row "$name" "$count" $((count - gained)); fi
 done
+# Older backups also expect the tables whose rows are stored elsewhere, but none of their rows.
+[ -n "$1" ] || sql -e "$session SELECT $table, '-' $tables AND $external"
