@@ -82,6 +82,12 @@ for (const [name, subject] of Object.entries({ postgresql, redis, valkey, mariad
       await expect(source.saveAround("db.old.renameCollection('new')")).rejects.toThrow('the schema changed');
     });
 
+    it.runIf(name === 'valkey')('explains why a hash field with an expiry fails the backup', () => {
+      source.ask('HSETEX session EXAT 4000000000 FIELDS 1 a b\n');
+      onTestFinished(() => void source.ask('DEL session\n'));
+      expect(() => source.run(subject.commands.save)).toThrow(/hash fields that have an expiry.*--volumes only/);
+    });
+
     it.runIf(process.env.PERDURE_VALUES_COST)('prints what checksums cost', () => {
       source.ask(subject.bulk);
       const { state, data } = source.backUp();
