@@ -195,6 +195,14 @@ describe('a backup that is not whole', () => {
     expect(files.size).toBe(0);
   });
 
+  it('no longer counts once a real restore has found it corrupt', async () => {
+    await source();
+    await save();
+    for (const [name, bytes] of cluster.store.files) if (name.endsWith('/data')) bytes[20] ^= 1;
+    await expect(load({ namespace: 'copy' })).rejects.toThrow('is corrupt');
+    expect(await states()).toEqual(['TestFailed']);
+  });
+
   it('fails its test if the restored database lacks rows, and no longer counts', async () => {
     await source();
     await save();

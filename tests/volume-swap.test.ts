@@ -334,6 +334,18 @@ it('starts over if the data of an unfinished restore has been in service for hou
   expect(await inService()).toEqual(SAVED);
 });
 
+it('fails if a replica cannot start on the restored data', async () => {
+  await install();
+  const template = { metadata: { annotations: { 'simulate.perdure.dev/crash-loop.db': 'true' } } };
+  const breaking = intercepted((call, verb, args) => {
+    if (verb === 'patch' && args[3].spec?.replicas === 2) args[3].spec.template = template;
+    return call();
+  });
+  await expect(run(restore, inPlace(), breaking)).rejects.toThrow('check members failed');
+  await goBack();
+  expect(await inService()).toEqual(LATER);
+});
+
 it('leaves a cordoned node', async () => {
   await install(workload({}, { affinity: APART }));
   await cluster.client.patch(NODES, (await get(PODS, 'db-0')).spec.nodeName, 'merge', {
@@ -355,7 +367,7 @@ it('takes the stale claims of former members out of service', async () => {
   await install();
   await applyAsHelm(workload({ replicas: 3 }));
   await ready();
-  await run(restore, inPlace());
+  expect((await run(restore, inPlace())).warnings.join()).toMatch(/has 3 replicas.*backup's 2/);
   expect([(await names(CLAIMS)).includes('data-db-2'), (await kept())[0].claims.length]).toEqual([false, 3]);
 });
 
@@ -436,7 +448,9 @@ describe('kept volumes', () => {
     await ready();
   });
 
-  it('are not released while their replacement is down', async () => {
+  it('are not released while their replacement is down or being deleted', async () => {
+    await cluster.client.delete(here(CLAIMS), 'data-db-0');
+    await expect(run(releaseVolumes, { name })).rejects.toThrow('is being deleted');
     await cluster.client.delete(here(STATEFUL_SETS), 'db');
     await expect(run(releaseVolumes, { name })).rejects.toThrow('is not Ready');
     expect((await run(releaseVolumes, { name, force: true })).deleted).toHaveLength(2);

@@ -106,6 +106,45 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     expect(readFileSync(join(path, 'backup.yaml'), 'utf8')).not.toContain('verifiedAt');
   });
 
+  it('names unlogged tables from the log, and does not verify a database that it cannot enter', async () => {
+    const store = join(home, 'closed');
+    await backUp(cluster.kube, 'sts/pg', store);
+    await sql('create unlogged table u as select 1');
+    await sql('create database closed allow_connections false');
+    await backUp(cluster.kube, 'sts/pg', store, '--log');
+    await sql('drop database closed');
+    await sql('drop table u');
+    expect(await test(join(store, 'pg'))).toMatchObject({
+      verified: false,
+      notRestored: [{ name: 'unlogged table postgres.public.u' }],
+    });
+  });
+
+  it('keeps the last backup from before a table became unreadable', async () => {
+    const store = join(home, 'unreadable');
+    await sql('create table damaged (n int)');
+    await backUp(cluster.kube, 'sts/pg', store);
+    const file = `/data/pg/${(await sql("select pg_relation_filepath('damaged')")).trim()}`;
+    await cluster.kube.ok(['exec', 'pg-0', '--', 'sh', '-c', `yes | head -c 8192 >>${file}`]);
+    const { warnings, retention } = await backUp(cluster.kube, 'sts/pg', store, '--keep', '1');
+    await sql('drop table damaged');
+    expect(warnings.join()).toContain('could not read postgres.public.damaged');
+    expect(retention.backups).toMatchObject([{ reason: 'Changed' }]);
+  });
+
+  it('fails if the restored Redis evicts keys', async () => {
+    const args = '--dir /data --maxmemory 2mb --maxmemory-policy volatile-lru --repl-diskless-sync no'.split(' ');
+    const readinessProbe = { tcpSocket: { port: 6379 }, periodSeconds: 1 };
+    await cluster.kube.ok(['apply', '-f', '-'], {
+      input: set('small', { image: 'redis:7.4.0', args, readinessProbe }),
+    });
+    await cluster.kube.ok(['rollout', 'status', 'sts/small']);
+    const input = `CONFIG SET maxmemory 0\nEVAL "for n = 1, 3000 do redis.call('setex', n, 9000, ('x'):rep(1000)) end" 0\n`;
+    await cluster.kube.ok(['exec', '-i', 'small-0', '--', 'redis-cli'], { input });
+    const { path } = await backUp(cluster.kube, 'sts/small', join(home, 'small'));
+    await expect(test(path)).rejects.toThrow(/check contents failed: .*expected at least 3000/);
+  });
+
   it("runs the user's queries", async () => {
     const queries = (...all: string[]) => all.flatMap((query) => ['--query', query]);
     await expect(

@@ -150,6 +150,8 @@ export interface Contents {
   /** How many databases, tables or keyspaces the source listed, and the sum of their counts. */
   readonly objectCount?: number;
   readonly total?: number;
+  /** How many of them the source could not read. */
+  readonly unreadCount?: number;
   /** The largest of them. In an encrypted backup only the encrypted copy of the description has them. */
   readonly objects?: readonly Counted[];
   /** For a profile that cannot count: the output of its `read` before and after the copy. */
@@ -168,6 +170,8 @@ export interface Counted {
   readonly atLeast: number | null;
   /** Nothing was written during the copy, so the backup holds exactly `count`. */
   readonly exact?: true;
+  /** The source could not read it: it may be corrupt, or was only locked. */
+  readonly unread?: true;
   /** Of the values of those `atLeast` rows or keys. */
   readonly checksum?: string;
 }

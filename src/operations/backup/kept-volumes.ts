@@ -11,8 +11,8 @@ import { withSwapLock } from './restore/swap-lock.ts';
 import { parkedBindings } from './swap/bindings.ts';
 import { liveVersionOf, nameOf } from './swap/objects.ts';
 import { missingPermission } from './swap/preflight.ts';
-import { whyLost } from './swap/rebind.ts';
-import { holdersOf, typed } from './swap/stop.ts';
+import { claimsIn, whyLost } from './swap/rebind.ts';
+import { claimsOfWorkload, holdersOf, typed } from './swap/stop.ts';
 import { releaseSet, useSet } from './swap/swap.ts';
 import { commandFor, setName, setsIn, unfinishedSwap, type VolumeSet } from './swap/volume-set.ts';
 import { referenceTo } from './workload.ts';
@@ -121,13 +121,28 @@ export function useVolumes(
     if (set.isUnused)
       throw new OperationError(`${options.name} belongs to an unfinished restore. Run that restore again`);
     await unmount(context, set);
-    context.report({ kind: 'step', step: 'swap', description: `stop ${workload}, and swap its volumes` });
+    context.report({ kind: 'step', step: 'swap', description: `check ${options.name}, and swap it in` });
     const kept = await useSet(context, set, `replaced by ${options.name}`);
     if (set.workloadUid === undefined)
       context.warn(`${workload} did not exist with these volumes, so it is not started`);
     if (set.memoryCopy !== undefined) context.warn(memoryHint(set.memoryCopy));
     return { workload, ...(kept && { kept: setName(kept) }), warnings: context.warnings };
   });
+}
+
+/** Why the data that replaced a set may not last. */
+async function whyUnproven(
+  context: Context,
+  { namespace, workload }: VolumeSet,
+  abandoned: RestoreState | undefined,
+): Promise<string | undefined> {
+  if ((abandoned?.reached ?? abandoned?.replaced) !== undefined) return 'is in the middle of a restore';
+  const current = await liveVersionOf(context, namespace, workload);
+  if (current === null || (current.status?.readyReplicas ?? 0) < (current.spec.replicas || 1)) return 'is not Ready';
+  const claims = claimsOfWorkload(typed(current), await claimsIn(context, namespace));
+  return [current, ...claims].some(({ metadata }) => metadata.deletionTimestamp)
+    ? 'or one of its claims is being deleted'
+    : undefined;
 }
 
 /** Deletes kept claims, and with them the volumes whose reclaim policy is `Delete`. @throws OperationError */
@@ -142,11 +157,7 @@ export function releaseVolumes(
       throw new OperationError(
         `a swap of the volumes of ${workload} is unfinished. Run that command again, or undo it: ${commandFor('use', unfinished.outgoing)}`,
       );
-    const current = await liveVersionOf(context, set.namespace, set.workload);
-    const doubt =
-      (abandoned?.reached ?? abandoned?.replaced) !== undefined
-        ? 'is in the middle of a restore'
-        : !(current?.status?.readyReplicas >= (current?.spec.replicas || 1)) && 'is not Ready';
+    const doubt = await whyUnproven(context, set, abandoned);
     if (doubt && !options.force)
       throw new OperationError(
         `${workload} ${doubt}, so ${options.name} may have its only usable data. To delete that anyway, pass --force`,

@@ -18,6 +18,16 @@ import { type Backup, type StoredFile, type TestStatus, withoutObjects } from '.
 import { Digest } from './stores/digest.ts';
 import { type BackupStore, DESCRIPTION } from './stores/store.ts';
 
+/** The store returned other bytes than were written. */
+export class CorruptBackup extends OperationError {
+  readonly address: string;
+
+  constructor(address: string, what: string) {
+    super(`${address} is corrupt: ${what}`);
+    this.address = address;
+  }
+}
+
 /** As it was before any test. */
 function asSaved({ status, ...rest }: Backup): Backup {
   const { verifiedAt: _, verifiedBy: __, restoreSeconds: ___, testFailedAt: ____, ...saved } = status;
@@ -86,7 +96,7 @@ export async function openBackup(store: BackupStore, name: string, keyFile: stri
       const { bytes, sha256 } = digest.result();
       if (sha256 === wanted.sha256) return;
       const what = bytes === wanted.bytes ? 'SHA-256 mismatch' : `${bytes} bytes instead of ${wanted.bytes}`;
-      throw new OperationError(`${address} is corrupt: ${what} in ${file}`);
+      throw new CorruptBackup(address, `${what} in ${file}`);
     }
     const decrypted: StoredBackup['decrypted'] = (file) =>
       identities === null ? stored(file) : decrypt(stored(file), identities);

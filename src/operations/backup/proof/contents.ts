@@ -7,6 +7,8 @@ export interface Outcome {
   readonly detail: string;
   /** Of a comparison with the source that passed. `counted`: for some or all objects, only counts or sizes were compared. */
   readonly compared?: 'values' | 'counted';
+  /** Some of the data could not be looked at, so no other check can verify the whole. */
+  readonly incomplete?: true;
 }
 
 /** Keeps `backup.yaml` small. */
@@ -14,7 +16,7 @@ const MAX_OBJECTS = 5000;
 
 const numberOf = (text: string | undefined): number | null => (/^\d+$/.test(text ?? '') ? Number(text) : null);
 
-/** Rows of `NAME [COUNT [AT-LEAST [exact [CHECKSUM]]]]`; of two with one name the later counts. */
+/** Rows of `NAME [COUNT [AT-LEAST [exact|unread [CHECKSUM]]]]`; of two with one name the later counts. */
 export function countedIn(rows: readonly (readonly string[])[]): readonly Counted[] {
   const entries = rows.map(([name = '', count, atLeast = count ?? '0', exact, checksum]): [string, Counted] => [
     name,
@@ -23,6 +25,7 @@ export function countedIn(rows: readonly (readonly string[])[]): readonly Counte
       count: numberOf(count),
       atLeast: numberOf(atLeast),
       ...(exact === 'exact' && { exact: true as const }),
+      ...(exact === 'unread' && { unread: true as const }),
       ...(checksum && { checksum }),
     },
   ]);
@@ -32,7 +35,13 @@ export function countedIn(rows: readonly (readonly string[])[]): readonly Counte
 export function contentsOf(all: readonly Counted[]): Contents {
   const largest = new Set(all.toSorted((a, b) => (b.count ?? 0) - (a.count ?? 0)).slice(0, MAX_OBJECTS));
   const total = all.reduce((sum, { count }) => sum + (count ?? 0), 0);
-  return { objectCount: all.length, total, objects: all.filter((each) => largest.has(each)) };
+  const unreadCount = all.filter(({ unread }) => unread).length;
+  return {
+    objectCount: all.length,
+    total,
+    ...(unreadCount > 0 && { unreadCount }),
+    objects: all.filter((each) => largest.has(each)),
+  };
 }
 
 /**
@@ -105,6 +114,9 @@ export function compareContents(
   if (ofFile.result === 'failed') return ofFile;
   const ofSource = compareCounts(recorded.objects ?? [], restored, hasClients);
   if (ofSource.result === 'failed') return ofSource;
+  const unread = restored.filter((each) => each.unread).map(({ name }) => name);
+  if (unread.length > 0)
+    return { result: 'unknown', incomplete: true, detail: `${listed(unread, 5)} could not be read` };
   if (recorded.altered !== undefined)
     return { result: 'unknown', detail: `${ofSource.detail}; the backup does not preserve ${recorded.altered}` };
   if (promised.length > 0 && (recorded.objects === undefined || ofSource.result === 'unknown'))

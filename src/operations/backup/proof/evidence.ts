@@ -18,7 +18,7 @@ export type Evidence = (typeof WEAKEST_FIRST)[number];
 export function evidenceOf(checks: readonly Check[], isVerbatim: boolean): Evidence {
   const passed = checks.filter(({ result }) => result === 'passed');
   const ofContents = passed.filter(({ proves }) => proves === 'contents');
-  if (ofContents.length === 0) return 'none';
+  if (ofContents.length === 0 || checks.some(({ incomplete }) => incomplete)) return 'none';
   if (ofContents.some(({ compared }) => compared === 'values')) return 'values';
   if (isVerbatim && passed.some(({ proves }) => proves === 'bytes')) return 'bytes';
   if (ofContents.some(({ name }) => name === 'query')) return 'query';

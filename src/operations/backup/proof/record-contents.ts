@@ -30,6 +30,15 @@ export async function recordContents(
     context.warn(`a restore will have nothing to compare with, because the source could not be read: ${error.message}`);
     return { ...surveyed, unknown: 'the source could not be read' };
   };
+  const counted = (text: string): Contents => {
+    const objects = countedIn(rowsOf(text));
+    const unread = objects.filter((each) => each.unread).map(({ name }) => name);
+    if (unread.length > 0)
+      context.warn(
+        `the source could not read ${listed(unread, 8)}. Unless that was only locked or closed to connections, it is corrupt, and so is this backup`,
+      );
+    return { ...surveyed, ...contentsOf(objects) };
+  };
   const announce = (): void =>
     context.report({ kind: 'step', step: 'count', description: 'record what the source holds' });
   const { count, read } = commands;
@@ -38,7 +47,7 @@ export async function recordContents(
       announce();
       return member
         .text(count, { state: survey?.state ?? '', checksums: valueChecksums ? 'true' : '' })
-        .then((text) => ({ ...surveyed, ...contentsOf(countedIn(rowsOf(text))) }), unknown);
+        .then(counted, unknown);
     };
   announce();
   const before: Reading | Contents = await member.run(read).catch(unknown);

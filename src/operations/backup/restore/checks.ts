@@ -1,5 +1,5 @@
 import { OperationError } from '../../base/context.ts';
-import { shortened } from '../../base/text.ts';
+import { listed, shortened } from '../../base/text.ts';
 import { containerFor } from '../../members/index.ts';
 import type { Counted } from '../format.ts';
 import { compareContents, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
@@ -61,6 +61,9 @@ async function runVerifiers(
       const rows = rowsOf(await member.text(command, locationsOf(run)));
       const value = (kind: string): string | undefined => rows.find(([first]) => first === kind)?.[1];
       for (const [kind, object = '', count] of rows) if (kind === 'expect') expected[object] = Number(count);
+      const unchecked = rows.flatMap(([kind, what = '']) => (kind === 'unchecked' ? what : []));
+      if (unchecked.length > 0)
+        return { result: 'unknown', incomplete: true, detail: `not checked: ${listed(unchecked)}` };
       const reason = value('skipped');
       if (reason !== undefined) return skipped(reason);
       return {
@@ -78,10 +81,12 @@ export async function checkFiles(run: DatabaseRun): Promise<void> {
 }
 
 /** The server must run on the volumes that were loaded, and not on others or on a new, empty database. */
-async function placement({ target, stored }: DatabaseRun, member: Member): Promise<Outcome> {
+async function placement({ target, stored, journal, found }: DatabaseRun, member: Member): Promise<Outcome> {
   const { set, profile, commands, storage } = target;
   if (commands.survey === undefined) return skipped('the profile has no survey');
-  const { data, identity } = await surveyOf(member, commands.survey, containerFor(set, profile)!);
+  const { data, identity, missing } = await surveyOf(member, commands.survey, containerFor(set, profile)!);
+  // The log may have added what a backup cannot hold, such as unlogged tables.
+  if (journal.state.logPieces > 0) found.missing = missing;
   const elsewhere = data.find(({ volume }) => !storage.writable.includes(volume ?? ''));
   if (elsewhere !== undefined) return failed(`the database uses ${elsewhere.path}, which this restore did not fill`);
   const { contents, log } = stored.backup.status;

@@ -4,6 +4,7 @@ import { quantityValue } from '../../../base/quantity.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { counted, listed } from '../../base/text.ts';
 import type { Backup } from '../format.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { podsIn, usersOf } from '../pods/claims.ts';
@@ -69,6 +70,12 @@ function checkRoom({ set, volumes, storage }: Target, { status }: Backup, claim:
     );
 }
 
+const shapeOf = ({ spec: { replicas = 1, template } }: StatefulSet): string =>
+  `${counted(replicas, 'replica')} of ${listed(
+    template.spec.containers.map(({ image = '' }) => image),
+    8,
+  )}`;
+
 type IsLeftOver = (object: KubeObject) => boolean;
 
 async function checkOverwritable(
@@ -117,6 +124,9 @@ export async function checkInPlace(
     isLeftOver,
   );
   if (current !== null || claims.length > 0) await checkAccepted(context, target);
+  const [now, then] = [current === null ? target.set : typed(current), target.set].map(shapeOf);
+  if (now !== then && current?.spec.replicas !== 0)
+    context.warn(`${referenceTo(target.set)} has ${now}, and will have the backup's ${then}`);
   const { replicas = 0, updatedReplicas = 0 } = current?.status ?? {};
   if (updatedReplicas < replicas)
     context.warn(

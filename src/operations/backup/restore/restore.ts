@@ -4,6 +4,7 @@ import { shellQuote } from '../../base/text.ts';
 import type { Omission } from '../format.ts';
 import { Records } from '../records.ts';
 import { whileReading } from '../retention/markers.ts';
+import { CorruptBackup } from '../stored.ts';
 import { CLEAN_UP, Execution, recordTest, testPassed, UNDO } from './execution.ts';
 import { partsOf } from './parts.ts';
 import { type Plan, planOf, type Request, type RestoreOptions, requestOf } from './plan.ts';
@@ -122,7 +123,11 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
   try {
     for (const before of ['start', 'check', undefined]) for (const each of executions) await each.advance(before);
   } catch (error) {
-    if (test && executions.some(({ hasJudged }) => hasJudged))
+    // Retention must stop counting a corrupt backup, whichever restore has found that out.
+    const isCorrupt = [error, (error as Error).cause].some(
+      (each) => each instanceof CorruptBackup && each.address.startsWith(stored.address),
+    );
+    if (isCorrupt || (test && executions.some(({ hasJudged }) => hasJudged)))
       await recordTest(context, stored, { testFailedAt: rfc3339(context.clock.now()) }).catch(() => {});
     // The first owns the namespace of a test.
     for (const each of executions.toReversed()) {

@@ -43,6 +43,14 @@ export const omissionsOf = ({ status }: Backup): readonly Omission[] =>
     { name: "anything but the database's own backup", reason: 'unknown: a backup of format 1 has no inventory' },
   ];
 
+function withOmissions(backup: Backup, missing: readonly Omission[] = []): Backup {
+  const { inventory } = backup.status;
+  const more = missing.filter(({ name }) => !inventory?.notSaved.some((each) => each.name === name));
+  if (inventory === undefined || more.length === 0) return backup;
+  const notSaved = [...inventory.notSaved, ...more];
+  return { ...backup, status: { ...backup.status, inventory: { ...inventory, complete: false, notSaved } } };
+}
+
 function heldBy({ stored, journal, at, found }: Run): Pick<RestoreResult, 'holdsUntil' | 'rpoFrom'> {
   const { recovered, logPieces } = journal.state;
   // With --at, recovery met a later commit and stopped there.
@@ -115,7 +123,17 @@ export function resultOf(run: Run): RestoreResult {
       ...(safetyCopy && safetyCopy !== stored.address && { safetyCopy }),
       ...(swap && { keptVolumes: `${set.metadata.name}-${swap.kept}` }),
     },
-    ...summaryOf({ backup: stored.backup, at, test, subject, did, startedAt, rtoSeconds, evidence, ...heldBy(run) }),
+    ...summaryOf({
+      backup: withOmissions(stored.backup, found.missing),
+      at,
+      test,
+      subject,
+      did,
+      startedAt,
+      rtoSeconds,
+      evidence,
+      ...heldBy(run),
+    }),
     ...(test && found.bytesRead !== undefined && { bytesRead: found.bytesRead }),
     warnings: context.warnings,
   };

@@ -1,5 +1,6 @@
 import type { Context } from '../../base/context.ts';
 import type { Recorded } from '../created.ts';
+import type { Omission } from '../format.ts';
 import type { Journal } from '../journal.ts';
 import type { StoredBackup } from '../stored.ts';
 import type { Check } from './checks.ts';
@@ -37,7 +38,13 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
   readonly swaps?: { readonly savesCopy: boolean } | undefined;
   readonly journal: Journal<RestoreState>;
   /** Filled in by the steps. */
-  readonly found: { checks: Check[]; member?: string; received?: number | null; bytesRead?: number };
+  readonly found: {
+    checks: Check[];
+    member?: string;
+    received?: number | null;
+    bytesRead?: number;
+    missing?: readonly Omission[];
+  };
 }
 
 /** The restore of a database's own backup. */

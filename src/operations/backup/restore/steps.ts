@@ -4,6 +4,7 @@ import { QUIET } from '../../databases/background-work.ts';
 import { dataOf, snapshotsOf } from '../description.ts';
 import { withProgress } from '../transfer/progress.ts';
 import { referenceTo } from '../workload.ts';
+import { checkMembers } from './check-members.ts';
 import { checkFiles, checkServer } from './checks.ts';
 import { isolate, stopBackgroundWork } from './isolate.ts';
 import { loadData, loadLog, loadOthers, membersOf, recover, startLoader } from './load.ts';
@@ -166,7 +167,7 @@ export function loadingSteps(planned: Planned): readonly Step[] {
   ];
 }
 
-function workloadSteps({ target }: Planned): readonly Step[] {
+function workloadSteps({ target, verify }: Planned): readonly Step[] {
   const { set, test, staysStopped } = target;
   const finish = (description: string): readonly Step[] =>
     when(!test, { name: 'finish', description, run: startOthers });
@@ -183,6 +184,11 @@ function workloadSteps({ target }: Planned): readonly Step[] {
     { name: 'start', description: `start ${listed(members)}`, judgesBackup: true, run: on(target, startMember) },
     { name: 'check', description: 'check the restored database', judgesBackup: true, run: on(target, checkServer) },
     ...finish(others > 0 ? `start ${counted(others, 'more member')}` : 'finish'),
+    ...when(target.inPlace && verify && (set.spec.replicas ?? 1) > 1, {
+      name: 'check-members',
+      description: 'wait for the other members',
+      run: checkMembers,
+    }),
   ];
 }
 

@@ -148,7 +148,7 @@ export async function abortSwap({ context, target, journal }: Run, stays: boolea
       await swapBack(context, kept);
     }
     context.warn(
-      `the restore failed, and ${namespace}/${nameOf(set)} ${kept ? 'is back on its previous volumes' : 'was not stopped or changed'}`,
+      `the restore failed, and ${namespace}/${nameOf(set)} ${kept ? 'is back on its previous volumes. It may have restarted, and lost settings that were changed at run time: check its data' : 'was not stopped or changed'}`,
     );
     await discardStaged(context, namespace, nameOf(set), journal.state);
     const pods = await podsIn(context, namespace);

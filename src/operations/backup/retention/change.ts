@@ -53,6 +53,8 @@ function sizeChange(newer: Backup, older: Backup): Change | undefined {
   const [now, before] = [newer.status.contents?.total, older.status.contents?.total];
   const bytes = ({ status }: Backup): number =>
     (status.source ?? status).bytes + (status.databaseFiles?.fileBytes ?? 0);
+  const unread = ({ status }: Backup): number => status.contents?.unreadCount ?? 0;
+  if (unread(newer) > unread(older)) return unknown(`${what} could not read some of its tables for the new backup`);
   if (before === undefined) return shrinkage(what, 'bytes', bytes(newer), bytes(older));
   return now === undefined
     ? unknown(`the new backup has no counts of ${what}`)

@@ -9,7 +9,8 @@ if [ -n "$1" ]; then
 elif [ -z "$2" ]; then values=0; fi
 # The checksum is a sum over the rows, so their order does not matter. Adding 0e0 makes a FLOAT print all its digits.
 queries=$(sql --raw -e "$session
-  SELECT CONCAT('SELECT CONVERT(0x', MIN(HEX($table)), ' USING utf8mb4), COUNT(*), ', MIN(engine <=> 'InnoDB'), ', IFNULL(SUM(CRC32(CONCAT_WS(0x2c, ',
+  SELECT CONCAT('SELECT CONVERT(0x', MIN(HEX($table)), ' USING utf8mb4), COUNT(*), ',
+    IF(MIN(engine IN ('MyISAM', 'Aria')), '-(COUNT(*) <> IFNULL(SUM(1), 0))', MIN(engine <=> 'InnoDB')), ', IFNULL(SUM(CRC32(CONCAT_WS(0x2c, ',
     GROUP_CONCAT(IF($values AND $dumped, CONCAT('IFNULL(CRC32(', CONVERT($column USING utf8mb4), IF(data_type IN ('float', 'double'), ' + 0e0', ''), '), -1)'), '0')
       ORDER BY ordinal_position), '))), 0) FROM ', CONVERT(UNHEX(id) USING utf8mb4), ';') $columns GROUP BY id")
 counts=$(printf '%s\n' "$session $queries" | sql)
@@ -21,7 +22,9 @@ if [ -n "$1" ]; then
   [ "$rows $updates $renames" = "$1" ] || unchanged=''
 fi
 [ -z "$counts" ] || printf '%s\n' "$counts" | while IFS=$tab read -r name count transactional checksum; do
-  if [ "$gained" -lt 0 ] || { [ "$gained" -gt 0 ] && [ "$gained" -ge "$count" ]; }; then row "$name" "$count" -
+  # MyISAM and Aria answer COUNT(*) from a header. A scan that finds another number shows corruption.
+  if [ "$transactional" = -1 ]; then row "$name" "$count" "$count" unread
+  elif [ "$gained" -lt 0 ] || { [ "$gained" -gt 0 ] && [ "$gained" -ge "$count" ]; }; then row "$name" "$count" -
   elif [ "$transactional" != 1 ]; then row "$name" "$count" 0
   elif [ "$gained" = 0 ]; then row "$name" "$count" "$count" exact ${unchanged:+"$checksum"}
   else row "$name" "$count" $((count - gained)); fi

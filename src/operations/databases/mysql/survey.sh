@@ -9,6 +9,7 @@ fi
 sql -e "SELECT 'inconsistent', CONCAT('a consistent copy of table ', $table),
   CONCAT('the dump has a snapshot only of InnoDB tables, and its engine is ', IFNULL(engine, 'unknown')) $tables AND NOT engine <=> 'InnoDB'"
 sql -e "SELECT 'missing', CONCAT('the history of table ', $table), 'the dump holds only its current rows' $tables AND table_type = 'SYSTEM VERSIONED'"
+[ -z "$(sql -e 'XA RECOVER' 2>/dev/null)" ] || row missing 'prepared XA transactions' 'a dump holds only what is committed'
 if grep -qs '"Value"' "$datadir/mysqld-auto.cnf"; then row missing 'settings of SET PERSIST' 'mysqld-auto.cnf is not restored, because it may name the source'; fi
 sql -e "SELECT 'missing', CONCAT('the rows of table ', $table), IF(engine = 'MEMORY', 'a MEMORY table is empty when a server starts', 'they are stored elsewhere')
     $tables AND (engine = 'MEMORY' OR $external AND engine <> 'MRG_MyISAM');

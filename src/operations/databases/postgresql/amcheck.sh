@@ -1,4 +1,5 @@
 # shellcheck shell=sh
+closed_databases "'unchecked', 'database ' || name || ', which does not allow connections'"
 [ "$(sql -d postgres -c "select count(*) from pg_available_extensions where name = 'amcheck'")" = 1 ] ||
   skip 'the image has no amcheck extension'
 indexes=0 tables=0

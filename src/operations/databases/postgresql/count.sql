@@ -21,7 +21,7 @@ select case :'checksums' when 'true' then format('case when not exists (select f
     and (not %s or typname ~ ''^_?(reg|aclitem)'' and %L not in ('''', txid_current_snapshot()::text)))
   then coalesce(sum(hashtextextended(row(t.*)::text collate "C", 0)) filter (where %s), 0) end',
   format(:'old', 'e'), :'composites', format(:'old', 'a'), :'before', format(:'old', 't')) else 'null' end as checksum \gset
-select format('select %L', name), format(
+select format('select %L, ''-'', 0, ''unread''', name), format(
     'select %L, count(*), count(*) filter (where %s), case txid_current_snapshot()::text when %L then ''exact'' end, %s from only %s t',
     name, format(:'old', 't'), :'before', format(:'checksum', relation::oid), relation)
 from unnest(:'tables'::regclass[]) relation,

@@ -10,3 +10,8 @@ databases() {
   sql -d postgres -c "select 'postgresql:///' || regexp_replace(encode(convert_to(datname, getdatabaseencoding()), 'hex'), '..', '%\&', 'g')
     from pg_database where datallowconn and datconnlimit <> -2 order by datname"
 }
+# closed_databases COLUMNS: a row for each database that does not accept connections, and is no template.
+closed_databases() {
+  sql -d postgres -c "select $1 from pg_database, regexp_replace(quote_ident(datname), '[[:cntrl:]]', '?', 'g') name
+    where not datallowconn and not datistemplate and datconnlimit <> -2"
+}

@@ -17,7 +17,8 @@ case $info in *'# Keyspace'*) ;; *) echo "INFO failed: $info" >&2; exit 1 ;; esa
 for line in $info; do
   case $line in
     master_repl_offset:*) offset=${line#*:} ;;
-    expired_keys:* | evicted_keys:*) gone=$((gone + ${line#*:})) ;;
+    # Evicted keys are not excused: the restored server may have less memory than its source.
+    expired_keys:*) gone=${line#*:} ;;
     rdb_last_load_keys_expired:*) dropped=${line#*:} ;;
     db[0-9]*:keys=*) keyspace="$keyspace $line" ;;
   esac
