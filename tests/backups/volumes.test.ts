@@ -141,6 +141,16 @@ describe.skipIf(!canRun)('a set with an unknown image that has no shell', () => 
     expect((await kube.json(['get', 'sts', 'files'])).spec.replicas).toBe(3);
   });
 
+  it('keeps the backup from before a small file was emptied', async () => {
+    const small = await site.deploy('small', statefulSet('notes'));
+    const saveWith = async (lines: number) => {
+      await small.ok(['exec', 'notes-0', '--', 'sh', '-c', `seq ${lines} >/data/notes`]);
+      return site.run('backup', 'sts/notes', join(site.home, 'notes'), '-n', 'small', '--keep', '1');
+    };
+    expect((await saveWith(9)).status.volumes).toMatchObject([{ entries: 2, fileBytes: 18 }]);
+    expect((await saveWith(0)).retention.backups).toMatchObject([{ change: { reason: 'Shrank' } }]);
+  });
+
   it('is saved and tested while it is scaled to zero, encrypted and without root', async () => {
     const securityContext = {
       runAsNonRoot: true,

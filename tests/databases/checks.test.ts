@@ -132,6 +132,17 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     expect(retention.backups).toMatchObject([{ reason: 'Changed' }]);
   });
 
+  it("fails if a table's file was cut short", async () => {
+    await sql('create table cut (n int primary key); insert into cut select generate_series(1, 1000)');
+    await sql('vacuum cut');
+    await sql('checkpoint');
+    const file = `/data/pg/${(await sql("select pg_relation_filepath('cut')")).trim()}`;
+    await cluster.kube.ok(['exec', 'pg-0', '--', 'truncate', '-s', '24576', file]);
+    const { path } = await backUp(cluster.kube, 'sts/pg', join(home, 'cut'));
+    await sql('drop table cut');
+    await expect(test(path)).rejects.toThrow(/check amcheck failed: .*(its index 1000|could not read block)/);
+  });
+
   it('fails if the restored Redis evicts keys', async () => {
     const args = '--dir /data --maxmemory 2mb --maxmemory-policy volatile-lru --repl-diskless-sync no'.split(' ');
     const readinessProbe = { tcpSocket: { port: 6379 }, periodSeconds: 1 };

@@ -1,4 +1,5 @@
 // The dump of a server that changes meanwhile. values.test.ts has the data types.
+import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { mariadb, mysql } from './support/values/mysql.ts';
 import { Server } from './support/values/server.ts';
@@ -29,6 +30,20 @@ describe.skipIf(subject.programs().includes(null))(`a dump of ${flavor}`, () => 
       'view sys.mine',
       ...(flavor === 'mysql' ? ['the exact values of s.t.j'] : []),
     ]);
+  });
+
+  it('lists prepared XA transactions', () => {
+    source.ask("XA START 'p'; INSERT INTO s.z VALUES (); XA END 'p'; XA PREPARE 'p'");
+    onTestFinished(() => source.ask("XA ROLLBACK 'p'"));
+    expect(source.survey().flat()).toContain('prepared XA transactions');
+  });
+
+  it('notices a MyISAM table that has fewer rows than it claims', () => {
+    source.ask('INSERT INTO s.plain VALUES (1), (2), (3); FLUSH TABLES');
+    const unread = () => source.count().filter((each) => each.unread);
+    expect(unread()).toEqual([]);
+    writeFileSync(`${source.data}/s/plain.MYD`, Buffer.alloc(7), { flag: 'r+' });
+    expect(unread()).toMatchObject([{ name: 's.plain', atLeast: 3 }]);
   });
 
   it('has the checksums of its own snapshot, whatever is written meanwhile', async () => {

@@ -92,6 +92,8 @@ export interface SavedVolume {
   readonly consistency: Consistency;
   /** Files, directories and links. */
   readonly entries: number;
+  /** The size of the files in `archive`, without its headers and padding. */
+  readonly fileBytes?: number;
   readonly archive?: StoredFile;
   readonly restic?: ResticSnapshot;
 }

@@ -76,7 +76,8 @@ function volumeChange(newer: Backup, older: Backup, before: SavedVolume): Change
     claimChange(newer, older, before.claim) ??
     // An empty volume has one entry, its root.
     shrinkage(what, 'files', now.entries - 1, before.entries - 1) ??
-    shrinkage(what, 'bytes', bytes(now), bytes(before))
+    shrinkage(what, 'bytes', bytes(now), bytes(before)) ??
+    shrinkage(what, 'bytes', now.fileBytes ?? bytes(now), before.fileBytes ?? 0)
   );
 }
 

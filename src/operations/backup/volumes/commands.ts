@@ -36,8 +36,11 @@ export async function saveArchive(
     command: script(tarScript, 'save', volume),
     expectedBytes,
   });
-  const [entries = 0, status] = (await mover.text(script(tarScript, 'saved', volume))).trim().split(/\s+/).map(Number);
-  return { archive, entries, hasChanged: status !== 0 };
+  const [status, entries = 0, fileBytes] = (await mover.text(script(tarScript, 'saved', volume)))
+    .trim()
+    .split(/\s+/)
+    .map(Number);
+  return { archive, entries, ...(fileBytes !== undefined && { fileBytes }), hasChanged: status !== 0 };
 }
 
 /** `compare` fails with a CommandFailed if a file differs in content, type, mode, owner, time or link. */

@@ -23,7 +23,7 @@ export interface Into {
   readonly write: WriteFile;
 }
 
-type Copy = Pick<SavedVolume, 'entries' | 'archive' | 'restic'>;
+type Copy = Pick<SavedVolume, 'entries' | 'fileBytes' | 'archive' | 'restic'>;
 
 async function copy({ context, movers }: Session, into: Into, mover: Mover, claim: Claim): Promise<Copy> {
   const { name, volume } = claim;

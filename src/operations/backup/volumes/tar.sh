@@ -7,18 +7,20 @@ export LC_ALL=C
 # The xattrs include ACLs and file capabilities. An SELinux label belongs to the pod that mounts the volume.
 with_xattrs() { tar --numeric-owner --xattrs --xattrs-include='*' --xattrs-exclude=security.selinux "$@"; }
 fail_unless_empty() { [ -z "$1" ] || { printf '%s\n' "$1" | head -n 10 >&2; exit 1; }; }
+# Prints the number of entries in a long listing and, with awk, the size of its files.
+totals() { if command -v awk >/dev/null; then awk '/^-/ { bytes += $3 } END { printf "%.0f %.0f\n", NR, bytes }'; else wc -l; fi; }
 
 case $1 in
   save)
     # The index has one line for each entry. Status 1 means that files changed while they were read.
     { {
       status=0
-      with_xattrs -cvf - --index-file=/dev/fd/4 --format=pax --sparse --blocking-factor=128 --anchored --exclude=./lost+found \
+      with_xattrs -cvvf - --index-file=/dev/fd/4 --format=pax --sparse --blocking-factor=128 --anchored --exclude=./lost+found \
         --warning=no-file-changed --warning=no-file-removed --warning=no-file-ignored . 4>&1 >&3 || status=$?
       echo $status >/mover/status
-    } | wc -l >/mover/entries; } 3>&1
+    } | totals >/mover/entries; } 3>&1
     [ "$(cat /mover/status)" -le 1 ] ;;
-  saved) cat /mover/entries /mover/status ;;
+  saved) cat /mover/status /mover/entries ;;
   load)
     # Only root can set owners, and the mode of the mount point.
     if [ "$(id -u)" = 0 ]; then set -- --same-owner; else set -- --no-same-owner --strip-components=1; fi

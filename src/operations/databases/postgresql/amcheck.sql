@@ -1,6 +1,6 @@
 -- The checks of pg_amcheck --heapallindexed, in a transaction that is rolled back, so that the extension is not left installed.
 -- Before version 14 amcheck checks no tables. https://www.postgresql.org/docs/current/amcheck.html
-begin read write;
+begin isolation level repeatable read, read write;
 set local client_min_messages = error;
 set local session_replication_role = replica;
 create extension if not exists amcheck;
@@ -22,5 +22,25 @@ select to_regproc('verify_heapam') is not null as heaps, 0 as tables \gset
     end loop;
   end $$;
 \endif
+-- amcheck does not notice rows that only an index still has, as after a table's file was cut short or zeroed.
+set local enable_bitmapscan = off;
+set local max_parallel_workers_per_gather = 0;
+select count(set_config(name, 'off', true)) as ignored from pg_settings where name = 'jit' \gset
+do $$
+declare
+  relation regclass;
+  in_table bigint;
+  in_index bigint;
+begin
+  for relation in select oid from pg_class where oid >= 16384 and relkind = 'r' and relpersistence = 'p' and relhasindex loop
+    set local enable_seqscan = on; set local enable_indexscan = off;
+    execute format('select count(*) from only %s', relation) into in_table;
+    set local enable_seqscan = off; set local enable_indexscan = on;
+    execute format('select count(*) from only %s', relation) into in_index;
+    if in_table <> in_index then
+      raise 'table % in database % is corrupt: it has % rows, and its index %', relation, current_database(), in_table, in_index;
+    end if;
+  end loop;
+end $$;
 rollback;
 \echo :indexes :tables
