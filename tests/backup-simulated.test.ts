@@ -1,5 +1,12 @@
 import { afterEach, beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
-import { backup, backupApplication, listBackups, planRestore, restore } from '../src/operations/index.ts';
+import {
+  backup,
+  backupApplication,
+  listBackups,
+  planRestore,
+  planRetention,
+  restore,
+} from '../src/operations/index.ts';
 import { SIMULATED_PROFILE } from '../src/simulator/backup/rows.ts';
 import { resources, startCluster, type TestCluster } from '../src/testing/index.ts';
 
@@ -201,6 +208,10 @@ describe('a backup that is not whole', () => {
     for (const [name, bytes] of cluster.store.files) if (name.endsWith('/data')) bytes[20] ^= 1;
     await expect(load({ namespace: 'copy' })).rejects.toThrow('is corrupt');
     expect(await states()).toEqual(['TestFailed']);
+    const options = { namespace: 'default', name: 'db', store: cluster.store, keep: 1 };
+    expect((await cluster.operate((context) => planRetention(options, context))).backups).toMatchObject([
+      { reason: 'Outdated' },
+    ]);
   });
 
   it('fails its test if the restored database lacks rows, and no longer counts', async () => {

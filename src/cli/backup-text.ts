@@ -100,10 +100,11 @@ export function listLines(store: string, backups: readonly ListedBackup[]): read
   return table([
     ['NAME', 'NAMESPACE', 'PROFILE', 'SIZE', 'STATE', 'NOT SAVED', 'LOG UNTIL', 'CONSISTENCY'],
     ...backups.map((backup) => {
-      const { metadata, spec, status, state, logUntil = '' } = backup;
+      const { metadata, spec, status, state, logUntil = '', logBrokenAt } = backup;
+      const log = logBrokenAt ? `${logUntil} (then broken)`.trim() : logUntil;
       return [
         ...[metadata.name, metadata.namespace, spec.method ?? spec.profile, humanBytes(storedBytes(backup)), state],
-        ...[String(status.inventory?.notSaved.length ?? 'unknown'), logUntil, status.consistency ?? ''],
+        ...[String(status.inventory?.notSaved.length ?? 'unknown'), log, status.consistency ?? ''],
       ];
     }),
   ]);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasPostgres } from '../e2e/support/postgres.ts';
 import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
-import { backUp, psqlIn, restore } from './support/commands.ts';
+import { backUp, perdure, psqlIn, restore } from './support/commands.ts';
 import { fromConda, imagesOf } from './support/releases.ts';
 
 const redis = fromConda('redis-server=7.4.0', 'redis-server');
@@ -74,6 +74,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     await sql(
       "create table t (id int primary key, note text); insert into t select generate_series(1, 1000), 'a-known-value'",
     );
+    await sql("alter system set wal_keep_size = '256MB'");
     // An automatic ANALYZE is a transaction, after which the source would not count as idle.
     await sql('alter system set autovacuum = off; select pg_reload_conf()');
     await cli('-n', '3', 'MSET', 'a', 'a-known-value', 'b', '2', 'c1', '', 'c2', '', 'c3', '', 'c4', '');
@@ -117,6 +118,30 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     expect(await test(join(store, 'pg'))).toMatchObject({
       verified: false,
       notRestored: [{ name: 'unlogged table postgres.public.u' }],
+    });
+  });
+
+  it('reports a piece that is missing from the archived log', async () => {
+    const store = join(home, 'gap');
+    const save = (...more: string[]) => backUp(cluster.kube, 'sts/pg', store, ...more);
+    const [, first, second] = [await save(), await save('--log'), await save('--log'), await save('--log')];
+    rmSync(second.path, { recursive: true });
+    await expect(save('--log')).rejects.toThrow('has a gap');
+    const { backups } = JSON.parse(await perdure('backup', 'list', store, '-o', 'json'));
+    expect(backups).toMatchObject([{ logUntil: first.status.holdsUntil, logBrokenAt: expect.any(String) }]);
+  });
+
+  it('recovers a database, with its last commit, to a time just before it was dropped', async () => {
+    const store = join(home, 'dropped');
+    await sql('create database doomed');
+    const { status } = await backUp(cluster.kube, 'sts/pg', store);
+    const psql = ['exec', 'pg-0', '--', 'psql', '-XAtq', '-U', 'postgres', 'doomed', '-c'];
+    await expect.poll(Date.now, { timeout: 60_000 }).toBeGreaterThan(Date.parse(status.endedAt));
+    const at = (await cluster.kube.ok([...psql, 'create table last as select 1', '-c', 'select now()'])).trim();
+    await sql('drop database doomed');
+    await backUp(cluster.kube, 'sts/pg', store, '--log');
+    expect(await test(join(store, 'pg'), '--at', at, '--database', 'doomed', '--query', 'table last')).toMatchObject({
+      verified: true,
     });
   });
 

@@ -3,9 +3,13 @@ import type { BackupResult } from './backup.ts';
 import { backupsOfSet } from './catalog.ts';
 import { nextPiece, spanUntil } from './log.ts';
 import { pieceName, piecesOfLog } from './log-pieces.ts';
+import { logReachOf } from './log-reach.ts';
 import { Records } from './records.ts';
 import { describe, markLog, openDestination, openSource, readWorkload, type SourceOptions } from './source.ts';
 import { writeBackup } from './write.ts';
+
+/** Checking all pieces in every run would take longer and longer. */
+const CHECKED_PIECES = 30;
 
 /**
  * Copies the log that the leader has written since the last call, or since the newest backup, for point-in-time recovery.
@@ -67,6 +71,11 @@ async function saveLog(context: Context, options: SourceOptions): Promise<Backup
     const status = { holdsUntil: mark.time, position: to, log: piece, ...written };
     return { backup: describe(name, source, status), manifests: [] };
   });
+  const { brokenAt } = await logReachOf(store, backup, CHECKED_PIECES);
+  if (brokenAt !== undefined)
+    throw new NeedsBackup(
+      `the archived log is damaged or has a gap at ${store.address(brokenAt)}, so nothing later can be restored. ${restart}.`,
+    );
   await new Records(context).update(backup, { logUntil: mark.time });
   return { path: store.address(name), ...saved, warnings: context.warnings };
 }

@@ -1,7 +1,6 @@
 import { backupsIn, hasItsSize } from './catalog.ts';
-import { describedIn } from './description.ts';
 import { type Backup, withoutObjects } from './format.ts';
-import { piecesOfLog } from './log-pieces.ts';
+import { logReachOf } from './log-reach.ts';
 import { byAge, hasPassed } from './retention.ts';
 import { type BackupStore, openStore } from './stores/index.ts';
 
@@ -14,8 +13,10 @@ export type BackupState = 'Verified' | 'Stored' | 'Unproven' | 'TestFailed' | 'D
 export interface ListedBackup extends Backup {
   readonly path: string;
   readonly state: BackupState;
-  /** Of the newest backup of a StatefulSet: when its log was last saved. */
+  /** Of the newest backup of a StatefulSet: how far its archived log reaches. */
   readonly logUntil?: string;
+  /** The first piece of that log that is damaged, or follows a gap. */
+  readonly logBrokenAt?: string;
 }
 
 function stateOf(backup: Backup, isWhole: boolean): BackupState {
@@ -33,13 +34,13 @@ export async function listBackups(address: string | BackupStore): Promise<readon
   const listed: ListedBackup[] = [];
   const seen = new Set<string | undefined>();
   for (const backup of byAge((await backupsIn(store)).map((each) => each.backup))) {
-    const last = seen.has(backup.spec.uid) ? undefined : (await piecesOfLog(store, backup)).at(-1);
+    const { until: logUntil, brokenAt } = seen.has(backup.spec.uid) ? {} : await logReachOf(store, backup);
     seen.add(backup.spec.uid);
-    const logUntil = last && (await describedIn(store, last.name).catch(() => null))?.status.holdsUntil;
     listed.push({
       path: store.address(backup.metadata.name),
       state: stateOf(backup, await hasItsSize(store, backup)),
       ...(logUntil && { logUntil }),
+      ...(brokenAt && { logBrokenAt: store.address(brokenAt) }),
       ...withoutObjects(backup),
     });
   }

@@ -46,6 +46,8 @@ export const startOf = ({ term, from }: LogSpan): LogPlace => ({ term, to: from 
 const shared = ({ term, to }: LogPlace, later: LogSpan): number =>
   Math.min(to, term === later.term ? later.to : (later.termEnds[term] ?? -1));
 
+export const continues = (reach: LogPlace, piece: LogSpan): boolean => piece.from <= shared(reach, piece);
+
 /** False if a failover discarded writes that the backup contains. */
 const follows = (backup: LogSpan, later: LogSpan): boolean => shared(backup, later) === backup.to;
 
@@ -75,7 +77,7 @@ export function chainOf(backup: LogSpan, pieces: readonly LogSpan[], moment?: st
   let reach = startOf(backup);
   let count = 0;
   for (const [index, piece] of pieces.entries()) {
-    if (piece.from > shared(reach, piece)) return { count, endsAt: 'gap' };
+    if (!continues(reach, piece)) return { count, endsAt: 'gap' };
     reach = piece;
     // Saved while the backup was running, so it is useful only together with a later piece.
     if (!isAfter(piece, backup)) continue;

@@ -1,6 +1,7 @@
 import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
+import { listed } from '../../base/text.ts';
 import { create, isMarked } from '../created.ts';
 import { dataOf } from '../description.ts';
 import { nullIfMissing } from '../manifests.ts';
@@ -120,6 +121,14 @@ export async function recover(run: DatabaseRun): Promise<void> {
     throw new OperationError(
       `the log extends to ${end.time}, but could only be replayed to ${recovered.time}. Choose an earlier time with --at.`,
     );
+  if (recovered.halfDropped?.length) {
+    const message = `database ${listed(recovered.halfDropped)} was being dropped where recovery stopped, and is unusable`;
+    if (values.at !== '' && run.verify)
+      throw new OperationError(
+        `${message}. Choose a time before ${recovered.time} with --at, or do without it with --no-verify`,
+      );
+    context.warn(message);
+  }
   await journal.save({ recovered });
 }
 

@@ -123,11 +123,9 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
   try {
     for (const before of ['start', 'check', undefined]) for (const each of executions) await each.advance(before);
   } catch (error) {
-    // Retention must stop counting a corrupt backup, whichever restore has found that out.
-    const isCorrupt = [error, (error as Error).cause].some(
-      (each) => each instanceof CorruptBackup && each.address.startsWith(stored.address),
-    );
-    if (isCorrupt || (test && executions.some(({ hasJudged }) => hasJudged)))
+    // Retention must stop counting a corrupt backup, whichever restore has found that out. A corrupt log piece leaves it usable.
+    const corrupt = [error, (error as Error).cause].find((each) => each instanceof CorruptBackup);
+    if (corrupt?.address.startsWith(stored.address) ?? (test && executions.some(({ hasJudged }) => hasJudged)))
       await recordTest(context, stored, { testFailedAt: rfc3339(context.clock.now()) }).catch(() => {});
     // The first owns the namespace of a test.
     for (const each of executions.toReversed()) {

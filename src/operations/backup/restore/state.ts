@@ -6,6 +6,8 @@ export interface Recovered {
   /** Of the newest commit or checkpoint. */
   readonly time?: string;
   readonly position?: number;
+  /** Databases that were being dropped where recovery stopped. */
+  readonly halfDropped?: readonly string[];
   readonly notes?: readonly string[];
 }
 

@@ -3,10 +3,11 @@ import { type ApplicationOptions, findApplication } from '../application/backup.
 import { type BackupOptions, findWorkload, freeName, newestOf, rulesOf } from '../backup.ts';
 import { backupsIn } from '../catalog.ts';
 import { type Backup, FORMAT_VERSION } from '../format.ts';
+import { byAge } from '../retention.ts';
 import { totalsOf } from '../save.ts';
 import { openDestination } from '../source.ts';
 import { decideRetention, type RetentionPlan } from './decide.ts';
-import { clusterTimeOf, readFacts } from './facts.ts';
+import { candidateOf, clusterTimeOf, readFacts } from './facts.ts';
 import { retentionWarnings } from './messages.ts';
 
 /**
@@ -28,7 +29,9 @@ export async function planRetention(
     const subject = await (isApplication ? findApplication(context, options) : findWorkload(context, options));
     const { name, holdsUntil } = await freeName(context, store, statefulSet);
     const backups = (await backupsIn(store, statefulSet)).map(({ backup }) => backup);
-    const latest = await newestOf(context, store, subject, backups);
+    // If none is good, one that failed its test still shows what a new one would hold.
+    const own = isApplication ? undefined : byAge(backups).find(({ spec }) => spec.uid === subject.uid);
+    const latest = (await newestOf(context, store, subject, backups)) ?? (own && (await candidateOf(store, own)));
     const { log, inventory } = latest?.backup.status ?? {};
     const backup: Backup = {
       ...{ apiVersion: 'perdure.dev/v1alpha1', kind: 'Backup', metadata: { name, namespace } },

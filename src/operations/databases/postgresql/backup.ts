@@ -14,6 +14,7 @@ import markSql from './mark.sql?raw' with { type: 'text' };
 import programs from './programs.sh?raw' with { type: 'text' };
 import recover from './recover.sh?raw' with { type: 'text' };
 import recoverSql from './recover.sql?raw' with { type: 'text' };
+import recoveryTarget from './recovery-target.sh?raw' with { type: 'text' };
 import save from './save.sh?raw' with { type: 'text' };
 import saveSql from './save.sql?raw' with { type: 'text' };
 import saveWal from './save-wal.sh?raw' with { type: 'text' };
@@ -64,7 +65,7 @@ export const postgresqlBackup: BackupProfile = {
   },
   count: inServer(['STATE=$1 CHECKSUMS=$2', assign('COUNT_SQL', countSql), count], '{state}', '{checksums}'),
   load: onFiles([load]),
-  recover: onFiles([programs, assign('RECOVER_SQL', recoverSql), recover], '{term}', '{at}'),
+  recover: onFiles([programs, assign('RECOVER_SQL', recoverSql), recoveryTarget, recover], '{term}', '{at}'),
   read: inServer(['pg_dumpall -w']),
   checks: [
     { name: 'pg_verifybackup', stage: 'files', command: onFiles([programs, verifyFiles]) },

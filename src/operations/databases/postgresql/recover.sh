@@ -34,7 +34,9 @@ fi
 # so the settings that recovery needs are taken from the control file.
 control() { LC_ALL=C TZ=UTC pg_controldata . | sed -n "s/^$1: *//p"; }
 checkpoint=$(control 'Time of latest checkpoint')
-set -- -c recovery_target_timeline="${1:-current}" -c recovery_target_time="$(echo "$2" | sed 's/T/ /; s/Z/+00/')"
+position=$([ -z "$2" ] || last_commit_by "$1" "$2")
+if [ -n "$position" ]; then stop=lsn=$position; else stop=time=$(echo "$2" | sed 's/T/ /; s/Z/+00/'); fi
+set -- -c recovery_target_timeline="${1:-current}" -c "recovery_target_$stop"
 for name in wal_level wal_log_hints track_commit_timestamp max_connections max_worker_processes max_wal_senders \
   max_prepared_xacts:max_prepared_transactions max_locks_per_xact:max_locks_per_transaction; do
   set -- "$@" -c "${name#*:}=$(control "${name%:*} setting")"

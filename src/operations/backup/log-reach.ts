@@ -1,0 +1,41 @@
+import { hasItsSize } from './catalog.ts';
+import { describedIn } from './description.ts';
+import type { Backup } from './format.ts';
+import { continues, isAfter, type LogPlace, startOf } from './log.ts';
+import { piecesOfLog } from './log-pieces.ts';
+import { AccessDenied, type BackupStore } from './stores/store.ts';
+
+/** Reading a description from restic starts a process, and takes about a second. */
+const RESTIC_PIECES = 3;
+
+interface LogReach {
+  /** The time of the last piece before any break. */
+  readonly until: string | undefined;
+  /** The first piece that is damaged, or that follows a gap. */
+  readonly brokenAt?: string;
+}
+
+/** How far a backup's archived log reaches, by the descriptions and sizes of its `newest` pieces. */
+export async function logReachOf(
+  store: BackupStore,
+  backup: Backup,
+  newest = Number.POSITIVE_INFINITY,
+): Promise<LogReach> {
+  const { log } = backup.status;
+  if (log === undefined) return { until: undefined };
+  const pieces = (await piecesOfLog(store, backup)).filter((each) => isAfter(each, startOf(log)));
+  const first = Math.max(0, pieces.length - (store.repository ? Math.min(newest, RESTIC_PIECES) : newest));
+  let reach: LogPlace = pieces[first - 1] ?? startOf(log);
+  let until: string | undefined;
+  for (const { name } of pieces.slice(first)) {
+    const piece = await describedIn(store, name).catch((error: unknown) =>
+      error instanceof AccessDenied ? undefined : null,
+    );
+    if (piece === undefined) break;
+    const span = piece?.status.log;
+    if (!piece || !span || !continues(reach, span) || !(await hasItsSize(store, piece)))
+      return { until, brokenAt: name };
+    [reach, until] = [span, piece.status.holdsUntil];
+  }
+  return { until };
+}

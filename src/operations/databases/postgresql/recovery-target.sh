@@ -1,0 +1,17 @@
+# shellcheck shell=sh
+# last_commit_by TIMELINE TIME: if the WAL drops a database or tablespace, prints the position of the last commit by that time.
+# Recovery to a time stops only at the first later commit, and those statements delete their files before they commit.
+last_commit_by() {
+  until=$2
+  set -- "pg_wal/$(printf %08X "$1")"????????????????
+  for last; do :; done
+  dump() { LC_ALL=C TZ=UTC pg_waldump "$@" "${last#*/}" 2>/dev/null || :; }
+  { dump -r Database "$1"; dump -r Tablespace "$1"; } | grep -q 'desc: DROP' || return 0
+  dump "$1" | awk -v until="$until" '
+    BEGIN { sub(/T/, " ", until); sub(/Z/, index(until, ".") ? "" : ".", until); until = substr(until "000000", 1, 26) }
+    /^rmgr: (Transaction .*desc: (COMMIT|ABORT)|XLOG .*desc: BACKUP_END)/ {
+      if (match($0, /[0-9]+-[0-9]+-[0-9]+ [0-9:.]+/) && substr($0, RSTART, RLENGTH) > until) { print previous; exit }
+      match($0, /lsn: [^,]+/)
+      previous = substr($0, RSTART + 5, RLENGTH - 5)
+    }' || :
+}
