@@ -6,6 +6,8 @@ last_commit_by() {
   set -- "pg_wal/$(printf %08X "$1")"????????????????
   for last; do :; done
   dump() { LC_ALL=C TZ=UTC pg_waldump "$@" "${last#*/}" 2>/dev/null || :; }
+  # A log piece may hold only the end of a segment from before the backup.
+  while [ $# -gt 1 ] && [ -z "$(dump -n 1 "$1")" ]; do shift; done
   { dump -r Database "$1"; dump -r Tablespace "$1"; } | grep -q 'desc: DROP' || return 0
   dump "$1" | awk -v until="$until" '
     BEGIN { sub(/T/, " ", until); sub(/Z/, index(until, ".") ? "" : ".", until); until = substr(until "000000", 1, 26) }
