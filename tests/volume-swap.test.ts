@@ -346,6 +346,18 @@ it('fails if a replica cannot start on the restored data', async () => {
   expect(await inService()).toEqual(LATER);
 });
 
+it('names a pod that does not stop, and swaps nothing under it', async () => {
+  await install();
+  const hold = (finalizers) => cluster.client.patch(here(PODS), 'db-1', 'merge', { metadata: { finalizers } });
+  await hold(['example.com/stuck']);
+  const warnings = [];
+  const listening = (context) => ({ ...context, onProgress: ({ message }) => warnings.push(message) });
+  await expect(run(restore, inPlace(), listening)).rejects.toThrow('why pod/db-1');
+  expect(warnings.join()).toContain('db-1 has outlived its grace period');
+  await hold(null);
+  expect(await inService()).toEqual(LATER);
+});
+
 it('leaves a cordoned node', async () => {
   await install(workload({}, { affinity: APART }));
   await cluster.client.patch(NODES, (await get(PODS, 'db-0')).spec.nodeName, 'merge', {

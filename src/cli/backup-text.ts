@@ -68,7 +68,7 @@ export function backupLines(result: BackupResult): readonly string[] {
       ? []
       : [`Counted for the restore check: ${counted(objectCount, 'object')} with ${total} rows or keys.`]),
     ...omissionLines('Not saved:', inventory.notSaved),
-    `Not restored yet. To test it: perdure restore ${shellQuote(path)} --test`,
+    `Not restored yet. To test it: perdure restore ${shellQuote(path)} --test${result.spec.encryption === undefined ? '' : ' --key-file FILE'}`,
     ...(result.retention?.accepted ?? []).map((name) => `accepted the change after ${name}`),
     ...deleted.map((each) => `deleted ${each}`),
     ...(deletedLogPieces > 0

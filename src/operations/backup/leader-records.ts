@@ -24,3 +24,6 @@ export async function leaderRecords(
   }
   return found;
 }
+
+export const isLeaderRecord = ({ set, profile }: Workload, object: KubeObject): boolean =>
+  profile !== undefined && ['ConfigMap', 'Endpoints'].includes(object.kind ?? '') && isStateOf(set, profile, object);

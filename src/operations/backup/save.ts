@@ -33,6 +33,8 @@ export interface SaveOrder {
   readonly name: string;
   readonly holdsUntil: string;
   readonly options: SaveOptions;
+  /** Where stopped members had recorded their leader. Without these, a stale member that starts first could be elected. */
+  readonly leaderRecords?: readonly KubeObject[];
   /** Saves these instead of the claims and objects in service. `claims` maps their present names to those that they had. */
   readonly kept?: { readonly claims: ReadonlyMap<string, string>; readonly objects: readonly KubeObject[] } | undefined;
   /** Claims that another part of the same backup has: null if it has all files, else why the rest is missing. */
@@ -60,7 +62,8 @@ export async function readManifests(
     );
     return kept === undefined ? each : manifestOf(kept);
   });
-  return { ...found, manifests, withSecrets };
+  const records = (order.leaderRecords ?? []).map(({ subsets: _, ...record }) => manifestOf(record as KubeObject));
+  return { ...found, manifests: [...manifests, ...records], withSecrets };
 }
 
 /** For the inventory, by the name of a volume: why some of its claims are missing, or null. */

@@ -3,6 +3,7 @@ import { type Context, failedTo, OperationError, uncancellable } from '../../bas
 import type { StatefulSet } from '../../base/observed.ts';
 import type { Backup } from '../format.ts';
 import type { FoundJournal } from '../journal.ts';
+import { leaderRecords } from '../leader-records.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { podsIn, usersOf } from '../pods/claims.ts';
 import { until, untilGone } from '../pods/wait.ts';
@@ -80,7 +81,10 @@ export async function stopAndCopy(run: Run): Promise<void> {
     const stopped = current ?? set;
     const graceMs = 1000 * (stopped.spec.template.spec.terminationGracePeriodSeconds ?? 30);
     const hasShutDown = stopped.spec.replicas !== 0 && context.clock.monotonic() - stoppedAt < graceMs;
-    const files = await saveFiles(run, { ...stopped, spec: { ...stopped.spec, replicas } }, claims.map(nameOf));
+    const records = (await leaderRecords(context, target)).map(({ object }) => object);
+    const files = await saveFiles(run, { ...stopped, spec: { ...stopped.spec, replicas } }, claims.map(nameOf), {
+      leaderRecords: records,
+    });
     const filesSuffice =
       replaced?.filesSuffice === 'always' || (replaced?.filesSuffice === 'after-shutdown' && hasShutDown);
     const safetyCopy = earlier ?? (filesSuffice ? files : (replaced?.databaseCopy ?? files));

@@ -9,7 +9,7 @@ import { DATA_POLICIES } from '../../base/data-policy.ts';
 import { DATA_PROFILES } from '../../databases/profile.ts';
 import { isClaimOf } from '../claims.ts';
 import { announce, marked } from '../created.ts';
-import { leaderRecords, type Placed } from '../leader-records.ts';
+import { isLeaderRecord, leaderRecords, type Placed } from '../leader-records.ts';
 import { isMissing, namesNeeded, nullIfMissing } from '../manifests.ts';
 import { until } from '../pods/wait.ts';
 import { kindOf, sourceOf, templateNames, volumesOf } from '../proof/volumes.ts';
@@ -23,9 +23,11 @@ import { type Target, TEST_LABEL } from './target.ts';
 export const TEST_OF_LABEL = 'perdure.dev/restore-test-of';
 /** Other workloads may depend on these. Like cluster-scoped objects, they are left as they are if they exist. */
 const SHARED = ['ServiceAccount', 'Role', 'RoleBinding', 'NetworkPolicy'];
-/** These would act on the pods that are running. */
-const AFFECT_PODS = ['Service', 'NetworkPolicy', 'PodDisruptionBudget'];
 export const FIELD_MANAGER = 'perdure-restore';
+
+const affectsPods = ({ set, profile }: Target, object: KubeObject): boolean =>
+  ['Service', 'NetworkPolicy', 'PodDisruptionBudget'].includes(object.kind ?? '') ||
+  isLeaderRecord({ set, profile }, object);
 
 /** The objects of built-in kinds. */
 const placed = ({ objects, namespace }: Target): readonly Placed[] =>
@@ -150,7 +152,7 @@ export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promi
     try {
       const exists = (await client.get(where, name).catch(nullIfMissing)) !== null;
       if (isShared && exists) continue;
-      if (scope === 'missing' && (exists || AFFECT_PODS.includes(object.kind ?? ''))) continue;
+      if (scope === 'missing' && (exists || affectsPods(target, object))) continue;
       // A rollback deletes only what is marked, so an object that was there before survives a real restore.
       const applied = exists && !test ? object : marked(run, object);
       await client.patch(where, name, 'apply', applied, undefined, { fieldManager: FIELD_MANAGER, force: true });

@@ -1,5 +1,6 @@
 // The backups of what a restore in place replaces.
 
+import { parseTime, rfc3339 } from '../../../base/time.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
@@ -38,10 +39,10 @@ export async function saveFiles(
   run: Run,
   set: StatefulSet,
   claims: readonly string[],
-  kept?: SaveOrder['kept'],
+  stopped: Partial<Pick<SaveOrder, 'kept' | 'leaderRecords' | 'holdsUntil'>>,
 ): Promise<string> {
   const { status, address } = await saveCopy(run, (order) =>
-    saveClaims(run.context, { set, profile: run.target.profile }, { ...order, kept }, 'safety-copy'),
+    saveClaims(run.context, { set, profile: run.target.profile }, { ...order, ...stopped }, 'safety-copy'),
   );
   const missing = claims.filter((name) => !status.volumes?.some(({ claim }) => claim === name));
   if (missing.length > 0) throw new Error(`it does not have ${listed(missing)}`);
@@ -126,12 +127,16 @@ export async function saveKeptVolumes(run: Run): Promise<void> {
   if (journal.state.safetyCopy !== undefined) return;
   try {
     const kept = (await setsIn(context, target.namespace)).find(({ id }) => id === journal.state.swap?.kept)!;
-    const { workload, workloadUid: uid, bindings, id } = kept;
+    const { workload, workloadUid: uid, bindings, id, leaderRecords = [], createdAt } = kept;
     const names = bindings.flatMap(({ claim, volume }) => (volume === undefined ? [] : nameOf(claim)));
     const set = typed({ ...workload, metadata: { ...workload.metadata, ...(uid && { uid }) } });
     const claims = new Map(names.map((name) => [parkedName(name, id), name]));
     await journal.save({
-      safetyCopy: await saveFiles(run, set, names, { claims, objects: await objectsOf(context, kept) }),
+      safetyCopy: await saveFiles(run, set, names, {
+        kept: { claims, objects: await objectsOf(context, kept) },
+        leaderRecords,
+        holdsUntil: rfc3339(parseTime(createdAt)),
+      }),
     });
   } catch (error) {
     context.warn(

@@ -15,6 +15,7 @@ import { recordedClaimMetadata, withoutClaimMetadata } from '../claim-metadata.t
 import { uidsOf } from '../claims.ts';
 import { type FieldManagers, recordedManagers, withoutManagers } from '../field-managers.ts';
 import type { Backup } from '../format.ts';
+import { isLeaderRecord } from '../leader-records.ts';
 import { unlessForbidden } from '../manifests.ts';
 import { disowned, movedTo } from '../owners.ts';
 import { selectorsIn } from '../pods/labels.ts';
@@ -239,7 +240,14 @@ export async function targetOf(
     throw new OperationError(
       `every member must be loaded before it starts, and ${shared.path} is not on a volumeClaimTemplate. Add one named ${shared.volume} to manifests.yaml, or set replicas to 1 there`,
     );
-  const others = objects.filter((object) => object !== found && !isClaim(object));
+  const others = objects
+    .filter((object) => object !== found && !isClaim(object))
+    .filter((object) => choices.member === undefined || !isLeaderRecord({ set, profile }, object));
+  const elects = commands === undefined && profile !== undefined && !profile.votes && (set.spec.replicas ?? 1) > 1;
+  if (elects && !test && !others.some((object) => isLeaderRecord({ set, profile }, object)))
+    context.warn(
+      "each member gets its own files back, and the backup does not say which one led. If one that was behind becomes the leader, the others' later writes are lost: check the data before clients connect",
+    );
   // Policies add up, so the source's would reopen what the test's own closes.
   const rest = test
     ? [...isolationPolicies(set, profile), ...others.filter(({ kind }) => kind !== 'NetworkPolicy')]

@@ -1,11 +1,11 @@
 // Stops and deletes a workload, and none of its claims.
 
+import { parseTime } from '../../../base/time.ts';
 import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { isReady, isTerminating } from '../../base/facts/pod-facts.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
-import { listed, namesOf } from '../../base/text.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { podsIn } from '../pods/claims.ts';
 import { until } from '../pods/wait.ts';
@@ -19,6 +19,7 @@ import { claimsIn } from './rebind.ts';
 const RETAIN = { whenDeleted: 'Retain', whenScaled: 'Retain' };
 /** In addition to the grace periods. */
 const STOP_MS = 2 * 60_000;
+const OVERDUE_MS = 10_000;
 
 export const typed = (workload: KubeObject): StatefulSet => workload as unknown as StatefulSet;
 
@@ -73,8 +74,13 @@ export async function stopWorkload(context: Context, namespace: string, workload
     const pods = podsOf(set, await podsIn(context, namespace));
     if (isScaledUp || pods.length === 0) return true;
     await unblockScaleDown(context, pods);
-    const left = namesOf(pods);
-    throw new Error(`perdure why pod/${left.at(-1)} -n ${namespace} explains what holds ${listed(left)}`);
+    const { metadata, spec } = pods.find(isTerminating) ?? pods.at(-1)!;
+    const advice = `see: perdure why pod/${metadata.name} -n ${namespace}`;
+    if (context.clock.now() > parseTime(metadata.deletionTimestamp) + OVERDUE_MS)
+      context.warn(
+        `pod ${metadata.name} has outlived its grace period, and node ${spec.nodeName} may be down. Neither its old nor its new data can serve until it is gone; ${advice}`,
+      );
+    throw new Error(advice);
   };
   const withinMs = STOP_MS + graceMsOf(set) * (workload.status?.replicas || 1);
   await until(context, `${referenceTo(set)} has stopped`, hasStopped, withinMs);
