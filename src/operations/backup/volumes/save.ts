@@ -80,10 +80,16 @@ async function saveGroup(
     if (movers.access !== null) await beginSnapshots(mover);
     return mover;
   };
+  const savedName = ({ name }: Claim): string => plan.keptClaims?.get(name) ?? name;
   const copies = new Map<Claim, Copy>();
   const copyAll = async (mover: Mover, own: readonly Claim[]): Promise<void> => {
     for (const claim of own)
-      copies.set(claim, await copy(session, into, mover, claim).catch(failedTo(context, `claim ${claim.name}`)));
+      copies.set(
+        claim,
+        await copy(session, into, mover, { ...claim, name: savedName(claim) }).catch(
+          failedTo(context, `claim ${claim.name}`),
+        ),
+      );
   };
 
   const direct = claims.filter((claim) => !clones.has(claim));
@@ -121,7 +127,7 @@ async function saveGroup(
     const { volume, ordinal, mounts } = claim;
     const how = { copiedFrom: methodFor(claim), consistency: consistencyOf(claim, isQuiesced ? name : undefined) };
     return {
-      claim: plan.keptClaims?.get(claim.name) ?? claim.name,
+      claim: savedName(claim),
       volume,
       ...(ordinal !== undefined && { ordinal }),
       mounts,
