@@ -158,7 +158,10 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
     log[log.indexOf('x'.repeat(100), 20_000)] = 0;
     writeFileSync(data, gzipSync(log));
     const sum = createHash('sha256').update(readFileSync(data)).digest('hex');
-    writeFileSync(description, readFileSync(description, 'utf8').replace(/sha256: .*/, `sha256: ${sum}`));
+    const forged = readFileSync(description, 'utf8')
+      .replace(/sha256: .*/, `sha256: ${sum}`)
+      .replace(/^ {2}bytes: .*/m, `  bytes: ${readFileSync(data).length}`);
+    writeFileSync(description, forged);
     for (const [at, says] of [
       [[], 'could only be replayed to'],
       [['--at', await committed(200)], 'recovery ended before configured recovery target'],
