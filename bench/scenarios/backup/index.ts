@@ -4,6 +4,7 @@ import type { Figure, Scenario } from '../../scenario.ts';
 import { Site } from './site.ts';
 
 const GIGABYTES = (process.env.PERDURE_BENCH_GB ?? '1.5,15').split(',').map(Number);
+const GOALS_ONLY = process.env.PERDURE_BENCH_GOALS_ONLY === '1';
 /** A row takes about 1,020 bytes on disk. */
 const VALUES = {
   compressible: "convert_to(rpad(n::text, 980), 'UTF8')",
@@ -30,12 +31,15 @@ function full(site: Site, store: string, add: Add): void {
     rmSync(tar, { recursive: true });
     return seconds;
   };
-  const [gzip, zstd] = [baseBackup('gzip:1'), baseBackup('zstd:1')];
-  const withValues = site.perdure('backup', 'sts/db', store, '--value-checksums');
-  rmSync(store, { recursive: true });
+  const peers = {
+    'pg_basebackup with gzip': baseBackup('gzip:1'),
+    ...(!GOALS_ONLY && { 'pg_basebackup with zstd': baseBackup('zstd:1') }),
+  };
+  const withValues = GOALS_ONLY ? null : site.perdure('backup', 'sts/db', store, '--value-checksums');
+  rmSync(store, { recursive: true, force: true });
   const own = site.perdure('backup', 'sts/db', store);
-  compare(add, 'full', own.seconds, { 'pg_basebackup with gzip': gzip, 'pg_basebackup with zstd': zstd });
-  add('full: added by --value-checksums', withValues.seconds - own.seconds, 's');
+  compare(add, 'full', own.seconds, peers);
+  if (withValues !== null) add('full: added by --value-checksums', withValues.seconds - own.seconds, 's');
   add('full: stored', JSON.parse(own.stdout).status.bytes / 2 ** 20, 'MiB');
   add('full: peak memory', own.peakMiB, 'MiB');
 }
