@@ -164,6 +164,8 @@ export interface MemberFacts extends SafetyFacts {
   readonly at: number;
   /** Why the query failed. */
   readonly silent?: string;
+  /** Its own port or socket refused the connection. */
+  readonly listening?: false;
 }
 
 export interface SetDataFacts {

@@ -7,6 +7,7 @@ import type { DataProfile, Request } from '../databases/profile.ts';
 import { driverOf } from './declared.ts';
 import { withDiskChecked } from './disk.ts';
 import { declares, factsOf, notCheckedBy } from './facts.ts';
+import { noticingRefusals } from './listening.ts';
 import { filled, sendAction } from './request.ts';
 import { absentFrom, type DatabaseAccess, openSession, type RunningSet } from './session.ts';
 import type { MemberTransport } from './transport.ts';
@@ -97,7 +98,9 @@ export async function queryDatabase(
     some.flatMap(({ pods }) => pods.map((pod) => pod.metadata.name ?? ''));
   const reports = await openSession(access, 'query')
     .then(async (session) => {
-      const found = await observe(profile, session);
+      const watched = noticingRefusals(session);
+      const found = { ...(await observe(profile, watched.session)) };
+      for (const name of watched.refusing()) found[name] = { ...found[name], listening: false };
       // A custom profile's image may have no shell.
       return profile.reports === undefined ? found : withDiskChecked(found, session);
     })

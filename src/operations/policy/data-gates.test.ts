@@ -79,7 +79,16 @@ it('keeps a leader that is not Ready and has its data only in memory', () => {
   const evict = (report) => outcomeOf({ reports: { 0: report }, unready: [0] }, 'evict', 0);
   expect(evict({ persistent: false })).toBe('LeaderNotPersistent');
   expect(evict({ silent: 'NOAUTH', persistent: null })).toBe('PossibleLeaderMayRestartEmpty');
-  expect(evict({ silent: 'timeout' })).toBe('yes');
+});
+
+it.each([
+  'evict',
+  'update',
+])('%s: a running member that is not Ready is down only if it refuses connections', (action) => {
+  const outcome = (report) => outcomeOf({ reports: { 2: report }, unready: [2] }, action);
+  expect(outcome({ silent: 'timeout' })).toBe('RunningButStateUnknown');
+  expect(outcome({ silent: 'connection refused', listening: false })).toBe('yes');
+  expect(outcomeOf({ reports: { 2: { silent: 'timeout' } }, unready: [2], override: 'web-2' }, action)).toBe('yes');
 });
 
 it('names the way out of waiting for a member that does not recover', () => {

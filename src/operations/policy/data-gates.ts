@@ -59,14 +59,22 @@ function whyLeaderUnknown(data: SetDataFacts, snapshot: PolicySnapshot): Reason 
   return null;
 }
 
-/** What the member's own facts require before a restart. One that is neither Ready nor responding is already out of service. */
+/** Silence alone does not prove that a server is down. A container that does not run does, and so does a closed port. */
+function whyNotProvenDown(pod: Pod, report: MemberFacts | undefined, snapshot: PolicySnapshot): Reason | null {
+  if (isReady(pod)) return gate.ReadyButStateUnknown(errorOf(report));
+  return isRunning(pod, snapshot) && report?.listening !== false ? gate.RunningButStateUnknown(errorOf(report)) : null;
+}
+
+/** What the member's own facts require before a restart. */
 export function restartGate(pod: Pod, snapshot: PolicySnapshot): Reason | null {
   const { data, claimsAtRisk } = snapshot;
   const atRisk = claimsAtRisk?.[pod.metadata.name ?? ''];
   if (atRisk !== undefined) return atRisk;
   const report = reportOf(pod.metadata.name ?? '', snapshot);
   if (data === null || report === undefined || !isStateKnown(report, data))
-    return isReady(pod) ? gate.ReadyButStateUnknown(errorOf(report)) : null;
+    return whyNotProvenDown(pod, report, snapshot);
+  if (!isReady(pod) && data.verdicts === true && report.healthy === undefined)
+    return whyNotProvenDown(pod, report, snapshot);
   if (!isReady(pod) && report.role === null) return null;
   return (
     whyDiverged(report, data) ??

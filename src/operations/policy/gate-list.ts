@@ -39,7 +39,7 @@ const KINDS: Readonly<Partial<Record<Gate['kind'], RegExp>>> = {
   leader: /^(PausedBefore|Switchover|NoSwitchoverCandidate$|PossibleLeader|Leader)/,
   quorum: /^(NoLeader$|MultipleLeaders$|Quorum|NeededFor|Stop|Claim|OnlyCopy$|DivergedWrites$)/,
   health:
-    /^(Member|PodMissing$|NoProfile$|ProfileNotFound$|Replication|WrongUpstream$|IdentityDiffers$|AheadOfLeader$|FactUnknown$|ReadyButStateUnknown$)/,
+    /^(Member|PodMissing$|NoProfile$|ProfileNotFound$|Replication|WrongUpstream$|IdentityDiffers$|AheadOfLeader$|FactUnknown$|(Ready|Running)ButStateUnknown$)/,
 };
 const NEEDS_INTERVENTION =
   /^(Image|Template|PausedBefore|SwitchoverUnsupported$|SwitchoverLimitReached$|PossibleLeader|Leader|MultipleLeaders$|NoProfile$|ProfileNotFound$|MemberPositionUnknown$|IdentityDiffers$|AheadOfLeader$|WrongUpstream$)/;

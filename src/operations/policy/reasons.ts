@@ -105,6 +105,8 @@ export const gate = reasons({
     'it still responds, and could keep writing alongside its replacement. Delete it without --force',
   ReadyButStateUnknown: (p: { error?: string }) =>
     `it is Ready but does not report its state${detail(p.error)}. ${HOW_TO_QUERY}`,
+  RunningButStateUnknown: (p: { error?: string }) =>
+    `it is not Ready, but it is running and does not report its state${detail(p.error)}. It may be recovering, acknowledge commits, or have writes that no other member has`,
   FeedsReplicas: (p: { members: readonly string[] }) =>
     `it is the upstream of ${listed(p.members)}. Point that replication at a member that remains`,
   LastPersistentCopy: (_: None) =>

@@ -115,7 +115,10 @@ describe('a member that is not Ready', () => {
       why,
     });
     const kept = { ...idle, status: { currentRevision: NEW } };
-    expect(judge(see({ ...undone, change: kept }), 2), 'it comes back as it was').toMatchObject({ kind: 'allowed' });
+    const down = { ...members, 'web-2': { ...members['web-2'], listening: false } };
+    expect(judge(see({ ...undone, members: down, change: kept }), 2), 'it comes back as it was').toMatchObject({
+      kind: 'allowed',
+    });
     const grown = set({ spec: { replicas: 4 } });
     const snapshot = see(undone);
     expect(await whyChangeRejected(set(), grown, snapshot, async () => snapshot)).toMatchObject({
@@ -262,7 +265,9 @@ it('holds a voter that is Ready and does not respond', () => {
     params: { responding: 1, voters: 2, quorum: 2 },
   });
   expect(next(pod(0), pod(1), pod(2)).why.reason).toBe('ReadyButStateUnknown');
-  expect(next(pod(0), pod(1, unready(60))).permit.member, 'the update may fix it').toBe('web-1');
+  expect(next(pod(0), pod(1, unready(60))).why.reason).toBe('RunningButStateUnknown');
+  const crashed = unready(60, { state: { waiting: { reason: 'CrashLoopBackOff' } } });
+  expect(next(pod(0), pod(1, crashed)).permit.member, 'the update may fix it').toBe('web-1');
   const silent = { profile: { ...ETCD, leave: undefined }, members: { 'web-1': { role: null } } };
   expect(decide(see({ ...silent, replicas: 1, pods: [pod(0), pod(1)] })).why).toMatchObject({ reason: 'QuorumLost' });
 });

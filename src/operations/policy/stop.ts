@@ -45,7 +45,7 @@ export type Verdict =
 const ALLOWED: Verdict = { kind: 'allowed' };
 const refused = (why: Reason): Verdict => ({ kind: 'refused', why });
 
-/** Deleting a pod that is not Ready disrupts nothing further, and it comes back on its volume. */
+/** A pod that is out of service need not wait for its turn. */
 function isBroken(pod: Pod, snapshot: ObjectSnapshot & Partial<PolicySnapshot>): boolean {
   const { facts, data = null } = snapshot;
   const isPreparing = isPrepared(pod, snapshot) && responds(reportOf(pod.metadata.name ?? '', { data }));
@@ -114,8 +114,8 @@ function otherUnhealthy(name: string, snapshot: PolicySnapshot): Reason | null {
 
 /** A pod that is not Ready serves no clients, but its server may still hold data in memory, or acknowledge commits. */
 function unreadyGate(pod: Pod, snapshot: PolicySnapshot): Reason | null {
-  const objection = stopGate(pod, snapshot, 'Stop') ?? restartGate(pod, snapshot) ?? lossOnRestart(pod, snapshot);
-  return objection ?? lossIfLeader(pod, snapshot);
+  const objection = stopGate(pod, snapshot, 'Stop') ?? lossIfLeader(pod, snapshot);
+  return objection ?? restartGate(pod, snapshot) ?? lossOnRestart(pod, snapshot);
 }
 
 /** The verdict that follows from the API objects alone. Null if the members must be queried. */

@@ -21,6 +21,7 @@ const TROUBLES = [
   { writes: { refusal: { reason: 'ReadOnly', params: {}, message: '' } } },
   ...[{ count: 1 }, { count: 1, volatile: true }].map((soleCopies) => ({ soleCopies })),
   ...[{ healthy: NO }, { mayStop: NO }, { mayLeave: NO }, { silent: 'timeout', persistent: null }],
+  { silent: 'connection refused', listening: false },
 ];
 
 function lossesFor({ verdicts, requires }) {
@@ -63,12 +64,6 @@ function yesesOf(scene) {
   ];
 }
 
-/** The documented exception: a pod that is neither Ready nor answering is out of service, and may restart on its claim. */
-const isOutOfService = (scene) => {
-  const { role, healthy } = snapshotOf(scene).data.members[2];
-  return scene.profile.verdicts ? healthy === undefined : role === null;
-};
-
 it.each(Object.entries(KINDS))(
   'no decision about a %s database gains from a lost fact',
   (_, profile) => {
@@ -82,9 +77,7 @@ it.each(Object.entries(KINDS))(
         for (const loss of lossesFor(profile)) {
           const report = loss.silent ? loss : { ...scene.reports[ordinal], ...loss };
           const after = { ...scene, reports: scene.reports.with(ordinal, report) };
-          const excused =
-            ordinal === 2 && scene.unready.includes(2) && isOutOfService(after) ? ['evict', 'update'] : [];
-          const gained = yesesOf(after).filter((each) => !before.includes(each) && !excused.includes(each));
+          const gained = yesesOf(after).filter((each) => !before.includes(each));
           const { reports, unready } = scene;
           if (gained.length > 0)
             violations.push(

@@ -49,8 +49,13 @@ export class Operated {
   /** `2` for an update or a removal, `0>2` for a switchover. */
   steps = async () =>
     (await this.timeline())
-      .filter(({ reason }) => ['UpdatingMember', 'RemovingMember', 'SwitchoverRequested'].includes(reason))
+      .filter(({ reason }) =>
+        ['UpdatingMember', 'RemovingMember', 'SwitchoverRequested', 'MemberRecovered'].includes(reason),
+      )
       .filter(({ override }) => override === undefined)
+      // A permit lapses if a gate closes before the pod is deleted, and is then granted again.
+      .filter(({ reason, says }, index, all) => reason === 'SwitchoverRequested' || says !== all[index - 1]?.says)
+      .filter(({ reason }) => reason !== 'MemberRecovered')
       .map(({ params: { member, from, to } }) =>
         [member, from, to].flatMap((name) => name?.split('-').at(-1) ?? []).join('>'),
       )

@@ -1,0 +1,35 @@
+// Tells a server that is not listening from one that merely cannot be queried.
+import type { Peer, Session } from '../databases/driver.ts';
+
+/** As database clients and `pods/proxy` report a closed port, or a Unix socket without a server. */
+const REFUSED = /connection refused|ECONNREFUSED|socket .*No such file|Can't connect to .*\((2|111)\b/i;
+/** The API server or the kubelet refused, which says nothing about the database. */
+const ON_THE_WAY = /dialing backend|upgrade connection|proxyconnect|through the proxy|:10250\b/i;
+
+/** A system error code means that our own connection failed. */
+const isRefusal = ({ code, message }: Error & { readonly code?: unknown }): boolean =>
+  typeof code !== 'string' && REFUSED.test(message) && !ON_THE_WAY.test(message);
+
+/** The session, and the members whose server has refused every connection made through it. */
+export function noticingRefusals(session: Session): { session: Session; refusing(): readonly string[] } {
+  const refuses = new Map<string, boolean>();
+  const noted = <T>({ name }: Peer, answer: Promise<T>): Promise<T> =>
+    answer.then(
+      (value) => {
+        refuses.set(name, false);
+        return value;
+      },
+      (error: Error) => {
+        refuses.set(name, refuses.get(name) !== false && isRefusal(error));
+        throw error;
+      },
+    );
+  return {
+    session: {
+      ...session,
+      exec: (member, ...rest) => noted(member, session.exec(member, ...rest)),
+      http: (member, ...rest) => noted(member, session.http(member, ...rest)),
+    },
+    refusing: () => [...refuses].flatMap(([name, always]) => (always ? name : [])),
+  };
+}
