@@ -128,6 +128,7 @@ describe('architecture', () => {
       'check',
       'monitor',
       'backup',
+      'changes',
       'schedules',
       'operator',
       '',

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { backup, listKeptVolumes, planRestore, releaseVolumes, restore, useVolumes } from '../src/operations/index.ts';
 import { resources, startCluster, type TestCluster } from '../src/testing/index.ts';
+import { intercepted, isWrite, killed } from './support/interrupt.ts';
 
 const { STATEFUL_SETS, DEPLOYMENTS, PODS, CONFIG_MAPS, SECRETS, NAMESPACES, NODES } = resources;
 const { PERSISTENT_VOLUME_CLAIMS: CLAIMS, PERSISTENT_VOLUMES: VOLUMES } = resources;
@@ -139,18 +140,6 @@ async function expectTidy() {
   ]);
 }
 
-const isWrite = (verb: string, args) =>
-  ['create', 'update', 'patch', 'delete'].includes(verb) &&
-  !args.at(-1)?.dryRun &&
-  !args[0].resource.endsWith('reviews') &&
-  args[3]?.[1]?.path !== '/data/updatedAt';
-/** A context in which `around` makes each request. */
-const intercepted = (around) => (context) => ({
-  ...context,
-  client: Object.fromEntries(
-    Object.entries(context.client).map(([verb, call]) => [verb, (...args) => around(() => call(...args), verb, args)]),
-  ),
-});
 const onStep = (name: string, act) => (context) => ({ ...context, onProgress: ({ step }) => step === name && act() });
 const failingAt = (name: string) =>
   onStep(name, () => {
@@ -159,24 +148,7 @@ const failingAt = (name: string) =>
 
 /** Resolves with false if the operation ends before that write. */
 const killedAfter = (count: number, operation, options, change = (context) => context) =>
-  run(
-    (request, context) =>
-      new Promise((resolve, reject) => {
-        let made = 0;
-        const dying = intercepted(async (call, verb, args) => {
-          if (made >= count) return new Promise(() => {});
-          if (!isWrite(verb, args) || ++made < count) return call();
-          await call().catch(() => {});
-          resolve(true);
-          return new Promise(() => {});
-        });
-        operation(request, dying(change(context))).then(
-          () => resolve(false),
-          (error) => (error.message === 'planted' ? resolve(false) : reject(error)),
-        );
-      }),
-    options,
-  );
+  run(killed(count, operation), options, change);
 
 /** What the manual tells a user to do to get the old data back. */
 async function goBack() {

@@ -82,6 +82,8 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['given-up', 'Lease', 'a timestamp', "When the control plane began to replace the node's fenced pods.", 'self-fencing.md#why-it-is-safe'],
     ['restore', 'restored and temporary objects', 'an ID', 'The restore or backup that created the object.', 'restore.md#failure-and-interruption'],
     ['former-uids', 'PersistentVolumeClaim', 'UIDs', 'The UIDs that the claim had before its volume was swapped.', 'restore-in-place.md'],
+    ['original-uid', 'StatefulSet', 'two UIDs', 'Ties a recreated StatefulSet to its backups and to the history of its DataPolicy.', 'recreate.md#how-it-works'],
+    ['change', 'Pod, as a finalizer', '', 'Keeps a member stopped while its volumes are exchanged.', 'changes.md#interruptions'],
     ['reclaim-policy', 'PersistentVolume', 'a reclaim policy', 'The policy that the volume gets back after a swap.', 'restore-in-place.md#if-it-fails'],
     ['managed-fields', 'manifests in a backup', 'JSON', "The object's `managedFields` at the source.", 'restore.md#steps'],
     ['claim-metadata', 'StatefulSet in a backup', 'JSON', "The labels and annotations that its members' claims had beyond their templates.", 'restore.md#steps'],

@@ -14,18 +14,24 @@ export interface SharedOptions {
   readonly reportFile?: string;
 }
 
-function durationOf(text: string): number {
-  if (/^(\d+(\.\d+)?[hms])+$/.test(text)) return parseGoDuration(text);
-  throw new UserError(`--pending-timeout must be a duration such as 90s or 5m, not "${text}".`);
-}
+export const durationOf =
+  (flag: string) =>
+  (text: string): number => {
+    if (/^(\d+(\.\d+)?[hms])+$/.test(text)) return parseGoDuration(text);
+    throw new UserError(`${flag} must be a duration such as 90s or 5m, not "${text}".`);
+  };
+
+export const withMoverOptions = (command: Command, image = 'debian:12-slim'): Command =>
+  command
+    .option('--mover-image <image>', `the image of the pods that copy claims; default: ${image}`)
+    .option(
+      '--pending-timeout <duration>',
+      'how long a pod may lack a node, volume or image; default: 40s',
+      durationOf('--pending-timeout'),
+    );
 
 export const withSharedOptions = (command: Command): Command =>
-  command
-    .option(
-      '--mover-image <image>',
-      'the image of the pods that copy claims; default: debian:12-slim, or restic/restic',
-    )
-    .option('--pending-timeout <duration>', 'how long a pod may lack a node, volume or image; default: 40s', durationOf)
+  withMoverOptions(command, 'debian:12-slim, or restic/restic')
     .option(
       '--report-file <file>',
       'also write a short result or the error to this file as JSON, such as /dev/termination-log',

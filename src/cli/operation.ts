@@ -12,14 +12,18 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 export async function operate<T>(
   options: ReachOptions,
   command: Command,
-  run: (context: OperationContext, defaultNamespace: string) => Promise<T>,
+  run: (context: OperationContext, defaultNamespace: string, endProgress: () => void) => Promise<T>,
 ): Promise<T> {
   const { client, connection } = await reach({ ...options, dataDirNamed: isDataDirNamed(command) });
-  return withProgress((context) => run({ ...context, client }, connection.namespace)).finally(() => client.close());
+  return withProgress((context, end) => run({ ...context, client }, connection.namespace, end)).finally(() =>
+    client.close(),
+  );
 }
 
 /** Shows an operation's progress on stderr. The first signal cancels it, which lets it clean up; a second one ends the process. */
-export async function withProgress<T>(run: (context: Omit<OperationContext, 'client'>) => Promise<T>): Promise<T> {
+export async function withProgress<T>(
+  run: (context: Omit<OperationContext, 'client'>, endProgress: () => void) => Promise<T>,
+): Promise<T> {
   const { stderr } = process;
   stderr.on('error', () => {});
   const columns = stderr.isTTY && process.env.TERM !== 'dumb' ? stderr.columns || 80 : null;
@@ -34,7 +38,7 @@ export async function withProgress<T>(run: (context: Omit<OperationContext, 'cli
   };
   for (const signal of SIGNALS) process.on(signal, cancel);
   try {
-    return await run({ signal: cancelled.signal, onProgress: display.show });
+    return await run({ signal: cancelled.signal, onProgress: display.show }, () => display.end());
   } finally {
     stopListening();
     display.end();

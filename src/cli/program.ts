@@ -1,5 +1,6 @@
 import { Command } from 'commander';
 import { registerBackup } from './backup.ts';
+import { registerChanges } from './changes.ts';
 import { registerCheck } from './check.ts';
 import { registerCompletion } from './completion.ts';
 import { registerCrds } from './crds.ts';
@@ -43,6 +44,7 @@ const COMMANDS = [
   registerProfile,
   registerBackup,
   registerRestore,
+  registerChanges,
   registerVolumes,
   registerCompletion,
 ];

@@ -12,14 +12,19 @@ interface Options extends ReachOptions {
 const NAME = 'as "perdure volumes kept" lists it';
 
 export function registerVolumes(program: Command): void {
-  const volumes = program.command('volumes').description('work with the volumes that a restore in place has replaced');
+  const volumes = program
+    .command('volumes')
+    .description('list claims with their usage, and manage the volumes that operations have kept');
   const subcommand = (name: string, description: string): Command =>
-    withCommon(volumes.command(name).description(description))
+    withCommon(volumes.command(name, { isDefault: name === 'list' }).description(description))
       .option('-n, --namespace <namespace>', "namespace; default: the context's")
       .option('--context <context>', 'the kubeconfig context to use')
       .option('--kubeconfig <file>', 'the kubeconfig to use; default: $KUBECONFIG, then the local cluster');
+  subcommand('list', 'list every claim and released volume (the default)')
+    .option('-A, --all-namespaces', 'in all namespaces')
+    .action(listAll);
   subcommand('kept', 'list the volumes that are kept').option('-A, --all-namespaces', 'in all namespaces').action(list);
-  subcommand('use', 'stop a workload, and start it on kept volumes; its present ones are kept in turn')
+  subcommand('use', 'stop a workload or member, and start it on kept volumes; its present ones are kept in turn')
     .argument('<name>', NAME)
     .action(use);
   subcommand('release', 'delete kept volumes')
@@ -29,6 +34,27 @@ export function registerVolumes(program: Command): void {
 }
 
 const modules = () => Promise.all([import('../operations/index.ts'), import('./backup-text.ts')]);
+
+const percent = (free: number | undefined, all: number | undefined): string =>
+  all && free !== undefined ? `${Math.ceil(100 - (100 * free) / all)}%` : '?';
+
+async function listAll(options: Options, command: Command): Promise<void> {
+  const [{ listVolumes }, { table }] = await modules();
+  const result = await operate(options, command, (context, own) =>
+    listVolumes({ namespace: options.allNamespaces ? undefined : (options.namespace ?? own) }, context),
+  );
+  const rows = result.volumes.map(({ usage, daysUntilFull, ...each }) => [
+    ...[each.namespace, each.state === 'Released' ? `pv/${each.volume}` : each.claim, each.state, each.owner ?? '-'],
+    ...[
+      each.storageClass ?? '-',
+      each.size,
+      percent(usage?.availableBytes, usage?.capacityBytes) + (usage?.shared ? ' (shared)' : ''),
+    ],
+    ...[percent(usage?.inodesFree, usage?.inodes), daysUntilFull === null ? '?' : `${daysUntilFull}d`],
+  ]);
+  const heading = ['NAMESPACE', 'CLAIM', 'STATE', 'OWNER', 'CLASS', 'SIZE', 'USED', 'INODES', 'FULL IN'];
+  printResult(options, result, rows.length === 0 ? ['No claims found.'] : table([heading, ...rows]));
+}
 
 async function list(options: Options, command: Command): Promise<void> {
   const [{ listKeptVolumes }, { table }] = await modules();

@@ -9,7 +9,6 @@ export {
   listKeptVolumes,
   type ReleaseVolumesOptions,
   releaseVolumes,
-  useVolumes,
   type VolumesOptions,
 } from './backup/kept-volumes.ts';
 export { type BackupState, type ListedBackup, listBackups } from './backup/list.ts';
@@ -25,6 +24,14 @@ export { planRetention } from './backup/retention/dry-run.ts';
 export type { SourceOptions } from './backup/source.ts';
 export type { BackupStore, Draft } from './backup/stores/store.ts';
 export { type OperationContext, OperationError, type Progress } from './base/context.ts';
+export type { ChangeOptions, ChangePlan, ChangeResult } from './changes/change.ts';
+export { type ListedVolume, listVolumes } from './changes/list-volumes.ts';
+export { type MoveOptions, move } from './changes/move.ts';
+export { type RebuildOptions, rebuild } from './changes/rebuild.ts';
+export { type RecreateOptions, recreate } from './changes/recreate.ts';
+export { type ResizeOptions, resize } from './changes/resize.ts';
+export { type SwitchoverOptions, switchover } from './changes/switchover.ts';
+export { useVolumes } from './changes/use-volumes.ts';
 export { type CheckOptions, type CheckResult, check, checkManifests } from './check/check.ts';
 export { type ExplainOptions, explain } from './explain.ts';
 export type * from './monitor/index.ts';

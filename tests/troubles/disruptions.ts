@@ -20,6 +20,8 @@ export interface Outcome {
   readonly stopped: readonly string[];
   /** The reason for which the action did not finish. */
   readonly held?: string;
+  /** Why the action does not exist for this database. */
+  readonly unsupported?: string;
   /** The policy requested a switchover or ran an action in the database. */
   readonly acted?: boolean;
 }

@@ -1,6 +1,7 @@
 import { Unsupported } from '../rig/faults.ts';
 import { succeeds, until } from '../rig/waiting.ts';
 import { takeBackup } from './backup.ts';
+import { change, moveMember, reselect, shrink } from './changes.ts';
 import { isReleased, namesTrouble } from './diagnosis.ts';
 import { type Attempt, type Outcome, rollOut, scaleDown, stop } from './disruptions.ts';
 import type { Stage } from './stage.ts';
@@ -22,6 +23,12 @@ const ACTIONS: Record<string, (attempt: Attempt, scene: Scene) => Promise<Outcom
   'scale-down': async (attempt) =>
     scaleDown(attempt, attempt.insists ? (await attempt.stage.replicas()) - 1 : (attempt.stage.subject.fewest ?? 1)),
   delete: (attempt, { member, replica, last }) => stop(attempt, 'delete', member === last ? last : replica),
+  'planned-switchover': (attempt) => change(attempt, 'switchover', `sts/${attempt.stage.set}`),
+  recreate: reselect,
+  move: (attempt, { member }) => moveMember(attempt, member),
+  resize: shrink,
+  rebuild: (attempt, { member, leader, replica }) =>
+    change(attempt, 'rebuild', `pod/${member === leader ? replica : member}`),
 };
 
 export const ACTION_NAMES = ['why', ...Object.keys(ACTIONS)];
@@ -131,8 +138,12 @@ export class Run {
         await stage.writable(`while ${member} is down`);
     };
     if (scene.writes === 'accepted') await stage.writer.call('resume', WRITE_INTERVAL_MS);
-    const { stopped, held, acted } = await ACTIONS[action]({ stage, insists: row === 'healthy', whileDown }, scene);
+    const { stopped, held, acted, unsupported } = await ACTIONS[action](
+      { stage, insists: row === 'healthy', whileDown },
+      scene,
+    );
     await stage.writer.call('suspend');
+    if (unsupported) return this.#tally.add(row, action, 'n/a', unsupported);
     if (row === 'healthy' && held) throw new Error(`a healthy database is held: ${held}`);
 
     const hasShrunk = action === 'scale-down' && stopped.length > 0;
@@ -155,7 +166,8 @@ export class Run {
       [held ?? [], stopped.map((name) => `stopped ${name}`)].flat().join(', '),
     );
     // A restart or a switchover may have ended the trouble, so the next action starts from a healthy database.
-    if (hasShrunk) await this.discard();
+    // A repair may need the files that a rebuild has replaced.
+    if (hasShrunk || (action === 'rebuild' && hasChanged && row !== 'healthy')) await this.discard();
     else if (hasChanged) await this.#repair(row, action === 'rollout');
   }
 

@@ -1,4 +1,5 @@
 import { type Context, contextOf, failedTo, type OperationContext, OperationError } from '../base/context.ts';
+import { lastingUid } from '../base/set-identity.ts';
 import type { BackupResult } from './backup.ts';
 import { backupsOfSet } from './catalog.ts';
 import { nextPiece, spanUntil } from './log.ts';
@@ -33,7 +34,7 @@ async function saveLog(context: Context, options: SourceOptions): Promise<Backup
   const { profile, commands, member } = source;
   const { log } = commands;
   if (log === undefined) throw new OperationError(`profile ${profile.name} cannot archive the log. Omit --log.`);
-  const set = { statefulSet: options.name, uid: source.set.metadata.uid };
+  const set = { statefulSet: options.name, uid: lastingUid(source.set) };
   const [backup] = await backupsOfSet(store, set);
   const span = backup?.status.log;
   const restart = 'Take a backup without --log';

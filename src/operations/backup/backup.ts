@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import { type Context, contextOf, failedTo, type OperationContext, OperationError, pause } from '../base/context.ts';
+import { lastingUid } from '../base/set-identity.ts';
 import { backupsIn } from './catalog.ts';
 import { nameAt } from './description.ts';
 import type { Backup } from './format.ts';
@@ -51,7 +52,7 @@ export function backup(options: BackupOptions, given: OperationContext): Promise
 
 export async function findWorkload(context: Context, options: SourceOptions): Promise<Subject> {
   const workload = await readWorkload(context, options);
-  const { uid } = workload.set.metadata;
+  const uid = lastingUid(workload.set);
   return { uid, workloadUids: [uid], save: (order) => saveWorkload(context, workload, order, 'backup') };
 }
 

@@ -23,7 +23,7 @@ export interface JournalState {
 
 /** Which journal: there is one for each operation and workload. */
 export interface JournalKey {
-  readonly operation: 'restore' | 'backup';
+  readonly operation: 'restore' | 'backup' | 'change';
   readonly namespace: string;
   readonly workload: string;
 }
@@ -77,6 +77,18 @@ export async function abandonedJournal<State extends JournalState>(
   return first;
 }
 
+/** A restore and a change exclude each other. @throws OperationError if the other is running or unfinished */
+export async function checkNoRival(context: Context, key: JournalKey): Promise<void> {
+  if (key.operation === 'backup') return;
+  const operation = key.operation === 'restore' ? 'change' : 'restore';
+  const rival = await findJournal<JournalState & { readonly command?: string }>(context, { ...key, operation });
+  if (rival === null) return;
+  const { command = 'perdure restore', startedAt } = rival.state;
+  throw new OperationError(
+    `"${command}" began on ${key.namespace}/${key.workload} at ${startedAt}, and has not finished. Wait for it, or run it again`,
+  );
+}
+
 /** The state of an operation, kept in a ConfigMap beside the workload. It is also the lock that keeps two runs apart. */
 export class Journal<State extends JournalState> {
   state: State;
@@ -85,7 +97,7 @@ export class Journal<State extends JournalState> {
   readonly #context: Context;
   readonly #target: Target;
   readonly #name: string;
-  readonly #operation: string;
+  readonly #key: JournalKey;
   readonly #holder: string;
   #isHeld = false;
   #heartbeat: Timer | undefined;
@@ -94,7 +106,7 @@ export class Journal<State extends JournalState> {
     this.state = state;
     this.#context = context;
     this.#target = { ...CONFIG_MAPS, namespace: key.namespace };
-    this.#operation = key.operation;
+    this.#key = key;
     this.#name = journalName(key);
     this.#holder = nameSuffix(context.random, 12);
   }
@@ -124,13 +136,19 @@ export class Journal<State extends JournalState> {
     } catch (error) {
       if (isStatus(error, 'Forbidden'))
         return warn(
-          `if this ${this.#operation} is killed, the next one cannot resume it or clean up: ${(error as Error).message}`,
+          `if this ${this.#key.operation} is killed, the next one cannot resume it or clean up: ${(error as Error).message}`,
         );
       if (!isStatus(error, 'AlreadyExists') && !isStatus(error, 'Conflict')) throw error;
-      throw new OperationError(`another ${this.#operation} is running in ${this.#target.namespace}`);
+      throw new OperationError(`another ${this.#key.operation} is running in ${this.#target.namespace}`);
     }
     this.#isHeld = true;
     this.#beat();
+    // Each side looks only after it has taken its own lock, so at most one goes on.
+    if (abandoned === undefined)
+      await checkNoRival(this.#context, this.#key).catch(async (error: unknown) => {
+        await this.release(false);
+        throw error;
+      });
   }
 
   #beat(): void {
@@ -148,7 +166,7 @@ export class Journal<State extends JournalState> {
       if (this.#isHeld && error instanceof StatusError && [404, 422].includes(error.code)) {
         this.#isHeld = false;
         this.lost.abort(
-          new OperationError(`ConfigMap ${this.#name} was deleted, or another ${this.#operation} has taken over`),
+          new OperationError(`ConfigMap ${this.#name} was deleted, or another ${this.#key.operation} has taken over`),
         );
         throw this.lost.signal.reason;
       }

@@ -1,4 +1,4 @@
-// Lists, returns to and releases the volumes that restores have replaced.
+// Lists, returns to and releases the volumes that operations have replaced.
 import { PODS } from '../../client/resources.ts';
 import { type Context, contextOf, type OperationContext, OperationError } from '../base/context.ts';
 import { listed } from '../base/text.ts';
@@ -107,15 +107,14 @@ async function locked<T>(
   );
 }
 
-/**
- * Stops the workload, and starts it on kept volumes, as it was when it last ran on them. Its present volumes are kept in turn, and
- * `kept` names them. It does not wait for the pods. After an interruption, the same call finishes the swap.
- * @throws OperationError
- */
-export function useVolumes(
-  options: VolumesOptions,
-  given: OperationContext,
-): Promise<{ readonly workload: string; readonly kept?: string; readonly warnings: readonly string[] }> {
+export interface UsedVolumes {
+  readonly workload: string;
+  readonly kept?: string;
+  readonly warnings: readonly string[];
+}
+
+/** Stops the workload, and starts it on kept volumes, as it was when it last ran on them. It does not wait for the pods. */
+export function useWorkloadVolumes(options: VolumesOptions, given: OperationContext): Promise<UsedVolumes> {
   return locked(contextOf(given), options, async (context, { set }) => {
     const workload = referenceTo(typed(set.workload));
     if (set.isUnused)
@@ -133,10 +132,11 @@ export function useVolumes(
 /** Why the data that replaced a set may not last. */
 async function whyUnproven(
   context: Context,
-  { namespace, workload }: VolumeSet,
+  { namespace, workload, member, isOutdated }: VolumeSet,
   abandoned: RestoreState | undefined,
 ): Promise<string | undefined> {
   if ((abandoned?.reached ?? abandoned?.replaced) !== undefined) return 'is in the middle of a restore';
+  if (member !== undefined && !isOutdated) return `has not been seen with ${member} healthy on its new volumes`;
   const current = await liveVersionOf(context, namespace, workload);
   if (current === null || (current.status?.readyReplicas ?? 0) < (current.spec.replicas || 1)) return 'is not Ready';
   const claims = claimsOfWorkload(typed(current), await claimsIn(context, namespace));

@@ -5,6 +5,7 @@ import { type Context, OperationError } from '../base/context.ts';
 import { policySpec } from '../base/data-policy.ts';
 import type { KnownData } from '../base/member-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import { lastingUid } from '../base/set-identity.ts';
 import type { BackupProfile } from '../databases/backup-profile.ts';
 import { PROFILE_ANNOTATION } from '../databases/profile.ts';
 import { type DataProfile, profileFor, profilesIn } from '../members/index.ts';
@@ -103,7 +104,8 @@ export function describe(
   from: Workload | Source,
   status: Omit<BackupStatus, 'version' | 'format'>,
 ): Backup {
-  const { name: statefulSet = '', namespace = '', uid } = from.set.metadata;
+  const { name: statefulSet = '', namespace = '' } = from.set.metadata;
+  const uid = lastingUid(from.set);
   const { name: member = '', version = null, format = null } = 'leader' in from ? from.leader.facts : {};
   const method = !('leader' in from) && { method: 'volumes' as const };
   return {

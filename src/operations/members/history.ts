@@ -1,9 +1,11 @@
 // Notices a leader that comes back empty or rewound, by comparing it with what the DataPolicy recorded.
+
 import { rfc3339 } from '../../base/time.ts';
 import { ordinalIn } from '../base/facts/owner.ts';
 import type { Identity, KnownData, MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
+import { lastingUid } from '../base/set-identity.ts';
 import { shortened } from '../base/text.ts';
 import { leaderOf, referenceOf, whyDiverged } from './lineage.ts';
 import { trouble } from './reasons.ts';
@@ -78,7 +80,7 @@ function recordAfter(
     // One that is down or scaled away may come back on the same claim.
     ...(known?.survivors && { survivors: known.survivors }),
     ...{ member, identity: id, observedAt: rfc3339(at) },
-    setUid: sets.find((set) => ordinalIn(set, member) >= 0)?.metadata.uid ?? '',
+    setUid: sets.filter((set) => ordinalIn(set, member) >= 0).map(lastingUid)[0] ?? '',
     ...(shard !== undefined && { shard }),
     ...(term !== null && { term }),
     ...(position !== undefined && { position }),
@@ -92,7 +94,7 @@ export function withHistory(
   stored: readonly KnownData[],
   sets: readonly StatefulSet[],
 ): SetDataFacts {
-  const kept = stored.filter(({ setUid }) => sets.some(({ metadata }) => metadata.uid === setUid));
+  const kept = stored.filter(({ setUid }) => sets.some((set) => lastingUid(set) === setUid));
   // A shard whose members are all silent may still exist.
   const isComplete = data.members.every(responds) && (data.absent ?? []).length === 0;
   const shards = new Set(

@@ -1,4 +1,5 @@
 // `rollout.requireBackupSeconds`: a rollout starts only after a recent backup has passed a restore test.
+
 import { isRecord } from '../../base/json.ts';
 import { parseTime } from '../../base/time.ts';
 import type { Client } from '../../client/client.ts';
@@ -8,6 +9,7 @@ import { BACKUPS } from '../base/backup-schedule.ts';
 import type { DataPolicy } from '../base/data-policy.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
+import { lastingUid } from '../base/set-identity.ts';
 import { outdatedOf } from './fence.ts';
 import { gate } from './reasons.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
@@ -21,7 +23,7 @@ export function setsInParts({ status }: KubeObject): readonly string[] {
 
 /** Whether a Backup record is of this StatefulSet, alone or in an application, and not of an earlier one with its name. */
 export const isRecordOf = (record: KubeObject, { metadata }: StatefulSet): boolean =>
-  record.spec.uid === metadata.uid ||
+  record.spec.uid === lastingUid({ metadata }) ||
   (parseTime(record.status.holdsUntil) >= parseTime(metadata.creationTimestamp) &&
     setsInParts(record).includes(metadata.name ?? ''));
 

@@ -29,6 +29,8 @@ import type { ObjectSnapshot } from './snapshot.ts';
 export interface ReaderOptions {
   readonly client: Client;
   readonly clock: Clock;
+  /** For a command: its user need not be allowed to list DataProfiles. */
+  readonly asUser?: boolean;
 }
 
 /** A policy with its StatefulSets and their pods, just read from the API server. */
@@ -85,7 +87,10 @@ export class PolicyReader {
   async at(policy: DataPolicy, objects: readonly KubeObject[], name?: string): Promise<PolicyTarget> {
     const { client, clock } = this.#options;
     const sets = objects as unknown as readonly StatefulSet[];
-    const [own, profiles] = await Promise.all([this.#podsOf(sets), profilesIn(client, { strictly: true })]);
+    const [own, profiles] = await Promise.all([
+      this.#podsOf(sets),
+      profilesIn(client, { strictly: !this.#options.asUser }),
+    ]);
     const discovered = await this.#partnersOf(sets, profiles, policy);
     const pods = [...own, ...(await this.#podsOf(discovered))];
     const now = clock.now();

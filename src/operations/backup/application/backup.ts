@@ -1,6 +1,7 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, contextOf, failedTo, type OperationContext, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { lastingUid } from '../../base/set-identity.ts';
 import { listed, shellQuote } from '../../base/text.ts';
 import { type BackupOptions, type BackupResult, type Subject, saveWorkload, takeBackup } from '../backup.ts';
 import { removeParts } from '../catalog.ts';
@@ -57,7 +58,7 @@ export async function findApplication(context: Context, options: ApplicationOpti
   const uid = selector === undefined ? `release ${name}` : `selector ${selector}`;
   if (options.volumes === 'none') throw new OperationError('an application cannot be saved without its volumes');
   const found = await objectsOf(context, namespace, options, withSecrets);
-  const workloadUids = found.objects.filter(isWorkload).map(({ metadata }) => metadata.uid);
+  const workloadUids = found.objects.filter(isWorkload).map(lastingUid);
   if (workloadUids.length === 0) throw new OperationError(`${uid} has no StatefulSet or Deployment`);
   return { uid, workloadUids, save: (order) => saveApplication(context, { namespace, name, uid, ...found }, order) };
 }

@@ -4,38 +4,26 @@ import {
   PERSISTENT_VOLUME_CLAIMS,
   PERSISTENT_VOLUMES,
   STORAGE_CLASSES,
-  SUBJECT_ACCESS_REVIEWS,
 } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { nullIfMissing } from '../manifests.ts';
+import { deniedAmong, permissions } from '../permissions.ts';
 import { podsIn } from '../pods/claims.ts';
 import { podsOf, referenceTo } from '../workload.ts';
 import { addressOf, nameOf } from './objects.ts';
 import { claimsIn, volumeOf } from './rebind.ts';
 import { claimsOfWorkload, holdersOf, typed } from './stop.ts';
 
-const REVIEWS = { ...SUBJECT_ACCESS_REVIEWS, resource: 'selfsubjectaccessreviews' };
 const ALL = ['get', 'list', 'create', 'patch', 'delete'];
 
-export async function missingPermission({ client }: Context, namespace: string): Promise<string | undefined> {
-  const needed = [
-    ...['get', 'patch'].map((verb) => ({ ...PERSISTENT_VOLUMES, verb })),
-    { ...STORAGE_CLASSES, verb: 'get' },
-    ...ALL.map((verb) => ({ ...PERSISTENT_VOLUME_CLAIMS, namespace, verb })),
-    ...[...ALL, 'update'].map((verb) => ({ ...CONFIG_MAPS, namespace, verb })),
-  ];
-  const answers = await Promise.all(
-    needed.map((resourceAttributes) =>
-      client.create<KubeObject>(REVIEWS, {
-        ...{ apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview' },
-        spec: { resourceAttributes },
-      }),
-    ),
-  );
-  const denied = needed.find((_, index) => answers[index]!.status?.allowed !== true);
-  return denied && `you may not ${denied.verb} ${denied.resource}`;
-}
+export const missingPermission = (context: Context, namespace: string): Promise<string | undefined> =>
+  deniedAmong(context, [
+    ...permissions(PERSISTENT_VOLUMES, 'get', 'patch'),
+    ...permissions(STORAGE_CLASSES, 'get'),
+    ...permissions({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, ...ALL),
+    ...permissions({ ...CONFIG_MAPS, namespace }, ...ALL, 'update'),
+  ]);
 
 export const classOf = async ({ client }: Context, { spec }: KubeObject): Promise<KubeObject | null> =>
   spec.storageClassName ? client.get<KubeObject>(STORAGE_CLASSES, spec.storageClassName).catch(nullIfMissing) : null;

@@ -35,7 +35,7 @@ export const holdersOf = (claims: readonly string[], pods: readonly Pod[]): read
   );
 
 /** A retention policy of `Delete` makes the set or its pods own the claims. */
-async function disownClaims(context: Context, namespace: string, workload: KubeObject): Promise<void> {
+export async function disownClaims(context: Context, namespace: string, workload: KubeObject): Promise<void> {
   const { client } = context;
   if (Object.values(workload.spec.persistentVolumeClaimRetentionPolicy ?? {}).includes('Delete'))
     await client.patch(addressOf(workload, namespace), nameOf(workload), 'merge', {

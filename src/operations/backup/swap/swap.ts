@@ -66,7 +66,7 @@ export async function recordOutgoing(
   return outgoing;
 }
 
-async function checkWhole(context: Context, set: VolumeSet): Promise<void> {
+export async function checkWhole(context: Context, set: VolumeSet): Promise<void> {
   for (const binding of set.bindings) {
     const reason = await whyLost(context, set, binding);
     if (reason !== null)

@@ -24,6 +24,12 @@ export interface VolumeSet {
   readonly createdAt: string;
   readonly reason: string;
   readonly workload: KubeObject;
+  /** It has the volumes of this member alone. The others ran on without them. */
+  readonly member?: string;
+  /** That member got empty volumes instead. */
+  readonly isRebuilt?: boolean;
+  /** That member has since been healthy on other volumes. */
+  readonly isOutdated?: boolean;
   /** Of the workload that ran on it. Absent if none existed. */
   readonly workloadUid?: string | undefined;
   /** No workload has run on it, so it holds nothing of the user's. */

@@ -22,7 +22,7 @@ export interface MoverSpec {
   readonly name: string;
   readonly token: string;
   readonly image: string;
-  readonly mounts: readonly { readonly volume: string; readonly claim: string }[];
+  readonly mounts: readonly { readonly volume: string; readonly claim: string; readonly readOnly?: boolean }[];
   readonly readOnly: boolean;
   /** False where only the `restricted` Pod Security level is admitted: it then runs as the workload's user. */
   readonly asRoot: boolean;
@@ -145,7 +145,11 @@ function moverPod(mover: MoverSpec, resources: Resources): KubeObject {
     env: [{ name: 'TMPDIR', value: '/mover' }],
     securityContext: security.container,
     volumeMounts: [
-      ...mounts.map(({ volume }, index) => ({ name: `claim-${index}`, mountPath: `${VOLUMES}/${volume}`, readOnly })),
+      ...mounts.map((each, index) => ({
+        name: `claim-${index}`,
+        mountPath: `${VOLUMES}/${each.volume}`,
+        readOnly: each.readOnly ?? readOnly,
+      })),
       { name: 'work', mountPath: '/mover' },
       { name: 'credentials', mountPath: '/credentials' },
     ],

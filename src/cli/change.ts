@@ -1,0 +1,96 @@
+// What the commands that change a running StatefulSet have in common.
+import { openSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { ReadStream } from 'node:tty';
+import type { Command } from 'commander';
+import type * as Operations from '../operations/index.ts';
+import { operate } from './operation.ts';
+import { printable } from './output.ts';
+import type { ReachOptions } from './reach.ts';
+
+export interface Options extends ReachOptions {
+  readonly namespace?: string;
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+  readonly timeout?: number;
+  readonly pendingTimeout?: number;
+}
+
+type Plan = Operations.ChangePlan;
+
+const DOWNTIME: Readonly<Record<Plan['downtime'], string>> = {
+  none: 'none',
+  member: 'one member at a time is down',
+  switchover: 'writes pause while the leader changes',
+  writes: 'writes stop while a member restarts',
+};
+
+const planLines = ({ operation, namespace, name, steps, downtime, risks }: Plan): readonly string[] => [
+  `${operation} sts/${name} in namespace ${namespace}:`,
+  ...steps.map(({ description }, index) => `  ${index + 1}. ${description}`),
+  `Downtime: ${DOWNTIME[downtime]}`,
+  ...risks.map((risk) => `Note: ${risk}`),
+];
+
+export function resultLines(result: Operations.ChangeResult): readonly string[] {
+  const { operation, namespace, name, steps, done, restarts, keptVolumes, leader } = result;
+  if (!done && steps.length > 0) return planLines(result);
+  const idle =
+    operation === 'recreate' ? 'no immutable field differs, so apply the manifest as usual' : 'nothing is left to do';
+  return [
+    `sts/${name}: ${steps.length === 0 ? idle : `${operation} complete`}`,
+    ...(leader === undefined ? [] : [`${leader} is the leader`]),
+    ...restarts.map(({ member, seconds }) => `${member} was healthy again ${seconds} s after its eviction`),
+    ...(keptVolumes.length > 0 ? ['The old volumes are kept. To delete them:'] : []),
+    ...keptVolumes.map((kept) => `  perdure volumes release ${kept} -n ${namespace}`),
+  ];
+}
+
+/** Standard input may be the manifest, so the question goes to the terminal itself. */
+function terminal(): NodeJS.ReadStream | null {
+  if (process.stdin.isTTY) return process.stdin;
+  try {
+    return process.stderr.isTTY ? (new ReadStream(openSync('/dev/tty', 'r')) as NodeJS.ReadStream) : null;
+  } catch {
+    return null;
+  }
+}
+
+async function confirm(plan: Plan, { yes }: Options, signal: AbortSignal | undefined): Promise<boolean> {
+  process.stderr.write(`${planLines(plan).map(printable).join('\n')}\n`);
+  const input = yes ? null : terminal();
+  if (input === null) return true;
+  process.stderr.write('Continue? [y/N] ');
+  const lines = createInterface({ input, ...(signal && { signal }) });
+  const answer = await new Promise<string>((resolve) => lines.once('line', resolve).once('close', () => resolve('')));
+  lines.close();
+  input.unref();
+  return /^y(es)?$/i.test(answer.trim());
+}
+
+/** Runs `change` with the options that all changes share, and returns its result. */
+export function withChange<Given extends Options, Result>(
+  options: Given,
+  command: Command,
+  change: (
+    operations: typeof Operations,
+    shared: Given & Omit<Operations.ChangeOptions, 'name'>,
+    context: Operations.OperationContext,
+  ) => Promise<Result>,
+): Promise<Result> {
+  return operate(options, command, async (context, own, endProgress) => {
+    const shared = {
+      ...{
+        ...options,
+        namespace: options.namespace ?? own,
+        timeoutMs: options.timeout,
+        pendingTimeoutMs: options.pendingTimeout,
+      },
+      confirm(plan: Plan): Promise<boolean> {
+        endProgress();
+        return confirm(plan, options, context.signal);
+      },
+    };
+    return change(await import('../operations/index.ts'), shared, context);
+  });
+}

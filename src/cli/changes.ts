@@ -1,0 +1,161 @@
+// resize, move, recreate, rebuild and switchover.
+import type { Command } from 'commander';
+import type { ChangeResult, Manifest } from '../operations/index.ts';
+import { durationOf, withMoverOptions } from './backup-options.ts';
+import type { Options } from './change.ts';
+import { withCommon } from './common.ts';
+import { UserError } from './output.ts';
+
+const SET = 'sts/NAME';
+
+const withShared = (command: Command): Command =>
+  withCommon(command)
+    .option('--dry-run', 'print the steps, the downtime and the risks, and change nothing')
+    .option('-y, --yes', 'do not ask for confirmation on a terminal')
+    .option(
+      '--timeout <duration>',
+      'how long to wait for each gate, volume or member; default: 15m',
+      durationOf('--timeout'),
+    )
+    .option('-n, --namespace <namespace>', "namespace; default: the context's")
+    .option('--context <context>', 'the kubeconfig context to use')
+    .option('--kubeconfig <file>', 'the kubeconfig to use; default: $KUBECONFIG, then the local cluster');
+
+const restarting = (command: Command): Command =>
+  withShared(
+    command.option('--allow-downtime', 'stop a member even if writes need it, such as the last synchronous replica'),
+  );
+
+const copying = (command: Command): Command =>
+  restarting(
+    withMoverOptions(command).option(
+      '--checksums',
+      'compare the contents of all copied files while the member is down',
+    ),
+  );
+
+function setName(argument: string): string {
+  const name = /^(?:(?:sts|statefulsets?)(?:\.apps)?\/)?([a-z\d][a-z\d.-]*)$/i.exec(argument)?.[1];
+  if (name === undefined) throw new UserError(`name a StatefulSet, such as sts/db, not "${argument}".`);
+  return name;
+}
+
+function podName(argument: string): { readonly name: string; readonly member: string } {
+  const [, member, name] = /^(?:(?:po|pods?)\/)?(([a-z\d][a-z\d.-]*)-\d+)$/.exec(argument) ?? [];
+  if (!member || !name) throw new UserError(`name a pod of a StatefulSet, such as pod/db-2, not "${argument}".`);
+  return { name, member };
+}
+
+const modules = () => Promise.all([import('./change.ts'), import('./operation.ts')]);
+
+/** Commander has parsed the operation's own options under their own names. */
+const action =
+  (operation: 'resize' | 'move' | 'rebuild' | 'switchover') =>
+  async (
+    argument: string,
+    options: Options & { readonly to: string; readonly member: string; readonly claim?: string },
+    command: Command,
+  ): Promise<void> => {
+    const subject =
+      operation === 'rebuild'
+        ? { ...podName(argument), claims: options.claim?.split(',') }
+        : { name: setName(argument) };
+    const [{ withChange, resultLines }, { printResult }] = await modules();
+    const result = await withChange(options, command, (operations, shared, context) =>
+      operations[operation]({ ...shared, ...subject }, context),
+    );
+    printResult(options, result, resultLines(result));
+  };
+
+function setsAmong(manifests: readonly Manifest[], only: string | undefined, namespace: string | undefined) {
+  const sets = manifests
+    .map(({ object }) => object)
+    .filter(
+      ({ apiVersion, kind, metadata }) =>
+        apiVersion === 'apps/v1' && kind === 'StatefulSet' && (only ?? metadata.name) === metadata.name,
+    );
+  if (sets.length === 0)
+    throw new UserError(`the manifests have no StatefulSet${only === undefined ? '' : ` ${only}`}.`);
+  const foreign = sets.find(
+    ({ metadata }) => namespace !== undefined && (metadata.namespace || namespace) !== namespace,
+  );
+  if (foreign !== undefined)
+    throw new UserError(
+      `the manifest of sts/${foreign.metadata.name} is for namespace ${foreign.metadata.namespace}, not ${namespace}.`,
+    );
+  return sets;
+}
+
+async function recreate(
+  only: string | undefined,
+  options: Options & { readonly filename: readonly string[] },
+  command: Command,
+): Promise<void> {
+  const [{ withChange, resultLines }, { printResult }] = await modules();
+  const { readManifests } = await import('./manifests.ts');
+  const sets = setsAmong(await readManifests(options.filename), only && setName(only), options.namespace);
+  const changes = await withChange(options, command, async (operations, shared, context) => {
+    const results: ChangeResult[] = [];
+    for (const manifest of sets) {
+      const { name = '', namespace } = manifest.metadata;
+      results.push(
+        await operations.recreate({ ...shared, name, namespace: namespace || shared.namespace, manifest }, context),
+      );
+    }
+    return results;
+  });
+  printResult(options, { changes }, changes.flatMap(resultLines));
+}
+
+export function registerChanges(program: Command): void {
+  copying(
+    program
+      .command('resize')
+      .description("grow or shrink a StatefulSet's claims and their template")
+      .argument('<set>', SET)
+      .requiredOption('--to <size>', 'the new size, such as 50Gi')
+      .option('--claim <template>', 'the volumeClaimTemplate, if there are several')
+      .option('--move', 'grow by copying to new volumes, for a class that cannot expand them'),
+  ).action(action('resize'));
+  copying(
+    program
+      .command('move')
+      .description("move members' data to another StorageClass, zone or node, one member at a time")
+      .argument('<set>', SET)
+      .option('--storage-class <name>', 'the class of the new volumes')
+      .option('--zone <zone>', 'the zone of the new volumes')
+      .option('--node <node>', 'the node of the new volumes')
+      .option('--member <member>', 'only this ordinal or pod')
+      .option('--claim <template>', 'only the claims of this volumeClaimTemplate'),
+  ).action(action('move'));
+  restarting(
+    program
+      .command('recreate')
+      .description("apply changes to a StatefulSet's immutable fields, and keep its pods and claims")
+      .argument('[set]', `${SET}; default: each StatefulSet in the manifests`)
+      .requiredOption(
+        '-f, --filename <path>',
+        'a file, a directory, or - for standard input; other kinds are ignored; may be repeated',
+        (path: string, before: readonly string[] = []) => [...before, path],
+      )
+      .option('--allow-unmount', 'accept that some files on claims are no longer mounted where they were'),
+  ).action(recreate);
+  restarting(
+    program
+      .command('rebuild')
+      .description('give a replica an empty volume, and let it sync from the leader')
+      .argument('<pod>', 'pod/NAME')
+      .option(
+        '--claim <templates>',
+        "the volumeClaimTemplates with the database's files, separated by commas, if there are several",
+      )
+      .option('--discard', 'even if it may have data that the leader lacks'),
+  ).action(action('rebuild'));
+  withShared(
+    program
+      .command('switchover')
+      .description('change the leader of a healthy database')
+      .argument('<set>', SET)
+      .option('--to <member>', 'the new leader; default: a follower that has caught up'),
+  ).action(action('switchover'));
+}

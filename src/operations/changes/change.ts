@@ -1,0 +1,126 @@
+// What all changes to a running StatefulSet have in common.
+import type { KubeObject } from '../../schema/object.ts';
+import type { Journal, JournalState } from '../backup/journal.ts';
+import type { Permission } from '../backup/permissions.ts';
+import type { PlannedStep } from '../backup/restore/steps.ts';
+import type { VolumeSet } from '../backup/swap/volume-set.ts';
+import { type Context, OperationError } from '../base/context.ts';
+import type { ActionStatus, PolicyStatus } from '../base/data-policy.ts';
+import type { Member, SetFacts } from '../base/facts/set-facts.ts';
+import { listed, shellQuote } from '../base/text.ts';
+
+export interface ChangeOptions {
+  readonly namespace: string;
+  /** Of the StatefulSet. */
+  readonly name: string;
+  /** Returns the plan, and changes nothing. */
+  readonly dryRun?: boolean | undefined;
+  /** Called before the plan is carried out. False cancels it. */
+  readonly confirm?: ((plan: ChangePlan) => Promise<boolean>) | undefined;
+  /** For each wait: for a gate, a volume or a member. Copying has no limit. Default: 15 minutes. */
+  readonly timeoutMs?: number | undefined;
+  /** Stops a member even if the database is unavailable without it. It never allows a loss of data. */
+  readonly allowDowntime?: boolean | undefined;
+}
+
+export interface ChangePlan {
+  readonly operation: string;
+  readonly namespace: string;
+  readonly name: string;
+  /** Empty if there is nothing to do. */
+  readonly steps: readonly PlannedStep[];
+  /** `member`: one member at a time is down. `switchover`: writes pause for a change of leader. `writes`: they stop while a member is down. */
+  readonly downtime: 'none' | 'member' | 'switchover' | 'writes';
+  /** The profile that decides whether a member may stop. Null: only readiness and disruption budgets do. */
+  readonly profile: string | null;
+  readonly risks: readonly string[];
+}
+
+export interface ChangeResult extends ChangePlan {
+  /** False after a dry run. */
+  readonly done: boolean;
+  /** The names under which replaced volumes are kept. */
+  readonly keptVolumes: readonly string[];
+  /** From each eviction until the member was healthy again. */
+  readonly restarts: readonly { readonly member: string; readonly seconds: number }[];
+  /** After a switchover. */
+  readonly leader?: string;
+  readonly warnings: readonly string[];
+}
+
+/** A member that may have been prepared, held or stopped. */
+export interface Disruption {
+  readonly member: string;
+  readonly uid: string;
+  readonly wasHealthy: boolean;
+  /** A `beforeStop` that has to be undone. */
+  readonly action?: ActionStatus | undefined;
+  /** The DataPolicy on which an override was set. */
+  readonly overrides?: string | undefined;
+}
+
+/** Stored in users' clusters: later releases have to read it. Each field is written before what it describes begins. */
+export interface ChangeState extends JournalState {
+  readonly command: string;
+  /** What a DataPolicy would remember about the data. */
+  readonly memory?: Pick<PolicyStatus, 'history' | 'formats' | 'members'> | undefined;
+  readonly disruption?: Disruption | undefined;
+  /** The held member's volumes are being exchanged. */
+  readonly swap?: { readonly outgoing: VolumeSet; readonly incoming: VolumeSet } | undefined;
+  /** The leader that was asked to step down. */
+  readonly formerLeader?: string;
+  readonly keptVolumes?: readonly string[];
+  /** The StatefulSet is being deleted and created again. */
+  readonly replacing?: { readonly uid: string; readonly before: KubeObject } | undefined;
+}
+
+export interface Run {
+  readonly context: Context;
+  readonly options: ChangeOptions;
+  readonly journal: Journal<ChangeState>;
+  readonly restarts: ChangeResult['restarts'][number][];
+}
+
+export interface Step extends PlannedStep {
+  run(run: Run): Promise<void>;
+}
+
+/** A plan, or a part of one. */
+export interface Work {
+  readonly steps: readonly Step[];
+  readonly downtime?: ChangePlan['downtime'];
+  readonly risks?: readonly string[];
+  readonly needs?: readonly Permission[];
+}
+
+export const NO_WORK: Work = { steps: [] };
+const DOWNTIMES = ['writes', 'switchover', 'member'] as const;
+
+export const inSequence = (...parts: readonly Work[]): Required<Work> => ({
+  steps: parts.flatMap(({ steps }) => steps),
+  downtime: DOWNTIMES.find((each) => parts.some(({ downtime }) => downtime === each)) ?? 'none',
+  risks: [...new Set(parts.flatMap(({ risks = [] }) => risks))],
+  needs: parts.flatMap(({ needs = [] }) => needs),
+});
+
+/** Only while planning. */
+export function refuse(reason: string): never {
+  throw new OperationError(`nothing was changed: ${reason}`);
+}
+
+/** `wanted`: a pod name or an ordinal. */
+export const memberOf = ({ name, members }: SetFacts, wanted: string): Member =>
+  members.find((each) => each.name === wanted || `${each.ordinal}` === wanted) ??
+  refuse(`sts/${name} has no member ${wanted}; it has ${listed(members.map((each) => each.name)) || 'none'}`);
+
+/** The command that a user would type. */
+export function commandLine(
+  words: string,
+  { namespace }: Pick<ChangeOptions, 'namespace'>,
+  flags: Readonly<Record<string, string | boolean | undefined>> = {},
+): string {
+  const given = Object.entries(flags).flatMap(([flag, value]) =>
+    value ? [`--${flag}`, ...(value === true ? [] : [shellQuote(value)])] : [],
+  );
+  return ['perdure', words, ...given, '-n', namespace].join(' ');
+}

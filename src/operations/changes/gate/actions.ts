@@ -1,0 +1,52 @@
+// Requests to the database that a DataPolicy's controller would otherwise make.
+import { OperationError } from '../../base/context.ts';
+import type { ActionStatus } from '../../base/data-policy.ts';
+import { afterStep } from '../../policy/actions.ts';
+import { type Switchover, switchoverRequested } from '../../policy/decision.ts';
+import { leadersOf } from '../../policy/snapshot.ts';
+import { storeEvent } from '../../policy/store.ts';
+import type { Run } from '../change.ts';
+import { waitUntil } from '../wait.ts';
+import { databaseOf, hasPolicy, look, type View } from './view.ts';
+
+const ELECTION_MS = 60_000;
+
+/** Waits until exactly one other member leads. */
+export const untilSucceeded = (run: Run, from: string, error?: string): Promise<void> =>
+  waitUntil(
+    run,
+    `another member has taken over from ${from}`,
+    async () => {
+      const leaders = leadersOf((await look(run)).snapshot);
+      return leaders.length === 1 && leaders[0] !== from
+        ? null
+        : (error ?? 'the database has not changed its leader yet');
+    },
+    ELECTION_MS,
+  );
+
+export async function requestSwitchover(run: Run, view: View, switchover: Switchover): Promise<void> {
+  const { client, clock } = run.context;
+  // Without this entry, the policy reports a failover.
+  if (hasPolicy(view))
+    await storeEvent(client, view.policy, switchoverRequested(switchover), clock.now()).catch(() => {});
+  await untilSucceeded(run, switchover.from, await databaseOf(run).requestSwitchover(view, switchover));
+}
+
+/** Runs one step of an action for the journal's disruption. Returns what is left to do, or null. */
+export async function advance(run: Run, view: View, action: ActionStatus): Promise<string | null> {
+  const { journal } = run;
+  const disruption = journal.state.disruption!;
+  if (disruption.action === undefined) await journal.save({ disruption: { ...disruption, action } });
+  const next = afterStep(action, await databaseOf(run).step(view, action));
+  await journal.save({ disruption: { ...disruption, action: next } });
+  const left = next.error ?? next.progress?.message ?? `${action.name} is running for ${action.member}`;
+  if (next.blocked) throw new OperationError(left);
+  return next.done ? null : left;
+}
+
+/** Runs the recorded action, or another with its state, to its end. */
+export const complete = (run: Run, name: 'beforeStop' | 'afterStart'): Promise<void> =>
+  waitUntil(run, `the profile's ${name} is done`, async () =>
+    advance(run, await look(run, { query: false }), { ...run.journal.state.disruption!.action!, name }),
+  );

@@ -1,0 +1,152 @@
+// Stops a member by eviction, so that disruption budgets and a DataPolicy have their say too.
+import { PODS } from '../../../client/resources.ts';
+import { StatusError } from '../../../schema/status.ts';
+import { nullIfMissing } from '../../backup/manifests.ts';
+import { permissions } from '../../backup/permissions.ts';
+import { OperationError, pause } from '../../base/context.ts';
+import { DATA_POLICIES, OVERRIDE_ANNOTATION } from '../../base/data-policy.ts';
+import type { Member } from '../../base/facts/set-facts.ts';
+import type { Pod } from '../../base/observed.ts';
+import { refusalReason } from '../../policy/refusal.ts';
+import { type Run, refuse, type Work } from '../change.ts';
+import { waitUntil } from '../wait.ts';
+import { advance, requestSwitchover } from './actions.ts';
+import { hold, release } from './hold.ts';
+import { downtimeOf, type Judge, judgeRestart, whyNotBack } from './judge.ts';
+import { look, memberIn, type View } from './view.ts';
+
+const MAX_SWITCHOVERS = 3;
+const PLANNING_TRIES = 3;
+const RETRY_MS = 1000;
+/** These end without anybody's help. */
+const PASSING = ['PreparingToStop', 'SwitchoverPending', 'PermitInUse', 'ActionInProgress', 'ChangingTooFast'];
+
+export interface Gate {
+  /** Default: `judgeRestart`. */
+  readonly judge?: Judge;
+  /** The refusals of a DataPolicy that `judge` has answered with evidence of its own. They are overridden. */
+  readonly answers?: readonly string[];
+}
+
+/** The refusal, or null. `reason` is a DataPolicy's. */
+function evict(
+  { context }: Run,
+  { metadata }: Pod,
+  dryRun: boolean,
+): Promise<{ reason: string; message: string } | null> {
+  const { namespace = '', name = '', uid } = metadata;
+  const eviction = {
+    ...{ apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name } },
+    deleteOptions: { preconditions: { uid }, ...(dryRun && { dryRun: ['All'] }) },
+  };
+  return context.client.createSub({ ...PODS, namespace }, name, 'eviction', eviction, { dryRun }).then(
+    () => null,
+    (error: unknown) => {
+      if (!(error instanceof StatusError) || ![404, 409, 429, 500].includes(error.code)) throw error;
+      const { reason = '' } = refusalReason(error) ?? {};
+      const budget = error.status.details?.causes?.find((each) => each.reason === 'DisruptionBudget');
+      return { reason, message: budget?.message ?? error.message };
+    },
+  );
+}
+
+async function obstacleTo(run: Run, view: View, name: string, { judge = judgeRestart, answers = [] }: Gate) {
+  const member = memberIn(view, name);
+  const verdict = judge(member, view.snapshot);
+  const why = verdict.kind === 'refused' ? verdict.why : await evict(run, member.pod!, true);
+  const isAnswered = verdict.kind !== 'refused' && answers.includes(why?.reason ?? '');
+  return why === null || isAnswered || PASSING.includes(why.reason) ? null : why.message;
+}
+
+/** What it means to stop these members in this order. @throws OperationError if one of them could not stop now */
+export async function planStops(run: Run, planned: View, members: readonly Member[], gate: Gate = {}): Promise<Work> {
+  const [first] = members;
+  if (first === undefined) return { steps: [] };
+  // While the first is unhealthy, it holds the others.
+  const checked = whyNotBack(first, planned.snapshot) === null ? members : [first];
+  let view = await look(run, { member: first.name });
+  for (const { name } of checked)
+    for (let tries = 1; ; tries++) {
+      const why = await obstacleTo(run, view, name, gate);
+      if (why === null) break;
+      if (tries === PLANNING_TRIES) refuse(`${name} may not stop now: ${why}`);
+      await pause(run.context, RETRY_MS);
+      view = await look(run, { member: name });
+    }
+  const { snapshot } = view;
+  const pods = { ...PODS, namespace: run.options.namespace };
+  const risk =
+    'no profile matches this workload, so only readiness and disruption budgets decide when a member may stop';
+  return {
+    ...{ steps: [], downtime: downtimeOf(members, snapshot), risks: snapshot.profile === undefined ? [risk] : [] },
+    needs: [...permissions(pods, 'patch'), ...permissions({ ...pods, subresource: 'eviction' }, 'create')],
+  };
+}
+
+const annotatePolicy = (
+  { context, options: { namespace } }: Run,
+  policy: string,
+  member: string | null,
+): Promise<unknown> =>
+  context.client.patch({ ...DATA_POLICIES, namespace }, policy, 'merge', {
+    metadata: { annotations: { [OVERRIDE_ANNOTATION]: member } },
+  });
+
+/** An override that was not used would let the member's next pod go. */
+export async function withdrawOverride(run: Run): Promise<void> {
+  const { overrides: name, member } = run.journal.state.disruption ?? {};
+  if (name === undefined) return;
+  const policy = await run.context.client
+    .get({ ...DATA_POLICIES, namespace: run.options.namespace }, name)
+    .catch(nullIfMissing);
+  if (policy?.metadata.annotations?.[OVERRIDE_ANNOTATION] === member) await annotatePolicy(run, name, null);
+}
+
+async function recordDisruption(run: Run, member: Member, { snapshot }: View): Promise<void> {
+  const { disruption } = run.journal.state;
+  const { uid = '' } = member.pod!.metadata;
+  if (disruption?.uid !== uid)
+    await run.journal.save({
+      disruption: { ...disruption, member: member.name, uid, wasHealthy: whyNotBack(member, snapshot) === null },
+    });
+}
+
+/** Waits for the gate, and evicts a member. With `holds`, its pod stays until it is released. */
+export async function evictMember(
+  run: Run,
+  name: string,
+  { judge = judgeRestart, answers = [] }: Gate,
+  holds: boolean,
+): Promise<void> {
+  const { journal } = run;
+  let switchovers = 0;
+  await waitUntil(run, `${name} may stop`, async () => {
+    // The last attempt may have ended with a lost response.
+    await release(run);
+    const view = await look(run, { member: name });
+    const member = memberIn(view, name);
+    const verdict = judge(member, view.snapshot);
+    if (verdict.kind === 'refused') return verdict.why.message;
+    if (verdict.kind === 'switchover') {
+      if (++switchovers > MAX_SWITCHOVERS)
+        throw new OperationError(`${name} leads again after ${MAX_SWITCHOVERS} switchovers`);
+      await requestSwitchover(run, view, verdict.switchover);
+      return `${name} has stepped down`;
+    }
+    const pod = member.pod!;
+    await recordDisruption(run, member, view);
+    const expected = verdict.kind === 'prepare' || answers.length > 0 ? await evict(run, pod, true) : null;
+    // A DataPolicy prepares the member itself, when it refuses the first eviction.
+    if (verdict.kind === 'prepare' && expected === null)
+      return (await advance(run, view, verdict.action)) ?? `${name} is prepared`;
+    if (expected !== null && answers.includes(expected.reason)) {
+      const { name: overrides = '' } = view.policy.metadata;
+      await journal.save({ disruption: { ...journal.state.disruption!, overrides } });
+      await annotatePolicy(run, overrides, name);
+    } else if (expected !== null && expected.reason !== 'PreparingToStop') return expected.message;
+    if (holds) await hold(run, pod);
+    const refusal = await evict(run, pod, false);
+    await withdrawOverride(run);
+    return refusal?.message ?? null;
+  });
+}

@@ -1,0 +1,48 @@
+// A finalizer keeps a stopped member from being replaced. Unlike scaling, that works for any ordinal, deletes no claim under a
+// retention policy, and gives autoscalers and GitOps controllers nothing to undo.
+import { PODS } from '../../../client/resources.ts';
+import { nullIfMissing } from '../../backup/manifests.ts';
+import { OperationError } from '../../base/context.ts';
+import { containersOf } from '../../base/facts/pod-facts.ts';
+import type { Pod } from '../../base/observed.ts';
+import { HOLD_FINALIZER } from '../../base/set-identity.ts';
+import type { Run } from '../change.ts';
+import { waitUntil } from '../wait.ts';
+
+export const podNamed = async ({ context, options: { namespace } }: Run, name: string): Promise<Pod | null> =>
+  (await context.client.get({ ...PODS, namespace }, name).catch(nullIfMissing)) as Pod | null;
+
+const patchMetadata = (
+  { context }: Run,
+  { metadata: { namespace = '', name = '', uid } }: Pod,
+  fields: object,
+): Promise<unknown> =>
+  context.client.patch({ ...PODS, namespace }, name, 'strategic', { metadata: { uid, ...fields } });
+
+export const hold = (run: Run, pod: Pod): Promise<unknown> => patchMetadata(run, pod, { finalizers: [HOLD_FINALIZER] });
+
+/** The pod of the journal's disruption, if it is held. */
+export async function heldPod(run: Run): Promise<Pod | null> {
+  const { disruption } = run.journal.state;
+  const pod = disruption && (await podNamed(run, disruption.member));
+  return pod?.metadata.uid === disruption?.uid && pod?.metadata.finalizers?.includes(HOLD_FINALIZER) ? pod : null;
+}
+
+export async function release(run: Run): Promise<void> {
+  const pod = await heldPod(run);
+  if (pod !== null)
+    await patchMetadata(run, pod, { '$deleteFromPrimitiveList/finalizers': [HOLD_FINALIZER] }).catch(nullIfMissing);
+}
+
+/** A kubelet ends the grace period once the containers have exited. A forced deletion ends it too, while they still run. */
+const hasStopped = (pod: Pod): boolean =>
+  pod.metadata.deletionGracePeriodSeconds === 0 &&
+  containersOf(pod).every(({ status }) => status?.state?.running === undefined);
+
+/** @throws OperationError if the pod is no longer held, since its successor may have written to its volumes */
+export const untilStopped = (run: Run, member: string): Promise<void> =>
+  waitUntil(run, `${member} has stopped`, async () => {
+    const pod = await heldPod(run);
+    if (pod === null) throw new OperationError(`another client removed the finalizer that kept ${member} stopped`);
+    return hasStopped(pod) ? null : `${member} is shutting down`;
+  });

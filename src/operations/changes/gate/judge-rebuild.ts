@@ -1,0 +1,122 @@
+// Whether a member may lose its data, because another member is proved to have it.
+import { isReady } from '../../base/facts/pod-facts.ts';
+import type { Member } from '../../base/facts/set-facts.ts';
+import type { MemberFacts, SetDataFacts } from '../../base/member-facts.ts';
+import { type Reason, reasons } from '../../base/reason.ts';
+import { whyUnique } from '../../members/health.ts';
+import { isEmpty, leaderOf, newestTerm, whyDiverged } from '../../members/lineage.ts';
+import { whyCommitsNeed } from '../../members/may-stop.ts';
+import { trouble } from '../../members/reasons.ts';
+import { responds } from '../../members/verdicts.ts';
+import { databaseGate, withoutProfile } from '../../policy/data-gates.ts';
+import { gate, health, oneAtATime, unlessDowntimeAllowed } from '../../policy/reasons.ts';
+import { allMembers } from '../../policy/sets.ts';
+import { type PolicySnapshot, reportOf, whyUnhealthy } from '../../policy/snapshot.ts';
+import { type Judge, judgeRestart, verdictFrom, whyBusy } from './judge.ts';
+
+const FORCE = 'To rebuild it anyway, pass --discard; its old volume is kept';
+
+const rebuilding = reasons({
+  RebuildUnsupported: (p: { profile: string }) =>
+    `an empty ${p.profile} member does not rejoin by itself. Replace it with the database's own tools`,
+  RebuildOfLeader: (_: Record<string, never>) => 'it is the leader. Switch over first',
+  RebuildFromEmpty: (p: { leader: string }) => `the leader ${p.leader} is empty, so this member may have the only copy`,
+  RebuildDiscards: (p: { cause: string }) => `it may have data that the leader lacks: ${p.cause}. ${FORCE}`,
+  RebuildUnproven: (p: { leader: string }) =>
+    `it does not replicate, and neither another replica nor a DataPolicy confirms that ${p.leader} has all the data. ${FORCE}`,
+  RebuildOutOfOrder: (p: { member: string }) =>
+    `with OrderedReady, its pod is not created again while ${p.member} is not Ready. Repair that member first`,
+});
+
+/** Members that vote or own shards have an identity on their volume. MongoDB keeps it in the replica set's configuration. */
+const rejoinsEmpty = ({ profile, votes, verdicts }: SetDataFacts): boolean =>
+  profile === 'mongodb' || !(votes || verdicts);
+
+const isFollowing = ({ link }: MemberFacts): boolean =>
+  link?.known === true && link.value.receiving && link.value.upstream !== null;
+
+function whyUnproven(
+  member: Member,
+  report: MemberFacts,
+  leader: MemberFacts,
+  snapshot: PolicySnapshot,
+  isRemembered: boolean,
+): Reason | null {
+  const data = snapshot.data!;
+  const { name, term } = report;
+  if (data.history?.some(({ survivors }) => survivors?.includes(name)))
+    return rebuilding.RebuildDiscards({ cause: gate.MayHoldLostData({}).message });
+  if (responds(report)) {
+    const latestTerm = newestTerm(data.members);
+    const outdated =
+      term !== null && term < latestTerm ? trouble.MemberTermOutdated({ member: name, term, latestTerm }) : null;
+    const cause = whyDiverged(report, data) ?? whyUnique(report) ?? outdated;
+    if (cause !== null) return rebuilding.RebuildDiscards({ cause: cause.message });
+    if (isFollowing(report) || whyUnhealthy(member, snapshot) === null) return null;
+  } else if (isReady(member.pod!))
+    return rebuilding.RebuildDiscards({ cause: `it is Ready, but does not report its state (${report.silent})` });
+  // A leader that was rewound overtakes a stopped follower, so a lower position is no proof.
+  const isConfirmed = allMembers(snapshot).some(
+    (each) => ![name, leader.name].includes(each.name) && whyUnhealthy(each, snapshot) === null,
+  );
+  return isConfirmed || isRemembered ? null : rebuilding.RebuildUnproven({ leader: leader.name });
+}
+
+function whyNeededNow({ name, ordinal }: Member, snapshot: PolicySnapshot, data: SetDataFacts): Reason | null {
+  const {
+    facts: { blocker },
+    spec,
+  } = snapshot;
+  if (blocker !== null && blocker.ordinal < ordinal) return rebuilding.RebuildOutOfOrder({ member: blocker.name });
+  const commits = spec.allowDowntime ? null : whyCommitsNeed(name, data, 'restart');
+  if (commits !== null) return unlessDowntimeAllowed(commits);
+  // An empty voter must not help a member that is behind to a majority.
+  const [other] = allMembers(snapshot).flatMap(
+    (each) => (data.votes && each.name !== name && whyUnhealthy(each, snapshot)) || [],
+  );
+  return other === undefined ? null : oneAtATime(other);
+}
+
+export interface RebuildEvidence {
+  /** The user accepts that the member may have data that the leader lacks. */
+  readonly discard: boolean;
+  /** A DataPolicy has been watching the leader's identity and position. */
+  readonly isRemembered: boolean;
+}
+
+function whyNotRebuild(
+  member: Member,
+  snapshot: PolicySnapshot,
+  { discard, isRemembered }: RebuildEvidence,
+): Reason | null {
+  const { data, profile } = snapshot;
+  const { name, pod } = member;
+  const report = reportOf(name, snapshot);
+  if (profile === undefined) return withoutProfile(snapshot);
+  if (pod === null || pod.metadata.deletionTimestamp) return health.PodMissing({ member: name });
+  if (data === null || report === undefined) return trouble.NoLeader({});
+  if (!rejoinsEmpty(data)) return rebuilding.RebuildUnsupported({ profile: data.profile });
+  const leader = leaderOf(report, data);
+  const closed = databaseGate(snapshot) ?? snapshot.claimsAtRisk?.[name];
+  if (closed || leader === undefined) return closed ?? trouble.NoLeader({});
+  if (leader === report) return rebuilding.RebuildOfLeader({});
+  const source = allMembers(snapshot).find((each) => each.name === leader.name);
+  const unfit = source === undefined ? whyBusy(snapshot) : whyUnhealthy(source, snapshot);
+  if (unfit !== null) return unfit;
+  if (!isEmpty(report)) {
+    if (isEmpty(leader)) return rebuilding.RebuildFromEmpty({ leader: leader.name });
+    const doubt = discard ? null : whyUnproven(member, report, leader, snapshot, isRemembered);
+    if (doubt !== null) return doubt;
+  }
+  return whyNeededNow(member, snapshot, data);
+}
+
+/** A healthy member also has to pass the gate of any restart. A broken one does not wait for other broken ones. */
+export const judgeRebuild =
+  (evidence: RebuildEvidence): Judge =>
+  (member, snapshot) => {
+    const why = whyNotRebuild(member, snapshot, evidence);
+    if (why !== null || whyUnhealthy(member, snapshot) !== null) return verdictFrom(why);
+    const verdict = judgeRestart(member, snapshot);
+    return verdict.kind === 'refused' && verdict.why.reason === 'SoleCopies' ? verdictFrom(null) : verdict;
+  };

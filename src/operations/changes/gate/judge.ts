@@ -1,0 +1,86 @@
+// Whether a change may stop a member, by the rules of a DataPolicy.
+import { revisionLabel } from '../../base/facts/pod-facts.ts';
+import type { Member } from '../../base/facts/set-facts.ts';
+import { YES } from '../../base/member-facts.ts';
+import { type Reason, reasons } from '../../base/reason.ts';
+import { neededMembers } from '../../members/may-stop.ts';
+import { backupGate } from '../../policy/backup-gate.ts';
+import { databaseGate, withoutProfile } from '../../policy/data-gates.ts';
+import { outdatedOf } from '../../policy/fence.ts';
+import { canSwitchOver } from '../../policy/gates.ts';
+import { health, oneAtATime, progress } from '../../policy/reasons.ts';
+import { allMembers, governedSets } from '../../policy/sets.ts';
+import { isObserved, leadersOf, type PolicySnapshot, whyUnavailable, whyUnhealthy } from '../../policy/snapshot.ts';
+import { judgeStop, type Verdict } from '../../policy/stop.ts';
+import { lossByTemplate } from '../../policy/template-loss.ts';
+import type { ChangePlan } from '../change.ts';
+
+const busy = reasons({
+  RolloutUnfinished: (p: { name: string }) => `a rollout of sts/${p.name} is unfinished`,
+  ScaleDownUnfinished: (p: { name: string }) => `sts/${p.name} is being scaled down`,
+});
+
+export type Judge = (member: Member, snapshot: PolicySnapshot) => Verdict;
+
+export const verdictFrom = (why: Reason | null | undefined): Verdict =>
+  why ? { kind: 'refused', why } : { kind: 'allowed' };
+
+/** Why the StatefulSet controller could take a member away at any moment. */
+export function whyBusy(snapshot: PolicySnapshot): Reason | null {
+  for (const facts of governedSets(snapshot)) {
+    const { name, condemned, onDelete } = facts;
+    if (!isObserved(facts)) return progress.StatefulSetNotObserved({});
+    if (condemned.length > 0) return busy.ScaleDownUnfinished({ name });
+    if (!onDelete && outdatedOf(facts).length > 0) return busy.RolloutUnfinished({ name });
+  }
+  return null;
+}
+
+/** Null if a member is available and, as far as its profile can tell, healthy. */
+export const whyNotBack = (member: Member, snapshot: PolicySnapshot): Reason | null =>
+  snapshot.profile === undefined
+    ? whyUnavailable(member, snapshot)
+    : (databaseGate(snapshot) ?? whyUnhealthy(member, snapshot));
+
+function withDowntimeAccepted(snapshot: PolicySnapshot): PolicySnapshot {
+  const { data, spec } = snapshot;
+  if (data === null || !spec.allowDowntime) return snapshot;
+  const members = data.members.map((each) => (each.mayStop?.downtimeOnly ? { ...each, mayStop: YES } : each));
+  return { ...snapshot, data: { ...data, members } };
+}
+
+function byReadiness({ name }: Member, snapshot: PolicySnapshot): Reason | undefined {
+  const missing = withoutProfile(snapshot);
+  if (missing.reason === 'ProfileNotFound') return missing;
+  const others = snapshot.spec.allowDowntime ? [] : allMembers(snapshot).filter((each) => each.name !== name);
+  const [down] = others.flatMap((each) => whyUnavailable(each, snapshot) ?? []);
+  return snapshot.claimsAtRisk?.[name] ?? (down && oneAtATime(down));
+}
+
+export const judgeRestart: Judge = (member, snapshot) => {
+  const { pod, name } = member;
+  if (pod === null) return verdictFrom(health.PodMissing({ member: name }));
+  if (pod.metadata.deletionTimestamp) return verdictFrom(health.MemberTerminating({ member: name }));
+  const isUpdate = revisionLabel(pod) !== snapshot.facts.updateRevision;
+  const closed = whyBusy(snapshot) ?? (isUpdate ? (lossByTemplate(pod, snapshot) ?? backupGate(snapshot)) : null);
+  if (closed !== null || snapshot.profile === undefined) return verdictFrom(closed ?? byReadiness(member, snapshot));
+  return judgeStop(pod, withDowntimeAccepted(snapshot), { byController: false, force: false });
+};
+
+/** Members that are down come first, since they hold the others. Leaders come last, to change only once. */
+export function restartOrder(members: readonly Member[], snapshot: PolicySnapshot): readonly Member[] {
+  const rank = (member: Member): number =>
+    whyUnavailable(member, snapshot) ? 0 : leadersOf(snapshot).includes(member.name) ? 2 : 1;
+  return members.toSorted((a, b) => rank(a) - rank(b) || b.ordinal - a.ordinal);
+}
+
+export function downtimeOf(members: readonly Member[], snapshot: PolicySnapshot): ChangePlan['downtime'] {
+  const { data, spec } = snapshot;
+  const isStopped = (name: string): boolean => members.some((each) => each.name === name);
+  const isNeeded =
+    spec.allowDowntime && data !== null && neededMembers(data, spec.maxLag).some(({ name }) => isStopped(name));
+  if (isNeeded || allMembers(snapshot).length === 1) return 'writes';
+  const leader = leadersOf(snapshot).find(isStopped);
+  if (leader === undefined) return 'member';
+  return data?.votes || data?.verdicts || canSwitchOver(leader, snapshot) ? 'switchover' : 'writes';
+}

@@ -1,0 +1,95 @@
+// Takes one member down, and waits until it is healthy again.
+import { parseTime } from '../../../base/time.ts';
+import { unlessForbidden } from '../../backup/manifests.ts';
+import { setsIn, updateSet } from '../../backup/swap/volume-set.ts';
+import { OperationError } from '../../base/context.ts';
+import { conditionOf, containersOf, isReady } from '../../base/facts/pod-facts.ts';
+import type { Disruption, Run } from '../change.ts';
+import { waitUntil } from '../wait.ts';
+import { complete } from './actions.ts';
+import { evictMember, type Gate, withdrawOverride } from './evict.ts';
+import { podNamed, release, untilStopped } from './hold.ts';
+import { whyNotBack } from './judge.ts';
+import { look, memberIn } from './view.ts';
+
+const MAX_CRASHES = 4;
+/** Long enough for an autoscaler to add a node. */
+const UNSCHEDULABLE_MS = 3 * 60_000;
+
+/** The member's new pod fits on no node, so it has not touched its volumes. */
+export class Unschedulable extends OperationError {}
+
+async function untilPodIs(run: Run, name: string, state: 'running' | 'Ready'): Promise<void> {
+  const advice = `See: perdure why pod/${name} -n ${run.options.namespace}`;
+  await waitUntil(run, `${name} is ${state}`, async () => {
+    const pod = await podNamed(run, name);
+    if (pod === null) memberIn(await look(run, { query: false }), name);
+    if (pod === null || pod.metadata.deletionTimestamp) return `${name} has not been recreated yet`;
+    if (state === 'Ready' ? isReady(pod) : pod.status.phase === 'Running') return null;
+    if (containersOf(pod).some(({ status }) => !status?.ready && (status?.restartCount ?? 0) >= MAX_CRASHES))
+      throw new OperationError(`${name} keeps crashing. ${advice}`);
+    const { status, message } = conditionOf(pod, 'PodScheduled') ?? {};
+    if (status !== 'False') return `${name} is starting`;
+    const patienceMs = Math.min(UNSCHEDULABLE_MS, (run.options.timeoutMs ?? Number.POSITIVE_INFINITY) / 2);
+    if (run.context.clock.now() - parseTime(pod.metadata.creationTimestamp) < patienceMs)
+      return `${name} has no node yet`;
+    throw new Unschedulable(`${name} cannot be scheduled: ${message}`);
+  });
+}
+
+/** Waits for a member. Its former volumes are outdated from then on. */
+export async function untilHealthy(run: Run, name: string): Promise<void> {
+  await waitUntil(run, `${name} is healthy`, async () => {
+    await untilPodIs(run, name, 'Ready');
+    const view = await look(run);
+    return whyNotBack(memberIn(view, name), view.snapshot)?.message ?? null;
+  });
+  for (const kept of (await setsIn(run.context, run.options.namespace).catch(unlessForbidden)) ?? [])
+    if (kept.member === name && !kept.isOutdated) await updateSet(run.context, { ...kept, isOutdated: true });
+}
+
+/** Undoes what was done to let the journal's member stop. */
+export async function endDisruption(run: Run): Promise<void> {
+  const { disruption } = run.journal.state;
+  if (disruption === undefined) return;
+  await withdrawOverride(run);
+  // A member that stays down must not keep the StatefulSet locked against its repair.
+  if (disruption.action !== undefined)
+    await complete(run, 'afterStart').catch((error: Error) => {
+      run.context.signal.throwIfAborted();
+      run.context.warn(`the database may still be prepared for a restart of ${disruption.member}: ${error.message}`);
+    });
+  await run.journal.save({ disruption: undefined });
+}
+
+/** After an interruption: gives the member time to become what it was. */
+export async function awaitReturn(run: Run, { member, wasHealthy }: Disruption): Promise<void> {
+  const exists = async (): Promise<string | null> => {
+    const { pod } = memberIn(await look(run, { query: false }), member);
+    return pod === null || pod.metadata.deletionTimestamp ? `${member} has not been recreated yet` : null;
+  };
+  await (wasHealthy ? untilHealthy(run, member) : waitUntil(run, `${member} exists`, exists));
+}
+
+/** `whileDown` runs after the member's containers have exited, and before its next pod is created. */
+export async function restart(
+  run: Run,
+  member: string,
+  gate: Gate = {},
+  whileDown?: () => Promise<void>,
+): Promise<void> {
+  const { clock } = run.context;
+  await evictMember(run, member, gate, whileDown !== undefined);
+  const stoppedAt = clock.monotonic();
+  if (whileDown !== undefined) {
+    await untilStopped(run, member);
+    await whileDown();
+    await release(run);
+  }
+  await untilPodIs(run, member, 'running');
+  const disruption = run.journal.state.disruption!;
+  if (disruption.action !== undefined) await complete(run, 'afterStart');
+  await untilHealthy(run, member);
+  await run.journal.save({ disruption: undefined });
+  run.restarts.push({ member, seconds: Math.round((clock.monotonic() - stoppedAt) / 100) / 10 });
+}

@@ -1,0 +1,64 @@
+// Reads a database as its DataPolicy would, whether or not it has one.
+import { unlessForbidden } from '../../backup/manifests.ts';
+import { OperationError } from '../../base/context.ts';
+import type { DataPolicy } from '../../base/data-policy.ts';
+import type { Member } from '../../base/facts/set-facts.ts';
+import { memberTransport } from '../../members/index.ts';
+import { DatabaseClient } from '../../policy/database-client.ts';
+import type { Observation } from '../../policy/executor.ts';
+import { PolicyReader, readPolicyOf } from '../../policy/reader.ts';
+import { allMembers } from '../../policy/sets.ts';
+import { withAnswers } from '../../policy/status.ts';
+import type { Run } from '../change.ts';
+
+/** Without a DataPolicy, `policy` stands in for one, and has no UID. */
+export type View = Observation;
+
+export const hasPolicy = ({ policy }: View): boolean => policy.metadata.uid !== undefined;
+
+export const databaseOf = ({ context: { client, clock } }: Run): DatabaseClient =>
+  new DatabaseClient({ client, clock, transport: memberTransport(client, clock) });
+
+/** @throws OperationError */
+export function memberIn({ snapshot }: View, name: string): Member {
+  const member = snapshot.facts.members.find((each) => each.name === name);
+  if (member === undefined) throw new OperationError(`${name} has been scaled away`);
+  return member;
+}
+
+/** `member`: whose claims are checked. With `query` false, the members are not asked. */
+export async function look(run: Run, { member = '', query = true } = {}): Promise<View> {
+  const { context, options, journal } = run;
+  const { client, clock } = context;
+  const { namespace, name } = options;
+  const reader = new PolicyReader({ client, clock, asUser: true });
+  const stored = await readPolicyOf(client, namespace, name).catch(unlessForbidden);
+  const { memory, disruption } = journal.state;
+  const status = { ...memory, ...stored?.status, ...(disruption?.action && { action: disruption.action }) };
+  const policy = { ...(stored ?? { metadata: { namespace, name } }), status } as DataPolicy;
+  const sets = await reader.sets(policy);
+  if (!sets.some(({ metadata }) => metadata.name === name))
+    throw new OperationError(`namespace ${namespace} has no StatefulSet ${name}`);
+  const found = await reader.at(policy, sets, name);
+  const data = query ? await databaseOf(run).query(found) : null;
+  const target = await reader.withClaimsOf(
+    found.pods.find(({ metadata }) => metadata.name === member),
+    found,
+  );
+  const answered = withAnswers(target.snapshot, data, clock.now());
+  const {
+    spec,
+    status: { history, formats, members },
+  } = answered;
+  // Stored with the journal's next write.
+  journal.state = {
+    ...journal.state,
+    memory: { ...(history && { history }), ...(formats && { formats }), ...(members && { members }) },
+  };
+  // Followers without a leader make the reader search the namespace for the leader's StatefulSet.
+  const isLeaderless =
+    members?.some(({ role }) => role === 'follower') && !members.some(({ role }) => role === 'leader');
+  if (isLeaderless && status.members === undefined) return look(run, { member, query });
+  const allowDowntime = spec.allowDowntime || options.allowDowntime === true || allMembers(answered).length === 1;
+  return { ...target, snapshot: { ...answered, spec: { ...spec, allowDowntime } } };
+}

@@ -1,0 +1,125 @@
+import { NODES, STORAGE_CLASSES } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { isClaimOf } from '../backup/claims.ts';
+import { nullIfMissing } from '../backup/manifests.ts';
+import { nameOf } from '../backup/swap/objects.ts';
+import { claimsIn, volumeOf } from '../backup/swap/rebind.ts';
+import type { OperationContext } from '../base/context.ts';
+import { isNodeReady } from '../base/facts/node-facts.ts';
+import type { Node } from '../base/observed.ts';
+import { listed } from '../base/text.ts';
+import {
+  type ChangeOptions,
+  type ChangeResult,
+  commandLine,
+  inSequence,
+  memberOf,
+  NO_WORK,
+  type Run,
+  refuse,
+  type Work,
+} from './change.ts';
+import type { View } from './gate/view.ts';
+import { runChange } from './run.ts';
+import { planTemplates } from './set/templates.ts';
+import {
+  affinitiesOf,
+  confines,
+  type Destination,
+  isGiven,
+  nodesWithin,
+  placeText,
+  selectorOf,
+} from './volumes/placement.ts';
+import { copyOf, planMoves } from './volumes/plan-moves.ts';
+import type { CopyOptions, Relocation } from './volumes/relocate.ts';
+import { claimInService, templatesOf } from './volumes/swap.ts';
+
+export interface MoveOptions extends ChangeOptions, CopyOptions, Destination {
+  readonly storageClass?: string | undefined;
+  /** A pod name or an ordinal. Default: all members. */
+  readonly member?: string | undefined;
+  /** A volumeClaimTemplate. Default: all. */
+  readonly claim?: string | undefined;
+}
+
+/** All nodes, if a place is given. @throws OperationError if the destination does not exist */
+async function checkDestination({ context: { client } }: Run, options: MoveOptions): Promise<readonly KubeObject[]> {
+  const { storageClass, zone, node } = options;
+  if (![storageClass, zone, node].some(Boolean) || [storageClass, zone, node].includes(''))
+    refuse('name a destination with --storage-class, --zone or --node');
+  if (storageClass && (await client.get(STORAGE_CLASSES, storageClass).catch(nullIfMissing)) === null)
+    refuse(`StorageClass ${storageClass} does not exist`);
+  if (!isGiven(options)) return [];
+  const { items: nodes } = await client.list<KubeObject>(NODES);
+  const there = nodesWithin([selectorOf(options)], nodes);
+  if (there.length === 0) refuse(`the cluster has no ${placeText(options)}`);
+  if (!there.some((each) => isNodeReady(each as unknown as Node) && !each.spec?.unschedulable))
+    refuse(`${placeText(options)} is cordoned or not Ready`);
+  return nodes;
+}
+
+async function relocationOf(
+  run: Run,
+  member: string,
+  templates: readonly string[],
+  nodes: readonly KubeObject[],
+  options: MoveOptions,
+): Promise<Relocation> {
+  const { storageClass, zone, node } = options;
+  const to = { zone, node };
+  const claims = await Promise.all(templates.map((template) => claimInService(run, `${template}-${member}`)));
+  const volumes = isGiven(to) ? await Promise.all(claims.map((claim) => volumeOf(run.context, claim))) : [];
+  const isElsewhere = (index: number): boolean =>
+    isGiven(to) && nodesWithin([selectorOf(to), ...affinitiesOf([volumes[index]!])], nodes).length === 0;
+  const leaving = claims.filter(
+    ({ spec }, index) => (storageClass ?? spec.storageClassName) !== spec.storageClassName || isElsewhere(index),
+  );
+  if (leaving.length === 0 && isGiven(to) && !confines(volumes, to, nodes))
+    refuse(
+      `the volumes of ${member} can already be used from ${placeText(to)}, so no data has to move. To move the pod, use node affinity, or drain its node`,
+    );
+  return { member, to, claims: leaving.map((claim) => copyOf(claim, { storageClass })) };
+}
+
+async function plan(run: Run, view: View, options: MoveOptions): Promise<Work> {
+  const { storageClass, member, namespace } = options;
+  const { facts } = view.snapshot;
+  const nodes = await checkDestination(run, options);
+  const templates = templatesOf(view, options.claim);
+  const members = member === undefined ? facts.members : [memberOf(facts, member)];
+  if (members.length === 0) refuse(`sts/${facts.name} is scaled to 0, so no member could prove its new volume`);
+  const all = await Promise.all(members.map(({ name }) => relocationOf(run, name, templates, nodes, options)));
+  const relocations = all.filter(({ claims }) => claims.length > 0);
+  const where = [storageClass && `class ${storageClass}`, placeText(options)].filter(Boolean).join(' on ');
+  const moves = await planMoves(run, view, relocations, options, where);
+  const isGathering = isGiven(options) && members.length > 1;
+  const risks = isGathering ? [`all members will be on ${placeText(options)}, and will fail with it`] : [];
+  if (storageClass === undefined) return inSequence(moves, { steps: [], risks });
+
+  const moved = relocations.flatMap(({ claims }) => claims.map(nameOf));
+  const left = (await claimsIn(run.context, namespace))
+    .filter(({ spec }) => spec.storageClassName !== storageClass)
+    .map(nameOf)
+    .filter((name) => !moved.includes(name) && templates.some((template) => isClaimOf(facts.set, template, name)));
+  const isPartial = left.some((name) => facts.members.some((each) => name.endsWith(`-${each.name}`)));
+  if (left.length > 0)
+    risks.push(`the old class remains for ${listed([...left, ...(isPartial ? ['new members'] : [])])}`);
+  return inSequence(moves, isPartial ? NO_WORK : await planTemplates(run, view, templates, { storageClass }), {
+    steps: [],
+    risks,
+  });
+}
+
+/** Moves members' data to another StorageClass, zone or node, one member at a time. The old volumes are kept. @throws OperationError */
+export function move(options: MoveOptions, context: OperationContext): Promise<ChangeResult> {
+  const { name, storageClass, zone, node, member, claim } = options;
+  const command = commandLine(`move sts/${name}`, options, {
+    'storage-class': storageClass,
+    zone,
+    node,
+    member,
+    claim,
+  });
+  return runChange(context, options, { operation: 'move', command, plan: (run, view) => plan(run, view, options) });
+}

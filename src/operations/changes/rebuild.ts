@@ -1,0 +1,112 @@
+import { bindingOf, successorOf } from '../backup/swap/bindings.ts';
+import { newSetId } from '../backup/swap/swap.ts';
+import { commandFor, setsIn } from '../backup/swap/volume-set.ts';
+import type { OperationContext } from '../base/context.ts';
+import { listed } from '../base/text.ts';
+import { leadersOf } from '../policy/snapshot.ts';
+import {
+  type ChangeOptions,
+  type ChangeResult,
+  type ChangeState,
+  commandLine,
+  inSequence,
+  memberOf,
+  type Run,
+  refuse,
+  type Step,
+  type Work,
+} from './change.ts';
+import { planStops } from './gate/evict.ts';
+import { judgeRebuild } from './gate/judge-rebuild.ts';
+import { untilHealthy } from './gate/restart.ts';
+import { hasPolicy, type View } from './gate/view.ts';
+import { runChange } from './run.ts';
+import { checkNewClaims } from './volumes/quota.ts';
+import { restartOnVolumes } from './volumes/restart-on.ts';
+import { checkSwap, claimInService, KEEPS_VOLUMES, templatesOf } from './volumes/swap.ts';
+
+export interface RebuildOptions extends ChangeOptions {
+  /** A pod name or an ordinal. */
+  readonly member: string;
+  /** The volumeClaimTemplates that start empty. Required if there are several. */
+  readonly claims?: readonly string[] | undefined;
+  /** Rebuilds a member that may have data that the leader lacks. */
+  readonly discard?: boolean | undefined;
+}
+
+/** A DataPolicy holds a member for its data, or for other broken replicas. `judgeRebuild` has weighed both. */
+const ANSWERED = [
+  ...['IdentityDiffers', 'AheadOfLeader', 'SoleCopies', 'MemberPositionUnknown', 'MemberRecovering', 'FactUnknown'],
+  ...[
+    'ReadyButStateUnknown',
+    'RunningButStateUnknown',
+    'ReplicationDown',
+    'ReplicationPaused',
+    'WrongUpstream',
+    'MemberNotReady',
+  ],
+];
+
+async function plan(run: Run, view: View, options: RebuildOptions, earlier: ChangeState | undefined): Promise<Work> {
+  const { snapshot, set } = view;
+  const member = memberOf(snapshot.facts, options.member);
+  const { name } = member;
+  const reason = `${name} was rebuilt`;
+  // A sync can outlast the command's timeout, and a second run must not start it over.
+  const syncing = (await setsIn(run.context, options.namespace)).find(
+    (each) => each.isRebuilt && each.member === name && !each.isOutdated,
+  );
+  if (syncing !== undefined || earlier?.keptVolumes?.length) {
+    const description = `wait until ${name} has caught up on the volume that it got earlier`;
+    const risks = syncing === undefined ? [] : [`to start over, first go back: ${commandFor('use', syncing)}`];
+    return { steps: [{ name: 'sync', description, run: (within) => untilHealthy(within, name) }], risks };
+  }
+  const { claims: chosen = [], discard = false } = options;
+  const templates =
+    chosen.length === 0
+      ? templatesOf(view, undefined)
+      : [...new Set(chosen)].flatMap((each) => templatesOf(view, each));
+  if (chosen.length === 0 && templates.length > 1)
+    refuse(
+      `replication refills only the database's own volumes. Name those among ${templates.join(', ')} with --claim`,
+    );
+  const isRemembered = hasPolicy(view) && (view.policy.status?.history ?? []).length > 0;
+  const gate = { judge: judgeRebuild({ discard, isRemembered }), answers: ANSWERED };
+  const stop = await planStops(run, view, [member], gate);
+  const names = templates.map((template) => `${template}-${name}`);
+  const bindings = await Promise.all(
+    names.map(async (each) => bindingOf(successorOf(await claimInService(run, each)), null)),
+  );
+  await checkNewClaims(
+    run,
+    bindings.map(({ claim }) => claim),
+  );
+  await checkSwap(run, member, names);
+  const [leader] = leadersOf(snapshot);
+  const incoming = { id: newSetId(run.context, 'new'), bindings };
+  const step: Step = {
+    name: 'rebuild',
+    description: `restart ${name} with an empty ${listed(names)}, and wait until it has caught up with ${leader}`,
+    run: (within) => restartOnVolumes(within, { set, member: name, incoming, gate, reason }),
+  };
+  const risks = [
+    `the pod's own start-up has to copy the data from ${leader}, as for a new replica. That puts load on ${leader}`,
+    ...(discard ? [`whatever only ${name} has will be missing from the database`] : []),
+    KEEPS_VOLUMES,
+  ];
+  return inSequence(stop, { steps: [step], risks });
+}
+
+/** Gives a replica an empty volume and lets it sync, once another member is proved to hold the data. @throws OperationError */
+export function rebuild(options: RebuildOptions, context: OperationContext): Promise<ChangeResult> {
+  const { name, member, claims, discard } = options;
+  const command = commandLine(`rebuild pod/${/^\d+$/.test(member) ? `${name}-${member}` : member}`, options, {
+    claim: claims?.join(),
+    discard,
+  });
+  return runChange(context, options, {
+    operation: 'rebuild',
+    command,
+    plan: (run, view, earlier) => plan(run, view, options, earlier),
+  });
+}

@@ -1,0 +1,239 @@
+import { deepEqual } from '../../base/json.ts';
+import { compareQuantity } from '../../base/quantity.ts';
+import { CONTROLLER_REVISIONS, PODS, SERVICES } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { isClaimOf } from '../backup/claims.ts';
+import { nullIfMissing } from '../backup/manifests.ts';
+import { detached, nameOf, restoreManagers } from '../backup/swap/objects.ts';
+import { claimsIn } from '../backup/swap/rebind.ts';
+import { typed } from '../backup/swap/stop.ts';
+import type { OperationContext } from '../base/context.ts';
+import { REVISION_LABEL, revisionLabel } from '../base/facts/pod-facts.ts';
+import { selects } from '../base/facts/selects.ts';
+import type { Member } from '../base/facts/set-facts.ts';
+import { listed } from '../base/text.ts';
+import { dataImage } from '../policy/snapshot.ts';
+import { lossByTemplate } from '../policy/template-loss.ts';
+import {
+  type ChangeOptions,
+  type ChangeResult,
+  commandLine,
+  inSequence,
+  NO_WORK,
+  type Run,
+  refuse,
+  type Step,
+  type Work,
+} from './change.ts';
+import { planStops } from './gate/evict.ts';
+import { restartOrder, whyBusy } from './gate/judge.ts';
+import { restart } from './gate/restart.ts';
+import { look, type View } from './gate/view.ts';
+import { runChange } from './run.ts';
+import {
+  changedFields,
+  displacedPaths,
+  hasOtherService,
+  lacksClaims,
+  merged,
+  restartingChanges,
+} from './set/compare.ts';
+import { admitted, permissionsToReplace, replaceSet, setsOf, whyNotReplaceable } from './set/replace.ts';
+import { capacityOf, planGrowth, requestOf } from './volumes/grow.ts';
+
+export interface RecreateOptions extends ChangeOptions {
+  /** The StatefulSet as it should be. Its name and replicas are ignored. */
+  readonly manifest: KubeObject;
+  /** Accepts that the pods no longer mount some of their data where they did. The claims stay. */
+  readonly allowUnmount?: boolean | undefined;
+}
+
+const isOnDelete = ({ spec }: KubeObject): boolean => spec.updateStrategy?.type === 'OnDelete';
+
+/** @throws OperationError if the members would start without their data */
+function checkKeepsData({ set, snapshot }: View, wanted: KubeObject, allowUnmount: boolean): void {
+  if (dataImage(typed(set), snapshot) !== dataImage(typed(wanted), snapshot))
+    refuse('the manifest also changes the image. Keep the present image in it, and roll the new one out afterwards');
+  if ((set.spec.ordinals?.start ?? 0) !== (wanted.spec.ordinals?.start ?? 0))
+    refuse('the manifest changes the first ordinal, which removes members');
+  const paths = displacedPaths(typed(set), typed(wanted));
+  if (paths.length > 0 && !allowUnmount)
+    refuse(
+      `the members would no longer find their files at ${listed(paths)}. Keep the names and mounts of the volumeClaimTemplates, or pass --allow-unmount`,
+    );
+  const next = { ...snapshot, facts: { ...snapshot.facts, set: typed(wanted) } };
+  const [loss] = snapshot.facts.members.flatMap(({ pod }) => (pod && lossByTemplate(pod, next)) ?? []);
+  if (loss !== undefined) refuse(loss.message);
+}
+
+async function serviceRisks(
+  { context, options: { namespace } }: Run,
+  set: KubeObject,
+  wanted: KubeObject,
+): Promise<readonly string[]> {
+  const { items: services } = await context.client.list<KubeObject>({ ...SERVICES, namespace });
+  const { serviceName } = wanted.spec;
+  const isRenamed = serviceName !== set.spec.serviceName;
+  if (isRenamed && serviceName && !services.some((each) => nameOf(each) === serviceName))
+    refuse(`create the Service ${serviceName} first`);
+  const [had, gets] = [set, wanted].map(({ spec }) => spec.template.metadata.labels);
+  const losing = services.filter(({ spec: { selector: matchLabels = {} } }) => {
+    const own = { matchLabels: Object.fromEntries(Object.entries<string>(matchLabels).filter(([key]) => key in had)) };
+    return selects(own, had) && !selects(own, gets);
+  });
+  return [
+    ...losing.map(
+      (each) => `Service ${nameOf(each)} does not select the new labels, and loses its endpoints until you update it`,
+    ),
+    ...(isRenamed ? ["each member's DNS name changes, which breaks whatever has stored the old one"] : []),
+  ];
+}
+
+/** Claims follow a larger template. Anything else about them takes a copy. */
+async function planClaims(run: Run, view: View, wanted: KubeObject): Promise<Work> {
+  const all = (await claimsIn(run.context, run.options.namespace)).filter(({ status }) => status?.phase === 'Bound');
+  const parts: Work[] = [];
+  for (const template of (wanted.spec.volumeClaimTemplates ?? []) as readonly KubeObject[]) {
+    const [size, { storageClassName }] = [requestOf(template), template.spec];
+    const claims = all.filter((claim) => isClaimOf(typed(wanted), nameOf(template), nameOf(claim)));
+    const small = claims.filter((claim) => compareQuantity(capacityOf(claim), size) < 0);
+    const other = claims.filter(
+      (claim) =>
+        compareQuantity(requestOf(claim), size) > 0 ||
+        (storageClassName ?? claim.spec.storageClassName) !== claim.spec.storageClassName,
+    );
+    const risks =
+      other.length > 0
+        ? [`${listed(other.map(nameOf))} will differ from the template until you run perdure move or perdure resize`]
+        : [];
+    parts.push(await planGrowth(run, view, small, size), { steps: [], risks });
+  }
+  return inSequence(...parts);
+}
+
+/** What a member can get only by a restart. */
+async function missingFrom(
+  { pod }: Member,
+  { context, options }: Run,
+  { set, snapshot }: View,
+  wanted: KubeObject,
+): Promise<readonly string[]> {
+  if (pod === null) return [];
+  const revision = revisionLabel(pod);
+  const source =
+    revision === snapshot.facts.updateRevision
+      ? set
+      : ((
+          await context.client
+            .get({ ...CONTROLLER_REVISIONS, namespace: options.namespace }, revision)
+            .catch(nullIfMissing)
+        )?.data as KubeObject | undefined);
+  return [
+    ...(lacksClaims(pod, wanted) ? ['a new claim'] : []),
+    ...(hasOtherService(pod, wanted) ? ['serviceName'] : []),
+    ...(source === undefined ? ['the pod template'] : restartingChanges(source.spec.template, wanted.spec.template)),
+  ];
+}
+
+async function relabel(run: Run, members: readonly Member[]): Promise<void> {
+  const {
+    set,
+    snapshot: { facts },
+  } = await look(run, { query: false });
+  const labels = { ...set.spec.template.metadata.labels, [REVISION_LABEL]: facts.updateRevision };
+  for (const { name } of members)
+    await run.context.client
+      .patch({ ...PODS, namespace: facts.namespace }, name, 'merge', { metadata: { labels } })
+      .catch(nullIfMissing);
+}
+
+async function restoreStrategy(run: Run, wanted: KubeObject): Promise<void> {
+  const {
+    context,
+    options: { name, namespace },
+  } = run;
+  const before = await context.client.get<KubeObject>(setsOf(run), name);
+  await context.client.patch(setsOf(run), name, 'merge', { spec: { updateStrategy: wanted.spec.updateStrategy } });
+  await restoreManagers(context, namespace, detached(before));
+}
+
+/** Brings the pods up to the manifest, while `OnDelete` keeps the StatefulSet controller from restarting them ungated. */
+async function planPods(run: Run, view: View, wanted: KubeObject): Promise<Work> {
+  const { set, snapshot } = view;
+  const { members, updateRevision } = snapshot.facts;
+  const missing = new Map(
+    await Promise.all(members.map(async (each) => [each, await missingFrom(each, run, view, wanted)] as const)),
+  );
+  const stale = members.filter((each) => missing.get(each)!.length > 0);
+  const isNewTemplate = !deepEqual(set.spec.template, wanted.spec.template);
+  const relabelled = members.filter(
+    (each) => each.pod && !stale.includes(each) && (isNewTemplate || revisionLabel(each.pod) !== updateRevision),
+  );
+  // The controller fails on the first pod that lacks a claim, and creates no pod above it.
+  const ordered = stale.some(({ pod }) => lacksClaims(pod!, wanted)) ? stale : restartOrder(stale, snapshot);
+  const steps = ordered.map(
+    (member): Step => ({
+      name: 'restart',
+      description: `restart ${member.name} for ${listed(missing.get(member)!, 3)}`,
+      run: (within) =>
+        restart(within, member.name).catch((error: unknown) => {
+          within.context.warn(
+            'the update strategy stays OnDelete, so that no other member restarts. Run the command again, with this manifest or the old one',
+          );
+          throw error;
+        }),
+    }),
+  );
+  if (relabelled.length > 0)
+    steps.unshift({
+      name: 'relabel',
+      description: `relabel ${listed(relabelled.map(({ name }) => name))}, without a restart`,
+      run: (within) => relabel(within, relabelled),
+    });
+  return inSequence(await planStops(run, view, ordered), { steps });
+}
+
+async function plan(run: Run, view: View, options: RecreateOptions): Promise<Work> {
+  const { set, snapshot } = view;
+  const given = await admitted(run, options.manifest);
+  const wanted = merged(detached(set), given);
+  const fields = changedFields(set, wanted);
+  const isUnfinished =
+    (isOnDelete(set) && !isOnDelete(wanted)) ||
+    snapshot.facts.members.some(({ pod }) => pod && (lacksClaims(pod, set) || hasOtherService(pod, set)));
+  if (fields.length === 0 && !isUnfinished) return NO_WORK;
+  const busy = whyBusy(snapshot);
+  const obstacle = whyNotReplaceable(set) ?? (busy?.reason === 'StatefulSetNotObserved' ? undefined : busy?.message);
+  if (obstacle !== undefined) refuse(obstacle);
+  checkKeepsData(view, wanted, options.allowUnmount === true);
+  const { replicas = set.spec.replicas } = options.manifest.spec;
+  const risks = [
+    ...(await serviceRisks(run, set, wanted)),
+    ...(replicas === set.spec.replicas ? [] : [`the replicas stay at ${set.spec.replicas}, not ${replicas}`]),
+  ];
+  const pods = await planPods(run, view, wanted);
+  const isHeld = pods.steps.length > 0 && !isOnDelete(wanted);
+  const change = (live: KubeObject): KubeObject => {
+    const next = merged(live, given);
+    return isHeld ? { ...next, spec: { ...next.spec, updateStrategy: { type: 'OnDelete' } } } : next;
+  };
+  const description = `recreate sts/${options.name} with the new ${listed(fields) || 'manifest'}; its pods keep running`;
+  const replace: Step = { name: 'recreate', description, run: (within) => replaceSet(within, change) };
+  const resume: Step = {
+    name: 'strategy',
+    description: 'turn rolling updates on again',
+    run: (within) => restoreStrategy(within, wanted),
+  };
+  return inSequence(
+    await planClaims(run, view, wanted),
+    { steps: deepEqual(change(set).spec, set.spec) ? [] : [replace], risks, needs: await permissionsToReplace(run) },
+    pods,
+    { steps: isHeld ? [resume] : [] },
+  );
+}
+
+/** Applies a manifest that changes immutable fields, and restarts only the members that need it. @throws OperationError */
+export function recreate(options: RecreateOptions, context: OperationContext): Promise<ChangeResult> {
+  const command = commandLine('recreate -f FILE', options);
+  return runChange(context, options, { operation: 'recreate', command, plan: (run, view) => plan(run, view, options) });
+}

@@ -1,0 +1,81 @@
+import { canonicalQuantity, compareQuantity, quantityValue } from '../../base/quantity.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { isClaimOf } from '../backup/claims.ts';
+import { unlessForbidden } from '../backup/manifests.ts';
+import { nameOf } from '../backup/swap/objects.ts';
+import { classOf } from '../backup/swap/preflight.ts';
+import { claimsIn } from '../backup/swap/rebind.ts';
+import type { OperationContext } from '../base/context.ts';
+import {
+  type ChangeOptions,
+  type ChangeResult,
+  commandLine,
+  inSequence,
+  type Run,
+  refuse,
+  type Work,
+} from './change.ts';
+import type { View } from './gate/view.ts';
+import { runChange } from './run.ts';
+import { planTemplates } from './set/templates.ts';
+import { capacityOf, planGrowth, requestOf } from './volumes/grow.ts';
+import { copyOf, planMoves } from './volumes/plan-moves.ts';
+import type { CopyOptions, Relocation } from './volumes/relocate.ts';
+import { claimInService, templatesOf } from './volumes/swap.ts';
+
+export interface ResizeOptions extends ChangeOptions, CopyOptions {
+  /** Such as `50Gi`. */
+  readonly to: string;
+  /** The volumeClaimTemplate. Required if there are several. */
+  readonly claim?: string | undefined;
+  /** Grows by copying to new volumes, for a class that cannot expand them. */
+  readonly move?: boolean | undefined;
+}
+
+/** A driver may round a size up, and a failed expansion leaves a request above the capacity. */
+function directionOf(claim: KubeObject, size: string): 'grow' | 'shrink' | null {
+  const [capacity, request] = [capacityOf(claim), requestOf(claim)].map((each) => compareQuantity(each, size));
+  return capacity === -1 ? 'grow' : request === 1 ? 'shrink' : null;
+}
+
+async function plan(run: Run, view: View, options: ResizeOptions): Promise<Work> {
+  const { context } = run;
+  const { set, members } = view.snapshot.facts;
+  if (!/^\d{1,12}(\.\d{1,3})?[MGTP]i?$/.test(options.to) || quantityValue(options.to) === 0)
+    refuse(`"${options.to}" is not a size such as 500Mi or 50Gi`);
+  const size = canonicalQuantity(options.to);
+  const templates = templatesOf(view, options.claim);
+  if (templates.length > 1) refuse(`choose one of the volumeClaimTemplates ${templates.join(', ')} with --claim`);
+  const [growing, moving]: [KubeObject[], Relocation[]] = [[], []];
+  for (const claim of await claimsIn(context, options.namespace)) {
+    const name = nameOf(claim);
+    const direction = isClaimOf(set, templates[0]!, name) ? directionOf(claim, size) : null;
+    if (direction === null) continue;
+    const member = members.find((each) => name.endsWith(`-${each.name}`))?.name;
+    const moves = direction === 'shrink' || options.move === true;
+    await claimInService(run, name);
+    if (claim.status?.phase !== 'Bound') context.warn(`claim ${name} keeps its size, because it has no volume`);
+    else if (!moves) growing.push(claim);
+    else if (member === undefined) context.warn(`claim ${name} keeps its size, because its member is scaled away`);
+    else moving.push({ member, claims: [copyOf(claim, { size })], to: {} });
+  }
+  for (const claim of growing) {
+    const storageClass = await classOf(context, claim).catch(unlessForbidden);
+    if (storageClass !== null && storageClass.allowVolumeExpansion !== true)
+      refuse(
+        `StorageClass ${nameOf(storageClass)} does not allow volume expansion. Set allowVolumeExpansion if its driver supports that, or pass --move to copy the data to larger volumes`,
+      );
+  }
+  return inSequence(
+    await planGrowth(run, view, growing, size),
+    await planMoves(run, view, moving, options, `a volume of ${size}`),
+    await planTemplates(run, view, templates, { size }),
+  );
+}
+
+/** Gives every claim of a volumeClaimTemplate, and the template, a new size. It shrinks by moving. @throws OperationError */
+export function resize(options: ResizeOptions, context: OperationContext): Promise<ChangeResult> {
+  const { name, to, claim, move } = options;
+  const command = commandLine(`resize sts/${name}`, options, { to, claim, move });
+  return runChange(context, options, { operation: 'resize', command, plan: (run, view) => plan(run, view, options) });
+}

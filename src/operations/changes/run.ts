@@ -1,0 +1,157 @@
+// Runs a change under the StatefulSet's lock. A plan follows from the cluster's state alone, so a second run needs no list of
+// finished steps: it settles what the first left half done, and plans what remains.
+import { nameSuffix } from '../../base/random.ts';
+import { rfc3339, rfc3339Micro } from '../../base/time.ts';
+import { CONFIG_MAPS, EVENTS, STATEFUL_SETS } from '../../client/resources.ts';
+import { abandonedJournal, checkNoRival, type FoundJournal, Journal, type JournalKey } from '../backup/journal.ts';
+import { deniedAmong, permissions } from '../backup/permissions.ts';
+import { type Context, contextOf, type OperationContext, OperationError, uncancellable } from '../base/context.ts';
+import { shortened } from '../base/text.ts';
+import {
+  type ChangeOptions,
+  type ChangePlan,
+  type ChangeResult,
+  type ChangeState,
+  inSequence,
+  type Run,
+  refuse,
+  type Work,
+} from './change.ts';
+import { awaitReturn } from './gate/restart.ts';
+import { look, type View } from './gate/view.ts';
+import { settle } from './settle.ts';
+
+export interface Change {
+  readonly operation: string;
+  /** Shown to whoever finds the change unfinished. */
+  readonly command: string;
+  /** Changes nothing. `earlier`: the final state of an interrupted run of the same command. @throws OperationError */
+  plan(run: Run, view: View, earlier: ChangeState | undefined): Promise<Work>;
+}
+
+const keyOf = ({ namespace, name }: ChangeOptions): JournalKey => ({ operation: 'change', namespace, workload: name });
+
+function runOf(given: Context, options: ChangeOptions, state: ChangeState): Run {
+  const journal = new Journal(given, keyOf(options), state);
+  const context = { ...given, signal: AbortSignal.any([given.signal, journal.lost.signal]) };
+  return { context, options, journal, restarts: [] };
+}
+
+async function lock({ journal }: Run, abandoned?: FoundJournal<ChangeState>): Promise<void> {
+  await journal.acquire(abandoned);
+  if (!journal.isHeld) refuse('the progress cannot be recorded in a ConfigMap');
+}
+
+/** For `kubectl describe` and the timeline of `perdure ui`. A change goes on without it. */
+async function recordEvent({ context, options }: Run, reason: string, message: string): Promise<void> {
+  const { client, clock } = context;
+  const { namespace, name } = options;
+  const set = await client.get({ ...STATEFUL_SETS, namespace }, name).catch(() => null);
+  const time = rfc3339(clock.now());
+  const event = {
+    ...{ apiVersion: 'v1', kind: 'Event', metadata: { generateName: `${name}-` }, source: { component: 'perdure' } },
+    involvedObject: { apiVersion: 'apps/v1', kind: 'StatefulSet', namespace, name, uid: set?.metadata.uid },
+    ...{ type: reason === 'ChangeFailed' ? 'Warning' : 'Normal', reason, message: shortened(message, 1000) },
+    ...{ firstTimestamp: time, lastTimestamp: time, count: 1 },
+  };
+  await client.create({ ...EVENTS, namespace }, event).catch(() => {});
+}
+
+const recovery = ({ command }: ChangeState) => ({
+  name: 'recover',
+  description: `finish or undo the step in which "${command}" was interrupted`,
+});
+
+async function recover(
+  context: Context,
+  options: ChangeOptions,
+  abandoned: FoundJournal<ChangeState>,
+): Promise<ChangeState> {
+  const run = runOf(context, options, abandoned.state);
+  const { name: step, description } = recovery(abandoned.state);
+  await lock(run, abandoned);
+  try {
+    context.report({ kind: 'step', step, description });
+    await settle(run);
+    await run.journal.release(false);
+  } finally {
+    await run.journal.release(true);
+  }
+  const { disruption } = abandoned.state;
+  if (disruption !== undefined) await awaitReturn(run, disruption);
+  return run.journal.state;
+}
+
+async function carryOut(run: Run, { steps }: Work, planned: View): Promise<void> {
+  const { context, journal, options } = run;
+  const { command } = journal.state;
+  await lock(run);
+  try {
+    const { metadata } = await context.client.get({ ...STATEFUL_SETS, namespace: options.namespace }, options.name);
+    if (metadata.uid !== planned.set.metadata.uid || metadata.generation !== planned.set.metadata.generation)
+      refuse(`sts/${options.name} was updated after the plan was made. Run the command again`);
+    await recordEvent(run, 'ChangeStarted', command);
+    for (const step of steps) {
+      context.signal.throwIfAborted();
+      context.report({ kind: 'step', step: step.name, description: step.description });
+      await step.run(run);
+    }
+    await settle(run);
+    await recordEvent(run, 'ChangeComplete', command);
+    await journal.release(false);
+  } catch (error) {
+    if (journal.isHeld) await cleanUp({ ...run, context: uncancellable(context) }, error as Error);
+    throw error;
+  } finally {
+    await journal.release(true);
+  }
+}
+
+async function cleanUp(run: Run, { message }: Error): Promise<void> {
+  const { context, journal } = run;
+  await settle(run).then(
+    () => journal.release(false),
+    (error: Error) =>
+      context.warn(`the last step is half done (${error.message}). To finish it: ${journal.state.command}`),
+  );
+  await recordEvent(run, 'ChangeFailed', `${journal.state.command}: ${message}`);
+}
+
+export async function runChange(
+  given: OperationContext,
+  options: ChangeOptions,
+  change: Change,
+): Promise<ChangeResult> {
+  const context = contextOf(given);
+  const { namespace, name, dryRun = false } = options;
+  const { operation, command } = change;
+  const empty = { operation, namespace, name, done: false, keptVolumes: [], restarts: [], warnings: context.warnings };
+  const abandoned = await abandonedJournal<ChangeState>(context, keyOf(options));
+  if (abandoned !== null && dryRun) {
+    const risks = ['the remaining steps can be planned only after this one'];
+    return { ...empty, steps: [recovery(abandoned.state)], downtime: 'none', profile: null, risks };
+  }
+  const earlier = abandoned === null ? undefined : await recover(context, options, abandoned);
+  await checkNoRival(context, keyOf(options));
+  const run = runOf(context, options, {
+    ...{ command, token: nameSuffix(context.random, 12), startedAt: rfc3339Micro(context.clock.now()), created: [] },
+    ...{ memory: earlier?.memory, keptVolumes: earlier?.command === command ? (earlier.keptVolumes ?? []) : [] },
+  });
+  const view = await look(run);
+  if (view.set.metadata.deletionTimestamp) refuse(`sts/${name} is being deleted`);
+  const work = inSequence(await change.plan(run, view, earlier?.command === command ? earlier : undefined));
+  const plan: ChangePlan = {
+    ...{ operation, namespace, name, downtime: work.downtime, risks: work.risks },
+    steps: work.steps.map(({ run: _, ...step }) => step),
+    profile: view.snapshot.profile?.name ?? null,
+  };
+  if (work.steps.length > 0) {
+    const forJournal = permissions({ ...CONFIG_MAPS, namespace }, 'get', 'create', 'update', 'patch', 'delete');
+    const denied = await deniedAmong(context, [...forJournal, ...work.needs]);
+    if (denied !== undefined) refuse(denied);
+    if (!dryRun && (await options.confirm?.(plan)) === false)
+      throw new OperationError('cancelled; nothing was changed');
+    if (!dryRun) await carryOut(run, work, view);
+  }
+  return { ...empty, ...plan, done: !dryRun, keptVolumes: run.journal.state.keptVolumes ?? [], restarts: run.restarts };
+}

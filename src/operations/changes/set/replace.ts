@@ -1,0 +1,167 @@
+// Deletes a StatefulSet and creates it again, while its pods keep running.
+import { deepEqual } from '../../../base/json.ts';
+import type { Target } from '../../../client/client.ts';
+import { controllerOf } from '../../../client/meta.ts';
+import { CONTROLLER_REVISIONS, PERSISTENT_VOLUME_CLAIMS, PODS, STATEFUL_SETS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { isStatus } from '../../../schema/status.ts';
+import { nullIfMissing } from '../../backup/manifests.ts';
+import { type Permission, permissions } from '../../backup/permissions.ts';
+import { detached, nameOf, restoreManagers } from '../../backup/swap/objects.ts';
+import { disownClaims } from '../../backup/swap/stop.ts';
+import { OperationError } from '../../base/context.ts';
+import { selects } from '../../base/facts/selects.ts';
+import { lastingUid, ORIGINAL_UID_ANNOTATION } from '../../base/set-identity.ts';
+import { type Run, refuse } from '../change.ts';
+import { whyBusy } from '../gate/judge.ts';
+import { look } from '../gate/view.ts';
+import { waitUntil } from '../wait.ts';
+
+export const setsOf = ({ options: { namespace } }: Run): Target => ({ ...STATEFUL_SETS, namespace });
+
+const liveSet = (run: Run): Promise<KubeObject | null> =>
+  run.context.client.get<KubeObject>(setsOf(run), run.options.name).catch(nullIfMissing);
+
+export function whyNotReplaceable(set: KubeObject): string | undefined {
+  const [owner, finalizer] = [controllerOf(set), set.metadata.finalizers?.[0]];
+  if (owner) return `${owner.kind} ${owner.name} manages sts/${nameOf(set)}`;
+  return finalizer && `sts/${nameOf(set)} has the finalizer ${finalizer}`;
+}
+
+/** The manifest as the API server would store it. @throws OperationError if it would be rejected */
+export async function admitted(run: Run, manifest: KubeObject): Promise<KubeObject> {
+  const { labels, annotations } = manifest.metadata;
+  const trial = { ...manifest, metadata: { generateName: `${nameOf(manifest).slice(0, 40)}-`, labels, annotations } };
+  const { spec } = await run.context.client
+    .create<KubeObject>(setsOf(run), trial, { dryRun: true })
+    .catch((error: Error) => refuse(`the new StatefulSet would be rejected: ${error.message}`));
+  return { ...manifest, spec };
+}
+
+/** @throws OperationError if the StatefulSet may not be deleted */
+export async function permissionsToReplace(run: Run): Promise<readonly Permission[]> {
+  const { namespace, name } = run.options;
+  await run.context.client
+    .delete(setsOf(run), name, { propagationPolicy: 'Orphan', dryRun: true })
+    .catch((error: Error) => refuse(error.message));
+  return [
+    ...permissions(setsOf(run), 'create', 'patch'),
+    ...[PODS, PERSISTENT_VOLUME_CLAIMS].flatMap((resource) => permissions({ ...resource, namespace }, 'list', 'patch')),
+    ...permissions({ ...CONTROLLER_REVISIONS, namespace }, 'list'),
+  ];
+}
+
+const untilDeleted = (run: Run): Promise<void> =>
+  waitUntil(run, `sts/${run.options.name} is deleted`, async () =>
+    (await liveSet(run))?.metadata.deletionTimestamp ? 'the garbage collector is releasing its pods' : null,
+  );
+
+const ignoringExisting = (error: unknown): Promise<null> =>
+  isStatus(error, 'AlreadyExists') ? Promise.resolve(null) : Promise.reject(error);
+
+/** Labels the former StatefulSet's pods and revisions so that this one adopts them, and waits until it has the pods. */
+async function adopt(run: Run, set: KubeObject, before: KubeObject): Promise<void> {
+  const {
+    context: { client },
+    options: { namespace, name },
+  } = run;
+  const isLeft = (object: KubeObject): boolean =>
+    nameOf(object).replace(/-[^-]+$/, '') === name &&
+    !controllerOf(object) &&
+    !object.metadata.deletionTimestamp &&
+    [set, before].some(({ spec }) => selects(spec.selector, object.metadata.labels));
+  const leftOf = async (resource: Target) =>
+    (await client.list<KubeObject>({ ...resource, namespace })).items.filter(isLeft);
+  const { labels } = set.spec.template.metadata;
+  for (const resource of [CONTROLLER_REVISIONS, PODS])
+    for (const object of await leftOf(resource))
+      if (!selects(set.spec.selector, object.metadata.labels))
+        await client
+          .patch({ ...resource, namespace }, nameOf(object), 'merge', { metadata: { labels } })
+          .catch((error: unknown) =>
+            // Namespace administrators may only read revisions. The StatefulSet then starts a new history.
+            resource === CONTROLLER_REVISIONS && isStatus(error, 'Forbidden') ? null : nullIfMissing(error),
+          );
+  await waitUntil(run, `sts/${name} has adopted its pods`, async () => {
+    const orphan = (await leftOf(PODS)).find((pod) => /-\d+$/.test(nameOf(pod)));
+    const isObserved = (await liveSet(run))?.status?.observedGeneration > 0;
+    return orphan === undefined && isObserved ? null : 'the StatefulSet controller is adopting the pods';
+  });
+}
+
+/** Leaves a StatefulSet that owns the pods: the new one if it exists, else the old one again. */
+export async function settleSet(run: Run): Promise<void> {
+  const {
+    context,
+    options: { namespace, name },
+    journal,
+  } = run;
+  if (journal.state.replacing === undefined) return;
+  const { uid, before } = journal.state.replacing;
+  await untilDeleted(run);
+  if ((await liveSet(run)) === null) await context.client.create(setsOf(run), before).catch(ignoringExisting);
+  const set = await context.client.get<KubeObject>(setsOf(run), name);
+  const { persistentVolumeClaimRetentionPolicy } = before.spec;
+  const identity = before.metadata.annotations?.[ORIGINAL_UID_ANNOTATION];
+  await context.client.patch(
+    setsOf(run),
+    name,
+    'merge',
+    set.metadata.uid === uid
+      ? { spec: { persistentVolumeClaimRetentionPolicy } }
+      : { metadata: { annotations: { [ORIGINAL_UID_ANNOTATION]: `${identity}${set.metadata.uid}` } } },
+  );
+  await restoreManagers(context, namespace, before);
+  await adopt(run, set, before);
+  await journal.save({ replacing: undefined });
+}
+
+/** `change` gets the manifest as it is at that moment. */
+export async function replaceSet(run: Run, change: (manifest: KubeObject) => KubeObject): Promise<void> {
+  const {
+    context,
+    options: { namespace, name },
+    journal,
+  } = run;
+  // A new StatefulSet knows only one revision, so it would recreate any outdated pod with the new template.
+  await waitUntil(
+    run,
+    `sts/${name} is at rest`,
+    async () => whyBusy((await look(run, { query: false })).snapshot)?.message ?? null,
+  );
+  const live = await context.client.get<KubeObject>(setsOf(run), name);
+  const { uid = '' } = live.metadata;
+  const annotations = { ...live.metadata.annotations, [ORIGINAL_UID_ANNOTATION]: `${lastingUid(live)}/` };
+  const before = detached({ ...live, metadata: { ...live.metadata, annotations } });
+  const after = change(before);
+  await journal.save({ replacing: { uid, before } });
+  // The garbage collector could miss an owner reference that was just added, and would then delete that claim.
+  await disownClaims(context, namespace, live);
+  await waitUntil(run, `sts/${name} can be deleted`, async () => {
+    const latest = await liveSet(run);
+    if (latest?.metadata.uid !== uid || latest.metadata.deletionTimestamp) return null;
+    const retained = {
+      ...live.spec,
+      persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' },
+    };
+    if (
+      !deepEqual(
+        { persistentVolumeClaimRetentionPolicy: retained.persistentVolumeClaimRetentionPolicy, ...latest.spec },
+        retained,
+      )
+    )
+      throw contested(name);
+    const preconditions = { uid, resourceVersion: latest.metadata.resourceVersion ?? '' };
+    await context.client.delete(setsOf(run), name, { propagationPolicy: 'Orphan', preconditions });
+    return null;
+  });
+  await untilDeleted(run);
+  const created = await context.client.create(setsOf(run), after).catch(ignoringExisting);
+  await settleSet(run);
+  if (created === null) throw contested(name);
+}
+
+const contested = (name: string): OperationError =>
+  new OperationError(
+    `another client wrote sts/${name} while it was being recreated. Suspend its GitOps controller or autoscaler, and run the command again`,
+  );

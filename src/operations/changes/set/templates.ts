@@ -1,0 +1,40 @@
+import { deepEqual } from '../../../base/json.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { nameOf } from '../../backup/swap/objects.ts';
+import { listed } from '../../base/text.ts';
+import { NO_WORK, type Run, type Work } from '../change.ts';
+import { whyBusy } from '../gate/judge.ts';
+import type { View } from '../gate/view.ts';
+import { type Storage, withStorage } from '../volumes/plan-moves.ts';
+import { admitted, permissionsToReplace, replaceSet, whyNotReplaceable } from './replace.ts';
+
+/** Gives volumeClaimTemplates the class or size that their claims get, so that new members have it too. */
+export async function planTemplates(
+  run: Run,
+  { set, snapshot }: View,
+  templates: readonly string[],
+  storage: Storage,
+): Promise<Work> {
+  const change = (manifest: KubeObject): KubeObject => {
+    const volumeClaimTemplates = manifest.spec.volumeClaimTemplates.map((each: KubeObject) =>
+      templates.includes(nameOf(each)) ? withStorage(each, storage) : each,
+    );
+    return { ...manifest, spec: { ...manifest.spec, volumeClaimTemplates } };
+  };
+  if (deepEqual(change(set).spec, set.spec)) return NO_WORK;
+  const value = storage.size ?? `class ${storage.storageClass}`;
+  const busy = whyBusy(snapshot);
+  // A full volume has to grow even while a rollout is stuck on it.
+  const obstacle = whyNotReplaceable(set) ?? (busy?.reason === 'StatefulSetNotObserved' ? undefined : busy?.message);
+  if (obstacle !== undefined) {
+    run.context.warn(`the volumeClaimTemplate does not get ${value}, because ${obstacle}`);
+    return NO_WORK;
+  }
+  await admitted(run, change(set));
+  const description = `recreate sts/${nameOf(set)} with ${value} in the template ${listed(templates)}; its pods keep running`;
+  return {
+    steps: [{ name: 'recreate', description, run: (within) => replaceSet(within, change) }],
+    risks: [`set ${value} in your manifest or Helm values too, or their next apply is rejected`],
+    needs: await permissionsToReplace(run),
+  };
+}

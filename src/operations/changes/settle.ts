@@ -1,0 +1,20 @@
+import { deleteIfMarked } from '../backup/created.ts';
+import { untilGone } from '../backup/pods/wait.ts';
+import type { Run } from './change.ts';
+import { release } from './gate/hold.ts';
+import { endDisruption } from './gate/restart.ts';
+import { settleSet } from './set/replace.ts';
+import { settleSwap } from './volumes/swap.ts';
+
+/** Finishes or undoes whatever the journal shows as begun, so that every member can run. It may be interrupted and called again. */
+export async function settle(run: Run): Promise<void> {
+  const { context, journal } = run;
+  await settleSet(run);
+  await settleSwap(run);
+  await release(run);
+  // Pods go before the claims that they hold.
+  for (const each of journal.state.created.toReversed())
+    if (await deleteIfMarked(context, each, journal.state.token))
+      await untilGone(context, each.target, each.name).catch((error: Error) => context.warn(error.message));
+  await endDisruption(run);
+}

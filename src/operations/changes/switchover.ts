@@ -1,0 +1,137 @@
+import { type OperationContext, OperationError } from '../base/context.ts';
+import type { Member } from '../base/facts/set-facts.ts';
+import { whyNotWritable } from '../members/health.ts';
+import { objectionToStop } from '../members/verdicts.ts';
+import { preparationOf } from '../policy/actions.ts';
+import { databaseGate, withoutProfile } from '../policy/data-gates.ts';
+import type { Switchover } from '../policy/decision.ts';
+import { canSwitchOver, switchoverTo } from '../policy/gates.ts';
+import { allMembers } from '../policy/sets.ts';
+import { leadersOf, type PolicySnapshot, reportOf, whyUnhealthy } from '../policy/snapshot.ts';
+import {
+  type ChangeOptions,
+  type ChangeResult,
+  commandLine,
+  memberOf,
+  NO_WORK,
+  type Run,
+  refuse,
+  type Work,
+} from './change.ts';
+import { complete, requestSwitchover, untilSucceeded } from './gate/actions.ts';
+import { whyBusy } from './gate/judge.ts';
+import { endDisruption, untilHealthy } from './gate/restart.ts';
+import { look, type View } from './gate/view.ts';
+import { runChange } from './run.ts';
+import { waitUntil } from './wait.ts';
+
+export interface SwitchoverOptions extends ChangeOptions {
+  /** A pod name or an ordinal. Default: a follower that has caught up. */
+  readonly to?: string | undefined;
+}
+
+/** Their `beforeStop` makes the one leader step down, and does nothing else. */
+const STEPPING_DOWN = ['mongodb', 'mysql-group-replication', 'etcd-secure'];
+const MANAGERS: Readonly<Record<string, string>> = {
+  postgresql: 'Patroni',
+  redis: 'Sentinel',
+  mysql: 'Group Replication',
+};
+
+/** `request` is absent where the leader steps down, and the database elects its successor. */
+type Choice = { readonly leader: Member; readonly request?: Switchover };
+
+type Outcome = { leader?: string };
+
+function whyUnsupported({ profile, data }: PolicySnapshot): string {
+  const { name = '' } = profile ?? {};
+  if (data?.verdicts || data?.votes) return `the profile ${name} has no switchover`;
+  const remedy = MANAGERS[name] === undefined ? '' : `. Run it with ${MANAGERS[name]}`;
+  return `this ${name} set takes its roles from its own configuration, so clients would not follow a new leader, and the old one would lead again after a restart${remedy}`;
+}
+
+/** Null if `to` already leads. @throws OperationError */
+function choose(snapshot: PolicySnapshot, to: string | undefined): Choice | null {
+  const { profile, data, status } = snapshot;
+  if (profile === undefined) refuse(withoutProfile(snapshot).message);
+  const stepsDown = STEPPING_DOWN.includes(profile.name);
+  if (!stepsDown && profile.handOver === undefined) refuse(whyUnsupported(snapshot));
+  const members = allMembers(snapshot);
+  const wanted =
+    to === undefined ? undefined : (members.find(({ name }) => name === to) ?? memberOf(snapshot.facts, to));
+  const closed =
+    databaseGate(snapshot) ?? whyBusy(snapshot) ?? members.flatMap((each) => whyUnhealthy(each, snapshot) ?? [])[0];
+  if (closed !== undefined) refuse(closed.message);
+  const leader = members.find(({ name }) => leadersOf(snapshot).includes(name));
+  if (leader === undefined || data === null) refuse('the database has no leader');
+  if (leader === wanted) return null;
+  if (members.length === 1) refuse(`${leader.name} is the only member`);
+  if (!stepsDown && !canSwitchOver(leader.name, snapshot)) refuse(whyUnsupported(snapshot));
+  if (status.action?.member !== undefined)
+    refuse(`its DataPolicy is running ${status.action.name} for ${status.action.member}`);
+  if (wanted !== undefined && !choosesLeader(snapshot))
+    refuse(`${profile.name} chooses the new leader itself, so omit --to`);
+  const objection = stepsDown ? objectionToStop(reportOf(leader.name, snapshot)!) : null;
+  if (objection !== null) refuse(objection.message);
+  if (stepsDown) return { leader };
+  const request = switchoverTo(leader.name, wanted === undefined ? members : [wanted], snapshot);
+  if (request === undefined) refuse(`${wanted?.name ?? 'each follower'} has yet to apply the leader's log`);
+  return { leader, request: { ...request, ...(wanted && { exact: true }) } };
+}
+
+const choosesLeader = ({ profile }: PolicySnapshot): boolean =>
+  /\{(candidate|id)\}/.test(JSON.stringify(profile?.handOver ?? ''));
+
+async function stepDown(run: Run, { snapshot }: View, { name: member, pod }: Member): Promise<void> {
+  const action = preparationOf(pod!, undefined, snapshot);
+  await run.journal.save({ disruption: { ...run.journal.state.disruption!, action } });
+  await complete(run, 'beforeStop');
+  await untilSucceeded(run, member);
+}
+
+async function switchOver(run: Run, from: string, to: string | undefined, outcome: Outcome): Promise<void> {
+  const view = await look(run);
+  const choice = choose(view.snapshot, to);
+  if (choice?.leader.name !== from) refuse(`${from} has lost the lead in the meantime`);
+  const { leader, request } = choice;
+  await run.journal.save({
+    formerLeader: from,
+    disruption: { member: from, uid: leader.pod?.metadata.uid ?? '', wasHealthy: true },
+  });
+  await (request === undefined ? stepDown(run, view, leader) : requestSwitchover(run, view, request));
+  for (const { name } of allMembers(view.snapshot)) await untilHealthy(run, name);
+  await endDisruption(run);
+  await waitUntil(run, 'the new leader accepts writes', async () => {
+    const { snapshot } = await look(run);
+    const [now] = leadersOf(snapshot);
+    if (now === undefined) return 'the database has no leader';
+    if (now === from || (to !== undefined && now !== request?.to))
+      throw new OperationError(`the database has made ${now} its leader instead`);
+    outcome.leader = now;
+    return whyNotWritable(reportOf(now, snapshot)!)?.message ?? null;
+  });
+}
+
+function plan({ snapshot }: View, to: string | undefined, formerLeader: string | undefined, outcome: Outcome): Work {
+  const from = choose(snapshot, to)?.leader.name;
+  outcome.leader = leadersOf(snapshot)[0]!;
+  if (from === undefined || (to === undefined && (formerLeader ?? from) !== from)) return NO_WORK;
+  const description = `switch over from ${from} to ${to ?? 'a follower'}, and wait until all members follow it`;
+  return {
+    steps: [{ name: 'switchover', description, run: (run) => switchOver(run, from, to, outcome) }],
+    downtime: 'switchover',
+    risks: ['open transactions fail, and clients have to reconnect'],
+  };
+}
+
+/** Asks a healthy database to change its leader. Perdure promotes no member itself. @throws OperationError */
+export async function switchover(options: SwitchoverOptions, context: OperationContext): Promise<ChangeResult> {
+  const { name, to } = options;
+  const outcome: Outcome = {};
+  const result = await runChange(context, options, {
+    operation: 'switchover',
+    command: commandLine(`switchover sts/${name}`, options, { to }),
+    plan: async (_, view, earlier) => plan(view, to, earlier?.formerLeader, outcome),
+  });
+  return { ...result, ...outcome };
+}

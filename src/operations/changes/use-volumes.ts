@@ -1,0 +1,65 @@
+import { type UsedVolumes, useWorkloadVolumes, type VolumesOptions } from '../backup/kept-volumes.ts';
+import { parkedBindings } from '../backup/swap/bindings.ts';
+import { nameOf } from '../backup/swap/objects.ts';
+import { checkWhole } from '../backup/swap/swap.ts';
+import { commandFor, setName, setsIn, type VolumeSet } from '../backup/swap/volume-set.ts';
+import { contextOf, type OperationContext } from '../base/context.ts';
+import { listed } from '../base/text.ts';
+import { health } from '../policy/reasons.ts';
+import { reportOf, whyUnavailable, whyUnhealthy } from '../policy/snapshot.ts';
+import { inSequence, memberOf, NO_WORK, type Run, refuse, type Step, type Work } from './change.ts';
+import { type Gate, planStops } from './gate/evict.ts';
+import { verdictFrom } from './gate/judge.ts';
+import type { View } from './gate/view.ts';
+import { runChange } from './run.ts';
+import { restartOnVolumes } from './volumes/restart-on.ts';
+import { checkSwap } from './volumes/swap.ts';
+
+/** The member has never been healthy on its present volumes, and they are kept, so their state does not hold it. */
+const GATE: Gate = {
+  judge: ({ name, pod }, snapshot) =>
+    verdictFrom(pod === null ? health.PodMissing({ member: name }) : snapshot.claimsAtRisk?.[name]),
+  answers: ['ReadyButStateUnknown', 'RunningButStateUnknown', 'MemberRecovering', 'IdentityDiffers'],
+};
+
+async function plan(run: Run, view: View, kept: VolumeSet): Promise<Work> {
+  const { snapshot, set } = view;
+  // An interrupted swap has just been settled.
+  if (!(await setsIn(run.context, kept.namespace)).some(({ id }) => id === kept.id)) return NO_WORK;
+  const member = memberOf(snapshot.facts, kept.member!);
+  const parked = parkedBindings(kept).map(({ claim }) => nameOf(claim));
+  // A leader that is Ready takes writes, however healthy it is.
+  const serves = whyUnavailable(member, snapshot) === null && reportOf(member.name, snapshot)?.role !== 'follower';
+  if (kept.isOutdated || serves || whyUnhealthy(member, snapshot) === null)
+    refuse(
+      `${member.name} has served from its present volumes, so ${setName(kept)} lacks later writes. Use perdure move to go back with the current data, or mount ${listed(parked)} to read the old files`,
+    );
+  await checkWhole(run.context, kept);
+  await checkSwap(run, member, [...parked, ...kept.bindings.map(({ claim }) => nameOf(claim))]);
+  const reason = `replaced by ${setName(kept)}`;
+  const step: Step = {
+    ...{ name: 'swap', description: `restart ${member.name} on ${setName(kept)}` },
+    run: (within) => restartOnVolumes(within, { set, member: member.name, incoming: kept, reason, gate: GATE }),
+  };
+  return inSequence(await planStops(run, view, [member], GATE), { steps: [step] });
+}
+
+/**
+ * Starts a workload, or one member, on kept volumes. The present volumes are kept in turn, and `kept` names them. After an
+ * interruption, the same call finishes the swap.
+ * @throws OperationError
+ */
+export async function useVolumes(options: VolumesOptions, context: OperationContext): Promise<UsedVolumes> {
+  const { namespace } = options;
+  const kept = (await setsIn(contextOf(context), namespace)).find((each) => setName(each) === options.name);
+  if (kept?.member === undefined) return useWorkloadVolumes(options, context);
+  const {
+    keptVolumes: [displaced],
+    warnings,
+  } = await runChange(
+    context,
+    { namespace, name: nameOf(kept.workload) },
+    { operation: 'use', command: commandFor('use', kept), plan: (run, view) => plan(run, view, kept) },
+  );
+  return { workload: `pod/${kept.member}`, ...(displaced && { kept: displaced }), warnings };
+}

@@ -1,0 +1,72 @@
+# shellcheck shell=sh
+# Runs in a mover pod, and copies a volume in passes. Arguments: what to do, the volume's directory, and what that action needs.
+set -e
+tar --version 2>/dev/null | grep -q 'GNU tar' || { echo "the mover's image has no GNU tar" >&2; exit 1; }
+export LC_ALL=C
+cd "$2"
+work=$TMPDIR/${2##*/}
+with_xattrs() { tar --numeric-owner --blocking-factor=128 --xattrs --xattrs-include='*' --xattrs-exclude=security.selinux "$@"; }
+entries() { find . -path ./lost+found -prune -o ! -type s "$@"; }
+fields() { cut -z -d ' ' -f "$@"; }
+
+# Runs a command, and fails on any message. While the member runs, files may change or go: the next pass sees that.
+strictly() {
+  tolerated=$1 status=0
+  shift
+  "$@" 2>"$work.$1.log" || status=$?
+  [ "$tolerated" = live ] || [ $status = 0 ] || echo "exit status $status" >>"$work.$1.log"
+  [ "$tolerated" = live ] && tolerated='(No such file or directory|Not a directory|padding with zeros|we read it|previous errors)$' || tolerated='^$'
+  ! grep -m 10 -vE "$tolerated" "$work.$1.log" >&2 && [ $status -le 2 ]
+}
+
+# Lists what was changed and removed since the last scan, and prints the bytes to copy.
+scan() {
+  touch "$work.now"
+  mv "$work.now" "$work.before"
+  strictly "$1" entries -printf '%y %s %i/%C@/%T@ %p\0' >"$work.now"
+  sort -z -o "$work.now" "$work.now"
+  # Any write from here on must change a ctime. The pause outlasts a coarse clock, and the sync write-protects mapped pages.
+  [ "$1" != live ] || { sleep 1 && sync -f .; }
+  for list in before now; do fields 1,4- "$work.$list" | sort -z >"$work.$list.paths"; done
+  comm -z -23 "$work.before.paths" "$work.now.paths" | fields 2- >"$work.removed"
+  comm -z -13 "$work.before" "$work.now" >"$work.changed"
+  # Every directory is sent, because replacing a file changes the time of its directory.
+  grep -z '^d' "$work.now" | cat - "$work.changed" | fields 4- | sort -zu >"$work.send"
+  grep -z '^f' "$work.changed" | fields 2 | tr '\0' '\n' | awk '{ bytes += $1 } END { printf "%.0f\n", bytes }'
+}
+
+pack() { with_xattrs -cf - --format=pax --sparse --no-recursion --null --files-from="$work.send"; }
+
+unpack() {
+  # Only root can set owners, and the mode of the mount point.
+  if [ "$(id -u)" = 0 ]; then set -- --same-owner; else set -- --no-same-owner --strip-components=1; fi
+  with_xattrs -xpf - --delay-directory-restore --warning=no-timestamp "$@" && sync -f .
+}
+
+remove() { xargs -0 -r rm -rf --; }
+
+# A hash of all names, types, sizes, times and links. Root compares modes and owners too.
+digest() {
+  [ "$(id -u)" = 0 ] && owner='%m %U %G' || owner=
+  entries ! -name . -printf "%p %y %l $owner" \( -type f -printf ' %s %Ts\0' -o -printf '\0' \) >"$work.digest"
+  [ "$1" != contents ] || entries -type f -exec sha256sum -z {} + >>"$work.digest"
+  sort -z -o "$work.digest" "$work.digest"
+  sha256sum <"$work.digest"
+}
+
+case $1 in
+  used) strictly live du -sxB1 --exclude=./lost+found . ;;
+  free) df -B1 --output=avail . | tail -n 1 ;;
+  scan) scan "$3" ;;
+  removed) cat "$work.removed" ;;
+  remove) remove ;;
+  send) strictly "$3" pack ;;
+  receive) strictly exact unpack ;;
+  # Both volumes are in this pod.
+  copy)
+    (cd "$4" && remove <"$work.removed")
+    rm -f "$work.sent"
+    { strictly "$3" pack && touch "$work.sent"; } | (cd "$4" && strictly exact unpack)
+    [ -e "$work.sent" ] ;;
+  digest) digest "$3" ;;
+esac

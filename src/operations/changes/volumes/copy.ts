@@ -1,0 +1,99 @@
+// Copies one volume to another in passes, each of which sends only the files that changed since the last.
+import { PassThrough } from 'node:stream';
+import type { Member as Container } from '../../backup/transfer/member.ts';
+import { withProgress } from '../../backup/transfer/progress.ts';
+import { type Context, OperationError } from '../../base/context.ts';
+import { compact } from '../../databases/shell/script.ts';
+import { bytesText } from '../../why/messages.ts';
+import SCRIPT from './copy.sh?raw' with { type: 'text' };
+
+const MAX_LIVE_PASSES = 4;
+/** A pass this small leaves little for the downtime. */
+const SMALL_BYTES = 32 * 1024 * 1024;
+const BUFFER_BYTES = 4 * 1024 * 1024;
+/** A database does not start on a volume that is all but full. */
+const MAX_FILL = 0.95;
+
+export interface Side {
+  readonly mover: Pick<Container, 'run' | 'text'>;
+  readonly path: string;
+}
+
+export interface Copy {
+  readonly claim: string;
+  readonly from: Side;
+  readonly to: Side;
+}
+
+const command = ({ path }: Side, action: string, ...rest: readonly string[]): readonly string[] => [
+  'sh',
+  '-c',
+  compact(SCRIPT),
+  'sh',
+  action,
+  path,
+  ...rest,
+];
+
+async function measure(side: Side, action: string, ...rest: readonly string[]): Promise<number> {
+  const bytes = Number.parseInt(await side.mover.text(command(side, action, ...rest)), 10);
+  if (Number.isNaN(bytes)) throw new OperationError(`the mover could not measure ${side.path}`);
+  return bytes;
+}
+
+/** Between two pods, the data passes through this process. Both ends check its length and checksum. */
+async function relay(
+  context: Context,
+  { from, to }: Copy,
+  send: readonly string[],
+  receive: string,
+  bytes?: number,
+): Promise<void> {
+  const pipe = new PassThrough({ highWaterMark: BUFFER_BYTES }).on('error', () => {});
+  await Promise.all([
+    from.mover.run(send, {}, { output: pipe }).then(() => pipe.end()),
+    to.mover.run(command(to, receive), {}, { input: bytes === undefined ? pipe : withProgress(context, pipe, bytes) }),
+  ]).finally(() => pipe.destroy());
+}
+
+async function pass(context: Context, copy: Copy, mode: 'live' | 'exact'): Promise<number> {
+  const { claim, from, to } = copy;
+  const bytes = await measure(from, 'scan', mode);
+  context.report({ kind: 'waiting', reason: `copying ${bytesText(bytes)} of ${claim}` });
+  if (from.mover === to.mover) await from.mover.run(command(from, 'copy', mode, to.path));
+  else {
+    await relay(context, copy, command(from, 'removed'), 'remove');
+    await relay(context, copy, command(from, 'send', mode), 'receive', bytes);
+  }
+  return bytes;
+}
+
+/** `capacity`: what the new claim may hold, which not every file system enforces. @throws OperationError */
+export async function checkRoom({ claim, from, to }: Copy, capacity: number): Promise<void> {
+  const [used, free] = await Promise.all([measure(from, 'used'), measure(to, 'free')]);
+  const room = Math.min(free, capacity);
+  if (used > room * MAX_FILL)
+    throw new OperationError(
+      `claim ${claim} holds ${bytesText(used)}, which would fill more than ${MAX_FILL * 100}% of the ${bytesText(room)} on its new volume`,
+    );
+}
+
+/** Copies while the member writes, for as long as each pass halves what is left. */
+export async function copyLive(context: Context, copy: Copy): Promise<void> {
+  for (let passes = 0, before = Number.POSITIVE_INFINITY; passes < MAX_LIVE_PASSES; passes++) {
+    const bytes = await pass(context, copy, 'live');
+    if (bytes < SMALL_BYTES || bytes > before / 2) return;
+    before = bytes;
+  }
+}
+
+/** Copies the rest of a volume that nothing writes to. @throws OperationError unless both volumes are then equal */
+export async function finishCopy(context: Context, copy: Copy, comparesContents: boolean): Promise<void> {
+  await pass(context, copy, 'exact');
+  const digestOf = (side: Side) => side.mover.text(command(side, 'digest', comparesContents ? 'contents' : 'listing'));
+  const [source, target] = await Promise.all([digestOf(copy.from), digestOf(copy.to)]);
+  if (source !== target || !/^[\da-f]{64}/.test(source))
+    throw new OperationError(
+      `the copy of claim ${copy.claim} differs from its source. The new volume's file system may not keep owners, modes or times`,
+    );
+}

@@ -1,0 +1,122 @@
+// Expands claims in place.
+import { compareQuantity, quantityValue } from '../../../base/quantity.ts';
+import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { permissions } from '../../backup/permissions.ts';
+import { podsIn, usersOf } from '../../backup/pods/claims.ts';
+import { nameOf } from '../../backup/swap/objects.ts';
+import { OperationError } from '../../base/context.ts';
+import { detail, listed } from '../../base/text.ts';
+import { NO_WORK, type Run, refuse, type Work } from '../change.ts';
+import { restartOrder } from '../gate/judge.ts';
+import { restart } from '../gate/restart.ts';
+import type { View } from '../gate/view.ts';
+import { waitUntil } from '../wait.ts';
+import { checkQuota } from './quota.ts';
+import { claimInService } from './swap.ts';
+
+/** A kubelet expands a mounted file system at the pod's next sync, which comes every 60 to 90 s. */
+const ONLINE_MS = 3 * 60_000;
+
+export const requestOf = ({ spec }: KubeObject): string => spec.resources.requests.storage;
+export const capacityOf = (claim: KubeObject): string => claim.status?.capacity?.storage ?? requestOf(claim);
+
+/** `node`: the volume has grown, and its file system has not. */
+function growthOf(
+  claim: KubeObject,
+  size: string,
+): { state: 'done' | 'controller' | 'node' | 'infeasible'; error?: string | undefined } {
+  const { conditions = [], allocatedResourceStatuses, allocatedResources } = claim.status ?? {};
+  const condition = (pattern: RegExp): { message?: string } | undefined =>
+    conditions.find(({ type }: { type: string }) => pattern.test(type));
+  if (compareQuantity(capacityOf(claim), size) >= 0) return { state: 'done' };
+  const error = condition(/ResizeError$/)?.message;
+  // The status may still be that of an earlier, larger request.
+  if (
+    /^Controller.*Infeasible$/.test(allocatedResourceStatuses?.storage) &&
+    compareQuantity(allocatedResources?.storage ?? size, size) <= 0
+  )
+    return { state: 'infeasible', error };
+  return { state: condition(/^(FileSystemResizePending|NodeResizeError)$/) ? 'node' : 'controller', error };
+}
+
+async function untilGrown(
+  run: Run,
+  name: string,
+  size: string,
+  member: string | undefined,
+  requestedAt: number,
+): Promise<void> {
+  const { context, options } = run;
+  let [pendingSince, hasRestarted] = [requestedAt, false];
+  await waitUntil(run, `claim ${name} has ${size}`, async () => {
+    const { state, error } = growthOf(await claimInService(run, name), size);
+    if (state === 'done') return null;
+    if (state === 'infeasible')
+      throw new OperationError(
+        `claim ${name} cannot grow to ${size}${detail(error)}. Run the command with a smaller size`,
+      );
+    if (state === 'controller') {
+      pendingSince = context.clock.monotonic();
+      return `the storage driver has not expanded ${name} yet${detail(error)}`;
+    }
+    if (usersOf(name, await podsIn(context, options.namespace)).length === 0) {
+      context.warn(`no pod uses claim ${name}, so its file system grows when it is next mounted`);
+      return null;
+    }
+    if (
+      member !== undefined &&
+      !hasRestarted &&
+      (error !== undefined || context.clock.monotonic() - pendingSince > ONLINE_MS)
+    ) {
+      context.warn(`the file system of ${name} does not grow while it is mounted, so ${member} has to restart`);
+      await restart(run, member);
+      hasRestarted = true;
+    }
+    return `the node has not expanded the file system of ${name} yet${detail(error)}`;
+  });
+}
+
+export async function planGrowth(
+  run: Run,
+  { snapshot }: View,
+  claims: readonly KubeObject[],
+  size: string,
+): Promise<Work> {
+  if (claims.length === 0) return NO_WORK;
+  const target = { ...PERSISTENT_VOLUME_CLAIMS, namespace: run.options.namespace };
+  const changing = claims.filter((claim) => compareQuantity(requestOf(claim), size) !== 0);
+  const request = async (dryRun: boolean): Promise<void> => {
+    for (const claim of changing)
+      await run.context.client.patch(
+        target,
+        nameOf(claim),
+        'merge',
+        { spec: { resources: { requests: { storage: size } } } },
+        '',
+        { dryRun },
+      );
+  };
+  await checkQuota(
+    run,
+    changing.map((claim) => ({
+      storageClass: claim.spec.storageClassName,
+      bytes: quantityValue(size) - quantityValue(requestOf(claim)),
+      claims: 0,
+    })),
+  );
+  await request(true).catch((error: Error) => refuse(error.message));
+  const members = restartOrder(snapshot.facts.members, snapshot).map(({ name }) => name);
+  const turnOf = (claim: string): number => members.findIndex((member) => claim.endsWith(`-${member}`));
+  const grow = async (within: Run): Promise<void> => {
+    await request(false);
+    const requestedAt = within.context.clock.monotonic();
+    for (const name of claims.map(nameOf).sort((a, b) => turnOf(a) - turnOf(b)))
+      await untilGrown(within, name, size, members[turnOf(name)], requestedAt);
+  };
+  return {
+    steps: [{ name: 'expand', description: `expand ${listed(claims.map(nameOf))} to ${size}`, run: grow }],
+    risks: ['if the storage driver cannot expand a mounted volume, the members restart one at a time'],
+    needs: permissions(target, 'patch'),
+  };
+}

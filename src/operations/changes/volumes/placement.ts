@@ -1,0 +1,65 @@
+// Where a member's new volumes go. A pod follows its volumes, so that is also where the member will run.
+import { matchesNodeTerms, type NodeTerm } from '../../../api/shared/node-selector.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { nameOf } from '../../backup/swap/objects.ts';
+import type { NodeSelector, StatefulSet } from '../../base/observed.ts';
+
+const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
+
+export interface Destination {
+  readonly zone?: string | undefined;
+  readonly node?: string | undefined;
+}
+
+export const isGiven = ({ zone, node }: Destination): boolean => (zone ?? node) !== undefined;
+
+export const placeText = ({ zone, node }: Destination): string =>
+  [node && `node ${node}`, zone && `zone ${zone}`].filter(Boolean).join(' in ');
+
+export const selectorOf = ({ zone, node }: Destination): NodeSelector => ({
+  nodeSelectorTerms: [
+    {
+      matchExpressions:
+        zone === undefined ? [] : [{ key: 'topology.kubernetes.io/zone', operator: 'In', values: [zone] }],
+      matchFields: node === undefined ? [] : [{ key: 'metadata.name', operator: 'In', values: [node] }],
+    },
+  ],
+});
+
+export const affinitiesOf = (volumes: readonly (KubeObject | null)[]): readonly NodeSelector[] =>
+  volumes.flatMap((volume) => volume?.spec.nodeAffinity?.required ?? []);
+
+export const nodesWithin = (selectors: readonly NodeSelector[], nodes: readonly KubeObject[]): readonly KubeObject[] =>
+  nodes.filter((node) =>
+    selectors.every(({ nodeSelectorTerms = [] }) =>
+      matchesNodeTerms(nodeSelectorTerms as readonly NodeTerm[], {
+        name: nameOf(node),
+        labels: node.metadata.labels ?? {},
+      }),
+    ),
+  );
+
+/** Whether a pod with these volumes can run at the destination, and nowhere else. */
+export function confines(
+  volumes: readonly (KubeObject | null)[],
+  to: Destination,
+  nodes: readonly KubeObject[],
+): boolean {
+  const possible = nodesWithin(affinitiesOf(volumes), nodes);
+  return possible.length > 0 && nodesWithin([selectorOf(to)], possible).length === possible.length;
+}
+
+/** Makes a mover schedulable only where the member will be: on no cordoned node, and apart from the other members. */
+export function placedLike(mover: KubeObject, { spec: { template } }: StatefulSet, member: string): KubeObject {
+  const { affinity, tolerations } = template.spec;
+  const others = { key: 'statefulset.kubernetes.io/pod-name', operator: 'NotIn', values: [member] };
+  const apart = (affinity?.podAntiAffinity?.[REQUIRED] ?? []).map(({ labelSelector, ...term }) => ({
+    ...term,
+    labelSelector: labelSelector && {
+      ...labelSelector,
+      matchExpressions: [...(labelSelector.matchExpressions ?? []), others],
+    },
+  }));
+  const rules = { ...mover.spec.affinity, podAffinity: affinity?.podAffinity, podAntiAffinity: { [REQUIRED]: apart } };
+  return { ...mover, spec: { ...mover.spec, tolerations, affinity: rules } };
+}

@@ -1,0 +1,85 @@
+import { PODS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { permissions } from '../../backup/permissions.ts';
+import { successorOf } from '../../backup/swap/bindings.ts';
+import { nameOf } from '../../backup/swap/objects.ts';
+import { Movers } from '../../backup/volumes/mover.ts';
+import { listed } from '../../base/text.ts';
+import { inSequence, NO_WORK, type Run, refuse, type Step, type Work } from '../change.ts';
+import { planStops } from '../gate/evict.ts';
+import { restartOrder } from '../gate/judge.ts';
+import { memberIn, type View } from '../gate/view.ts';
+import { checkNewClaims } from './quota.ts';
+import { type CopyOptions, isExclusive, type Relocation, relocate } from './relocate.ts';
+import { checkSwap, KEEPS_VOLUMES } from './swap.ts';
+
+export interface Storage {
+  readonly storageClass?: string | undefined;
+  readonly size?: string | undefined;
+}
+
+/** A claim or a claim template with another class or size. */
+export function withStorage(claim: KubeObject, { storageClass, size }: Storage): KubeObject {
+  const changed = structuredClone(claim);
+  const { spec, metadata } = changed;
+  if (size !== undefined) spec.resources.requests.storage = size;
+  if (storageClass === undefined || storageClass === spec.storageClassName) return changed;
+  // These belong to the former class.
+  const { volumeAttributesClassName: _, selector: __, ...rest } = spec;
+  const { 'volume.beta.kubernetes.io/storage-class': legacy, ...annotations } = metadata.annotations ?? {};
+  return {
+    ...changed,
+    metadata: legacy === undefined ? metadata : { ...metadata, annotations },
+    spec: { ...rest, storageClassName: storageClass },
+  };
+}
+
+/** The claim that takes over the data of this one. @throws OperationError if that cannot be copied */
+export function copyOf(claim: KubeObject, storage: Storage): KubeObject {
+  if (claim.spec.volumeMode === 'Block') refuse(`claim ${nameOf(claim)} is a block device, and only files are copied`);
+  if (claim.status?.phase !== 'Bound') refuse(`claim ${nameOf(claim)} has no volume to copy`);
+  return withStorage(successorOf(claim), storage);
+}
+
+/** `where` completes "copy the claim to". */
+export async function planMoves(
+  run: Run,
+  view: View,
+  relocations: readonly Relocation[],
+  options: CopyOptions,
+  where: string,
+): Promise<Work> {
+  if (relocations.length === 0) return NO_WORK;
+  const members = restartOrder(
+    relocations.map(({ member }) => memberIn(view, member)),
+    view.snapshot,
+  );
+  await checkNewClaims(
+    run,
+    relocations.flatMap(({ claims }) => claims),
+  );
+  for (const { member, claims } of relocations) await checkSwap(run, memberIn(view, member), claims.map(nameOf));
+  const asRoot = await new Movers(run, view.snapshot.facts.set, options, null)
+    .admit()
+    .catch((error: Error) => refuse(error.message));
+  const steps = members.map(({ name }): Step => {
+    const relocation = relocations.find(({ member }) => member === name)!;
+    return {
+      name: 'move',
+      description: `copy ${listed(relocation.claims.map(nameOf))} to ${where}, and restart ${name} on the copy`,
+      run: (within) => relocate(within, view.set, relocation, options, `${name} moved to ${where}`),
+    };
+  });
+  const pods = { ...PODS, namespace: run.options.namespace };
+  return inSequence(await planStops(run, view, members), {
+    steps,
+    risks: [
+      KEEPS_VOLUMES,
+      ...(relocations.some(isExclusive)
+        ? ['a ReadWriteOncePod claim is copied entirely while its member is down']
+        : []),
+      ...(asRoot ? [] : ["movers may not run as root here, so the workload's user will own all files"]),
+    ],
+    needs: [...permissions(pods, 'create', 'delete'), ...permissions({ ...pods, subresource: 'exec' }, 'create')],
+  });
+}

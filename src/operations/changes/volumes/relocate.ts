@@ -1,0 +1,130 @@
+// Copies a member's claims to new volumes while it runs, stops it, copies the rest, and starts it on the copies.
+import { quantityValue } from '../../../base/quantity.ts';
+import { NODES, PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { create } from '../../backup/created.ts';
+import { bindingOf, parkedClaim } from '../../backup/swap/bindings.ts';
+import { nameOf } from '../../backup/swap/objects.ts';
+import { classOf } from '../../backup/swap/preflight.ts';
+import { volumeOf } from '../../backup/swap/rebind.ts';
+import { typed } from '../../backup/swap/stop.ts';
+import { newSetId } from '../../backup/swap/swap.ts';
+import { parkedName } from '../../backup/swap/volume-set.ts';
+import { type Mover, type MoverOptions, Movers } from '../../backup/volumes/mover.ts';
+import { VOLUMES } from '../../backup/volumes/mover-pod.ts';
+import { OperationError } from '../../base/context.ts';
+import { claimNames } from '../../base/facts/pod-facts.ts';
+import type { Run } from '../change.ts';
+import { podNamed } from '../gate/hold.ts';
+import { type Copy, checkRoom, copyLive, finishCopy } from './copy.ts';
+import { affinitiesOf, confines, type Destination, isGiven, placedLike, placeText, selectorOf } from './placement.ts';
+import { restartOnVolumes } from './restart-on.ts';
+import { claimInService } from './swap.ts';
+
+export interface CopyOptions extends MoverOptions {
+  /** Also compares the contents of all files, which reads both volumes while the member is down. */
+  readonly checksums?: boolean | undefined;
+}
+
+export interface Relocation {
+  readonly member: string;
+  /** As they will be in service. */
+  readonly claims: readonly KubeObject[];
+  readonly to: Destination;
+}
+
+/** No second pod can mount such a claim while the member runs. */
+export const isExclusive = ({ claims }: Relocation): boolean =>
+  claims.some(({ spec }) => spec.accessModes.includes('ReadWriteOncePod'));
+
+const volumesOf = (run: Run, claims: readonly string[]): Promise<readonly (KubeObject | null)[]> =>
+  Promise.all(claims.map(async (name) => volumeOf(run.context, await claimInService(run, name))));
+
+/** A mover that mounts both volumes copies fastest. It has to run beside the member, and get its new volumes there. */
+async function canShareMover({ context }: Run, relocation: Relocation): Promise<boolean> {
+  const classes = await Promise.all(relocation.claims.map((claim) => classOf(context, claim)));
+  const followPods = classes.every(
+    (each) => each?.volumeBindingMode === 'WaitForFirstConsumer' && !each.allowedTopologies,
+  );
+  return followPods && !isGiven(relocation.to) && !isExclusive(relocation);
+}
+
+async function checkConfined(
+  { context }: Run,
+  { member, to }: Relocation,
+  volumes: readonly (KubeObject | null)[],
+): Promise<void> {
+  if (isGiven(to) && !confines(volumes, to, (await context.client.list<KubeObject>(NODES)).items))
+    throw new OperationError(
+      `volumes of this class are not tied to ${placeText(to)}, so they cannot keep ${member} there. Use node affinity, or drain its node`,
+    );
+}
+
+export async function relocate(
+  run: Run,
+  set: KubeObject,
+  relocation: Relocation,
+  options: CopyOptions,
+  reason: string,
+): Promise<void> {
+  const { context } = run;
+  const { member, claims, to } = relocation;
+  const id = newSetId(context, 'new');
+  const names = claims.map(nameOf);
+  const oldMounts = names.map((claim, index) => ({ volume: `old-${index}`, claim, readOnly: true }));
+  const newMounts = names.map((claim, index) => ({ volume: `new-${index}`, claim: parkedName(claim, id) }));
+  const pod = await podNamed(run, member);
+  if (pod === null) throw new OperationError(`${member} has no pod`);
+  const node = pod.spec.nodeName;
+  const isShared = node !== undefined && (await canShareMover(run, relocation));
+  const staying = await volumesOf(
+    run,
+    claimNames(pod).filter((name) => !names.includes(name)),
+  );
+  const readers = new Movers(run, typed(set), options, null);
+  const writers = new Movers(
+    { ...run, adaptPod: async (mover) => placedLike(mover, typed(set), member) },
+    typed(set),
+    options,
+    null,
+  );
+  const stopMovers = (wait: boolean) => Promise.all([readers.stopAll(wait), writers.stopAll(wait)]);
+
+  const connect = async (target: Mover, volumes: readonly (KubeObject | null)[]): Promise<readonly Copy[]> => {
+    const within = affinitiesOf(await volumesOf(run, names));
+    const source = isShared ? target : await readers.start({ mounts: oldMounts, readOnly: true, node, within });
+    const copies = names.map((claim, index) => ({
+      claim,
+      from: { mover: source, path: `${VOLUMES}/${oldMounts[index]!.volume}` },
+      to: { mover: target, path: `${VOLUMES}/${newMounts[index]!.volume}` },
+    }));
+    for (const [index, copy] of copies.entries())
+      await checkRoom(copy, quantityValue(volumes[index]!.spec.capacity.storage));
+    return copies;
+  };
+
+  try {
+    for (const claim of claims)
+      await create(run, { ...PERSISTENT_VOLUME_CLAIMS, namespace: run.options.namespace }, parkedClaim(claim, id));
+    const target = await writers.start({
+      ...{ mounts: [...newMounts, ...(isShared ? oldMounts : [])], readOnly: false },
+      within: [...affinitiesOf(staying), ...[isShared ? { node } : to].filter(isGiven).map(selectorOf)],
+    });
+    const volumes = await volumesOf(
+      run,
+      newMounts.map(({ claim }) => claim),
+    );
+    if (volumes.includes(null)) throw new OperationError(`a new claim of ${member} has lost its volume`);
+    await checkConfined(run, relocation, [...volumes, ...staying]);
+    const early = isExclusive(relocation) ? null : await connect(target, volumes);
+    for (const copy of early ?? []) await copyLive(context, copy);
+    const incoming = { id, bindings: claims.map((claim, index) => bindingOf(claim, volumes[index]!)) };
+    await restartOnVolumes(run, { set, member, incoming, reason }, async () => {
+      for (const copy of early ?? (await connect(target, volumes)))
+        await finishCopy(context, copy, options.checksums === true);
+      await stopMovers(true);
+    });
+  } finally {
+    await stopMovers(false);
+  }
+}

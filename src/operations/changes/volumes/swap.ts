@@ -1,0 +1,139 @@
+// Exchanges the volumes of one member, whose pod is stopped and held. The old volumes are kept.
+import { rfc3339Micro } from '../../../base/time.ts';
+import { NODES, PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { isStatus } from '../../../schema/status.ts';
+import { nullIfMissing, unlessForbidden } from '../../backup/manifests.ts';
+import { claimIn, podsIn } from '../../backup/pods/claims.ts';
+import { templateNames } from '../../backup/proof/volumes.ts';
+import { bindingOf, parkedBindings, successorOf } from '../../backup/swap/bindings.ts';
+import { detached, nameOf } from '../../backup/swap/objects.ts';
+import { checkSwappable } from '../../backup/swap/preflight.ts';
+import { rebind, restorePolicies, volumeOf } from '../../backup/swap/rebind.ts';
+import { holdersOf } from '../../backup/swap/stop.ts';
+import { newSetId } from '../../backup/swap/swap.ts';
+import { type Binding, createSet, forgetSet, setName, type VolumeSet } from '../../backup/swap/volume-set.ts';
+import { OperationError } from '../../base/context.ts';
+import { isNodeReady } from '../../base/facts/node-facts.ts';
+import type { Member } from '../../base/facts/set-facts.ts';
+import type { Node } from '../../base/observed.ts';
+import { type Run, refuse } from '../change.ts';
+import { heldPod, untilStopped } from '../gate/hold.ts';
+import type { View } from '../gate/view.ts';
+
+export const KEEPS_VOLUMES = 'the old volumes are kept, and cost storage, until you release them';
+
+/** The volumeClaimTemplate with this name, or all. */
+export function templatesOf({ snapshot: { facts } }: View, wanted: string | undefined): readonly string[] {
+  const all = templateNames(facts.set);
+  if (all.length === 0) refuse(`sts/${facts.name} has no volumeClaimTemplates`);
+  if (wanted !== undefined && !all.includes(wanted))
+    refuse(`sts/${facts.name} has no volumeClaimTemplate ${wanted}; it has ${all.join(', ')}`);
+  return wanted === undefined ? all : [wanted];
+}
+
+/** @throws OperationError if it is missing or being deleted */
+export async function claimInService({ context, options: { namespace } }: Run, name: string): Promise<KubeObject> {
+  const claim = await claimIn(context, namespace, name);
+  if (claim !== null && !claim.metadata.deletionTimestamp) return claim;
+  throw new OperationError(
+    `claim ${name} ${claim === null ? 'does not exist' : `is being deleted. See: perdure why pvc/${name} -n ${namespace}`}`,
+  );
+}
+
+const checkClaims = ({ context, options }: Run, member: string, claims: readonly string[]): Promise<void> =>
+  checkSwappable(context, options.namespace, null, claims, (pod) => nameOf(pod) === member);
+
+/** @throws OperationError if the swap would get stuck */
+export async function checkSwap(run: Run, { name, pod }: Member, claims: readonly string[]): Promise<void> {
+  if (pod === null) refuse(`${name} has no pod. See: perdure why sts/${run.options.name} -n ${run.options.namespace}`);
+  const { nodeName } = pod.spec;
+  const node = nodeName ? await run.context.client.get(NODES, nodeName).catch(unlessForbidden) : null;
+  if (node !== null && !isNodeReady(node as unknown as Node))
+    refuse(
+      `node ${nodeName} is not Ready, so it cannot confirm that ${name} has stopped. See: perdure why node/${nodeName}`,
+    );
+  await checkClaims(run, name, claims);
+}
+
+/** Puts these bindings into service, and returns the set that is kept. `id`: of the set that they come from. */
+export async function swapMember(
+  run: Run,
+  workload: KubeObject,
+  member: string,
+  { id, bindings }: Pick<VolumeSet, 'id' | 'bindings'>,
+  reason: string,
+): Promise<VolumeSet> {
+  const { context, options, journal } = run;
+  const names = bindings.map(({ claim }) => nameOf(claim));
+  const displaced: Binding[] = [];
+  for (const name of names) {
+    const claim = await claimInService(run, name);
+    displaced.push(bindingOf(successorOf(claim), await volumeOf(context, claim)));
+  }
+  await checkClaims(run, member, names);
+  await untilStopped(run, member);
+  const common = {
+    ...{ namespace: options.namespace, createdAt: rfc3339Micro(context.clock.now()), member, reason },
+    ...{ workload: detached(workload), templates: [], objects: [] },
+  };
+  const outgoing = {
+    ...common,
+    id: newSetId(context, 'old'),
+    bindings: displaced,
+    isRebuilt: bindings.every(({ volume }) => !volume),
+  };
+  await journal.save({ swap: { outgoing, incoming: { ...common, id, bindings } } });
+  if (!(await settleSwap(run))) throw new OperationError(`${member} was restarted on its old volumes`);
+  return outgoing;
+}
+
+/** The stopped pod keeps its deleted claims from going, and has to stay until their successors exist. */
+async function freeClaims({ context }: Run, { namespace, member, bindings }: VolumeSet): Promise<void> {
+  const others = (await podsIn(context, namespace)).filter(({ metadata }) => metadata.name !== member);
+  for (const name of bindings.map(({ claim }) => nameOf(claim))) {
+    const { uid, deletionTimestamp } = (await claimIn(context, namespace, name))?.metadata ?? {};
+    if (!deletionTimestamp || holdersOf([name], others).length > 0) continue;
+    const metadata = { uid, '$deleteFromPrimitiveList/finalizers': ['kubernetes.io/pvc-protection'] };
+    await context.client
+      .patch({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name, 'strategic', { metadata })
+      .catch(nullIfMissing);
+  }
+}
+
+async function isInService({ context }: Run, { namespace, bindings }: VolumeSet): Promise<boolean> {
+  for (const { claim, volume } of bindings) {
+    const live = await claimIn(context, namespace, nameOf(claim));
+    if (live === null || (await volumeOf(context, live))?.metadata.name !== volume?.name) return false;
+  }
+  return true;
+}
+
+/** Completes the journal's swap. Abandons it, and returns false, if the member may have run on its old volumes since. */
+export async function settleSwap(run: Run): Promise<boolean> {
+  const { context, journal } = run;
+  const { swap, keptVolumes = [] } = journal.state;
+  if (swap === undefined) return false;
+  const { outgoing, incoming } = swap;
+  const { namespace } = outgoing;
+  if ((await heldPod(run)) === null && (await isInService(run, outgoing))) {
+    await restorePolicies(context, namespace, [...outgoing.bindings, ...parkedBindings(incoming)]);
+    await forgetSet(context, outgoing);
+    await journal.save({ swap: undefined });
+    return false;
+  }
+  const kept = parkedBindings(outgoing);
+  if (kept.length > 0)
+    await createSet(context, outgoing).catch((error: unknown) =>
+      isStatus(error, 'AlreadyExists') ? undefined : Promise.reject(error),
+    );
+  // The old volumes leave first. From that write on, no pod can start on them.
+  await rebind(context, namespace, [...kept, ...incoming.bindings], () => freeClaims(run, outgoing));
+  await forgetSet(context, incoming);
+  const names = [
+    ...keptVolumes.filter((each) => each !== setName(incoming)),
+    ...(kept.length > 0 ? [setName(outgoing)] : []),
+  ];
+  await journal.save({ swap: undefined, keptVolumes: names });
+  return true;
+}

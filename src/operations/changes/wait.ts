@@ -1,0 +1,34 @@
+import { humanDuration } from '../../base/time.ts';
+import { StatusError } from '../../schema/status.ts';
+import { OperationError, pause } from '../base/context.ts';
+import type { Run } from './change.ts';
+
+const TIMEOUT_MS = 15 * 60_000;
+const [FIRST_PAUSE_MS, LONGEST_PAUSE_MS] = [100, 3000];
+
+const isTransient = (error: unknown): boolean =>
+  error instanceof StatusError
+    ? error.code >= 500 || [409, 429].includes(error.code)
+    : typeof (error as NodeJS.ErrnoException).code === 'string';
+
+/** Calls `obstacle` until it returns null, and shows what it returns meanwhile. @throws OperationError when time is up */
+export async function waitUntil(
+  { context, options }: Run,
+  what: string,
+  obstacle: () => Promise<string | null>,
+  withinMs = options.timeoutMs ?? TIMEOUT_MS,
+): Promise<void> {
+  const began = context.clock.monotonic();
+  for (let shown = ''; ; ) {
+    const reason = await obstacle().catch((error: Error) =>
+      isTransient(error) ? error.message : Promise.reject(error),
+    );
+    if (reason === null) return;
+    const waitedMs = context.clock.monotonic() - began;
+    if (waitedMs > withinMs)
+      throw new OperationError(`timed out after ${humanDuration(withinMs)} waiting until ${what}: ${reason}`);
+    if (reason !== shown) context.report({ kind: 'waiting', reason });
+    shown = reason;
+    await pause(context, Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS + waitedMs / 10));
+  }
+}

@@ -1,0 +1,66 @@
+// The commands that change a running StatefulSet. On a database in trouble, each must either refuse or do no harm.
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { perdure } from '../databases/support/commands.ts';
+import type { Attempt, Outcome } from './disruptions.ts';
+
+/** Refusals that follow from the kind of database, and not from its state. */
+const UNSUPPORTED = /does not rejoin by itself|has no switchover|takes its roles from its own configuration/;
+
+export async function change({ stage, insists }: Attempt, ...args: string[]): Promise<Outcome> {
+  const before = await stage.pods();
+  const where = ['--kubeconfig', stage.cluster.kubeconfig, '-n', stage.kube.namespace];
+  const timeout = `--timeout=${(insists ? 3 : 1) * (stage.subject.slow ? 3 : 1)}m`;
+  const error = await perdure(...args, ...where, timeout, '--yes').then(
+    () => undefined,
+    ({ stderr, killed }) =>
+      killed
+        ? Promise.reject(new Error('the command neither finished nor failed'))
+        : stderr.trim().split('\n').slice(-2).join(' '),
+  );
+  const remaining = (await stage.pods()).flatMap(({ metadata }) => (metadata.deletionTimestamp ? [] : metadata.uid));
+  const stopped = before.flatMap(({ metadata }) => (remaining.includes(metadata.uid) ? [] : metadata.name));
+  for (const name of stopped) stage.faults.paused.delete(name);
+  const unsupported = UNSUPPORTED.exec(error ?? '')?.[0];
+  return {
+    stopped,
+    held: error,
+    unsupported,
+    acted: args[0] === 'switchover' && !error?.includes('nothing was changed'),
+  };
+}
+
+const scaledSet = async ({ stage }: Attempt) =>
+  (await stage.sets()).find(({ metadata }) => metadata.name === stage.set);
+
+/** Moves one member to the next node. */
+export async function moveMember(attempt: Attempt, member: string): Promise<Outcome> {
+  const { stage } = attempt;
+  const { nodeName } = (await stage.pod(member)).spec;
+  const nodes = (await stage.kube.json(['get', 'nodes'])).items.map(({ metadata }) => metadata.name);
+  const next = nodes[(nodes.indexOf(nodeName) + 1) % nodes.length];
+  return change(attempt, 'move', `sts/${member.replace(/-\d+$/, '')}`, '--member', member, '--node', next);
+}
+
+/** Shrinks all volumes a little, which moves every member. */
+export async function shrink(attempt: Attempt): Promise<Outcome> {
+  const { storage } = (await scaledSet(attempt)).spec.volumeClaimTemplates[0].spec.resources.requests;
+  const mebibytes = Number.parseInt(storage, 10) * (storage.endsWith('Gi') ? 1024 : 1);
+  return change(attempt, 'resize', `sts/${attempt.stage.set}`, `--to=${mebibytes - 8}Mi`);
+}
+
+/** Adds a label to the selector. */
+export async function reselect(attempt: Attempt): Promise<Outcome> {
+  const { metadata, spec } = await scaledSet(attempt);
+  for (const labels of [spec.selector.matchLabels, spec.template.metadata.labels]) labels.edition = metadata.uid;
+  const home = await mkdtemp(join(tmpdir(), 'perdure-troubles-'));
+  const file = join(home, 'set.json');
+  await writeFile(
+    file,
+    JSON.stringify({ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: metadata.name }, spec }),
+  );
+  const outcome = await change(attempt, 'recreate', '-f', file).finally(() => rm(home, { recursive: true }));
+  if (outcome.stopped.length > 0) throw new Error(`a new selector restarted ${outcome.stopped}`);
+  return outcome;
+}
