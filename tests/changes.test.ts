@@ -122,7 +122,7 @@ const run = (operation, options = {}, change = (context) => context) =>
   cluster.operate((context) => operation({ namespace, name: 'db', ...options }, change(withDatabase(context))));
 
 /** Calls `act` before the first request that `matches`. */
-const before = (matches, act) => (context) => {
+const ahead = (matches, act) => (context) => {
   let isDone = false;
   return intercepted(async (call, verb, args) => {
     if (!isDone && matches(verb, args) && !args.at(-1)?.dryRun) {
@@ -302,7 +302,7 @@ describe('resize', () => {
   it('leaves the pods with a controller if the old manifest is applied in between', async () => {
     await install();
     const pods = await uids(PODS);
-    const gitOps = before(
+    const gitOps = ahead(
       (verb, [{ resource }]) => verb === 'create' && resource === 'statefulsets',
       (client) => applyAsHelm(workload(), client),
     );
@@ -344,9 +344,7 @@ describe('move', () => {
   it('returns a member that cannot be scheduled with its new volume', async () => {
     await install();
     const node = await freeNode();
-    const cordon = before(atEviction, (client) =>
-      client.patch(NODES, node, 'merge', { spec: { unschedulable: true } }),
-    );
+    const cordon = ahead(atEviction, (client) => client.patch(NODES, node, 'merge', { spec: { unschedulable: true } }));
     await expect(run(move, { node, member: '0' }, cordon)).rejects.toThrow('on its old volumes again');
     await expectWhole();
     await expectTidy();
@@ -369,7 +367,7 @@ describe('move', () => {
 
   it('does not swap in a copy that the member has outrun, after a user has let it go', async () => {
     await install();
-    const letGo = before(atSwap, (client) =>
+    const letGo = ahead(atSwap, (client) =>
       client.patch(here(PODS), 'db-1', 'merge', { metadata: { finalizers: null } }),
     );
     await expect(run(move, { storageClass: 'fast' }, letGo)).rejects.toThrow('on its old volumes');
@@ -382,7 +380,7 @@ describe('move', () => {
     await run(
       move,
       { node: await freeNode(), member: '0' },
-      before(atSwap, (client) => applyAsHelm(workload(), client)),
+      ahead(atSwap, (client) => applyAsHelm(workload(), client)),
     );
     await expectWhole();
   });
@@ -390,7 +388,7 @@ describe('move', () => {
   it('keeps the data of a member that an autoscaler removes under it', async () => {
     await install();
     const { volumeName } = (await get(CLAIMS, 'data-db-1')).spec;
-    const scale = before(atSwap, (client) =>
+    const scale = ahead(atSwap, (client) =>
       client.patch(here(STATEFUL_SETS), 'db', 'merge', { spec: { replicas: 1 } }),
     );
     await expect(run(move, { storageClass: 'fast' }, scale)).rejects.toThrow('scaled away');
@@ -431,7 +429,7 @@ describe('move', () => {
     const [name] = (await run(move, { storageClass: 'fast', member: '1' })).keptVolumes;
     const errors = [];
     const rivals = (context) =>
-      before(atEviction, async () => {
+      ahead(atEviction, async () => {
         errors.push(
           await resize({ namespace, name: 'db', to: '1Gi' }, context).catch(String),
           await releaseVolumes({ namespace, name }, context).catch(String),

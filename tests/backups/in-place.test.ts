@@ -1,94 +1,17 @@
 // `restore --in-place` of a real PostgreSQL is killed, and made to fail. psql is the witness. It also runs on the test bed.
-import { execFile, execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, readdirSync, rmSync, truncateSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { execFileSync } from 'node:child_process';
+import { cpSync, readdirSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import * as resources from '../../src/client/resources.ts';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { CONFIG_MAPS, STORAGE_CLASSES } from '../../src/client/resources.ts';
 import { has } from '../e2e/support/kubectl.ts';
-import { root } from '../e2e/support/perdure.ts';
-import { type Cluster, startCluster } from '../rig/cluster.ts';
-import { connect, Database } from '../rig/database.ts';
-import { until } from '../rig/waiting.ts';
-import { hasPostgres, postgres } from './support/postgres.ts';
+import { connect } from '../rig/database.ts';
+import { hasPostgres } from './support/postgres.ts';
+import { cluster, home, install, LANES, STRIDE, start } from './support/shop.ts';
 import { canRun, KEY_FILE } from './support/site.ts';
 
-const { NAMESPACES, SERVICES, STATEFUL_SETS, STORAGE_CLASSES, CONFIG_MAPS, PODS, PERSISTENT_VOLUME_CLAIMS } = resources;
-/** Kills after every write if 1, and after every tenth if 10. */
-const STRIDE = Number(process.env.PERDURE_KILL_STRIDE ?? 1);
-const LANES = Number(process.env.PERDURE_AT_ONCE ?? 4);
-const DIGEST = "select count(*), md5(string_agg(value, '' order by value)) from witness";
-const ADD = 'insert into witness select md5(random()::text) from generate_series(1, 1000)';
-
-const home = mkdtempSync(join(tmpdir(), 'perdure-in-place-'));
-let cluster: Cluster;
-afterAll(async () => {
-  await cluster?.remove();
-  rmSync(home, { recursive: true, force: true });
-});
-
-class Shop extends Database {
-  readonly store = join(home, this.kube.namespace);
-
-  sql = (query: string) => this.exec('db-0', ['psql', '-XAtq', '-h', '127.0.0.1', '-U', 'postgres', '-c', query]);
-  digest = () => until('the database answers', async () => (await this.changing()).length === 0 && this.sql(DIGEST));
-  write = () => this.sql(`${ADD}; ${DIGEST}`);
-  names = async (resource) => (await this.api.list(this.in(resource))).items.map(({ metadata }) => metadata.name);
-
-  /** The command's result, or null if it was killed. */
-  run(args: readonly string[], killAfter = 0) {
-    const node = ['--import', join(root, 'tests/rig/kill-after-write.mjs'), join(root, 'bin/perdure')];
-    const env = { ...process.env, KUBECONFIG: cluster.kubeconfig, KILL_AFTER_WRITE: `${killAfter}` };
-    return new Promise<any>((resolve, reject) =>
-      execFile(
-        process.execPath,
-        [...node, ...args, '-n', this.kube.namespace, '-o', 'json'],
-        { env },
-        (error, stdout) => {
-          if (error === null) resolve(JSON.parse(stdout));
-          else if (error.signal === 'SIGKILL') resolve(null);
-          else reject(error);
-        },
-      ),
-    );
-  }
-
-  restore = (more: readonly string[] = [], killAfter = 0) =>
-    this.run(['restore', join(this.store, 'db'), '--in-place', ...more], killAfter);
-
-  async save(...more: string[]) {
-    await this.run(['backup', 'sts/db', this.store, ...more]);
-    return this.digest();
-  }
-
-  async expectTidy() {
-    for (const { name } of (await this.run(['volumes', 'kept'])).kept) await this.run(['volumes', 'release', name]);
-    expect([await this.names(PERSISTENT_VOLUME_CLAIMS), await this.names(PODS)]).toEqual([['data-db-0'], ['db-0']]);
-  }
-}
-
-async function install(name: string, { onTestFinished }, change = (_spec) => {}) {
-  const namespace = `in-place-${name}-${process.pid}`;
-  const api = await connect(cluster);
-  const shop = new Shop(cluster, api, { namespace, policy: 'db', set: 'db' });
-  const [service, set] = postgres('db');
-  Object.assign(set.spec.template.spec, { terminationGracePeriodSeconds: 30 });
-  const [container] = set.spec.template.spec.containers;
-  container.readinessProbe = { tcpSocket: { port: 5432 }, periodSeconds: 1 };
-  container.env.push({ name: 'POSTGRES_INITDB_ARGS', value: '--wal-segsize=1 --no-sync' });
-  change(set.spec);
-  await api.create(NAMESPACES, { metadata: { name: namespace } });
-  onTestFinished(() => api.delete(NAMESPACES, namespace));
-  await api.create(shop.in(SERVICES), service);
-  await api.create(shop.in(STATEFUL_SETS), set);
-  await until('the table is created', () => shop.sql(`create table witness (value text); ${ADD}`));
-  return shop;
-}
-
 describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => {
-  beforeAll(async () => {
-    cluster = await startCluster();
-  });
+  beforeAll(start);
 
   it('is finished by a second run after a kill at any write, and the old data stays whole', {
     timeout: 3_600_000,

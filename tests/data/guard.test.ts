@@ -54,6 +54,12 @@ it('allows one disruption at a time, from any client', async () => {
   expect([db.mostAway, db.order]).toEqual([1, ['db-2', 'db-2', 'db-1', 'db-0']]);
 });
 
+it('judges an eviction once, and not again as a deletion', async () => {
+  db = await DataWorld.start({ guard: true });
+  await db.evict('db-2');
+  expect((await db.status()).timeline.map(({ params }) => params.action)).toEqual(['Evict']);
+});
+
 it('allows one disruption after an override', async () => {
   db = await DataWorld.start({ guard: true });
   for (const name of ['db-1', 'db-2']) db.dataOf(name).lag = 20;

@@ -12,13 +12,22 @@ export async function change({ stage, insists }: Attempt, ...args: string[]): Pr
   const before = await stage.pods();
   const where = ['--kubeconfig', stage.cluster.kubeconfig, '-n', stage.kube.namespace];
   const timeout = `--timeout=${(insists ? 3 : 1) * (stage.subject.slow ? 3 : 1)}m`;
-  const error = await perdure(...args, ...where, timeout, '--yes').then(
-    () => undefined,
-    ({ stderr, killed }) =>
-      killed
-        ? Promise.reject(new Error('the command neither finished nor failed'))
-        : stderr.trim().split('\n').slice(-2).join(' '),
-  );
+  const attempt = () =>
+    perdure(...args, ...where, timeout, '--yes').then(
+      () => undefined,
+      ({ stderr, killed }) =>
+        killed
+          ? Promise.reject(new Error('the command neither finished nor failed'))
+          : stderr.trim().split('\n').slice(-2).join(' '),
+    );
+  let error = await attempt();
+  // The action before this one may have restarted a member a moment ago.
+  for (
+    let tries = 0;
+    insists && tries < 5 && error?.includes('nothing was changed') && !UNSUPPORTED.test(error);
+    tries++
+  )
+    error = await attempt();
   const remaining = (await stage.pods()).flatMap(({ metadata }) => (metadata.deletionTimestamp ? [] : metadata.uid));
   const stopped = before.flatMap(({ metadata }) => (remaining.includes(metadata.uid) ? [] : metadata.name));
   for (const name of stopped) stage.faults.paused.delete(name);

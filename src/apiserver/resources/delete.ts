@@ -18,6 +18,8 @@ type Propagation = 'Foreground' | 'Background' | 'Orphan';
 
 /** `DeleteOptions` after parsing; see `deleteOptions`. */
 export interface Deletion {
+  /** It was admitted as the creation of an Eviction. As upstream, it is not admitted again as a deletion. */
+  readonly isEviction?: boolean;
   readonly gracePeriodSeconds?: number | undefined;
   readonly propagationPolicy?: Propagation | undefined;
   readonly orphanDependents?: boolean | undefined;
@@ -186,12 +188,14 @@ async function removeOnce(
     deletion,
     warn: call.warn,
   } as const;
-  core.admission.admit(attributes);
-  core.admission.validate(attributes);
-  const heard = core.webhooks.mutate(attributes, () => {});
-  if (heard !== null) await heard;
-  const judged = core.webhooks.validate(attributes);
-  if (judged !== null) await judged;
+  if (deletion.isEviction !== true) {
+    core.admission.admit(attributes);
+    core.admission.validate(attributes);
+    const heard = core.webhooks.mutate(attributes, () => {});
+    if (heard !== null) await heard;
+    const judged = core.webhooks.validate(attributes);
+    if (judged !== null) await judged;
+  }
   if (call.kind.prefix === NAMESPACES) {
     if (old.metadata.deletionTimestamp === undefined)
       return accepted(deletion, await terminate(core, call, key, entry, deletion));

@@ -185,7 +185,7 @@ async function charge(core: Core, call: Call, entry: Entry<KubeObject>): Promise
 /** Says why, then deletes. */
 async function evictPod(core: Core, call: Call, deletion: Deletion): Promise<void> {
   if (!call.dryRun) deletion = await markDisrupted(core, call, deletion);
-  await remove(core, call, deletion);
+  await remove(core, call, { ...deletion, isEviction: true });
 }
 
 async function markDisrupted(core: Core, call: Call, deletion: Deletion): Promise<Deletion> {

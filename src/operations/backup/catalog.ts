@@ -48,9 +48,11 @@ export async function nameOf(store: BackupStore, given: string, moment?: string)
   }
   const backups = byAge((await backupsIn(store, given)).map(({ backup }) => backup));
   const namespaces = [...new Set(backups.map(({ metadata }) => metadata.namespace))];
+  const newestIn = (namespace: string | undefined): string =>
+    `${store.address(backups.find(({ metadata }) => metadata.namespace === namespace)!.metadata.name)} for ${namespace}`;
   if (namespaces.length > 1)
     throw new OperationError(
-      `${store.address('')} has backups of ${namespaces.map((namespace) => `${namespace}/${given}`).join(' and ')}: name one, such as ${store.address(backups[0]!.metadata.name)}`,
+      `${store.address('')} has backups of ${namespaces.map((namespace) => `${namespace}/${given}`).join(' and ')}: name one, such as ${namespaces.map(newestIn).join(', or ')}`,
     );
   if (new Set(backups.map(({ spec }) => spec.method === 'application')).size > 1)
     throw new OperationError(

@@ -58,3 +58,10 @@ it('warns of a replica with transactions that the primary lacks', () => {
     'db-1: it has 5 more',
   );
 });
+
+it('warns of writes that only a replica has', () => {
+  const soleCopies = { known: true, value: { count: 1, examples: ['a key'], errant: true } };
+  expect(chooseSource(members(['leader', 1], ['follower', 1, undefined, { soleCopies }])).warning).toContain(
+    'only a replica',
+  );
+});

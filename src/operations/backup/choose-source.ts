@@ -1,4 +1,5 @@
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
+import { whyUnique } from '../members/health.ts';
 import { whyDataLost } from '../members/history.ts';
 import { isEmpty, whyDiverged } from '../members/lineage.ts';
 
@@ -43,6 +44,8 @@ export function chooseSource(data: SetDataFacts): Choice {
     const verdict = follower.healthy?.why;
     if (verdict !== undefined && HAS_MORE.includes(verdict.reason))
       doubts.push(`${leader.name} may not hold the current data (${follower.name}: ${verdict.message})`);
+    else if (follower.soleCopies?.known && follower.soleCopies.value.errant && follower.soleCopies.value.count > 0)
+      doubts.push(`this backup lacks what only a replica has: ${whyUnique(follower)?.message}`);
     const why = whyDiverged(follower, data);
     if (why === null) continue;
     const doubt = `${leader.name} may not hold the current data: ${why.message}`;

@@ -78,7 +78,8 @@ export interface Run {
   readonly context: Context;
   readonly options: ChangeOptions;
   readonly journal: Journal<ChangeState>;
-  readonly restarts: ChangeResult['restarts'][number][];
+  /** `healthyAt` is monotonic. */
+  readonly restarts: (ChangeResult['restarts'][number] & { readonly healthyAt: number })[];
 }
 
 export interface Step extends PlannedStep {

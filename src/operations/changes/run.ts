@@ -153,5 +153,11 @@ export async function runChange(
       throw new OperationError('cancelled; nothing was changed');
     if (!dryRun) await carryOut(run, work, view);
   }
-  return { ...empty, ...plan, done: !dryRun, keptVolumes: run.journal.state.keptVolumes ?? [], restarts: run.restarts };
+  return {
+    ...empty,
+    ...plan,
+    done: !dryRun,
+    keptVolumes: run.journal.state.keptVolumes ?? [],
+    restarts: run.restarts.map(({ member, seconds }) => ({ member, seconds })),
+  };
 }

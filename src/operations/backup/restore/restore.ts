@@ -127,6 +127,8 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
     const corrupt = [error, (error as Error).cause].find((each) => each instanceof CorruptBackup);
     if (corrupt?.address.startsWith(stored.address) ?? (test && executions.some(({ hasJudged }) => hasJudged)))
       await recordTest(context, stored, { testFailedAt: rfc3339(context.clock.now()) }).catch(() => {});
+    if (corrupt !== undefined)
+      context.warn(`to find an earlier backup: perdure backup list ${stored.store.address('')}`);
     // The first owns the namespace of a test.
     for (const each of executions.toReversed()) {
       const undoes = await each.abort();

@@ -124,6 +124,10 @@ export async function evictMember(
     // The last attempt may have ended with a lost response.
     await release(run);
     const view = await look(run, { member: name });
+    const last = run.restarts.at(-1);
+    // Peers and clients take a moment to find a member at its new address.
+    const soakMs = last === undefined ? 0 : last.healthyAt + view.snapshot.spec.soakMs - run.context.clock.monotonic();
+    if (soakMs > 0) return pause(run.context, soakMs).then(() => `checking that ${last?.member} stays healthy`);
     const member = memberIn(view, name);
     const verdict = judge(member, view.snapshot);
     if (verdict.kind === 'refused') return verdict.why.message;

@@ -91,5 +91,6 @@ export async function restart(
   if (disruption.action !== undefined) await complete(run, 'afterStart');
   await untilHealthy(run, member);
   await run.journal.save({ disruption: undefined });
-  run.restarts.push({ member, seconds: Math.round((clock.monotonic() - stoppedAt) / 100) / 10 });
+  const healthyAt = clock.monotonic();
+  run.restarts.push({ member, healthyAt, seconds: Math.round((healthyAt - stoppedAt) / 100) / 10 });
 }
