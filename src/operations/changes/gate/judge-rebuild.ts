@@ -77,7 +77,7 @@ function whyNeededNow({ name, ordinal }: Member, snapshot: PolicySnapshot, data:
   return other === undefined ? null : oneAtATime(other);
 }
 
-export interface RebuildEvidence {
+interface RebuildEvidence {
   /** The user accepts that the member may have data that the leader lacks. */
   readonly discard: boolean;
   /** A DataPolicy has been watching the leader's identity and position. */

@@ -126,7 +126,7 @@ export async function replaceSet(run: Run, change: (manifest: KubeObject) => Kub
   // A new StatefulSet knows only one revision, so it would recreate any outdated pod with the new template.
   await waitUntil(
     run,
-    `sts/${name} is at rest`,
+    `sts/${name} is idle`,
     async () => whyBusy((await look(run, { query: false })).snapshot)?.message ?? null,
   );
   const live = await context.client.get<KubeObject>(setsOf(run), name);

@@ -14,7 +14,7 @@ const BUFFER_BYTES = 4 * 1024 * 1024;
 /** A database does not start on a volume that is all but full. */
 const MAX_FILL = 0.95;
 
-export interface Side {
+interface Side {
   readonly mover: Pick<Container, 'run' | 'text'>;
   readonly path: string;
 }

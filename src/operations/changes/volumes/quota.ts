@@ -6,7 +6,7 @@ import { parkedClaim } from '../../backup/swap/bindings.ts';
 import { whyNoNewVolumes } from '../../backup/swap/preflight.ts';
 import { type Run, refuse } from '../change.ts';
 
-export interface Demand {
+interface Demand {
   readonly storageClass: string | undefined;
   readonly bytes: number;
   readonly claims: number;
