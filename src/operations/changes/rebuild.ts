@@ -106,6 +106,7 @@ export function rebuild(options: RebuildOptions, context: OperationContext): Pro
   });
   return runChange(context, options, {
     operation: 'rebuild',
+    isRepair: true,
     command,
     plan: (run, view, earlier) => plan(run, view, options, earlier),
   });

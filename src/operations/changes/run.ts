@@ -25,6 +25,8 @@ export interface Change {
   readonly operation: string;
   /** Shown to whoever finds the change unfinished. */
   readonly command: string;
+  /** It is for a broken member, so it does not wait for one that an interrupted change left behind. */
+  readonly isRepair?: boolean;
   /** Changes nothing. `earlier`: the final state of an interrupted run of the same command. @throws OperationError */
   plan(run: Run, view: View, earlier: ChangeState | undefined): Promise<Work>;
 }
@@ -66,6 +68,7 @@ async function recover(
   context: Context,
   options: ChangeOptions,
   abandoned: FoundJournal<ChangeState>,
+  { isRepair }: Change,
 ): Promise<ChangeState> {
   const run = runOf(context, options, abandoned.state);
   const { name: step, description } = recovery(abandoned.state);
@@ -78,7 +81,8 @@ async function recover(
     await run.journal.release(true);
   }
   const { disruption } = abandoned.state;
-  if (disruption !== undefined) await awaitReturn(run, disruption);
+  if (disruption !== undefined)
+    await awaitReturn(run, { ...disruption, wasHealthy: disruption.wasHealthy && !isRepair });
   return run.journal.state;
 }
 
@@ -131,7 +135,7 @@ export async function runChange(
     const risks = ['the remaining steps can be planned only after this one'];
     return { ...empty, steps: [recovery(abandoned.state)], downtime: 'none', profile: null, risks };
   }
-  const earlier = abandoned === null ? undefined : await recover(context, options, abandoned);
+  const earlier = abandoned === null ? undefined : await recover(context, options, abandoned, change);
   await checkNoRival(context, keyOf(options));
   const run = runOf(context, options, {
     ...{ command, token: nameSuffix(context.random, 12), startedAt: rfc3339Micro(context.clock.now()), created: [] },

@@ -59,7 +59,7 @@ export async function useVolumes(options: VolumesOptions, context: OperationCont
   } = await runChange(
     context,
     { namespace, name: nameOf(kept.workload) },
-    { operation: 'use', command: commandFor('use', kept), plan: (run, view) => plan(run, view, kept) },
+    { operation: 'use', isRepair: true, command: commandFor('use', kept), plan: (run, view) => plan(run, view, kept) },
   );
   return { workload: `pod/${kept.member}`, ...(displaced && { kept: displaced }), warnings };
 }

@@ -1,0 +1,98 @@
+// Brings the pods of a recreated StatefulSet up to its manifest.
+import { deepEqual } from '../../../base/json.ts';
+import { CONTROLLER_REVISIONS, PODS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { nullIfMissing } from '../../backup/manifests.ts';
+import { detached, restoreManagers } from '../../backup/swap/objects.ts';
+import { REVISION_LABEL, revisionLabel } from '../../base/facts/pod-facts.ts';
+import type { Member } from '../../base/facts/set-facts.ts';
+import { listed } from '../../base/text.ts';
+import { inSequence, type Run, type Step, type Work } from '../change.ts';
+import { planStops } from '../gate/evict.ts';
+import { restartOrder } from '../gate/judge.ts';
+import { restart } from '../gate/restart.ts';
+import { look, type View } from '../gate/view.ts';
+import { hasOtherService, lacksClaims, restartingChanges } from './compare.ts';
+import { setsOf } from './replace.ts';
+
+/** What a member can get only by a restart. */
+async function missingFrom(
+  { pod }: Member,
+  { context, options }: Run,
+  { set, snapshot }: View,
+  wanted: KubeObject,
+): Promise<readonly string[]> {
+  if (pod === null) return [];
+  const revision = revisionLabel(pod);
+  const source =
+    revision === snapshot.facts.updateRevision
+      ? set
+      : ((
+          await context.client
+            .get({ ...CONTROLLER_REVISIONS, namespace: options.namespace }, revision)
+            .catch(nullIfMissing)
+        )?.data as KubeObject | undefined);
+  return [
+    ...(lacksClaims(pod, wanted) ? ['a new claim'] : []),
+    ...(hasOtherService(pod, wanted) ? ['serviceName'] : []),
+    ...(source === undefined ? ['the pod template'] : restartingChanges(source.spec.template, wanted.spec.template)),
+  ];
+}
+
+async function relabel(run: Run, members: readonly Member[]): Promise<void> {
+  const {
+    set,
+    snapshot: { facts },
+  } = await look(run, { query: false });
+  const labels = { ...set.spec.template.metadata.labels, [REVISION_LABEL]: facts.updateRevision };
+  for (const { name } of members)
+    await run.context.client
+      .patch({ ...PODS, namespace: facts.namespace }, name, 'merge', { metadata: { labels } })
+      .catch(nullIfMissing);
+}
+
+export async function restoreStrategy(run: Run, wanted: KubeObject): Promise<void> {
+  const {
+    context,
+    options: { name, namespace },
+  } = run;
+  const before = await context.client.get<KubeObject>(setsOf(run), name);
+  await context.client.patch(setsOf(run), name, 'merge', { spec: { updateStrategy: wanted.spec.updateStrategy } });
+  await restoreManagers(context, namespace, detached(before));
+}
+
+/** The steps run under `OnDelete`, which keeps the StatefulSet controller from restarting pods ungated. */
+export async function planPods(run: Run, view: View, wanted: KubeObject): Promise<Work> {
+  const { set, snapshot } = view;
+  const { members, updateRevision } = snapshot.facts;
+  const missing = new Map(
+    await Promise.all(members.map(async (each) => [each, await missingFrom(each, run, view, wanted)] as const)),
+  );
+  const stale = members.filter((each) => missing.get(each)!.length > 0);
+  const isNewTemplate = !deepEqual(set.spec.template, wanted.spec.template);
+  const relabelled = members.filter(
+    (each) => each.pod && !stale.includes(each) && (isNewTemplate || revisionLabel(each.pod) !== updateRevision),
+  );
+  // The controller fails on the first pod that lacks a claim, and creates no pod above it.
+  const ordered = stale.some(({ pod }) => lacksClaims(pod!, wanted)) ? stale : restartOrder(stale, snapshot);
+  const steps = ordered.map(
+    (member): Step => ({
+      name: 'restart',
+      description: `restart ${member.name} for ${listed(missing.get(member)!, 3)}`,
+      run: (within) =>
+        restart(within, member.name).catch((error: unknown) => {
+          within.context.warn(
+            'the update strategy stays OnDelete, so that no other member restarts. Run the command again, with this manifest or the old one',
+          );
+          throw error;
+        }),
+    }),
+  );
+  if (relabelled.length > 0)
+    steps.unshift({
+      name: 'relabel',
+      description: `relabel ${listed(relabelled.map(({ name }) => name))}, without a restart`,
+      run: (within) => relabel(within, relabelled),
+    });
+  return inSequence(await planStops(run, view, ordered), { steps });
+}
