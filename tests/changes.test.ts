@@ -314,7 +314,7 @@ describe('resize', () => {
 });
 
 describe('move', () => {
-  const atEviction = (verb, args) => args[2] === 'eviction';
+  const atEviction = (_verb, args) => args[2] === 'eviction';
   const atSwap = (verb, args) => verb === 'patch' && JSON.stringify(args[3]).includes('outgoing');
 
   it('takes the followers first, and switches the leader over', async () => {
@@ -485,4 +485,34 @@ it('lists claims that are scaled away, and volumes that have outlived theirs', a
     'data-db-2 Released',
   ]);
   expect(volumes[1]).toMatchObject({ usage: null, daysUntilFull: null });
+});
+
+it('takes the empty volume back from a replica that starts as a second leader', async () => {
+  await install(LEDGER);
+  const { volumeName } = (await get(CLAIMS, 'data-db-1')).spec;
+  const initialising = (context) =>
+    intercepted(async (call, _, args) => {
+      const isEmpty =
+        args[1] === 'db-1:8080' && (await context.client.get(here(CLAIMS), 'data-db-1')).spec.volumeName !== volumeName;
+      return isEmpty ? { role: 'leader', term: 1, lastIndex: 0 } : call();
+    })(context);
+  await expect(run(rebuild, { member: '1' }, initialising)).rejects.toThrow('second leader');
+  expect((await get(CLAIMS, 'data-db-1')).spec.volumeName).toBe(volumeName);
+});
+
+it('releases what a rebuild has discarded only by force', async () => {
+  await install(LEDGER);
+  const [name] = (await run(rebuild, { member: '1', discard: true })).keptVolumes;
+  await expect(run(releaseVolumes, { name })).rejects.toThrow('--force');
+});
+
+it('restarts no member of a set whose leader was changed by hand, unless its roles are vouched for', async () => {
+  await install(LEDGER);
+  database.leader = 'db-1';
+  const withoutTerms = intercepted(async (call, _, args) =>
+    args[2] === 'proxy/status' ? { ...(await call()), term: undefined } : call(),
+  );
+  const options = { storageClass: 'fast', dryRun: true };
+  await expect(run(move, options, withoutTerms)).rejects.toThrow('--trust-roles');
+  expect((await run(move, { ...options, trustRoles: true }, withoutTerms)).downtime).toBe('writes');
 });

@@ -23,7 +23,9 @@ const withShared = (command: Command): Command =>
 
 const restarting = (command: Command): Command =>
   withShared(
-    command.option('--allow-downtime', 'stop a member even if writes need it, such as the last synchronous replica'),
+    command
+      .option('--allow-downtime', 'stop a member even if writes need it, such as the last synchronous replica')
+      .option('--trust-roles', 'confirm that the members keep their roles across a restart, after a manual failover'),
   );
 
 const copying = (command: Command): Command =>

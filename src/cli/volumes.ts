@@ -29,7 +29,7 @@ export function registerVolumes(program: Command): void {
     .action(use);
   subcommand('release', 'delete kept volumes')
     .argument('<name>', NAME)
-    .option('--force', 'even if the workload that replaced them is not Ready')
+    .option('--force', 'even if they may have the only copy of some data')
     .action(release);
 }
 

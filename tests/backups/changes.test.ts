@@ -53,6 +53,7 @@ describe.skipIf(!canRun || !hasPostgres)('a change', { timeout: 3_600_000 }, () 
     const shop = await install('log', test, deletingClaims);
     await shop.save();
     await shop.write();
+    await expect(shop.run(['resize', 'sts/db', '--to', '9Mi', '--dry-run'])).rejects.toThrow('would fill');
     await shop.run(['resize', 'sts/db', '--to', '900Mi']);
     const logged = await shop.write();
     await shop.run(['backup', 'sts/db', shop.store, '--log']);

@@ -157,6 +157,10 @@ export function releaseVolumes(
       throw new OperationError(
         `a swap of the volumes of ${workload} is unfinished. Run that command again, or undo it: ${commandFor('use', unfinished.outgoing)}`,
       );
+    if (set.mayHaveMore && !options.force)
+      throw new OperationError(
+        `${set.member} was rebuilt with --discard, so ${options.name} may have data that ${workload} lacks. To delete it anyway, pass --force`,
+      );
     const doubt = await whyUnproven(context, set, abandoned);
     if (doubt && !options.force)
       throw new OperationError(

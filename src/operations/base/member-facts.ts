@@ -164,7 +164,7 @@ export interface MemberFacts extends SafetyFacts {
   readonly at: number;
   /** Why the query failed. */
   readonly silent?: string;
-  /** Its own port or socket refused the connection. */
+  /** Its own port or socket refused the connection, or its supervisor reports it stopped. */
   readonly listening?: false;
 }
 

@@ -21,6 +21,8 @@ export interface ChangeOptions {
   readonly timeoutMs?: number | undefined;
   /** Stops a member even if the database is unavailable without it. It never allows a loss of data. */
   readonly allowDowntime?: boolean | undefined;
+  /** Vouches that the members keep their roles across a restart, although the leader was chosen outside the set. */
+  readonly trustRoles?: boolean | undefined;
 }
 
 export interface ChangePlan {

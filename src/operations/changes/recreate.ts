@@ -63,8 +63,12 @@ async function serviceRisks(
   const { items: services } = await context.client.list<KubeObject>({ ...SERVICES, namespace });
   const { serviceName } = wanted.spec;
   const isRenamed = serviceName !== set.spec.serviceName;
-  if (isRenamed && serviceName && !services.some((each) => nameOf(each) === serviceName))
-    refuse(`create the Service ${serviceName} first`);
+  const governs = (each: KubeObject): boolean =>
+    nameOf(each) === serviceName &&
+    each.spec.selector &&
+    selects({ matchLabels: each.spec.selector }, wanted.spec.template.metadata.labels);
+  if (isRenamed && serviceName && !services.some(governs))
+    refuse(`create the Service ${serviceName} first, with a selector for these pods`);
   const [had, gets] = [set, wanted].map(({ spec }) => spec.template.metadata.labels);
   const losing = services.filter(({ spec: { selector: matchLabels = {} } }) => {
     const own = { matchLabels: Object.fromEntries(Object.entries<string>(matchLabels).filter(([key]) => key in had)) };

@@ -68,7 +68,7 @@ async function plan(run: Run, view: View, options: ResizeOptions): Promise<Work>
   }
   return inSequence(
     await planGrowth(run, view, growing, size),
-    await planMoves(run, view, moving, options, `a volume of ${size}`),
+    await planMoves(run, view, moving, options, `a ${options.move ? 'new' : 'smaller'} volume of ${size}`),
     await planTemplates(run, view, templates, { size }),
   );
 }

@@ -5,22 +5,13 @@ import { checkWhole } from '../backup/swap/swap.ts';
 import { commandFor, setName, setsIn, type VolumeSet } from '../backup/swap/volume-set.ts';
 import { contextOf, type OperationContext } from '../base/context.ts';
 import { listed } from '../base/text.ts';
-import { health } from '../policy/reasons.ts';
 import { reportOf, whyUnavailable, whyUnhealthy } from '../policy/snapshot.ts';
 import { inSequence, memberOf, NO_WORK, type Run, refuse, type Step, type Work } from './change.ts';
-import { type Gate, planStops } from './gate/evict.ts';
-import { verdictFrom } from './gate/judge.ts';
+import { planStops } from './gate/evict.ts';
 import type { View } from './gate/view.ts';
 import { runChange } from './run.ts';
-import { restartOnVolumes } from './volumes/restart-on.ts';
+import { gateBackTo, restartOnVolumes } from './volumes/restart-on.ts';
 import { checkSwap } from './volumes/swap.ts';
-
-/** The member has never been healthy on its present volumes, and they are kept, so their state does not hold it. */
-const GATE: Gate = {
-  judge: ({ name, pod }, snapshot) =>
-    verdictFrom(pod === null ? health.PodMissing({ member: name }) : snapshot.claimsAtRisk?.[name]),
-  answers: ['ReadyButStateUnknown', 'RunningButStateUnknown', 'MemberRecovering', 'IdentityDiffers'],
-};
 
 async function plan(run: Run, view: View, kept: VolumeSet): Promise<Work> {
   const { snapshot, set } = view;
@@ -30,7 +21,7 @@ async function plan(run: Run, view: View, kept: VolumeSet): Promise<Work> {
   const parked = parkedBindings(kept).map(({ claim }) => nameOf(claim));
   // A leader that is Ready takes writes, however healthy it is.
   const serves = whyUnavailable(member, snapshot) === null && reportOf(member.name, snapshot)?.role !== 'follower';
-  if (kept.isOutdated || serves || whyUnhealthy(member, snapshot) === null)
+  if (kept.isOutdated || (serves && !kept.isRebuilt) || whyUnhealthy(member, snapshot) === null)
     refuse(
       `${member.name} has served from its present volumes, so ${setName(kept)} lacks later writes. Use perdure move to go back with the current data, or mount ${listed(parked)} to read the old files`,
     );
@@ -39,9 +30,10 @@ async function plan(run: Run, view: View, kept: VolumeSet): Promise<Work> {
   const reason = `replaced by ${setName(kept)}`;
   const step: Step = {
     ...{ name: 'swap', description: `restart ${member.name} on ${setName(kept)}` },
-    run: (within) => restartOnVolumes(within, { set, member: member.name, incoming: kept, reason, gate: GATE }),
+    run: (within) =>
+      restartOnVolumes(within, { set, member: member.name, incoming: kept, reason, gate: gateBackTo(kept) }),
   };
-  return inSequence(await planStops(run, view, [member], GATE), { steps: [step] });
+  return inSequence(await planStops(run, view, [member], gateBackTo(kept)), { steps: [step] });
 }
 
 /**

@@ -28,6 +28,8 @@ export interface VolumeSet {
   readonly member?: string;
   /** That member got empty volumes instead. */
   readonly isRebuilt?: boolean;
+  /** It was not proved that the database has all that these volumes have. */
+  readonly mayHaveMore?: boolean | undefined;
   /** That member has since been healthy on other volumes. */
   readonly isOutdated?: boolean;
   /** Of the workload that ran on it. Absent if none existed. */

@@ -10,6 +10,8 @@ import { waitUntil } from '../wait.ts';
 import { databaseOf, hasPolicy, look, type View } from './view.ts';
 
 const ELECTION_MS = 60_000;
+/** A request that returned an error may have taken effect all the same. */
+const AFTER_ERROR_MS = 15_000;
 
 /** Waits until exactly one other member leads. */
 export const untilSucceeded = (run: Run, from: string, error?: string): Promise<void> =>
@@ -22,7 +24,7 @@ export const untilSucceeded = (run: Run, from: string, error?: string): Promise<
         ? null
         : (error ?? 'the database has not changed its leader yet');
     },
-    ELECTION_MS,
+    error === undefined ? ELECTION_MS : AFTER_ERROR_MS,
   );
 
 export async function requestSwitchover(run: Run, view: View, switchover: Switchover): Promise<void> {

@@ -12,7 +12,7 @@ import { type Run, refuse, type Work } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { advance, requestSwitchover } from './actions.ts';
 import { hold, release } from './hold.ts';
-import { downtimeOf, type Judge, judgeRestart, whyNotBack } from './judge.ts';
+import { downtimeOf, type Judge, judgeRestart, whyNotBack, whyRolesMayRevert } from './judge.ts';
 import { look, memberIn, type View } from './view.ts';
 
 const MAX_SWITCHOVERS = 3;
@@ -26,7 +26,16 @@ export interface Gate {
   readonly judge?: Judge;
   /** The refusals of a DataPolicy that `judge` has answered with evidence of its own. They are overridden. */
   readonly answers?: readonly string[];
+  /** The member is not expected to become healthy. */
+  readonly staysBroken?: boolean;
 }
+
+const usualJudge =
+  ({ options }: Run): Judge =>
+  (member, snapshot) => {
+    const why = options.trustRoles ? null : whyRolesMayRevert(snapshot);
+    return why === null ? judgeRestart(member, snapshot) : { kind: 'refused', why };
+  };
 
 /** The refusal, or null. `reason` is a DataPolicy's. */
 function evict(
@@ -50,7 +59,7 @@ function evict(
   );
 }
 
-async function obstacleTo(run: Run, view: View, name: string, { judge = judgeRestart, answers = [] }: Gate) {
+async function obstacleTo(run: Run, view: View, name: string, { judge = usualJudge(run), answers = [] }: Gate) {
   const member = memberIn(view, name);
   const verdict = judge(member, view.snapshot);
   const why = verdict.kind === 'refused' ? verdict.why : await evict(run, member.pod!, true);
@@ -115,7 +124,7 @@ async function recordDisruption(run: Run, member: Member, { snapshot }: View): P
 export async function evictMember(
   run: Run,
   name: string,
-  { judge = judgeRestart, answers = [] }: Gate,
+  { judge = usualJudge(run), answers = [] }: Gate,
   holds: boolean,
 ): Promise<void> {
   const { journal } = run;

@@ -13,7 +13,8 @@ function outcome(scene, evidence, ordinal = 2) {
 
 it.each([
   ['a healthy follower', {}, 'yes', 'yes'],
-  ['a crashed follower', { reports: { 2: CRASHED }, unready: [2] }, 'yes', 'yes'],
+  ['a crashed follower', { reports: { 2: CRASHED }, unready: [2] }, 'RebuildDiscards', 'yes'],
+  ['a follower without a link', { reports: { 2: CUT } }, 'yes', 'yes'],
   ['one of two followers without a link', { reports: { 1: CUT, 2: CUT } }, 'RebuildUnproven', 'yes'],
   ['a follower that is ahead', { reports: { 2: { ...CUT, received: 90, ahead: 40 } } }, 'RebuildDiscards', 'yes'],
   ['a follower of an older term', { reports: { 2: { ...CUT, term: 1 } } }, 'RebuildDiscards', 'yes'],
@@ -50,6 +51,7 @@ it.each([
     'RebuildOutOfOrder',
     'RebuildOutOfOrder',
   ],
+  ['a MariaDB replica', { profile: { ...KINDS.replicated, name: 'mariadb' } }, 'RebuildFromLog', 'RebuildFromLog'],
   ['a voter', { profile: KINDS.quorum }, 'RebuildUnsupported', 'RebuildUnsupported'],
 ])('%s', (_, scene, plain, discarding) => {
   expect([outcome(scene, {}), outcome(scene, { discard: true })]).toEqual([plain, discarding]);
@@ -63,4 +65,13 @@ it('takes the history of a DataPolicy as evidence, both ways', () => {
 
 it('never empties the leader', () => {
   expect(outcome({}, { discard: true }, 0)).toBe('RebuildOfLeader');
+});
+
+it('does not empty the member that a set with fixed roles initialises', () => {
+  const follower = { role: 'follower', link: { upstream: 'web-1' } };
+  const reports = [follower, { role: 'leader' }, follower];
+  expect([outcome({ reports }, {}, 0), outcome({ reports, profile: KINDS.switching }, {}, 0)]).toEqual([
+    'RebuildOfFirst',
+    'yes',
+  ]);
 });

@@ -1,29 +1,32 @@
-// Whether a member may lose its data, because another member is proved to have it.
-import { isReady } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { MemberFacts, SetDataFacts } from '../../base/member-facts.ts';
 import { type Reason, reasons } from '../../base/reason.ts';
+import { detail } from '../../base/text.ts';
 import { whyUnique } from '../../members/health.ts';
 import { isEmpty, leaderOf, newestTerm, whyDiverged } from '../../members/lineage.ts';
 import { whyCommitsNeed } from '../../members/may-stop.ts';
 import { trouble } from '../../members/reasons.ts';
-import { responds } from '../../members/verdicts.ts';
+import { errorOf, responds } from '../../members/verdicts.ts';
 import { databaseGate, withoutProfile } from '../../policy/data-gates.ts';
 import { gate, health, oneAtATime, unlessDowntimeAllowed } from '../../policy/reasons.ts';
 import { allMembers } from '../../policy/sets.ts';
 import { type PolicySnapshot, reportOf, whyUnhealthy } from '../../policy/snapshot.ts';
-import { type Judge, judgeRestart, verdictFrom, whyBusy } from './judge.ts';
+import { type Judge, judgeRestart, verdictFrom, whyBusy, whyRolesMayRevert } from './judge.ts';
 
 const FORCE = 'To rebuild it anyway, pass --discard; its old volume is kept';
 
 const rebuilding = reasons({
   RebuildUnsupported: (p: { profile: string }) =>
     `an empty ${p.profile} member does not rejoin by itself. Replace it with the database's own tools`,
+  RebuildFromLog: (_: Record<string, never>) =>
+    'an empty replica does not rejoin by itself with all data: it gets only what the binary logs still have. Seed it from a dump or a clone',
   RebuildOfLeader: (_: Record<string, never>) => 'it is the leader. Switch over first',
   RebuildFromEmpty: (p: { leader: string }) => `the leader ${p.leader} is empty, so this member may have the only copy`,
   RebuildDiscards: (p: { cause: string }) => `it may have data that the leader lacks: ${p.cause}. ${FORCE}`,
   RebuildUnproven: (p: { leader: string }) =>
     `it does not replicate, and neither another replica nor a DataPolicy confirms that ${p.leader} has all the data. ${FORCE}`,
+  RebuildOfFirst: (_: Record<string, never>) =>
+    'nothing elects the leader of this set, so its first member would start a new, empty database. Copy the data to it by hand',
   RebuildOutOfOrder: (p: { member: string }) =>
     `with OrderedReady, its pod is not created again while ${p.member} is not Ready. Repair that member first`,
 });
@@ -46,15 +49,17 @@ function whyUnproven(
   const { name, term } = report;
   if (data.history?.some(({ survivors }) => survivors?.includes(name)))
     return rebuilding.RebuildDiscards({ cause: gate.MayHoldLostData({}).message });
-  if (responds(report)) {
-    const latestTerm = newestTerm(data.members);
-    const outdated =
-      term !== null && term < latestTerm ? trouble.MemberTermOutdated({ member: name, term, latestTerm }) : null;
-    const cause = whyDiverged(report, data) ?? whyUnique(report) ?? outdated;
-    if (cause !== null) return rebuilding.RebuildDiscards({ cause: cause.message });
-    if (isFollowing(report) || whyUnhealthy(member, snapshot) === null) return null;
-  } else if (isReady(member.pod!))
-    return rebuilding.RebuildDiscards({ cause: `it is Ready, but does not report its state (${report.silent})` });
+  // Healthy followers prove nothing here: they copy a leader that has lost its data, and this member may have led on its own.
+  if (!responds(report))
+    return rebuilding.RebuildDiscards({
+      cause: `it does not answer, so its data was not examined${detail(errorOf(report).error)}`,
+    });
+  const latestTerm = newestTerm(data.members);
+  const outdated =
+    term !== null && term < latestTerm ? trouble.MemberTermOutdated({ member: name, term, latestTerm }) : null;
+  const cause = whyDiverged(report, data) ?? whyUnique(report) ?? outdated;
+  if (cause !== null) return rebuilding.RebuildDiscards({ cause: cause.message });
+  if (isFollowing(report) || whyUnhealthy(member, snapshot) === null) return null;
   // A leader that was rewound overtakes a stopped follower, so a lower position is no proof.
   const isConfirmed = allMembers(snapshot).some(
     (each) => ![name, leader.name].includes(each.name) && whyUnhealthy(each, snapshot) === null,
@@ -96,10 +101,12 @@ function whyNotRebuild(
   if (pod === null || pod.metadata.deletionTimestamp) return health.PodMissing({ member: name });
   if (data === null || report === undefined) return trouble.NoLeader({});
   if (!rejoinsEmpty(data)) return rebuilding.RebuildUnsupported({ profile: data.profile });
+  if (['mysql', 'mariadb'].includes(data.profile)) return rebuilding.RebuildFromLog({});
   const leader = leaderOf(report, data);
   const closed = databaseGate(snapshot) ?? snapshot.claimsAtRisk?.[name];
   if (closed || leader === undefined) return closed ?? trouble.NoLeader({});
   if (leader === report) return rebuilding.RebuildOfLeader({});
+  if (member === snapshot.facts.members[0] && whyRolesMayRevert(snapshot)) return rebuilding.RebuildOfFirst({});
   const source = allMembers(snapshot).find((each) => each.name === leader.name);
   const unfit = source === undefined ? whyBusy(snapshot) : whyUnhealthy(source, snapshot);
   if (unfit !== null) return unfit;

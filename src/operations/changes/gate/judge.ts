@@ -20,6 +20,22 @@ const busy = reasons({
   ScaleDownUnfinished: (p: { name: string }) => `sts/${p.name} is being scaled down`,
 });
 
+const roles = reasons({
+  RolesChangedByHand: (p: { leader: string; first: string }) =>
+    `${p.leader} leads instead of ${p.first}, and this set holds no elections, so a restart may bring the former roles back and leave two leaders. If the members keep their roles across a restart, pass --trust-roles`,
+});
+
+/** Start-up scripts commonly make the first member the leader, whatever has happened since. */
+export function whyRolesMayRevert(snapshot: PolicySnapshot): Reason | null {
+  const { data, facts } = snapshot;
+  const [first = '', ...rest] = facts.members.map(({ name }) => name);
+  const [leader = '', second] = leadersOf(snapshot);
+  const isElected = data?.votes || data?.verdicts || canSwitchOver(leader, snapshot);
+  return !isElected && second === undefined && rest.includes(leader)
+    ? roles.RolesChangedByHand({ leader, first })
+    : null;
+}
+
 export type Judge = (member: Member, snapshot: PolicySnapshot) => Verdict;
 
 export const verdictFrom = (why: Reason | null | undefined): Verdict =>

@@ -4,6 +4,8 @@ import { unlessForbidden } from '../../backup/manifests.ts';
 import { setsIn, updateSet } from '../../backup/swap/volume-set.ts';
 import { OperationError } from '../../base/context.ts';
 import { conditionOf, containersOf, isReady } from '../../base/facts/pod-facts.ts';
+import { whySplit } from '../../members/health.ts';
+import { leadersOf } from '../../policy/snapshot.ts';
 import type { Disruption, Run } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { complete } from './actions.ts';
@@ -13,11 +15,16 @@ import { whyNotBack } from './judge.ts';
 import { look, memberIn } from './view.ts';
 
 const MAX_CRASHES = 4;
+/** Some replicas start as leaders, and are told whom to follow by a sidecar or a Sentinel. */
+const SECOND_LEADER_MS = 30_000;
 /** Long enough for an autoscaler to add a node. */
 const UNSCHEDULABLE_MS = 3 * 60_000;
 
 /** The member's new pod fits on no node, so it has not touched its volumes. */
 export class Unschedulable extends OperationError {}
+
+/** The member has come back as a second leader. */
+export class SecondLeader extends OperationError {}
 
 async function untilPodIs(run: Run, name: string, state: 'running' | 'Ready'): Promise<void> {
   const advice = `See: perdure why pod/${name} -n ${run.options.namespace}`;
@@ -39,10 +46,18 @@ async function untilPodIs(run: Run, name: string, state: 'running' | 'Ready'): P
 
 /** Waits for a member. Its former volumes are outdated from then on. */
 export async function untilHealthy(run: Run, name: string): Promise<void> {
+  const { clock } = run.context;
+  let splitAt: number | undefined;
   await waitUntil(run, `${name} is healthy`, async () => {
     await untilPodIs(run, name, 'Ready');
     const view = await look(run);
-    return whyNotBack(memberIn(view, name), view.snapshot)?.message ?? null;
+    const why = whyNotBack(memberIn(view, name), view.snapshot);
+    const { data } = view.snapshot;
+    splitAt =
+      data && whySplit(data) && leadersOf(view.snapshot).includes(name) ? (splitAt ?? clock.monotonic()) : undefined;
+    if (splitAt !== undefined && clock.monotonic() - splitAt > SECOND_LEADER_MS)
+      throw new SecondLeader(`${name} has started as a second leader`);
+    return why?.message ?? null;
   });
   for (const kept of (await setsIn(run.context, run.options.namespace).catch(unlessForbidden)) ?? [])
     if (kept.member === name && !kept.isOutdated) await updateSet(run.context, { ...kept, isOutdated: true });
@@ -86,6 +101,7 @@ export async function restart(
     await whileDown();
     await release(run);
   }
+  if (gate.staysBroken) return;
   await untilPodIs(run, member, 'running');
   const disruption = run.journal.state.disruption!;
   if (disruption.action !== undefined) await complete(run, 'afterStart');

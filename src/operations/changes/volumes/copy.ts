@@ -6,13 +6,12 @@ import { type Context, OperationError } from '../../base/context.ts';
 import { compact } from '../../databases/shell/script.ts';
 import { bytesText } from '../../why/messages.ts';
 import SCRIPT from './copy.sh?raw' with { type: 'text' };
+import { whyTooFull } from './room.ts';
 
 const MAX_LIVE_PASSES = 4;
 /** A pass this small leaves little for the downtime. */
 const SMALL_BYTES = 32 * 1024 * 1024;
 const BUFFER_BYTES = 4 * 1024 * 1024;
-/** A database does not start on a volume that is all but full. */
-const MAX_FILL = 0.95;
 
 interface Side {
   readonly mover: Pick<Container, 'run' | 'text'>;
@@ -71,11 +70,8 @@ async function pass(context: Context, copy: Copy, mode: 'live' | 'exact'): Promi
 /** `capacity`: what the new claim may hold, which not every file system enforces. @throws OperationError */
 export async function checkRoom({ claim, from, to }: Copy, capacity: number): Promise<void> {
   const [used, free] = await Promise.all([measure(from, 'used'), measure(to, 'free')]);
-  const room = Math.min(free, capacity);
-  if (used > room * MAX_FILL)
-    throw new OperationError(
-      `claim ${claim} holds ${bytesText(used)}, which would fill more than ${MAX_FILL * 100}% of the ${bytesText(room)} on its new volume`,
-    );
+  const why = whyTooFull(claim, used, Math.min(free, capacity));
+  if (why !== undefined) throw new OperationError(why);
 }
 
 /** Copies while the member writes, for as long as each pass halves what is left. */

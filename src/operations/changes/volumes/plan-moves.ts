@@ -11,6 +11,7 @@ import { restartOrder } from '../gate/judge.ts';
 import { memberIn, type View } from '../gate/view.ts';
 import { checkNewClaims } from './quota.ts';
 import { type CopyOptions, isExclusive, type Relocation, relocate } from './relocate.ts';
+import { checkFits } from './room.ts';
 import { checkSwap, KEEPS_VOLUMES } from './swap.ts';
 
 export interface Storage {
@@ -59,6 +60,8 @@ export async function planMoves(
     relocations.flatMap(({ claims }) => claims),
   );
   for (const { member, claims } of relocations) await checkSwap(run, memberIn(view, member), claims.map(nameOf));
+  for (const { member, claims } of relocations)
+    for (const claim of claims) await checkFits(run, memberIn(view, member).pod!, claim);
   const asRoot = await new Movers(run, view.snapshot.facts.set, options, null)
     .admit()
     .catch((error: Error) => refuse(error.message));

@@ -1,10 +1,12 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import { commandFor, setName, type VolumeSet } from '../../backup/swap/volume-set.ts';
 import { OperationError } from '../../base/context.ts';
+import { health } from '../../policy/reasons.ts';
 import type { Run } from '../change.ts';
 import type { Gate } from '../gate/evict.ts';
 import { heldPod } from '../gate/hold.ts';
-import { restart, Unschedulable } from '../gate/restart.ts';
+import { verdictFrom } from '../gate/judge.ts';
+import { restart, SecondLeader, Unschedulable } from '../gate/restart.ts';
 import { swapMember } from './swap.ts';
 
 interface Exchange {
@@ -13,24 +15,40 @@ interface Exchange {
   readonly incoming: Pick<VolumeSet, 'id' | 'bindings'>;
   /** Recorded with the volumes that are kept. */
   readonly reason: string;
+  readonly mayHaveMore?: boolean;
   readonly gate?: Gate;
 }
 
-/** A member that has run on its new volumes may have taken writes, so only one that never got a node returns unasked. */
+/** For a member that has never been healthy on its present volumes. They are kept, so their state does not hold it. */
+export const gateBackTo = ({ isRebuilt = false }: VolumeSet): Gate => ({
+  judge: ({ name, pod }, snapshot) =>
+    verdictFrom(pod === null ? health.PodMissing({ member: name }) : snapshot.claimsAtRisk?.[name]),
+  answers: [
+    'ReadyButStateUnknown',
+    'RunningButStateUnknown',
+    'MemberRecovering',
+    'IdentityDiffers',
+    'DivergedWrites',
+    'MultipleLeaders',
+  ],
+  staysBroken: isRebuilt,
+});
+
+/** A member that has run on a copy may have taken writes, so only one that never got a node returns unasked. */
 const returnUnscheduled = (run: Run, { set, member }: Exchange, kept: VolumeSet): Promise<void> =>
   restart(run, member, {}, async () => {
     if ((await heldPod(run))?.spec.nodeName)
       throw new OperationError(`${member} got a node late, and stays on its new volumes`);
-    await swapMember(run, set, member, kept, `${member} could not be scheduled with them`);
+    await swapMember(run, set, member, kept, { reason: `${member} could not be scheduled with them` });
   });
 
 /** Restarts a member on other volumes. `beforeSwap` runs while it is down. */
 export async function restartOnVolumes(run: Run, exchange: Exchange, beforeSwap?: () => Promise<void>): Promise<void> {
-  const { set, member, incoming, reason, gate } = exchange;
+  const { set, member, incoming, reason, mayHaveMore, gate } = exchange;
   let kept: VolumeSet | undefined;
   await restart(run, member, gate, async () => {
     await beforeSwap?.();
-    kept = await swapMember(run, set, member, incoming, reason);
+    kept = await swapMember(run, set, member, incoming, { reason, mayHaveMore });
   }).catch(async (error: Error) => {
     if (!kept?.bindings.some(({ volume }) => volume)) throw error;
     if (error instanceof Unschedulable && run.journal.state.disruption?.wasHealthy) {
@@ -38,6 +56,10 @@ export async function restartOnVolumes(run: Run, exchange: Exchange, beforeSwap?
       throw new OperationError(
         `${error.message}\nIt runs on its old volumes again. To see the unused ones: perdure volumes kept -n ${kept.namespace}`,
       );
+    }
+    if (error instanceof SecondLeader && kept.isRebuilt) {
+      await restartOnVolumes(run, { set, member, incoming: kept, gate: gateBackTo(kept), reason: error.message });
+      throw new OperationError(`${error.message}, instead of copying the data. It has its old volumes again`);
     }
     run.context.warn(
       `${member} has its new volumes. The old ones are kept as ${setName(kept)}; to go back: ${commandFor('use', kept)}`,

@@ -62,7 +62,7 @@ export async function swapMember(
   workload: KubeObject,
   member: string,
   { id, bindings }: Pick<VolumeSet, 'id' | 'bindings'>,
-  reason: string,
+  details: Pick<VolumeSet, 'reason' | 'mayHaveMore'>,
 ): Promise<VolumeSet> {
   const { context, options, journal } = run;
   const names = bindings.map(({ claim }) => nameOf(claim));
@@ -74,7 +74,7 @@ export async function swapMember(
   await checkClaims(run, member, names);
   await untilStopped(run, member);
   const common = {
-    ...{ namespace: options.namespace, createdAt: rfc3339Micro(context.clock.now()), member, reason },
+    ...{ namespace: options.namespace, createdAt: rfc3339Micro(context.clock.now()), member, ...details },
     ...{ workload: detached(workload), templates: [], objects: [] },
   };
   const outgoing = {

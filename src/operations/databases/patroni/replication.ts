@@ -21,6 +21,8 @@ import {
 interface Status {
   readonly role?: string;
   readonly state?: string;
+  /** Maintenance mode. */
+  readonly pause?: boolean;
   /** Since Patroni 3.0.4, and only while it streams or restores from the archive. */
   readonly replication_state?: string;
   readonly xlog?: { readonly paused?: boolean };
@@ -34,6 +36,14 @@ interface Config {
   readonly synchronous_mode_strict?: unknown;
   readonly postgresql?: { readonly parameters?: { readonly synchronous_standby_names?: string } };
 }
+
+const WITHOUT_SERVER = /^(stopped|crashed|creating replica|(start|restart|initdb|custom bootstrap) failed.*)$/;
+const inMaintenance = () =>
+  reason(
+    'PatroniPaused',
+    {},
+    () => 'Patroni is paused, and would not start PostgreSQL again. Run patronictl resume first',
+  );
 
 const statusOf = ({ answers }: Responses): Status => answers[0] as Status;
 const leads = ({ role = '' }: Status): boolean => ['primary', 'master', 'standby_leader'].includes(role);
@@ -77,15 +87,18 @@ export function derive(own: Responses, all: readonly Responses[]): Report {
       role: null,
       writes: null,
       commit: null,
+      ...(WITHOUT_SERVER.test(state) && { listening: false }),
       healthy: unless(reason('PatroniNotRunning', { state }, (p) => `its PostgreSQL is in state "${p.state}"`)),
     };
-  if (!leads(status)) return { link: linkOf(own, all) };
+  const maintenance = status.pause === true && { mayStop: unless(inMaintenance()) };
+  if (!leads(status)) return { link: linkOf(own, all), ...maintenance };
   const [, config, text] = own.answers;
   const parsed: unknown = typeof text === 'string' && /^\{.*\]\}\s*$/s.test(text) ? JSON.parse(text) : undefined;
   const row = isRow(parsed) ? parsed : undefined;
   const paused = all.filter((each) => statusOf(each).xlog?.paused);
   const hasConfig = isRecord(config) && !(config instanceof Error);
   return {
+    ...maintenance,
     ...(row && hazardsOf(own.peer.name, row)),
     ...(row?.directory && { directory: row.directory }),
     writes: row

@@ -1,0 +1,38 @@
+import { quantityValue } from '../../../base/quantity.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { nameOf } from '../../backup/swap/objects.ts';
+import type { Pod } from '../../base/observed.ts';
+import { shell } from '../../databases/shell/script.ts';
+import { memberTransport } from '../../members/index.ts';
+import { bytesText } from '../../why/messages.ts';
+import { type Run, refuse } from '../change.ts';
+
+/** A database does not start on a volume that is all but full. */
+const MAX_PERCENT = 95;
+const MEASURE_MS = 30_000;
+
+export const whyTooFull = (claim: string, used: number, room: number): string | undefined =>
+  100 * used > MAX_PERCENT * room
+    ? `claim ${claim} holds ${bytesText(used)}, which would fill more than ${MAX_PERCENT}% of the ${bytesText(room)} on its new volume`
+    : undefined;
+
+/** Asks the member itself, so that a plan can refuse. Where that does not work, the mover's check remains. @throws OperationError */
+export async function checkFits({ context: { client, clock } }: Run, pod: Pod, claim: KubeObject): Promise<void> {
+  const volume = pod.spec.volumes?.find(
+    ({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === nameOf(claim),
+  );
+  const [mount] = pod.spec.containers.flatMap(({ name: container, volumeMounts = [] }) =>
+    volumeMounts.flatMap(({ name, mountPath }) => (name === volume?.name ? { container, mountPath } : [])),
+  );
+  if (mount === undefined) return;
+  const command = shell(['du -skx "$1" 2>/dev/null || :'], mount.mountPath);
+  const printed = await memberTransport(client, clock)
+    .exec(pod, mount.container, command, MEASURE_MS)
+    .catch(() => '');
+  const why = whyTooFull(
+    nameOf(claim),
+    1024 * Number.parseInt(printed, 10),
+    quantityValue(claim.spec.resources.requests.storage),
+  );
+  if (why !== undefined) refuse(why);
+}
