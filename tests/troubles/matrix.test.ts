@@ -1,4 +1,5 @@
 // Puts real databases into trouble, attempts every action, and lets the database's own client judge. See CONTRIBUTING.md.
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import type { HttpClient } from '../../src/client/http.ts';
 import { STORAGE_CLASSES } from '../../src/client/resources.ts';
@@ -10,6 +11,8 @@ import { selectedActions, selection } from './selection.ts';
 import { Stage } from './stage.ts';
 import { Tally } from './tally.ts';
 
+const PASSED = process.env.PERDURE_PASSED;
+const passedBefore = PASSED && existsSync(PASSED) ? readFileSync(PASSED, 'utf8').split('\n') : [];
 const actions = selectedActions();
 const selected = selection().map((each) => ({ ...each, images: each.subject.install() }));
 
@@ -38,7 +41,14 @@ describe.skipIf(!kubectl || process.getuid() !== 0)('databases in trouble', () =
       const tally = new Tally(subject.name);
       counts[subject.name] = tally.counts;
       const run = new Run(subject, () => new Stage(cluster, api, subject), tally);
-      for (const row of rows) await run.row(row, actions);
+      for (const row of rows) {
+        const key = `${subject.name} ${row} ${actions}`;
+        if (passedBefore.includes(key)) continue;
+        const incomplete = () => tally.counts.failed + tally.counts['not run'];
+        const before = incomplete();
+        await run.row(row, actions);
+        if (PASSED && incomplete() === before) appendFileSync(PASSED, `${key}\n`);
+      }
       await run.discard();
       expect(tally.failures).toEqual([]);
     });

@@ -178,7 +178,12 @@ export class Run {
     try {
       await stage.faults.heal();
       if (isRolling) await until('the repair succeeds', async () => void (await repair?.()));
-      else await repair?.();
+      else
+        await repair?.().catch((error) =>
+          /container not found/.test(error.message)
+            ? until('the repair reaches its member', async () => void (await repair()))
+            : Promise.reject(error),
+        );
       await stage.healthy();
       if (row === 'healthy')
         return await until('the policy is at rest', async () => (await stage.status()).phase === 'Settled');

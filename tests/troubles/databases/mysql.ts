@@ -57,7 +57,7 @@ function subjectOf(name: string, dialect: Dialect): Omit<Subject, 'image' | 'ins
       ),
     leader: theOneThat(async (s, pod) => (await sql(s, pod, 'SELECT @@read_only')) === '0'),
     read: async (s, pod) => lines(await sql(s, pod, 'SELECT n FROM trial.numbers')),
-    inBackup: (n) => `(${n})`,
+    inBackup: (n) => `('${n}')`,
     troubles: {
       async 'stopped-link'(s, { replica }) {
         await sql(s, replica, 'STOP REPLICA IO_THREAD');
