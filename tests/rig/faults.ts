@@ -42,7 +42,11 @@ export class Faults {
     const db = this.#db;
     const setHook = (pod: string) =>
       db.api.patch(db.in(CONFIG_MAPS), HOOK, 'merge', { data: { HOOK_POD: pod, HOOK_SCRIPT: script } });
-    const { metadata, spec } = await until(`${name} exists`, () => db.pod(name));
+    // A pod that is still starting would run the script too.
+    const { metadata, spec } = await until(`${name} is past its start hook`, async () => {
+      const pod = await db.pod(name);
+      return pod.status.initContainerStatuses.some((each) => each.name === HOOK && each.state.terminated) && pod;
+    });
     await setHook(name);
     const node = [`--as=system:node:${spec.nodeName}`, '--as-group=system:masters'];
     await db.kube.ok(['delete', 'pod', name, '--wait=false', '--grace-period=10', ...node]);
