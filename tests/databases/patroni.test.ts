@@ -199,8 +199,10 @@ describe.skipIf(kubectl === undefined || lacks !== '')(`Patroni in three zones, 
     for (const job of ['backup', 'backup-log', 'restore-test']) {
       await kube.ok(['create', 'job', `--from=cronjob/${job}`, job]);
       await eventually(() => field(kube, `job ${job}`, '.status.conditions')).toMatch(/Complete|Failed/);
+      // Patroni needs the API server, so its restore test warns of those ports.
+      const log = (await kube.ok(['logs', `job/${job}`])).replace(/^! .* open for the API server$/m, '');
       // The volume with the socket is not saved, so the backup does not claim to have all data.
-      expect(await kube.ok(['logs', `job/${job}`])).toMatch(/^[^!]*(database contents|the log) until \d[^!]*$/);
+      expect(log).toMatch(/^[^!]*(database contents|the log) until \d[^!]*$/);
     }
     expect(JSON.parse(await field(kube, 'restores', '.items[0].status'))).toMatchObject({
       phase: 'Succeeded',
