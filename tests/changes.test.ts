@@ -365,6 +365,18 @@ describe('move', () => {
     expect(mostDown).toBe(0);
   });
 
+  it('is refused if it would break a topology spread constraint', async () => {
+    const spread = {
+      topologyKey: 'kubernetes.io/hostname',
+      maxSkew: 1,
+      whenUnsatisfiable: 'DoNotSchedule',
+      labelSelector: { matchLabels: { app: 'db' } },
+    };
+    await install({ pod: { topologySpreadConstraints: [spread] } });
+    await expectRefused(move, { node: (await get(PODS, 'db-1')).spec.nodeName, member: '0' }, 'spread constraint');
+    expect((await run(move, { node: await freeNode(), member: '0' })).restarts).toHaveLength(1);
+  });
+
   it('does not swap in a copy that the member has outrun, after a user has let it go', async () => {
     await install();
     const letGo = ahead(atSwap, (client) =>

@@ -27,6 +27,8 @@ function adaptSet({ metadata, spec }, { sets, image, slow }: Subject): void {
     storageClassName: CLASS,
     resources: { requests: { storage: '2Gi' } },
   });
+  // A move puts two members on one node.
+  for (const each of pod.topologySpreadConstraints ?? []) each.whenUnsatisfiable = 'ScheduleAnyway';
   pod.terminationGracePeriodSeconds = slow ? 60 : 30;
   for (const container of [...pod.containers, ...(pod.initContainers ?? [])])
     Object.assign(container, {

@@ -2,10 +2,12 @@ import { NODES, STORAGE_CLASSES } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isClaimOf } from '../backup/claims.ts';
 import { nullIfMissing } from '../backup/manifests.ts';
+import { podsIn } from '../backup/pods/claims.ts';
 import { nameOf } from '../backup/swap/objects.ts';
 import { claimsIn, volumeOf } from '../backup/swap/rebind.ts';
 import type { OperationContext } from '../base/context.ts';
 import { isNodeReady } from '../base/facts/node-facts.ts';
+import { isDone } from '../base/facts/pod-facts.ts';
 import type { Node } from '../base/observed.ts';
 import { listed } from '../base/text.ts';
 import {
@@ -30,6 +32,7 @@ import {
   nodesWithin,
   placeText,
   selectorOf,
+  spreadAgainst,
 } from './volumes/placement.ts';
 import { copyOf, planMoves } from './volumes/plan-moves.ts';
 import type { CopyOptions, Relocation } from './volumes/relocate.ts';
@@ -91,6 +94,16 @@ async function plan(run: Run, view: View, options: MoveOptions): Promise<Work> {
   if (members.length === 0) refuse(`sts/${facts.name} is scaled to 0, so no member could prove its new volume`);
   const all = await Promise.all(members.map(({ name }) => relocationOf(run, name, templates, nodes, options)));
   const relocations = all.filter(({ claims }) => claims.length > 0);
+  const pods = isGiven(options) ? await podsIn(run.context, namespace) : [];
+  for (const { member: name, to } of relocations) {
+    const key = spreadAgainst(
+      facts.set,
+      to,
+      pods.filter((pod) => nameOf(pod) !== name && !isDone(pod)),
+      nodes,
+    );
+    if (key !== undefined) refuse(`its topology spread constraint on ${key} keeps ${name} from ${placeText(to)}`);
+  }
   const where = [storageClass && `class ${storageClass}`, placeText(options)].filter(Boolean).join(' on ');
   const moves = await planMoves(run, view, relocations, options, where);
   const isGathering = isGiven(options) && members.length > 1;

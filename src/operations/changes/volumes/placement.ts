@@ -2,7 +2,8 @@
 import { matchesNodeTerms, type NodeTerm } from '../../../api/shared/node-selector.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { nameOf } from '../../backup/swap/objects.ts';
-import type { NodeSelector, StatefulSet } from '../../base/observed.ts';
+import { selects } from '../../base/facts/selects.ts';
+import type { NodeSelector, Pod, StatefulSet } from '../../base/observed.ts';
 
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
 
@@ -62,4 +63,42 @@ export function placedLike(mover: KubeObject, { spec: { template } }: StatefulSe
   }));
   const rules = { ...mover.spec.affinity, podAffinity: affinity?.podAffinity, podAntiAffinity: { [REQUIRED]: apart } };
   return { ...mover, spec: { ...mover.spec, tolerations, affinity: rules } };
+}
+
+/**
+ * The topology key of a hard spread constraint that keeps a member from the destination. A mover cannot find that out: without the
+ * members' labels, it does not count itself. `others`: the namespace's other pods.
+ */
+export function spreadAgainst(
+  { spec: { template } }: StatefulSet,
+  to: Destination,
+  others: readonly Pod[],
+  nodes: readonly KubeObject[],
+): string | undefined {
+  const { topologySpreadConstraints = [], nodeSelector = {}, affinity } = template.spec;
+  const eligible = nodesWithin([affinity?.nodeAffinity?.[REQUIRED] ?? []].flat(), nodes).filter(({ metadata }) =>
+    selects({ matchLabels: nodeSelector }, metadata.labels),
+  );
+  return topologySpreadConstraints.find((constraint) => {
+    const { topologyKey, maxSkew, whenUnsatisfiable, labelSelector } = constraint;
+    const { nodeTaintsPolicy } = constraint as { readonly nodeTaintsPolicy?: string };
+    if (
+      whenUnsatisfiable !== 'DoNotSchedule' ||
+      nodeTaintsPolicy === 'Honor' ||
+      !selects(labelSelector, template.metadata?.labels)
+    )
+      return false;
+    const domains = new Map(eligible.map((node) => [nameOf(node), node.metadata.labels?.[topologyKey]]));
+    const counts = new Map([...domains.values()].flatMap((domain) => (domain === undefined ? [] : [[domain, 0]])));
+    for (const { metadata, spec } of others) {
+      const domain = domains.get(spec.nodeName ?? '');
+      if (domain !== undefined && selects(labelSelector, metadata.labels)) counts.set(domain, counts.get(domain)! + 1);
+    }
+    const limit = Math.min(...counts.values()) + maxSkew;
+    const candidates = nodesWithin([selectorOf(to)], eligible);
+    return (
+      candidates.length > 0 &&
+      candidates.every((node) => (counts.get(domains.get(nameOf(node)) ?? '') ?? limit) >= limit)
+    );
+  })?.topologyKey;
 }
