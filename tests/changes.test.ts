@@ -329,6 +329,16 @@ describe('move', () => {
     await expectWhole();
   });
 
+  it('leaves members on their nodes if only the class changes, also with ReadWriteOncePod', async () => {
+    const spec = { accessModes: ['ReadWriteOncePod'], resources: { requests: { storage: '2Gi' } } };
+    await install({ volumeClaimTemplates: [{ metadata: { name: 'data' }, spec }] });
+    const nodes = async () => (await list(PODS)).map((pod) => pod.spec.nodeName);
+    const before = await nodes();
+    await run(move, { storageClass: 'fast' });
+    await expectWhole();
+    expect(await nodes()).toEqual(before);
+  });
+
   it('takes a member off a cordoned node', async () => {
     await install();
     const node = await freeNode();
@@ -514,7 +524,11 @@ it('takes the empty volume back from a replica that starts as a second leader', 
 
 it('releases what a rebuild has discarded only by force', async () => {
   await install(LEDGER);
+  await cluster.advance(600_000);
   const [name] = (await run(rebuild, { member: '1', discard: true })).keptVolumes;
+  expect((await cluster.explain('sts/db', namespace)).findings.map(({ reason }) => reason)).not.toContain(
+    'MemberClaimRecreated',
+  );
   await expect(run(releaseVolumes, { name })).rejects.toThrow('--force');
 });
 

@@ -1,13 +1,11 @@
 import { compareQuantity } from '../../base/quantity.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import { FORMER_UIDS_ANNOTATION } from '../base/set-identity.ts';
 import { kindOf, templateNames, volumesOf } from './proof/volumes.ts';
 
 /** On each object that a restore creates: which restore. It deletes nothing that lacks it. */
 export const RESTORE_ANNOTATION = 'perdure.dev/restore';
-
-/** On a claim that was recreated to swap its volume: the UIDs that it had before. */
-export const FORMER_UIDS_ANNOTATION = 'perdure.dev/former-uids';
 
 export const uidsOf = ({ metadata: { annotations, uid } }: KubeObject): readonly string[] => [
   ...(annotations?.[FORMER_UIDS_ANNOTATION]?.split(',') ?? []),

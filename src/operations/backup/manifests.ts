@@ -23,9 +23,10 @@ import {
   policySpec,
 } from '../base/data-policy.ts';
 import type { Container, Pod, StatefulSet } from '../base/observed.ts';
+import { FORMER_UIDS_ANNOTATION } from '../base/set-identity.ts';
 import { DATA_PROFILES } from '../databases/profile.ts';
 import { withClaimMetadata } from './claim-metadata.ts';
-import { claimSizesOf, claimUidsOf, FORMER_UIDS_ANNOTATION, namedClaimsOf, RESTORE_ANNOTATION } from './claims.ts';
+import { claimSizesOf, claimUidsOf, namedClaimsOf, RESTORE_ANNOTATION } from './claims.ts';
 import { withManagersOf } from './field-managers.ts';
 import { isDeployment } from './workload.ts';
 

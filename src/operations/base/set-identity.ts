@@ -1,3 +1,4 @@
+// What operations record on the objects that they recreate.
 import type { KubeObject } from '../../schema/object.ts';
 
 /**
@@ -5,6 +6,9 @@ import type { KubeObject } from '../../schema/object.ts';
  * is empty until it is known. After that, a copy of the manifest does not inherit the identity.
  */
 export const ORIGINAL_UID_ANNOTATION = 'perdure.dev/original-uid';
+
+/** On a claim that was recreated to swap its volume: the UIDs that it had before. */
+export const FORMER_UIDS_ANNOTATION = 'perdure.dev/former-uids';
 
 /** Keeps a stopped pod from being replaced while its volumes are exchanged. */
 export const HOLD_FINALIZER = 'perdure.dev/change';

@@ -227,7 +227,8 @@ export const patroni: Subject = {
     async 'empty-replica'(s, { leader, replica }) {
       const letIn = await lockOut(s, leader, []);
       await s.faults.restart(replica, WIPE);
-      return { repair: () => letIn().then(() => s.faults.restart(replica)) };
+      // The restart may interrupt a base backup that has just begun.
+      return { repair: () => letIn().then(() => s.faults.restart(replica, WIPE)) };
     },
     'foreign-member': async (s, { replica }) => ({ looksLike: 'down', repair: await swapVolume(s, replica, INITDB) }),
     'empty-leader': 'a member without data gives up the leader lock and becomes an empty replica',

@@ -1,9 +1,11 @@
 // Which claim each volume is bound to, before and after a swap.
+
 import { compareQuantity } from '../../../base/quantity.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { FORMER_UIDS_ANNOTATION, isClaimOf, RESTORE_ANNOTATION, uidsOf } from '../claims.ts';
+import { FORMER_UIDS_ANNOTATION } from '../../base/set-identity.ts';
+import { isClaimOf, RESTORE_ANNOTATION, uidsOf } from '../claims.ts';
 import { detached, nameOf } from './objects.ts';
 import { type Binding, parkedName, type Swap, VOLUME_SET_LABEL, type VolumeSet } from './volume-set.ts';
 

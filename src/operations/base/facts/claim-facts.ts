@@ -1,5 +1,6 @@
 import { parseTime } from '../../../base/time.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod, StatefulSet } from '../observed.ts';
+import { FORMER_UIDS_ANNOTATION } from '../set-identity.ts';
 import type { World } from '../world.ts';
 import { ordinalIn } from './owner.ts';
 import { graceSeconds, revisionLabel } from './pod-facts.ts';
@@ -139,11 +140,12 @@ function createdBefore({ set, namespace, name }: SetFacts, claim: PersistentVolu
   return times > 1;
 }
 
-/** Created with data: from a snapshot, from another claim, or for an existing volume. */
+/** Created with data: from a snapshot, from another claim, or for an existing volume; or on purpose, by a swap. */
 function isRestored(claim: PersistentVolumeClaim, world: World): boolean {
   const { dataSource, dataSourceRef, volumeName } = claim.spec;
   const volume = world.volume(volumeName);
   return (
+    claim.metadata.annotations?.[FORMER_UIDS_ANNOTATION] !== undefined ||
     dataSource !== undefined ||
     dataSourceRef !== undefined ||
     (volume !== undefined && createdAt(volume) < createdAt(claim) - TOGETHER_MS)

@@ -50,8 +50,13 @@ export function confines(
   return possible.length > 0 && nodesWithin([selectorOf(to)], possible).length === possible.length;
 }
 
-/** Makes a mover schedulable only where the member will be: on no cordoned node, and apart from the other members. */
-export function placedLike(mover: KubeObject, { spec: { template } }: StatefulSet, member: string): KubeObject {
+/** Makes a mover schedulable only where the member will be: on no cordoned node, and apart from the other members. It prefers the member's `node`. */
+export function placedLike(
+  mover: KubeObject,
+  { spec: { template } }: StatefulSet,
+  member: string,
+  node: string | undefined,
+): KubeObject {
   const { affinity, tolerations } = template.spec;
   const others = { key: 'statefulset.kubernetes.io/pod-name', operator: 'NotIn', values: [member] };
   const apart = (affinity?.podAntiAffinity?.[REQUIRED] ?? []).map(({ labelSelector, ...term }) => ({
@@ -61,7 +66,12 @@ export function placedLike(mover: KubeObject, { spec: { template } }: StatefulSe
       matchExpressions: [...(labelSelector.matchExpressions ?? []), others],
     },
   }));
-  const rules = { ...mover.spec.affinity, podAffinity: affinity?.podAffinity, podAntiAffinity: { [REQUIRED]: apart } };
+  const preferred = node === undefined ? [] : [{ weight: 100, preference: selectorOf({ node }).nodeSelectorTerms![0] }];
+  const nodeAffinity = {
+    ...mover.spec.affinity?.nodeAffinity,
+    preferredDuringSchedulingIgnoredDuringExecution: preferred,
+  };
+  const rules = { nodeAffinity, podAffinity: affinity?.podAffinity, podAntiAffinity: { [REQUIRED]: apart } };
   return { ...mover, spec: { ...mover.spec, tolerations, affinity: rules } };
 }
 

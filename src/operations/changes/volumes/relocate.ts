@@ -40,13 +40,13 @@ export const isExclusive = ({ claims }: Relocation): boolean =>
 const volumesOf = (run: Run, claims: readonly string[]): Promise<readonly (KubeObject | null)[]> =>
   Promise.all(claims.map(async (name) => volumeOf(run.context, await claimInService(run, name))));
 
-/** A mover that mounts both volumes copies fastest. It has to run beside the member, and get its new volumes there. */
-async function canShareMover({ context }: Run, relocation: Relocation): Promise<boolean> {
-  const classes = await Promise.all(relocation.claims.map((claim) => classOf(context, claim)));
-  const followPods = classes.every(
-    (each) => each?.volumeBindingMode === 'WaitForFirstConsumer' && !each.allowedTopologies,
+/** Whether the new volumes can be provisioned on the member's own node, so that it stays where it is. */
+async function staysPut({ context }: Run, { claims, to }: Relocation): Promise<boolean> {
+  const classes = await Promise.all(claims.map((claim) => classOf(context, claim)));
+  return (
+    !isGiven(to) &&
+    classes.every((each) => each?.volumeBindingMode === 'WaitForFirstConsumer' && !each.allowedTopologies)
   );
-  return followPods && !isGiven(relocation.to) && !isExclusive(relocation);
 }
 
 async function checkConfined(
@@ -76,14 +76,16 @@ export async function relocate(
   const pod = await podNamed(run, member);
   if (pod === null) throw new OperationError(`${member} has no pod`);
   const node = pod.spec.nodeName;
-  const isShared = node !== undefined && (await canShareMover(run, relocation));
+  const isBeside = node !== undefined && (await staysPut(run, relocation));
+  // One mover that mounts both volumes copies fastest.
+  const isShared = isBeside && !isExclusive(relocation);
   const staying = await volumesOf(
     run,
     claimNames(pod).filter((name) => !names.includes(name)),
   );
   const readers = new Movers(run, typed(set), options, null);
   const writers = new Movers(
-    { ...run, adaptPod: async (mover) => placedLike(mover, typed(set), member) },
+    { ...run, adaptPod: async (mover) => placedLike(mover, typed(set), member, node) },
     typed(set),
     options,
     null,
@@ -108,7 +110,7 @@ export async function relocate(
       await create(run, { ...PERSISTENT_VOLUME_CLAIMS, namespace: run.options.namespace }, parkedClaim(claim, id));
     const target = await writers.start({
       ...{ mounts: [...newMounts, ...(isShared ? oldMounts : [])], readOnly: false },
-      within: [...affinitiesOf(staying), ...[isShared ? { node } : to].filter(isGiven).map(selectorOf)],
+      within: [...affinitiesOf(staying), ...[isBeside ? { node } : to].filter(isGiven).map(selectorOf)],
     });
     const volumes = await volumesOf(
       run,
