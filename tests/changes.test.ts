@@ -351,13 +351,15 @@ describe('move', () => {
     expect((await run(move, { node, member: '0' })).steps).toEqual([]);
   });
 
-  it('returns a member that cannot be scheduled with its new volume', async () => {
+  it.each(['healthy', 'broken'])('returns a %s member that cannot be scheduled with its new volume', async (state) => {
     await install();
+    if (state === 'broken') await cluster.pod('db-0', namespace).notReady();
+    await cluster.advance(30_000);
     const node = await freeNode();
     const cordon = ahead(atEviction, (client) => client.patch(NODES, node, 'merge', { spec: { unschedulable: true } }));
     await expect(run(move, { node, member: '0' }, cordon)).rejects.toThrow('on its old volumes again');
     await expectWhole();
-    await expectTidy();
+    if (state === 'healthy') await expectTidy();
   });
 
   it('stops no member for a place that its anti-affinity forbids, or that the volume is not tied to', async () => {

@@ -53,8 +53,17 @@ function unlessIncomplete(report: Report, { requires = [] }: DataProfile): Repor
   return { silent, ...(report.persistent !== undefined && { persistent: null }) };
 }
 
+/** A PostgreSQL standby that has just connected reports the start of a WAL segment as received, until the leader next writes. */
+function withAppliedReceived(report: Report): Report {
+  const { received, applied, link } = report;
+  const isConnected = link != null && !isUnknown(link) && link.receiving;
+  return isConnected && received != null && applied != null && applied > received
+    ? { ...report, received: applied }
+    : report;
+}
+
 export function factsOf(name: string, given: Report, profile: DataProfile, at: number): MemberFacts {
-  const report = unlessIncomplete(given, profile);
+  const report = withAppliedReceived(unlessIncomplete(given, profile));
   const safety = reportedBy(profile)
     .filter((fact) => report[fact] !== null && appliesTo(fact, report, profile))
     .map((fact) => {

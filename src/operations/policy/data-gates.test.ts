@@ -27,7 +27,7 @@ it.each([
   ['another follower is disconnected', { 1: DOWN }, all('ReplicationDown'), 'degraded'],
   ['another follows a stranger', { 1: { link: { upstream: null } } }, all('WrongUpstream'), 'degraded'],
   ['another has paused', { 1: { link: { applying: false } } }, all('ReplicationPaused'), 'degraded'],
-  ['the other lags', { 1: { received: 1 } }, all('MemberLagging'), 'degraded'],
+  ['the other lags', { 1: { received: 1, applied: 1 } }, all('MemberLagging'), 'degraded'],
   ['it is disconnected', { 2: DOWN }, onlyDestroy('ReplicationDown'), 'degraded'],
   ['both are disconnected', { 1: DOWN, 2: DOWN }, ['yes', 'yes', 'ReplicationDown', 'ReplicationDown'], 'degraded'],
   [
@@ -234,4 +234,9 @@ describe('the history', () => {
     const history = snapshotOf({}).status.history.map((each) => ({ ...each, setUid: 'earlier' }));
     expect(outcomes({ reports: everywhere({ id: 'b' }), status: { history } })).toEqual(all('yes'));
   });
+});
+
+it('counts what a connected follower has applied as received', () => {
+  const update = (applied) => outcomeOf({ reports: { 1: { received: 10, applied } } }, 'update');
+  expect([update(50), update(40)]).toEqual(['yes', 'MemberLagging']);
 });

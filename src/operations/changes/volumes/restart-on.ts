@@ -36,7 +36,7 @@ export const gateBackTo = ({ isRebuilt = false }: VolumeSet): Gate => ({
 
 /** A member that has run on a copy may have taken writes, so only one that never got a node returns unasked. */
 const returnUnscheduled = (run: Run, { set, member }: Exchange, kept: VolumeSet): Promise<void> =>
-  restart(run, member, {}, async () => {
+  restart(run, member, { ...gateBackTo(kept), staysBroken: !run.journal.state.disruption?.wasHealthy }, async () => {
     if ((await heldPod(run))?.spec.nodeName)
       throw new OperationError(`${member} got a node late, and stays on its new volumes`);
     await swapMember(run, set, member, kept, { reason: `${member} could not be scheduled with them` });
@@ -51,10 +51,10 @@ export async function restartOnVolumes(run: Run, exchange: Exchange, beforeSwap?
     kept = await swapMember(run, set, member, incoming, { reason, mayHaveMore });
   }).catch(async (error: Error) => {
     if (!kept?.bindings.some(({ volume }) => volume)) throw error;
-    if (error instanceof Unschedulable && run.journal.state.disruption?.wasHealthy) {
+    if (error instanceof Unschedulable && (!kept.isRebuilt || run.journal.state.disruption?.wasHealthy)) {
       await returnUnscheduled(run, exchange, kept);
       throw new OperationError(
-        `${error.message}\nIt runs on its old volumes again. To see the unused ones: perdure volumes kept -n ${kept.namespace}`,
+        `${error.message}\nIt is on its old volumes again. To see the unused ones: perdure volumes kept -n ${kept.namespace}`,
       );
     }
     if (error instanceof SecondLeader && kept.isRebuilt) {
