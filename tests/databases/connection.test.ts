@@ -120,6 +120,7 @@ describe.skipIf(kubectl === undefined)('a DataPolicy', () => {
       }).listen(8443)`;
     const connection = {
       port: 8443,
+      timeoutSeconds: 30,
       secret: { name: 'login', usernameKey: 'user' },
       tls: { caFile: '/certs/server.crt' },
     };
