@@ -23,7 +23,7 @@ import { settle } from './settle.ts';
 
 export interface Change {
   readonly operation: string;
-  /** Shown to whoever finds the change unfinished. */
+  /** Quoted in messages about an unfinished change. */
   readonly command: string;
   /** It is for a broken member, so it does not wait for one that an interrupted change left behind. */
   readonly isRepair?: boolean;

@@ -10,7 +10,7 @@ import { waitUntil } from '../wait.ts';
 import { databaseOf, hasPolicy, look, type View } from './view.ts';
 
 const ELECTION_MS = 60_000;
-/** A request that returned an error may have taken effect all the same. */
+/** A request that returned an error may still have taken effect. */
 const AFTER_ERROR_MS = 15_000;
 
 /** Waits until exactly one other member leads. */

@@ -85,7 +85,7 @@ export async function planStops(run: Run, planned: View, members: readonly Membe
   const { snapshot } = view;
   const pods = { ...PODS, namespace: run.options.namespace };
   const risk =
-    'no profile matches this workload, so only readiness and disruption budgets decide when a member may stop';
+    'no profile that you can read matches this workload, so only readiness and disruption budgets decide when a member may stop';
   return {
     ...{ steps: [], downtime: downtimeOf(members, snapshot), risks: snapshot.profile === undefined ? [risk] : [] },
     needs: [...permissions(pods, 'patch'), ...permissions({ ...pods, subresource: 'eviction' }, 'create')],

@@ -32,7 +32,13 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
   const { client, clock } = context;
   const { namespace, name } = options;
   const reader = new PolicyReader({ client, clock, asUser: true });
-  const stored = await readPolicyOf(client, namespace, name).catch(unlessForbidden);
+  const stored = await readPolicyOf(client, namespace, name).catch((error: unknown) => {
+    unlessForbidden(error);
+    context.warn(
+      'you may not read DataPolicies, so their settings and history are not checked; a running policy still judges evictions',
+    );
+    return null;
+  });
   const { memory, disruption } = journal.state;
   const status = { ...memory, ...stored?.status, ...(disruption?.action && { action: disruption.action }) };
   const policy = { ...(stored ?? { metadata: { namespace, name } }), status } as DataPolicy;
