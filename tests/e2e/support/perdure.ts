@@ -1,9 +1,11 @@
 import { execFile } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { choosePort } from '../../../src/cluster/free-port.ts';
 
 const run = promisify(execFile);
 
@@ -30,8 +32,11 @@ export class Perdure {
     return stdout;
   }
 
-  up(...args: readonly string[]): Promise<string> {
-    return this.command(['up', '--detach', ...args]);
+  /** While a cluster is down, another would take the default port, and any connection an ephemeral one. Its port is therefore neither. */
+  async up(...args: readonly string[]): Promise<string> {
+    const isNew = !existsSync(join(this.dataDir, 'state.json'));
+    const port = isNew ? [`--port=${await choosePort('127.0.0.1', [randomInt(10_000, 30_000)])}`] : [];
+    return this.command(['up', '--detach', ...port, ...args]);
   }
 
   get kubeconfig(): string {

@@ -10,6 +10,8 @@ import { contextOf } from '../../base/context.ts';
 import { checkRoom, copyLive, finishCopy } from './copy.ts';
 
 let home: string;
+/** When one side of a copy fails, the other may still be writing. */
+const exits: Promise<unknown>[] = [];
 const context = contextOf({});
 const sh = (script: string) => execFileSync('sh', ['-ec', script], { cwd: home, encoding: 'utf8' });
 
@@ -18,8 +20,9 @@ function mover(beforeSend = () => {}) {
   async function run([program, ...args], _, { input = [], output } = {}) {
     if (['copy', 'send'].includes(args[3])) beforeSend();
     const child = spawn(program, args, { env: { ...process.env, TMPDIR: join(home, 'work') } });
+    exits.push(once(child, 'close'));
     Readable.from(input)
-      .on('error', () => child.kill())
+      .on('error', () => child.stdin.destroy())
       .pipe(child.stdin.on('error', () => {}));
     if (output) child.stdout.pipe(output, { end: false });
     const [printed, errors, [status]] = await Promise.all([
@@ -39,7 +42,10 @@ beforeEach(() => {
     for name in same edited a/b/moved gone/file to-directory ./-C 'back\\\\slash' 'new\nline'; do echo one > "$name"; done
     ln edited linked; ln -s same symlink; truncate -s 64M sparse`);
 });
-afterEach(() => rmSync(home, { recursive: true }));
+afterEach(async () => {
+  await Promise.all(exits);
+  rmSync(home, { recursive: true });
+});
 
 describe.each(['one pod', 'two pods'])('a copy in %s', (layout) => {
   const copyWith = (from = mover()) => ({
