@@ -16,6 +16,7 @@ import { registerOperator } from './operator.ts';
 import { registerProfile } from './profile.ts';
 import { registerReset } from './reset.ts';
 import { registerRestore } from './restore.ts';
+import { registerRotate } from './rotate.ts';
 import { registerSimulate } from './simulate.ts';
 import { registerStatus } from './status.ts';
 import { registerUi } from './ui.ts';
@@ -45,6 +46,7 @@ const COMMANDS = [
   registerBackup,
   registerRestore,
   registerChanges,
+  registerRotate,
   registerVolumes,
   registerCompletion,
 ];

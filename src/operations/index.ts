@@ -30,6 +30,7 @@ export { type MoveOptions, move } from './changes/move.ts';
 export { type RebuildOptions, rebuild } from './changes/rebuild.ts';
 export { type RecreateOptions, recreate } from './changes/recreate.ts';
 export { type ResizeOptions, resize } from './changes/resize.ts';
+export { type RotateOptions, rotate } from './changes/rotate.ts';
 export { type SwitchoverOptions, switchover } from './changes/switchover.ts';
 export { useVolumes } from './changes/use-volumes.ts';
 export { type CheckOptions, type CheckResult, check, checkManifests } from './check/check.ts';

@@ -5,7 +5,7 @@ import type { Permission } from '../backup/permissions.ts';
 import type { PlannedStep } from '../backup/restore/steps.ts';
 import type { VolumeSet } from '../backup/swap/volume-set.ts';
 import { type Context, OperationError } from '../base/context.ts';
-import type { ActionStatus, PolicyStatus } from '../base/data-policy.ts';
+import type { ActionStatus, Connection, PolicyStatus } from '../base/data-policy.ts';
 import type { Member, SetFacts } from '../base/facts/set-facts.ts';
 import { listed, shellQuote } from '../base/text.ts';
 
@@ -72,6 +72,12 @@ export interface ChangeState extends JournalState {
   /** The leader that was asked to step down. */
   readonly formerLeader?: string;
   readonly keptVolumes?: readonly string[];
+  /** How the gate logs in while members have an outdated password in their environment. */
+  readonly login?: Pick<Connection, 'username' | 'secret'> | undefined;
+  /** The StatefulSet that the gate looks at, if the change reaches several of one database. */
+  readonly focus?: string | undefined;
+  /** The new password has been verified. */
+  readonly isRotated?: boolean;
   /** The StatefulSet is being deleted and created again. */
   readonly replacing?: { readonly uid: string; readonly before: KubeObject } | undefined;
 }

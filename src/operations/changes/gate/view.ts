@@ -1,7 +1,7 @@
 // Reads a database as its DataPolicy would, whether or not it has one.
 import { unlessForbidden } from '../../backup/manifests.ts';
 import { OperationError } from '../../base/context.ts';
-import type { DataPolicy } from '../../base/data-policy.ts';
+import { type DataPolicy, policySpec } from '../../base/data-policy.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import { memberTransport } from '../../members/index.ts';
 import { DatabaseClient } from '../../policy/database-client.ts';
@@ -9,7 +9,7 @@ import type { Observation } from '../../policy/executor.ts';
 import { PolicyReader, readPolicyOf } from '../../policy/reader.ts';
 import { allMembers } from '../../policy/sets.ts';
 import { withAnswers } from '../../policy/status.ts';
-import type { Run } from '../change.ts';
+import type { ChangeState, Run } from '../change.ts';
 
 /** Without a DataPolicy, `policy` stands in for one, and has no UID. */
 export type View = Observation;
@@ -26,11 +26,18 @@ export function memberIn({ snapshot }: View, name: string): Member {
   return member;
 }
 
+function withLogin(policy: DataPolicy, login: ChangeState['login']): DataPolicy {
+  if (login === undefined) return policy;
+  const { passwordFile: _file, passwordVariable: _variable, ...rest } = policySpec(policy).connection;
+  return { ...policy, spec: { ...policy.spec, connection: { ...rest, ...login } } };
+}
+
 /** `member`: whose claims are checked. With `query` false, the members are not asked. */
 export async function look(run: Run, { member = '', query = true } = {}): Promise<View> {
   const { context, options, journal } = run;
   const { client, clock } = context;
-  const { namespace, name } = options;
+  const { namespace } = options;
+  const { focus: name = options.name, login } = journal.state;
   const reader = new PolicyReader({ client, clock, asUser: true });
   const stored = await readPolicyOf(client, namespace, name).catch((error: unknown) => {
     unlessForbidden(error);
@@ -45,7 +52,7 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
   const sets = await reader.sets(policy);
   if (!sets.some(({ metadata }) => metadata.name === name))
     throw new OperationError(`namespace ${namespace} has no StatefulSet ${name}`);
-  const found = await reader.at(policy, sets, name);
+  const found = await reader.at(withLogin(policy, login), sets, name);
   const data = query ? await databaseOf(run).query(found) : null;
   const target = await reader.withClaimsOf(
     found.pods.find(({ metadata }) => metadata.name === member),

@@ -1,0 +1,49 @@
+import { createReadStream } from 'node:fs';
+import { text } from 'node:stream/consumers';
+import type { Command } from 'commander';
+import type { Options } from './change.ts';
+import { restarting, SET, setName } from './change-options.ts';
+import { UserError } from './output.ts';
+
+interface RotateFlags extends Options {
+  readonly passwordFile?: string;
+  readonly keepOld?: boolean;
+}
+
+async function readPassword(path: string): Promise<string> {
+  if (path === '-' && process.stdin.isTTY)
+    throw new UserError('a terminal would show the password. Pipe it in, or name a file.');
+  // The message omits the path, in case it is the password itself.
+  const contents = await text(path === '-' ? process.stdin : createReadStream(path)).catch(
+    ({ code }: NodeJS.ErrnoException) => Promise.reject(new UserError(`cannot read --password-file: ${code}.`)),
+  );
+  return contents.replace(/\r?\n$/, '');
+}
+
+async function action(argument: string, options: RotateFlags, command: Command): Promise<void> {
+  const name = setName(argument);
+  const password = options.passwordFile === undefined ? undefined : await readPassword(options.passwordFile);
+  const [{ withChange, resultLines }, { printResult }] = await Promise.all([
+    import('./change.ts'),
+    import('./operation.ts'),
+  ]);
+  const result = await withChange(options, command, ({ rotate }, shared, context) =>
+    rotate({ ...shared, name, password }, context),
+  );
+  const isPaused = options.keepOld && result.done && result.steps.length > 0;
+  const paused = `sts/${name}: both passwords are valid. To finish, run the command again without --keep-old`;
+  printResult(options, result, isPaused ? [paused] : resultLines(result));
+}
+
+export function registerRotate(program: Command): void {
+  restarting(
+    program
+      .command('rotate')
+      .description('change a password in the database and in its Secret, and restart the members that need it')
+      .argument('<set>', SET)
+      .option('--user <name>', 'the database account; default: the administrator')
+      .option('--password-file <path>', 'a file with the new password, or - for standard input; default: generate one')
+      .option('--restart-clients', 'also restart the Deployments that use the Secret')
+      .option('--keep-old', 'stop while both passwords are valid; a run without this flag finishes the rotation'),
+  ).action(action);
+}

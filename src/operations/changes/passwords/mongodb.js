@@ -1,0 +1,22 @@
+// Follows connect.js. The server hashes the password, and redacts it in its log.
+const AUTHENTICATION_FAILED = 18;
+const { admin, hello } = open(LOCAL);
+
+function attempt(database, password) {
+  try {
+    database.auth(env.account, password);
+    return 'accepted';
+  } catch (error) {
+    return error.code === AUTHENTICATION_FAILED ? 'rejected' : 'unknown';
+  }
+}
+
+if (env.verb === 'add') {
+  admin.auth(env.account, env.old);
+  admin.changeUserPassword(env.account, env.new, { w: 'majority', wtimeout: 20000 });
+} else if (hello.arbiterOnly) emit('arbiter');
+else {
+  emit(`login ${attempt(admin, env.old)} ${attempt(open(LOCAL).admin, env.new)}`);
+  if (hello.isWritablePrimary) emit('writable');
+  if (hello.msg === 'isdbgrid' || env.sharded) emit('obstacle it is part of a sharded cluster');
+}

@@ -1,0 +1,132 @@
+// Why a rotation must not begin, and what the user should know before it does.
+import { posix } from 'node:path';
+import type { KubeObject } from '../../../schema/object.ts';
+import { isOwnerMark } from '../../backup/owners.ts';
+import { withoutComments } from '../../base/facts/settings.ts';
+import type { Pod } from '../../base/observed.ts';
+import { listed } from '../../base/text.ts';
+import type { Engine } from './engines.ts';
+import type { Rotation } from './record.ts';
+import { ACCEPTS, type Report } from './reports.ts';
+import {
+  decoded,
+  holdersOf,
+  isSameKey,
+  keyText,
+  type SecretKey,
+  type Sources,
+  settingOf,
+  valuesIn,
+} from './sources.ts';
+
+const MAX_BYTES = 256;
+/** The marks of controllers that write a Secret without an owner reference. */
+const SYNCED =
+  /^(reconcile\.external-secrets\.io\/|sealedsecrets\.bitnami\.com\/(managed|patch)|secrets-store\.csi\.k8s\.io\/managed|secrets\.hashicorp\.com\/|reflector\..*\/reflects$|replicator\..*\/replicated-)/;
+
+const marksOf = ({ metadata }: KubeObject) => Object.keys({ ...metadata.labels, ...metadata.annotations });
+
+export function whyBadPassword(password: string, { maxBytes = MAX_BYTES }: Engine): string | undefined {
+  if (!/^[^\p{Cc}\p{Cs}\uFFFD]+$/u.test(password))
+    return 'the new password must be one line of UTF-8 text, without control characters';
+  return Buffer.byteLength(password) > maxBytes ? `the new password is longer than ${maxBytes} bytes` : undefined;
+}
+
+export function whySecretIsFixed(secret: KubeObject): string | undefined {
+  const { name, ownerReferences = [], deletionTimestamp } = secret.metadata;
+  if (secret.immutable) return `Secret ${name} is immutable`;
+  if (deletionTimestamp) return `Secret ${name} is being deleted`;
+  const owner = ownerReferences.find(({ kind }) => kind !== 'StatefulSet');
+  const manager = owner ? `${owner.kind} ${owner.name}` : marksOf(secret).find((mark) => SYNCED.test(mark));
+  return (
+    manager && `Secret ${name} is managed by another controller (${manager}), which would put the old password back`
+  );
+}
+
+/** What in a pod would break while it has the old password, or when it starts with the new one. */
+export function whyPodDepends(
+  spec: Pod['spec'],
+  sources: Sources,
+  secret: SecretKey,
+  engine: Engine,
+): string | undefined {
+  for (const container of spec.containers) {
+    if (container.ports?.some(({ containerPort }) => containerPort === 26379))
+      return `container ${container.name} runs Sentinel, which keeps the password in its own configuration`;
+    if (engine.overlap !== 'none') continue;
+    const values = valuesIn(container, spec, sources);
+    const names = [...values.keys()]
+      .map((name) => name.replace(/_FILE$/, ''))
+      .filter((name) => isSameKey(settingOf(values, name)?.secret, secret));
+    const internal = names.find((name) => /^\w*(REPL|REPMGR|PATRONI)/.test(name));
+    if (internal !== undefined)
+      return `replication also uses ${keyText(secret)}, as ${internal}. Give it a separate key first`;
+    for (const probe of ['readinessProbe', 'livenessProbe'] as const) {
+      const command = container[probe]?.exec?.command?.join(' ') ?? '';
+      const scripts = [...values].filter(([path]) => path.startsWith('/') && command.includes(posix.basename(path)));
+      const text = withoutComments([command, ...scripts.map(([, file]) => file.text)].join('\n'));
+      if (/\b(psql|mongo|mongosh)\s/.test(text) && names.some((name) => name === 'PGPASSWORD' || text.includes(name)))
+        return `the ${probe} of container ${container.name} logs in with the password, so it would fail on all members at once. Use a probe without a login first`;
+    }
+  }
+  return undefined;
+}
+
+export function whyServersObject(
+  reports: readonly (Report & { readonly name: string })[],
+  rotation: Rotation,
+  { maxReplicationBytes = MAX_BYTES }: Engine,
+): string | undefined {
+  for (const { name, accepts, obstacles } of reports) {
+    if (accepts !== 'old') return `${name} ${ACCEPTS[accepts]}`;
+    if (obstacles.length > 0) return `the password of ${rotation.user} cannot be changed on ${name}: ${obstacles[0]}`;
+  }
+  if (!reports.some(({ isWritable }) => isWritable)) return 'no member is the leader';
+  const followers = reports.filter(({ follows }) => follows).length;
+  if (reports.reduce((sum, { replicas }) => sum + replicas, 0) > Math.min(followers, reports.length - 1))
+    return `a replica outside ${listed(rotation.sets.map((set) => `sts/${set}`))} logs in as ${rotation.user}, and would be locked out`;
+  return followers > 0 && Buffer.byteLength(rotation.new) > maxReplicationBytes
+    ? `replicas log in as ${rotation.user}, so the password may have at most ${maxReplicationBytes} bytes`
+    : undefined;
+}
+
+/** A server that stores its accounts needs no restart for a file that the kubelet updates. A sidecar may have read the file only once. */
+export function needsRestart(
+  spec: Pod['spec'],
+  server: string | undefined,
+  sources: Sources,
+  secret: SecretKey,
+): boolean {
+  return [...spec.containers, ...(spec.initContainers ?? [])].some((container) => {
+    const values = valuesIn(container, spec, sources);
+    return holdersOf(values, secret).some((name) => container.name !== server || !values.get(name)?.isLive);
+  });
+}
+
+export function risksOf(secret: KubeObject, rotation: Rotation, { overlap }: Engine): readonly string[] {
+  const { name, annotations = {} } = secret.metadata;
+  const release = annotations['meta.helm.sh/release-name'];
+  const mark = marksOf(secret).find(isOwnerMark);
+  const copies = Object.entries(decoded(secret)).flatMap(([key, text]) =>
+    key !== rotation.secret.key && [rotation.old, encodeURIComponent(rotation.old)].some((old) => text.includes(old))
+      ? key
+      : [],
+  );
+  return [
+    overlap === 'none' &&
+      'this database has one password for each account: open connections stay, but new ones need the new password at once',
+    release &&
+      `Helm release ${release} manages Secret ${name}. helm rollback puts the old password back, and so does an upgrade whose values have it: update or remove that value`,
+    mark &&
+      `a GitOps controller manages Secret ${name} (${mark}), and its next sync puts the old password back: suspend it until its source has the new one`,
+    !release &&
+      !mark &&
+      `if a manifest defines Secret ${name}, update it: applying it again puts the old password back`,
+    copies.length > 0 &&
+      `these keys of the Secret contain the old password too, and are not changed: ${copies.join(', ')}`,
+    /[^\w.-]/.test(rotation.new) &&
+      "the new password has special characters, which the pods' own scripts and any URL have to quote",
+    overlap !== 'until-restart' &&
+      'earlier backups and kept volumes may still need the old password, and the command keeps no copy of it',
+  ].flatMap((risk) => risk || []);
+}

@@ -1,0 +1,25 @@
+# shellcheck shell=sh disable=SC2154
+as_admin
+sql() { psql -XAtqw -d postgres -v ON_ERROR_STOP=1 -v account="$account" "$@"; }
+
+try() {
+  case $(PGHOST=$1 PGUSER=$account PGPASSWORD=$2 sql -c '\echo @connected@' 2>&1) in
+    *@connected@* | *'permission denied for database'*) echo accepted ;;
+    *'password authentication failed'*) echo rejected ;;
+    *) echo unknown ;;
+  esac
+}
+
+inspect() {
+  routes "$PGHOST" "$pod_address"
+  echo "select 'writable' where not pg_is_in_recovery();
+    select 'obstacle a standby or subscriber replicates as this account, and keeps the password in its own settings'
+    from pg_stat_replication where usename = :'account'" | sql
+}
+
+# psql hashes the password, so the server cannot log it. The kind of hash stays, because pg_hba.conf and clients depend on it.
+add() {
+  method=$(echo "select case when rolpassword like 'md5%' then 'md5' else 'scram-sha-256' end
+    from pg_authid where rolname = :'account'" | sql 2>/dev/null)
+  printf '%s\n' "$new" "$new" | sql -c "set password_encryption = '${method:-scram-sha-256}'" -c '\password :"account"'
+}

@@ -1,0 +1,57 @@
+import type { KubeObject } from '../../../schema/object.ts';
+import { findJournal } from '../../backup/journal.ts';
+import { credentialsIn } from '../../members/index.ts';
+import { type Run, refuse } from '../change.ts';
+import { whyBusy } from '../gate/judge.ts';
+import type { View } from '../gate/view.ts';
+import { ENGINES } from './engines.ts';
+import { whyPodDepends, whySecretIsFixed, whyServersObject } from './obstacles.ts';
+import type { Rotation } from './record.ts';
+import { inspect } from './servers.ts';
+import { isSameKey, keyText, readSources } from './sources.ts';
+import { patchSecret, whyNotHealthy } from './steps.ts';
+
+export function refuseIf(reason: string | undefined): void {
+  if (reason !== undefined) refuse(reason);
+}
+
+async function checkPolicyLogin({ context, options }: Run, rotation: Rotation, { snapshot }: View): Promise<void> {
+  const { connection } = snapshot.spec;
+  const own = connection.secret && { name: connection.secret.name, key: connection.secret.passwordKey ?? 'password' };
+  if (own === undefined || isSameKey(own, rotation.secret)) return;
+  const { username = connection.username, password } = await credentialsIn(
+    context.client,
+    options.namespace,
+    connection,
+  );
+  if (password === rotation.old && (username === undefined ? rotation.isAdmin : username === rotation.user))
+    refuse(
+      `the DataPolicy logs in with a copy of the password. Set its connection.secret to ${keyText(rotation.secret)} first`,
+    );
+}
+
+/** Checks all that could stop a rotation once the database has the new password. @throws OperationError */
+export async function preflight(
+  run: Run,
+  rotation: Rotation,
+  secret: KubeObject,
+  views: readonly View[],
+): Promise<void> {
+  const engine = ENGINES.get(rotation.profile)!;
+  refuseIf(whySecretIsFixed(secret));
+  if (/[\n\0]/.test(rotation.old)) refuse(`${keyText(rotation.secret)} has more than one line`);
+  for (const view of views) {
+    const { set, namespace, name: workload } = view.snapshot.facts;
+    refuseIf(whyPodDepends(set.spec.template.spec, await readSources(run, [set]), rotation.secret, engine));
+    refuseIf(whyBusy(view.snapshot)?.message);
+    await checkPolicyLogin(run, rotation, view);
+    for (const operation of ['change', 'restore'] as const)
+      if (await findJournal(run.context, { operation, namespace, workload }))
+        refuse(`a ${operation} of sts/${workload} has not finished`);
+  }
+  const unhealthy = whyNotHealthy(views);
+  if (unhealthy !== undefined) refuse(`the database is not healthy: ${unhealthy}`);
+  const failed = ({ message }: Error): never => refuse(message);
+  refuseIf(whyServersObject(await inspect(run, rotation).catch(failed), rotation, engine));
+  await patchSecret(run, rotation, secret, true).catch(failed);
+}

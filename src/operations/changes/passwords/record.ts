@@ -1,0 +1,57 @@
+// A rotation keeps both passwords in a separate Secret, from before its first change until it has been verified.
+// That Secret outlives a failed run, unlike the journal.
+import { SECRETS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { nullIfMissing } from '../../backup/manifests.ts';
+import { type Run, refuse } from '../change.ts';
+import type { Account } from './accounts.ts';
+import { decoded, type SecretKey } from './sources.ts';
+
+/** Stored in users' clusters: later releases have to read it. */
+export interface Rotation extends Account {
+  readonly profile: string;
+  /** The StatefulSets of the database. The first was named in the command. */
+  readonly sets: readonly string[];
+  readonly old: string;
+  readonly new: string;
+  /** Set once the user's Secret has the new password: the time, and the UIDs of the members' pods at that time. */
+  readonly published?: { readonly at: string; readonly pods: readonly string[] } | undefined;
+}
+
+export const secretsOf = ({ options: { namespace } }: Run) => ({ ...SECRETS, namespace });
+export const recordName = ({ name }: SecretKey): string => `perdure-rotate-${name}`;
+export const encoded = (text: string): string => Buffer.from(text).toString('base64');
+
+export const passwordIn = (secret: KubeObject, { key }: SecretKey): string =>
+  (decoded(secret)[key] ?? '').replace(/\r?\n$/, '');
+
+export const readSecret = (run: Run, { name }: SecretKey): Promise<KubeObject> =>
+  run.context.client.get<KubeObject>(secretsOf(run), name);
+
+export async function readRecord(run: Run, secret: SecretKey): Promise<Rotation | null> {
+  const name = recordName(secret);
+  const object = await run.context.client.get<KubeObject>(secretsOf(run), name).catch(nullIfMissing);
+  if (object === null) return null;
+  const { state, ...passwords } = decoded(object);
+  if (!state || !passwords.old || !passwords.new) refuse(`Secret ${name} is not the record of a rotation. Rename it`);
+  return { ...JSON.parse(state), ...passwords };
+}
+
+const dataOf = ({ old, new: next, ...state }: Rotation) => ({
+  old: encoded(old),
+  new: encoded(next),
+  state: encoded(JSON.stringify(state)),
+});
+
+export async function createRecord(run: Run, rotation: Rotation): Promise<void> {
+  const metadata = { name: recordName(rotation.secret) };
+  await run.context.client.create(secretsOf(run), {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata,
+    data: dataOf(rotation),
+  });
+}
+
+export const updateRecord = (run: Run, rotation: Rotation): Promise<unknown> =>
+  run.context.client.patch(secretsOf(run), recordName(rotation.secret), 'merge', { data: dataOf(rotation) });

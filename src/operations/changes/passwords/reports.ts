@@ -1,0 +1,52 @@
+// What a member's `inspect` script found.
+
+export interface Report {
+  /** Which passwords log in, on the routes that check passwords. `mixed`: the routes disagree. */
+  readonly accepts: 'old' | 'new' | 'both' | 'neither' | 'mixed' | 'unknown';
+  /** The password is changed here. Other members get it by replication. */
+  readonly isWritable: boolean;
+  /** Its replication settings hold the account's password. */
+  readonly follows: boolean;
+  /** How many replicas are logged in as the account. */
+  readonly replicas: number;
+  /** Why a rotation must not begin. */
+  readonly obstacles: readonly string[];
+}
+
+const OUTCOMES: Readonly<Record<string, Report['accepts']>> = {
+  'accepted rejected': 'old',
+  'rejected accepted': 'new',
+  'accepted accepted': 'both',
+  'rejected rejected': 'neither',
+};
+
+export const ACCEPTS: Readonly<Record<Report['accepts'], string>> = {
+  old: 'accepts only the old password',
+  new: 'accepts only the new password',
+  both: 'accepts both passwords',
+  neither: 'rejects the password in the Secret',
+  mixed: 'accepts different passwords locally and over the network',
+  unknown:
+    "does not check this account's password on any connection from its own pod, or the login failed for another reason",
+};
+
+/** Null for a member that stores no accounts. */
+export function parseReport(text: string): Report | null {
+  const lines = text.split('\n');
+  if (lines.includes('arbiter')) return null;
+  const after = (word: string) => lines.flatMap((line) => (line.startsWith(word) ? line.slice(word.length) : []));
+  // A route may be closed to everybody, or to this account.
+  const open = after('login ').filter((outcome) => outcome !== 'unknown unknown');
+  const outcomes = new Set(open.map((outcome) => OUTCOMES[outcome] ?? 'unknown'));
+  if (outcomes.size > 1) outcomes.delete('neither');
+  const [only = 'unknown'] = outcomes;
+  return {
+    accepts: outcomes.has('unknown') ? 'unknown' : outcomes.size > 1 ? 'mixed' : only,
+    isWritable: lines.includes('writable'),
+    follows: lines.includes('follows'),
+    replicas: lines.filter((line) => line === 'replica').length,
+    obstacles: after('obstacle '),
+  };
+}
+
+export const acceptsNew = ({ accepts }: Report): boolean => accepts === 'new' || accepts === 'both';

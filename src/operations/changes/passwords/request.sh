@@ -1,0 +1,24 @@
+# shellcheck shell=sh disable=SC2034
+# The start of every script here. Its arguments are a function to call, the account, the pod's address, and whether the account
+# is the administrator. Passwords come on standard input, and reach programs through pipes or the environment only.
+verb=$1 account=$2 pod_address=$3 is_admin=$4
+IFS= read -r old && IFS= read -r new && IFS= read -r hashes || exit 1
+fail() { printf '%s\n' "$1" >&2; exit 1; }
+
+# The administrator has either password, whatever the container's environment holds.
+as_admin() {
+  if [ "$is_admin" = true ]; then
+    unset PERDURE_PASSWORD_VARIABLE
+    export PERDURE_USERNAME="$account" PERDURE_PASSWORD="$new"
+    (sign_in) >/dev/null 2>&1 || PERDURE_PASSWORD=$old
+  fi
+  sign_in
+}
+
+# routes ROUTE...: prints "login OLD NEW" for each that checks passwords. `try ROUTE PASSWORD` prints accepted, rejected or unknown.
+routes() {
+  for route; do
+    outcome="$(try "$route" "$old") $(try "$route" "$new")"
+    if [ "$outcome" != 'accepted accepted' ] || [ "$(try "$route" "wrong-$$")" = rejected ]; then echo "login $outcome"; fi
+  done
+}

@@ -1,0 +1,82 @@
+// Restarts the members that were started with the old password.
+import { PODS } from '../../../client/resources.ts';
+import { permissions } from '../../backup/permissions.ts';
+import { DATA_POLICIES } from '../../base/data-policy.ts';
+import type { Member } from '../../base/facts/set-facts.ts';
+import { containerFor } from '../../members/index.ts';
+import { leadersOf } from '../../policy/snapshot.ts';
+import { type ChangeState, inSequence, NO_WORK, type Run, type Step, type Work } from '../change.ts';
+import { planStops } from '../gate/evict.ts';
+import { downtimeOf, restartOrder } from '../gate/judge.ts';
+import { restart } from '../gate/restart.ts';
+import { hasPolicy, type View } from '../gate/view.ts';
+import { ENGINES } from './engines.ts';
+import { needsRestart } from './obstacles.ts';
+import { type Rotation, recordName } from './record.ts';
+import { inSet } from './servers.ts';
+import { readSources } from './sources.ts';
+import { expectInSecret } from './steps.ts';
+
+/** What a DataPolicy answers while it cannot log in to some member. The command applies the same rules with the new password. */
+const LOCKED_OUT = ['ReadyButStateUnknown', 'RunningButStateUnknown', 'StopUnknown'];
+
+/** The login that the gate needs once the database has dropped the password in the containers' environment. */
+export const gateLogin = ({ isAdmin, profile, user, secret }: Rotation): ChangeState['login'] =>
+  isAdmin && ENGINES.get(profile)?.overlap === 'none'
+    ? { username: user, secret: { name: recordName(secret), passwordKey: 'new' } }
+    : undefined;
+
+async function planSet(run: Run, rotation: Rotation, view: View, hasBegun: boolean): Promise<Work> {
+  const { snapshot } = view;
+  const { name: setName, namespace, set, members } = snapshot.facts;
+  const sources = await readSources(run, [set, ...view.pods]);
+  const server = containerFor(set, snapshot.profile)?.name;
+  const isStale = ({ pod }: Member): boolean =>
+    (rotation.published?.pods.includes(pod?.metadata.uid ?? '') ?? true) &&
+    (ENGINES.get(rotation.profile)?.overlap === 'until-restart' ||
+      needsRestart((pod ?? set.spec.template).spec, server, sources, rotation.secret));
+  const stale = restartOrder(members.filter(isStale), snapshot);
+  if (stale.length === 0) return NO_WORK;
+  const login = gateLogin(rotation);
+  const overrides = login !== undefined && hasPolicy(view);
+  const steps = stale.map(
+    ({ name }): Step => ({
+      name: 'restart',
+      description: `restart ${name}`,
+      async run(within) {
+        await expectInSecret(within, rotation, rotation.new);
+        await within.journal.save({ login });
+        await inSet(within, setName, () => restart(within, name, { answers: overrides ? LOCKED_OUT : [] }));
+      },
+    }),
+  );
+  // A closed gate must not keep the Secret from getting the password that the database already has.
+  const stops = hasBegun
+    ? {
+        steps: [],
+        downtime: downtimeOf(stale, snapshot),
+        needs: permissions({ ...PODS, namespace, subresource: 'eviction' }, 'create'),
+      }
+    : await inSet(run, setName, () => planStops(run, view, stale));
+  const policy = {
+    risks: [
+      'if the DataPolicy holds a member only because it cannot log in meanwhile, the command applies its rules and overrides it',
+    ],
+    needs: permissions({ ...DATA_POLICIES, namespace }, 'patch'),
+  };
+  return inSequence(stops, { steps, ...(overrides && policy) });
+}
+
+export async function planRestarts(
+  run: Run,
+  rotation: Rotation,
+  views: readonly View[],
+  hasBegun: boolean,
+): Promise<Work> {
+  const leads = ({ snapshot }: View): number =>
+    Number(snapshot.facts.members.some(({ name }) => leadersOf(snapshot).includes(name)));
+  const parts: Work[] = [];
+  for (const view of views.toSorted((a, b) => leads(a) - leads(b)))
+    parts.push(await planSet(run, rotation, view, hasBegun));
+  return inSequence(...parts);
+}

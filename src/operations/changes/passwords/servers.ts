@@ -1,0 +1,97 @@
+// Runs the scripts of a rotation in the members' containers.
+import { OperationError } from '../../base/context.ts';
+import type { Peer } from '../../databases/driver.ts';
+import { shell } from '../../databases/shell/script.ts';
+import { credentialsIn, memberTransport, runningOf } from '../../members/index.ts';
+import { openSession } from '../../members/session.ts';
+import type { Run } from '../change.ts';
+import { look, type View } from '../gate/view.ts';
+import { ENGINES } from './engines.ts';
+import type { Rotation } from './record.ts';
+import { parseReport, type Report } from './reports.ts';
+import REQUEST from './request.sh?raw' with { type: 'text' };
+
+const TIMEOUT_MS = 90_000;
+const OUTDATED = `shift 4
+for holder; do
+  case $holder in /*) held=$(cat "$holder") ;; *) held=$(printenv "$holder") || continue ;; esac
+  [ "$held" = "$new" ] || echo "$holder"
+done`;
+
+/** A member is down, or a script has failed in it. */
+export class ServerError extends OperationError {}
+
+export interface Server extends Peer {
+  call(verb: 'inspect' | 'add' | 'follow' | 'revoke'): Promise<string>;
+  /** Those of the container's variables and files that lack the new password, one to a line. */
+  outdatedAmong(holders: readonly string[]): Promise<string>;
+}
+
+/** Runs `work` with the gate looking at one of the database's StatefulSets. */
+export async function inSet<T>({ journal }: Run, focus: string, work: () => Promise<T>): Promise<T> {
+  journal.state = { ...journal.state, focus };
+  const result = await work();
+  // After a failure it stays, for the clean-up.
+  journal.state = { ...journal.state, focus: undefined };
+  return result;
+}
+
+export async function viewsOf(run: Run, sets: readonly string[], { query = false } = {}): Promise<readonly View[]> {
+  const views: View[] = [];
+  for (const set of sets) views.push(await inSet(run, set, () => look(run, { query })));
+  return views;
+}
+
+async function serversIn({ context }: Run, rotation: Rotation, { snapshot, pods }: View): Promise<readonly Server[]> {
+  const { client, clock } = context;
+  const {
+    facts: { set, namespace, name },
+    profile,
+    spec,
+  } = snapshot;
+  if (profile === undefined) throw new OperationError(`no profile matches sts/${name}`);
+  const session = await openSession(
+    {
+      ...{ sets: [{ set, pods: runningOf(set, pods) }], profile, transport: memberTransport(client, clock) },
+      credentials: rotation.isAdmin ? undefined : () => credentialsIn(client, namespace, spec.connection),
+    },
+    'action',
+  );
+  if (session.absent.length > 0) throw new ServerError(`${session.absent[0]} is not running`);
+  const { scripts, hash } = ENGINES.get(rotation.profile)!;
+  const passwords = [rotation.old, rotation.new];
+  const input = [...passwords, hash ? passwords.map(hash).join(' ') : '', ''].join('\n');
+  const masked = (text: string): string =>
+    passwords.toSorted((a, b) => b.length - a.length).reduce((rest, each) => rest.replaceAll(each, '***'), text);
+  return session.members.map((peer) => {
+    const shared = [rotation.user, peer.pod.status.podIP ?? '', `${rotation.isAdmin}`];
+    const exec = (body: readonly string[], verb: string, ...more: readonly string[]): Promise<string> =>
+      session
+        .exec(peer, shell([REQUEST, ...body], verb, ...shared, ...more), { input, timeoutMs: TIMEOUT_MS })
+        .catch(({ message }: Error) => Promise.reject(new ServerError(`${peer.name}: ${masked(message)}`)));
+    return {
+      ...peer,
+      call: (verb) => exec(scripts, verb),
+      outdatedAmong: (holders) => exec([OUTDATED], 'outdated', ...holders),
+    };
+  });
+}
+
+/** @throws ServerError unless all are running */
+export async function serversOf(run: Run, rotation: Rotation): Promise<readonly Server[]> {
+  const views = await viewsOf(run, rotation.sets);
+  const servers = (await Promise.all(views.map((view) => serversIn(run, rotation, view)))).flat();
+  if (servers.length === 0) throw new ServerError('no member is running');
+  return servers;
+}
+
+export type Inspected = Server & Report;
+
+/** Tries both passwords on every member that stores accounts. @throws ServerError */
+export async function inspect(run: Run, rotation: Rotation): Promise<readonly Inspected[]> {
+  const reports = (await serversOf(run, rotation)).map(async (server) => {
+    const report = parseReport(await server.call('inspect'));
+    return report === null ? [] : [{ ...server, ...report }];
+  });
+  return (await Promise.all(reports)).flat();
+}

@@ -1,0 +1,122 @@
+// The steps of a rotation. Each reads what is left to do, so all can be repeated.
+import { rfc3339 } from '../../../base/time.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { OperationError } from '../../base/context.ts';
+import type { Run } from '../change.ts';
+import { whyNotBack } from '../gate/judge.ts';
+import type { View } from '../gate/view.ts';
+import { waitUntil } from '../wait.ts';
+import { ENGINES } from './engines.ts';
+import { encoded, passwordIn, type Rotation, readSecret, recordName, secretsOf, updateRecord } from './record.ts';
+import { ACCEPTS, acceptsNew } from './reports.ts';
+import { type Inspected, inspect, ServerError, serversOf, viewsOf } from './servers.ts';
+import { holdersOf, keyText, readSources, valuesIn } from './sources.ts';
+
+const asObstacle = (error: unknown) => (error instanceof ServerError ? error.message : Promise.reject(error));
+
+async function untilAll(
+  run: Run,
+  rotation: Rotation,
+  what: string,
+  holds: (server: Inspected) => boolean,
+): Promise<readonly Inspected[]> {
+  let servers: readonly Inspected[] = [];
+  await waitUntil(run, `every member ${what}`, () =>
+    inspect(run, rotation).then((found) => {
+      servers = found;
+      const other = found.find((server) => !holds(server));
+      if (other !== undefined) return `${other.name} ${ACCEPTS[other.accepts]}`;
+      return found.some(({ isWritable }) => isWritable) ? null : 'no member is the leader';
+    }, asObstacle),
+  );
+  return servers;
+}
+
+export const whyNotHealthy = (views: readonly View[]): string | undefined =>
+  views.flatMap(({ snapshot }) => snapshot.facts.members.flatMap((each) => whyNotBack(each, snapshot) ?? []))[0]
+    ?.message;
+
+export async function addPassword(run: Run, rotation: Rotation): Promise<void> {
+  // In MySQL, adding it twice would displace the old one.
+  for (const server of await untilAll(
+    run,
+    rotation,
+    'accepts a login',
+    (each) => each.accepts === 'old' || acceptsNew(each),
+  ))
+    if (server.isWritable && server.accepts === 'old') await server.call('add');
+  // Clients are locked out until the Secret is updated, so that must not wait for a follower.
+  if (ENGINES.get(rotation.profile)?.overlap === 'none') return;
+  for (const server of await untilAll(run, rotation, 'accepts the new password', acceptsNew))
+    if (server.follows) await server.call('follow');
+}
+
+/** @throws OperationError unless the user's Secret has one of these passwords */
+export async function expectInSecret(
+  run: Run,
+  { secret }: Rotation,
+  ...passwords: readonly string[]
+): Promise<KubeObject> {
+  const object = await readSecret(run, secret);
+  if (passwords.includes(passwordIn(object, secret))) return object;
+  throw new OperationError(`another client has changed ${keyText(secret)} during the rotation`);
+}
+
+export function patchSecret(
+  run: Run,
+  rotation: Rotation,
+  { metadata: { resourceVersion } }: KubeObject,
+  dryRun = false,
+): Promise<unknown> {
+  const { name, key } = rotation.secret;
+  const patch = { metadata: { resourceVersion }, data: { [key]: encoded(rotation.new) } };
+  return run.context.client.patch(secretsOf(run), name, 'merge', patch, undefined, { dryRun });
+}
+
+export async function publish(run: Run, rotation: Rotation): Promise<void> {
+  // If the Secret was reverted, any pod may have started with the old password since.
+  if (rotation.published !== undefined) await updateRecord(run, { ...rotation, published: undefined });
+  await waitUntil(run, 'the Secret is updated', async () => {
+    await patchSecret(run, rotation, await expectInSecret(run, rotation, rotation.old, rotation.new));
+    return null;
+  });
+  // A server that restarted just before that has forgotten the new password.
+  if (ENGINES.get(rotation.profile)?.overlap === 'until-restart') await addPassword(run, rotation);
+  else await untilAll(run, rotation, 'accepts the new password', acceptsNew);
+  const members = (await viewsOf(run, rotation.sets)).flatMap(({ snapshot }) => snapshot.facts.members);
+  const pods = members.flatMap(({ pod }) => pod?.metadata.uid ?? []);
+  await updateRecord(run, { ...rotation, published: { at: rfc3339(run.context.clock.now()), pods } });
+}
+
+/** Waits until the members are healthy with the password that their own containers have, and that is the new one. */
+export async function untilDelivered(run: Run, rotation: Rotation): Promise<void> {
+  await run.journal.save({ login: undefined });
+  const obstacle = async (): Promise<string | null> => {
+    await expectInSecret(run, rotation, rotation.new);
+    const servers = await serversOf(run, rotation);
+    const sources = await readSources(
+      run,
+      servers.map(({ pod }) => pod),
+    );
+    for (const { name, pod, container, outdatedAmong } of servers) {
+      const holders = holdersOf(valuesIn(container, pod.spec, sources), rotation.secret);
+      const [outdated] = (await outdatedAmong(holders)).split('\n');
+      if (outdated) return `${outdated} in ${name} does not have the new password yet`;
+    }
+    return whyNotHealthy(await viewsOf(run, rotation.sets, { query: true })) ?? null;
+  };
+  await waitUntil(run, 'every member uses the new password', () => obstacle().catch(asObstacle));
+}
+
+export async function revokeOld(run: Run, rotation: Rotation): Promise<void> {
+  const servers = await untilAll(run, rotation, 'accepts the new password', acceptsNew);
+  await expectInSecret(run, rotation, rotation.new);
+  for (const server of servers) if (server.isWritable && server.accepts === 'both') await server.call('revoke');
+}
+
+export async function verify(run: Run, rotation: Rotation): Promise<void> {
+  await untilAll(run, rotation, ACCEPTS.new, ({ accepts }) => accepts === 'new');
+  await expectInSecret(run, rotation, rotation.new);
+  await run.journal.save({ isRotated: true });
+  await run.context.client.delete(secretsOf(run), recordName(rotation.secret));
+}

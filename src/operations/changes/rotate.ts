@@ -1,0 +1,193 @@
+import { type Random, randomInt } from '../../base/random.ts';
+import { PODS } from '../../client/resources.ts';
+import { deniedAmong, permissions } from '../backup/permissions.ts';
+import type { OperationContext } from '../base/context.ts';
+import { listed } from '../base/text.ts';
+import {
+  type ChangeOptions,
+  type ChangeResult,
+  type ChangeState,
+  commandLine,
+  inSequence,
+  NO_WORK,
+  type Run,
+  refuse,
+  type Step,
+  type Work,
+} from './change.ts';
+import type { View } from './gate/view.ts';
+import { accountsOf, chooseAccount } from './passwords/accounts.ts';
+import { checkNoOtherDatabase, consumersOf, planClients } from './passwords/clients.ts';
+import { ENGINES } from './passwords/engines.ts';
+import { risksOf, whyBadPassword } from './passwords/obstacles.ts';
+import { preflight, refuseIf } from './passwords/preflight.ts';
+import {
+  createRecord,
+  passwordIn,
+  type Rotation,
+  readRecord,
+  readSecret,
+  recordName,
+  secretsOf,
+} from './passwords/record.ts';
+import { gateLogin, planRestarts } from './passwords/restarts.ts';
+import { inspect, viewsOf } from './passwords/servers.ts';
+import { isSameKey, keyText, readSources } from './passwords/sources.ts';
+import { addPassword, publish, revokeOld, untilDelivered, verify } from './passwords/steps.ts';
+import { runChange } from './run.ts';
+
+export interface RotateOptions extends ChangeOptions {
+  /** The account. Default: the administrator. */
+  readonly user?: string | undefined;
+  /** Default: a generated one, or that of an unfinished rotation. */
+  readonly password?: string | undefined;
+  /** Stops while both passwords are valid. A run without it finishes the rotation. */
+  readonly keepOld?: boolean | undefined;
+  /** Also restarts the Deployments that use the Secret. */
+  readonly restartClients?: boolean | undefined;
+}
+
+const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789';
+
+/** It needs no quoting anywhere, and its ending satisfies the usual complexity rules. */
+const generate = (random: Random): string =>
+  `${Array.from({ length: 28 }, () => ALPHABET[randomInt(random, ALPHABET.length)]).join('')}_Pw1`;
+
+const finishing = ({ options }: Run, { sets, user }: Rotation): string =>
+  commandLine(`rotate sts/${sets[0]}`, options, { user });
+
+/** The rotation that the options ask for, with a generated password. */
+async function identify(run: Run, { snapshot }: View, { name, user }: RotateOptions) {
+  const { profile, facts, partners = [] } = snapshot;
+  if (profile === undefined || !ENGINES.has(profile.name))
+    refuse(
+      `sts/${name} has ${profile ? `the profile ${profile.name}` : 'no profile'}, and rotate supports only ${listed([...ENGINES.keys()], ENGINES.size)}`,
+    );
+  const all = [facts, ...partners.map((each) => each.facts)];
+  const sources = await readSources(
+    run,
+    all.map(({ set }) => set),
+  );
+  const account = chooseAccount(
+    all.flatMap(({ set }) => accountsOf(set, profile, sources)),
+    user,
+  );
+  const secret = await readSecret(run, account.secret);
+  const fresh: Rotation = {
+    ...{ ...account, profile: profile.name, sets: all.map((each) => each.name) },
+    ...{ old: passwordIn(secret, account.secret), new: generate(run.context.random) },
+  };
+  return { fresh, secret };
+}
+
+/** Whether an unfinished rotation may have changed anything. @throws OperationError if this run cannot continue it */
+async function resume(
+  run: Run,
+  record: Rotation,
+  fresh: Rotation,
+  { name, password = record.new }: RotateOptions,
+): Promise<boolean> {
+  const stored = `Secret ${recordName(record.secret)}`;
+  const unfinished = `an earlier rotation is unfinished. To finish it: ${finishing(run, record)}`;
+  if (record.sets[0] !== name || record.user !== fresh.user || !isSameKey(record.secret, fresh.secret))
+    refuse(unfinished);
+  if (![record.old, record.new].includes(fresh.old))
+    refuse(`${keyText(record.secret)} was changed during a rotation. Set it to one of the passwords in ${stored}`);
+  const servers = fresh.old === record.old ? await inspect(run, record).catch(() => null) : null;
+  const hasBegun = !servers?.every(({ accepts }) => accepts === 'old');
+  if (password !== record.new)
+    refuse(
+      hasBegun
+        ? unfinished
+        : `${stored} has a different new password, which no member has taken. Delete that Secret to start over`,
+    );
+  return hasBegun;
+}
+
+/** Tells the user where the passwords are if the step fails. */
+const withAdvice = (step: Step, rotation: Rotation): Step => ({
+  ...step,
+  run: (run) =>
+    step.run(run).catch((error: unknown) => {
+      run.context.warn(
+        `the rotation is unfinished, and Secret ${recordName(rotation.secret)} has both passwords. To finish it: ${finishing(run, rotation)}`,
+      );
+      throw error;
+    }),
+});
+
+async function plan(run: Run, view: View, options: RotateOptions, earlier: ChangeState | undefined): Promise<Work> {
+  const { namespace, password, keepOld, restartClients = false } = options;
+  const exec = permissions({ ...PODS, namespace, subresource: 'exec' }, 'create');
+  refuseIf(
+    await deniedAmong(run.context, [...permissions(secretsOf(run), 'get', 'create', 'patch', 'delete'), ...exec]),
+  );
+  const { fresh, secret } = await identify(run, view, options);
+  const engine = ENGINES.get(fresh.profile)!;
+  if (keepOld && engine.overlap === 'none')
+    refuse(`${fresh.profile} cannot keep the old password valid beside the new one`);
+  if (password !== undefined) refuseIf(whyBadPassword(password, engine));
+
+  const record = await readRecord(run, fresh.secret);
+  const isInPlace = record === null && (password === undefined ? earlier?.isRotated : password === fresh.old);
+  const rotation = record ?? (isInPlace ? fresh : { ...fresh, new: password ?? fresh.new });
+  const hasBegun = record !== null && (await resume(run, record, fresh, options));
+  if (hasBegun) run.journal.state = { ...run.journal.state, login: gateLogin(rotation) };
+  const views = hasBegun || rotation.sets.length > 1 ? await viewsOf(run, rotation.sets, { query: true }) : [view];
+  if (!hasBegun) await preflight(run, rotation, secret, views);
+  if (isInPlace) return NO_WORK;
+  const consumers = await consumersOf(run, rotation);
+  if (!hasBegun) await checkNoOtherDatabase(run, rotation, consumers, view.snapshot.profiles ?? []);
+
+  const published = fresh.old === rotation.new ? rotation.published : undefined;
+  const stored = `Secret ${recordName(rotation.secret)}`;
+  const step = (name: string, description: string, action: (run: Run, rotation: Rotation) => Promise<void>): Work => ({
+    steps: [{ name, description, run: (within) => action(within, rotation) }],
+  });
+  const change = inSequence(
+    step(
+      'set-password',
+      `${engine.overlap === 'none' ? 'change the password of' : 'add a second password for'} ${rotation.user} in the database`,
+      addPassword,
+    ),
+    step('update-secret', `write the new password to ${keyText(rotation.secret)}`, publish),
+  );
+  const finish = inSequence(
+    await planRestarts(run, { ...rotation, published }, views, hasBegun),
+    step(
+      'await-members',
+      'wait until every member is healthy and has the new password in its container',
+      untilDelivered,
+    ),
+    engine.overlap === 'until-revoked' ? step('revoke', 'revoke the old password', revokeOld) : NO_WORK,
+    step(
+      'verify',
+      `verify that every member accepts the new password and rejects the old one, then delete ${stored}`,
+      verify,
+    ),
+  );
+  const work = inSequence(
+    published ? NO_WORK : change,
+    planClients(run, rotation, consumers, restartClients),
+    keepOld ? { steps: [], risks: [`the old password stays valid. To finish: ${finishing(run, rotation)}`] } : finish,
+  );
+  return inSequence(record ? NO_WORK : step('save-passwords', `save both passwords in ${stored}`, createRecord), {
+    ...work,
+    steps: work.steps.map((each) => withAdvice(each, rotation)),
+    risks: [...work.risks, ...risksOf(secret, rotation, engine)],
+  });
+}
+
+/** Changes an account's password in the database, then in its Secret, and restarts the members that need it. @throws OperationError */
+export function rotate(options: RotateOptions, context: OperationContext): Promise<ChangeResult> {
+  const { name, user, keepOld, restartClients } = options;
+  return runChange(context, options, {
+    operation: 'rotate',
+    command: commandLine(`rotate sts/${name}`, options, {
+      user,
+      'keep-old': keepOld,
+      'restart-clients': restartClients,
+    }),
+    plan: (run, view, earlier) => plan(run, view, options, earlier),
+  });
+}
