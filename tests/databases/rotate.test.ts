@@ -46,7 +46,9 @@ const strictPostgresql = {
 };
 
 const logging = (subject) =>
-  variant(subject, (_, pod) => pod?.containers[0].args.push('--general-log', '--general-log-file=/var/lib/mysql/queries.log'));
+  variant(subject, (_, pod) =>
+    pod?.containers[0].args.push('--general-log', '--general-log-file=/var/lib/mysql/queries.log'),
+  );
 
 /** An application's account, whose password is a mounted file. */
 const withAppAccount = (subject) => ({
@@ -54,7 +56,10 @@ const withAppAccount = (subject) => ({
     if (kind === 'Secret') stringData.app = PASSWORD;
     pod?.volumes.push({ name: 'app', secret: { secretName: subject.name } });
     pod?.containers[0].volumeMounts.push({ name: 'app', mountPath: '/app' });
-    pod?.containers[0].env.push({ name: 'MYSQL_USER', value: 'app' }, { name: 'MYSQL_PASSWORD_FILE', value: '/app/app' });
+    pod?.containers[0].env.push(
+      { name: 'MYSQL_USER', value: 'app' },
+      { name: 'MYSQL_PASSWORD_FILE', value: '/app/app' },
+    );
   }),
   async prepare(stage: Stage) {
     await subject.prepare(stage);
@@ -70,14 +75,14 @@ const CASES = Object.entries({
   mariadb: { subject: logging(mariadb), login: MYSQL, user: 'root' },
   mysql: { subject: logging(mysql), login: MYSQL, user: 'root' },
   mongodb: { subject: mongodb, login: MONGOSH, user: 'root' },
-  'redis-cluster': { subject: redisCluster, login: REDIS, user: 'default', restarts: 6 },
+  'redis-cluster': { subject: redisCluster, login: REDIS, user: 'default', restarts: 7 },
   'mariadb-app': { subject: withAppAccount(mariadb), ...APP },
   'mysql-app': { subject: withAppAccount(mysql), ...APP },
 }).filter(([name]) => process.env.PERDURE_DATABASES?.split(',').includes(name) ?? true);
 
 describe.skipIf(!kubectl || process.getuid() !== 0)('perdure rotate', { timeout: 1_800_000 }, () => {
   let cluster: Cluster;
-  let api;
+  let api: Stage['api'];
   beforeAll(async () => {
     const images = CASES.flatMap(([, { subject }]) => subject.install()).filter(Boolean);
     cluster = await startCluster({ images: imagesFile('rotate', images) });
@@ -95,24 +100,32 @@ describe.skipIf(!kubectl || process.getuid() !== 0)('perdure rotate', { timeout:
       await api.exec(request, streams);
       if (request.command.some((word) => verbs.delete(word))) throw new Error('lost');
     };
-    const onProgress = ({ description, reason }) => (description ?? reason) && console.log(stage.set, description ?? reason);
+    const onProgress = ({ description, reason }) =>
+      (description ?? reason) && console.log(stage.set, description ?? reason);
     const attempt = () =>
-      rotate({ namespace: stage.kube.namespace, name: stage.set, timeoutMs: 180_000, ...options }, { client, onProgress }).catch((error) =>
-        error.message.endsWith(': lost') ? attempt() : Promise.reject(error),
-      );
+      rotate(
+        { namespace: stage.kube.namespace, name: stage.set, timeoutMs: 180_000, ...options },
+        { client, onProgress },
+      ).catch((error) => (error.message.endsWith(': lost') ? attempt() : Promise.reject(error)));
     return attempt();
   }
 
   async function rotateBack({ set, kube }: Stage, user: string) {
     const flags = ['--user', user, '--password-file', '-', '--timeout=3m', '-o', 'json', '-n', kube.namespace];
-    const running = promisify(execFile)(join(root, 'bin/perdure'), ['rotate', set, ...flags, '--kubeconfig', cluster.kubeconfig]);
+    const running = promisify(execFile)(join(root, 'bin/perdure'), [
+      'rotate',
+      set,
+      ...flags,
+      '--kubeconfig',
+      cluster.kubeconfig,
+    ]);
     running.child.stdin.end(`${PASSWORD}\n`);
     const { stdout, stderr } = await running;
     expect(stdout + stderr).not.toMatch(new RegExp(`${MARK}|${PASSWORD}`));
     expect(JSON.parse(stdout).done).toBe(true);
   }
 
-  it.concurrent.for(CASES)('%s', async ([, { subject, login, user, key = 'password', restarts = 3 }], { onTestFinished }) => {
+  it.for(CASES)('%s', async ([, { subject, login, user, key = 'password', restarts = 3 }], { onTestFinished }) => {
     const stage = new Stage(cluster, api, subject);
     onTestFinished(() => stage.remove());
     async function expectOnly(password: string, former: string) {

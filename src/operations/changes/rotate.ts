@@ -33,7 +33,7 @@ import {
 import { gateLogin, planRestarts } from './passwords/restarts.ts';
 import { inspect, viewsOf } from './passwords/servers.ts';
 import { isSameKey, keyText, readSources } from './passwords/sources.ts';
-import { addPassword, publish, revokeOld, untilDelivered, verify } from './passwords/steps.ts';
+import { addPassword, publish, replacePassword, revokeOld, untilDelivered, verify } from './passwords/steps.ts';
 import { runChange } from './run.ts';
 
 export interface RotateOptions extends ChangeOptions {
@@ -144,14 +144,22 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
   const step = (name: string, description: string, action: (run: Run, rotation: Rotation) => Promise<void>): Work => ({
     steps: [{ name, description, run: (within) => action(within, rotation) }],
   });
-  const change = inSequence(
-    step(
-      'set-password',
-      `${engine.overlap === 'none' ? 'change the password of' : 'add a second password for'} ${rotation.user} in the database`,
-      addPassword,
-    ),
-    step('update-secret', `write the new password to ${keyText(rotation.secret)}`, publish),
-  );
+  const key = keyText(rotation.secret);
+  const change =
+    engine.overlap === 'none'
+      ? step(
+          'replace-password',
+          `change the password of ${rotation.user} in the database, then in ${key}`,
+          replacePassword,
+        )
+      : inSequence(
+          step(
+            'add-password',
+            `add the new password for ${rotation.user} in the database, beside the old one`,
+            addPassword,
+          ),
+          step('update-secret', `write the new password to ${key}`, publish),
+        );
   const finish = inSequence(
     await planRestarts(run, { ...rotation, published }, views, hasBegun),
     step(

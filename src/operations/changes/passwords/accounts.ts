@@ -29,9 +29,14 @@ export function accountsOf(set: StatefulSet, profile: DataProfile, sources: Sour
   const found: Found[] = [];
   for (const { passwords, users = [], defaultUser, mayAdminister = false } of ENGINES.get(profile.name)?.conventions ??
     []) {
-    const [variable, userVariable] = [firstSet([...inCommand, ...passwords]), firstSet(users)];
+    const [variable, userVariable] = [
+      firstSet([...(found.length === 0 ? inCommand : []), ...passwords]),
+      firstSet(users),
+    ];
     const user = userVariable === undefined ? defaultUser : settingOf(values, userVariable)?.text?.trim();
     if (variable === undefined || user === undefined) continue;
+    // A replica may be given an application's password without the name of its account.
+    if (users.length > 0 && userVariable === undefined && found.length > 0) continue;
     const isAdmin = mayAdminister && found.length === 0;
     found.push({ user, variable, secret: settingOf(values, variable)?.secret, isAdmin });
   }

@@ -78,13 +78,12 @@ const sha1 = (data: string | Buffer): Buffer => createHash('sha1').update(data).
 const nativeHash = (password: string): string => `*${sha1(sha1(password)).toString('hex').toUpperCase()}`;
 
 const redis: Engine = {
-  conventions: [
-    {
-      passwords: ['REDIS_PASSWORD', 'VALKEY_PASSWORD', 'REDISCLI_AUTH', 'VALKEYCLI_AUTH'],
-      defaultUser: 'default',
-      mayAdminister: true,
-    },
-  ],
+  // All of them have to come from the same key.
+  conventions: ['_PASSWORD', 'CLI_AUTH', '_MASTER_PASSWORD'].map((suffix) => ({
+    passwords: [`REDIS${suffix}`, `VALKEY${suffix.replace('MASTER', 'PRIMARY')}`],
+    defaultUser: 'default',
+    mayAdminister: true,
+  })),
   scripts: scriptsOf(REDIS_LOGIN, REDIS),
   overlap: 'until-restart',
 };

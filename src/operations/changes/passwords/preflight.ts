@@ -1,5 +1,6 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import { findJournal } from '../../backup/journal.ts';
+import { isPartlyReadOnly, whyNotWritable } from '../../members/health.ts';
 import { credentialsIn } from '../../members/index.ts';
 import { type Run, refuse } from '../change.ts';
 import { whyBusy } from '../gate/judge.ts';
@@ -49,7 +50,10 @@ export async function preflight(
       if (await findJournal(run.context, { operation, namespace, workload }))
         refuse(`a ${operation} of sts/${workload} has not finished`);
   }
-  const unhealthy = whyNotHealthy(views);
+  const [unwritable] = views
+    .flatMap(({ snapshot }) => snapshot.data?.members ?? [])
+    .flatMap((each) => (isPartlyReadOnly(each) ? null : whyNotWritable(each)) ?? []);
+  const unhealthy = whyNotHealthy(views) ?? unwritable?.message;
   if (unhealthy !== undefined) refuse(`the database is not healthy: ${unhealthy}`);
   const failed = ({ message }: Error): never => refuse(message);
   refuseIf(whyServersObject(await inspect(run, rotation).catch(failed), rotation, engine));

@@ -19,6 +19,9 @@ as_admin() {
 routes() {
   for route; do
     outcome="$(try "$route" "$old") $(try "$route" "$new")"
-    if [ "$outcome" != 'accepted accepted' ] || [ "$(try "$route" "wrong-$$")" = rejected ]; then echo "login $outcome"; fi
+    if [ "$outcome" = 'accepted accepted' ]; then
+      case $(try "$route" "wrong-$$") in accepted) continue ;; unknown) outcome=unknown ;; esac
+    fi
+    echo "login $outcome"
   done
 }

@@ -18,7 +18,7 @@ import { readSources } from './sources.ts';
 import { expectInSecret } from './steps.ts';
 
 /** What a DataPolicy answers while it cannot log in to some member. The command applies the same rules with the new password. */
-const LOCKED_OUT = ['ReadyButStateUnknown', 'RunningButStateUnknown', 'StopUnknown'];
+const LOCKED_OUT = ['ReadyButStateUnknown', 'RunningButStateUnknown', 'MemberStateUnknown', 'StopUnknown'];
 
 /** The login that the gate needs once the database has dropped the password in the containers' environment. */
 export const gateLogin = ({ isAdmin, profile, user, secret }: Rotation): ChangeState['login'] =>

@@ -12,9 +12,10 @@ import { parseReport, type Report } from './reports.ts';
 import REQUEST from './request.sh?raw' with { type: 'text' };
 
 const TIMEOUT_MS = 90_000;
+/** A shell may drop variables whose names are not identifiers. */
 const OUTDATED = `shift 4
 for holder; do
-  case $holder in /*) held=$(cat "$holder") ;; *) held=$(printenv "$holder") || continue ;; esac
+  case $holder in /*) held=$(cat "$holder") ;; [0-9]* | *[!A-Za-z0-9_]*) continue ;; *) held=$(printenv "$holder") ;; esac
   [ "$held" = "$new" ] || echo "$holder"
 done`;
 
@@ -57,7 +58,6 @@ async function serversIn({ context }: Run, rotation: Rotation, { snapshot, pods 
     },
     'action',
   );
-  if (session.absent.length > 0) throw new ServerError(`${session.absent[0]} is not running`);
   const { scripts, hash } = ENGINES.get(rotation.profile)!;
   const passwords = [rotation.old, rotation.new];
   const input = [...passwords, hash ? passwords.map(hash).join(' ') : '', ''].join('\n');
@@ -81,8 +81,20 @@ async function serversIn({ context }: Run, rotation: Rotation, { snapshot, pods 
 export async function serversOf(run: Run, rotation: Rotation): Promise<readonly Server[]> {
   const views = await viewsOf(run, rotation.sets);
   const servers = (await Promise.all(views.map((view) => serversIn(run, rotation, view)))).flat();
+  for (const { name } of views.flatMap(({ snapshot }) => snapshot.facts.members))
+    if (!servers.some((each) => each.name === name)) throw new ServerError(`${name} is not running`);
   if (servers.length === 0) throw new ServerError('no member is running');
   return servers;
+}
+
+/** Whether a leader has the new password in place of the old one, whatever the state of the other members. */
+export async function leaderHasChanged(run: Run, rotation: Rotation): Promise<boolean> {
+  for (const view of await viewsOf(run, rotation.sets))
+    for (const server of await serversIn(run, rotation, view)) {
+      const report = await server.call('inspect').then(parseReport, () => null);
+      if (report?.isWritable && report.accepts === 'new') return true;
+    }
+  return false;
 }
 
 export type Inspected = Server & Report;

@@ -8,8 +8,8 @@ import type { View } from '../gate/view.ts';
 import { waitUntil } from '../wait.ts';
 import { ENGINES } from './engines.ts';
 import { encoded, passwordIn, type Rotation, readSecret, recordName, secretsOf, updateRecord } from './record.ts';
-import { ACCEPTS, acceptsNew } from './reports.ts';
-import { type Inspected, inspect, ServerError, serversOf, viewsOf } from './servers.ts';
+import { ACCEPTS, acceptsNew, parseReport } from './reports.ts';
+import { type Inspected, inspect, leaderHasChanged, ServerError, serversOf, viewsOf } from './servers.ts';
 import { holdersOf, keyText, readSources, valuesIn } from './sources.ts';
 
 const asObstacle = (error: unknown) => (error instanceof ServerError ? error.message : Promise.reject(error));
@@ -36,17 +36,23 @@ export const whyNotHealthy = (views: readonly View[]): string | undefined =>
   views.flatMap(({ snapshot }) => snapshot.facts.members.flatMap((each) => whyNotBack(each, snapshot) ?? []))[0]
     ?.message;
 
-export async function addPassword(run: Run, rotation: Rotation): Promise<void> {
-  // In MySQL, adding it twice would displace the old one.
-  for (const server of await untilAll(
+async function addOnLeaders(run: Run, rotation: Rotation): Promise<void> {
+  const servers = await untilAll(
     run,
     rotation,
     'accepts a login',
     (each) => each.accepts === 'old' || acceptsNew(each),
-  ))
-    if (server.isWritable && server.accepts === 'old') await server.call('add');
-  // Clients are locked out until the Secret is updated, so that must not wait for a follower.
-  if (ENGINES.get(rotation.profile)?.overlap === 'none') return;
+  );
+  // In MySQL, adding it twice would displace the old one.
+  for (const { name, call } of servers.filter(({ isWritable, accepts }) => isWritable && accepts === 'old')) {
+    await call('add');
+    const report = parseReport(await call('inspect'));
+    if (report === null || !acceptsNew(report)) throw new ServerError(`${name} does not accept the new password`);
+  }
+}
+
+export async function addPassword(run: Run, rotation: Rotation): Promise<void> {
+  await addOnLeaders(run, rotation);
   for (const server of await untilAll(run, rotation, 'accepts the new password', acceptsNew))
     if (server.follows) await server.call('follow');
 }
@@ -86,6 +92,15 @@ export async function publish(run: Run, rotation: Rotation): Promise<void> {
   const members = (await viewsOf(run, rotation.sets)).flatMap(({ snapshot }) => snapshot.facts.members);
   const pods = members.flatMap(({ pod }) => pod?.metadata.uid ?? []);
   await updateRecord(run, { ...rotation, published: { at: rfc3339(run.context.clock.now()), pods } });
+}
+
+/** Where the old password stops working at once, neither a follower nor a cancellation may delay the Secret's update. */
+export async function replacePassword(run: Run, rotation: Rotation): Promise<void> {
+  if (!(await leaderHasChanged(run, rotation)))
+    await addOnLeaders(run, rotation).catch(async (error: unknown) => {
+      if (!(await leaderHasChanged(run, rotation))) throw error;
+    });
+  await publish(run, rotation);
 }
 
 /** Waits until the members are healthy with the password that their own containers have, and that is the new one. */
