@@ -289,6 +289,18 @@ describe('rotate', { timeout: 120_000 }, () => {
     expect((await cluster.client.get(here(DEPLOYMENTS), 'web')).metadata.generation).toBe(2);
   });
 
+  it("rewrites the account's URLs in the Secret, and names their users and other copies", async () => {
+    const stringData = {
+      password: OLD,
+      uri: `postgresql://postgres:${OLD}@db/x`,
+      foreign: `postgresql://app:${OLD}@db/x`,
+    };
+    await install({ secret: { stringData }, others: [workload('web', 'web', { env: [fromKey('URL', 'uri')] })] });
+    expect((await run({ password: NEW })).risks.join()).toMatch(/sts\/web.*not changed: foreign,/);
+    const { uri, foreign } = (await cluster.client.get(here(SECRETS), 'db')).data;
+    expect([decodeURIComponent(new URL(decode(uri)).password), decode(foreign)]).toEqual([NEW, stringData.foreign]);
+  });
+
   it('keeps the old password valid if the Secret is reverted, and finishes later', async () => {
     await install({ image: 'mysql' });
     await run({ password: NEW, keepOld: true });

@@ -1,4 +1,4 @@
-import { type Random, randomInt } from '../../base/random.ts';
+import { nameSuffix, type Random } from '../../base/random.ts';
 import { PODS } from '../../client/resources.ts';
 import { deniedAmong, permissions } from '../backup/permissions.ts';
 import type { OperationContext } from '../base/context.ts';
@@ -34,6 +34,7 @@ import { gateLogin, planRestarts } from './passwords/restarts.ts';
 import { inspect, viewsOf } from './passwords/servers.ts';
 import { isSameKey, keyText, readSources } from './passwords/sources.ts';
 import { addPassword, publish, replacePassword, revokeOld, untilDelivered, verify } from './passwords/steps.ts';
+import { rewrittenUrls } from './passwords/urls.ts';
 import { runChange } from './run.ts';
 
 export interface RotateOptions extends ChangeOptions {
@@ -47,11 +48,8 @@ export interface RotateOptions extends ChangeOptions {
   readonly restartClients?: boolean | undefined;
 }
 
-const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789';
-
-/** It needs no quoting anywhere, and its ending satisfies the usual complexity rules. */
-const generate = (random: Random): string =>
-  `${Array.from({ length: 28 }, () => ALPHABET[randomInt(random, ALPHABET.length)]).join('')}_Pw1`;
+/** About 130 bits. It needs no quoting anywhere, and its ending satisfies the usual complexity rules. */
+const generate = (random: Random): string => `${nameSuffix(random, 28)}_Pw1`;
 
 const finishing = ({ options }: Run, { sets, user }: Rotation): string =>
   commandLine(`rotate sts/${sets[0]}`, options, { user });
@@ -73,11 +71,11 @@ async function identify(run: Run, { snapshot }: View, { name, user }: RotateOpti
     user,
   );
   const secret = await readSecret(run, account.secret);
-  const fresh: Rotation = {
+  const fresh = {
     ...{ ...account, profile: profile.name, sets: all.map((each) => each.name) },
     ...{ old: passwordIn(secret, account.secret), new: generate(run.context.random) },
   };
-  return { fresh, secret };
+  return { fresh: { ...fresh, urls: Object.keys(rewrittenUrls(secret, fresh)) }, secret };
 }
 
 /** Whether an unfinished rotation may have changed anything. @throws OperationError if this run cannot continue it */
@@ -130,7 +128,7 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
 
   const record = await readRecord(run, fresh.secret);
   const isInPlace = record === null && (password === undefined ? earlier?.isRotated : password === fresh.old);
-  const rotation = record ?? (isInPlace ? fresh : { ...fresh, new: password ?? fresh.new });
+  const rotation: Rotation = record ?? (isInPlace ? fresh : { ...fresh, new: password ?? fresh.new });
   const hasBegun = record !== null && (await resume(run, record, fresh, options));
   if (hasBegun) run.journal.state = { ...run.journal.state, login: gateLogin(rotation) };
   const views = hasBegun || rotation.sets.length > 1 ? await viewsOf(run, rotation.sets, { query: true }) : [view];

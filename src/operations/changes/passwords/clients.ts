@@ -23,7 +23,7 @@ const KINDS = {
   pod: PODS,
 };
 
-export interface Consumer {
+interface Consumer {
   readonly kind: string;
   readonly name: string;
   readonly object: KubeObject;
@@ -33,7 +33,7 @@ export interface Consumer {
 
 export async function consumersOf(
   { context, options: { namespace } }: Run,
-  { secret, sets }: Rotation,
+  { secret, sets, urls }: Rotation,
 ): Promise<readonly Consumer[]> {
   const lists = Object.entries(KINDS).map(async ([kind, resource]) => {
     const list = await context.client.list<KubeObject>({ ...resource, namespace }).catch(unlessForbidden);
@@ -47,7 +47,9 @@ export async function consumersOf(
         .filter((each) => each.kind === 'Secret' && each.name === secret.name)
         .map(({ key }) => key);
       const namesKey = keys.includes(secret.key);
-      return namesKey || keys.includes(undefined) ? [{ kind, name, object, namesKey }] : [];
+      return namesKey || keys.some((key) => key === undefined || urls.includes(key))
+        ? [{ kind, name, object, namesKey }]
+        : [];
     });
   });
   return (await Promise.all(lists)).flat();

@@ -108,7 +108,8 @@ export function risksOf(secret: KubeObject, rotation: Rotation, { overlap }: Eng
   const release = annotations['meta.helm.sh/release-name'];
   const mark = marksOf(secret).find(isOwnerMark);
   const copies = Object.entries(decoded(secret)).flatMap(([key, text]) =>
-    key !== rotation.secret.key && [rotation.old, encodeURIComponent(rotation.old)].some((old) => text.includes(old))
+    ![rotation.secret.key, ...rotation.urls].includes(key) &&
+    [rotation.old, encodeURIComponent(rotation.old)].some((old) => text.includes(old))
       ? key
       : [],
   );
@@ -122,6 +123,8 @@ export function risksOf(secret: KubeObject, rotation: Rotation, { overlap }: Eng
     !release &&
       !mark &&
       `if a manifest defines Secret ${name}, update it: applying it again puts the old password back`,
+    rotation.urls.length > 0 &&
+      `the URLs in these keys of the Secret get the new password too: ${rotation.urls.join(', ')}`,
     copies.length > 0 &&
       `these keys of the Secret contain the old password too, and are not changed: ${copies.join(', ')}`,
     /[^\w.-]/.test(rotation.new) &&

@@ -12,6 +12,8 @@ export interface Rotation extends Account {
   readonly profile: string;
   /** The StatefulSets of the database. The first was named in the command. */
   readonly sets: readonly string[];
+  /** The Secret's other keys that have the password in a URL. */
+  readonly urls: readonly string[];
   readonly old: string;
   readonly new: string;
   /** Set once the user's Secret has the new password: the time, and the UIDs of the members' pods at that time. */

@@ -31,10 +31,11 @@ async function planSet(run: Run, rotation: Rotation, view: View, hasBegun: boole
   const { name: setName, namespace, set, members } = snapshot.facts;
   const sources = await readSources(run, [set, ...view.pods]);
   const server = containerFor(set, snapshot.profile)?.name;
+  const keys = [rotation.secret, ...rotation.urls.map((key) => ({ ...rotation.secret, key }))];
   const isStale = ({ pod }: Member): boolean =>
     (rotation.published?.pods.includes(pod?.metadata.uid ?? '') ?? true) &&
     (ENGINES.get(rotation.profile)?.overlap === 'until-restart' ||
-      needsRestart((pod ?? set.spec.template).spec, server, sources, rotation.secret));
+      keys.some((key) => needsRestart((pod ?? set.spec.template).spec, server, sources, key)));
   const stale = restartOrder(members.filter(isStale), snapshot);
   if (stale.length === 0) return NO_WORK;
   const login = gateLogin(rotation);

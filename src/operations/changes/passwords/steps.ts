@@ -11,6 +11,7 @@ import { encoded, passwordIn, type Rotation, readSecret, recordName, secretsOf, 
 import { ACCEPTS, acceptsNew, parseReport } from './reports.ts';
 import { type Inspected, inspect, leaderHasChanged, ServerError, serversOf, viewsOf } from './servers.ts';
 import { holdersOf, keyText, readSources, valuesIn } from './sources.ts';
+import { rewrittenUrls } from './urls.ts';
 
 const asObstacle = (error: unknown) => (error instanceof ServerError ? error.message : Promise.reject(error));
 
@@ -68,14 +69,11 @@ export async function expectInSecret(
   throw new OperationError(`another client has changed ${keyText(secret)} during the rotation`);
 }
 
-export function patchSecret(
-  run: Run,
-  rotation: Rotation,
-  { metadata: { resourceVersion } }: KubeObject,
-  dryRun = false,
-): Promise<unknown> {
+export function patchSecret(run: Run, rotation: Rotation, object: KubeObject, dryRun = false): Promise<unknown> {
   const { name, key } = rotation.secret;
-  const patch = { metadata: { resourceVersion }, data: { [key]: encoded(rotation.new) } };
+  const entries = Object.entries({ ...rewrittenUrls(object, rotation), [key]: rotation.new });
+  const data = Object.fromEntries(entries.map(([each, text]) => [each, encoded(text)]));
+  const patch = { metadata: { resourceVersion: object.metadata.resourceVersion }, data };
   return run.context.client.patch(secretsOf(run), name, 'merge', patch, undefined, { dryRun });
 }
 

@@ -1,0 +1,20 @@
+import type { KubeObject } from '../../../schema/object.ts';
+import type { Rotation } from './record.ts';
+import { decoded } from './sources.ts';
+
+/** The other keys of a Secret that have the account's old password in a connection URL, with their new values. */
+export function rewrittenUrls(
+  object: KubeObject,
+  { user, old, new: next, secret }: Omit<Rotation, 'urls'>,
+): Readonly<Record<string, string>> {
+  // A Redis URL may omit the default user.
+  const starts = [encodeURIComponent(user), ...(user === 'default' ? [''] : [])].map((name) => `://${name}:`);
+  const changed = Object.entries(decoded(object)).flatMap(([key, text]) => {
+    if (key === secret.key) return [];
+    for (const start of starts)
+      for (const login of [`${start}${encodeURIComponent(old)}@`, `${start}${old}@`])
+        if (text.includes(login)) return [[key, text.split(login).join(`${start}${encodeURIComponent(next)}@`)]];
+    return [];
+  });
+  return Object.fromEntries(changed);
+}
