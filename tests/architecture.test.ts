@@ -129,6 +129,7 @@ describe('architecture', () => {
       'monitor',
       'backup',
       'changes',
+      'growth',
       'schedules',
       'operator',
       '',

@@ -63,6 +63,15 @@ describe.skipIf(helm === undefined)('rendered by Helm', () => {
     ]);
   });
 
+  it('grants each kind of growth only its own permissions', () => {
+    const [manifests, automatic] = ['manifests', 'automatic'].map((each) =>
+      JSON.stringify(rendered(`growth.${each}=true`)),
+    );
+    const found = (text: string) =>
+      ['"/resize"', 'controllerrevisions', 'nodes/proxy'].filter((each) => text.includes(each));
+    expect([found(manifests!), found(automatic!)]).toEqual([['"/resize"', 'controllerrevisions'], ['nodes/proxy']]);
+  });
+
   it('refuses a misspelt limit, and to guess an image', () => {
     expect(() => rendered('namespace={orders}')).toThrow(/additional propert/i);
     expect(() => rendered('image.repository=')).toThrow('set image.repository');

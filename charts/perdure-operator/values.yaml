@@ -17,6 +17,13 @@ webhook:
   # With Ignore: still deny such a request if its StatefulSet has a DataPolicy.
   failClosedWithPolicy: true
 
+# Grow the volumes of StatefulSets that opt in with an annotation. See docs/volume-growth.md.
+growth:
+  # Accept a larger size in a manifest. Lets the operator patch claims, write ConfigMaps, and delete and create StatefulSets.
+  manifests: false
+  # Expand volumes that fill up. Lets the operator patch claims, read ConfigMaps, and reach every kubelet through nodes/proxy.
+  automatic: false
+
 # Serve Prometheus metrics on port 8080, without authentication. They name pods and their roles.
 metrics: false
 

@@ -42,6 +42,9 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['ordinal-backoff', 'StatefulSet', '`10s..5m`', 'Delays recreating a pod that fails repeatedly.', 'opt-ins.md#backoff'],
     ['reserved-ordinals', 'StatefulSet', '`1,4-6`', 'Skips these ordinals.', 'opt-ins.md#reserved-ordinals'],
     ['claim-template-growth', 'StatefulSet', '`data=20Gi`', 'Expands the claims of a template, one ordinal at a time.', 'opt-ins.md#claim-template-expansion'],
+    ['resize', 'StatefulSet', '`true`', 'A larger size in a volumeClaimTemplate is accepted, and expands the claims.', 'volume-growth.md#from-a-manifest'],
+    ['grow-limit', 'StatefulSet', '`data=200Gi`', 'The claims of a template grow as they fill, up to this size.', 'volume-growth.md#as-they-fill'],
+    ['grow-at', 'StatefulSet', '`10%` to `99%`; default `80%`', 'How full a claim is when it grows.', 'volume-growth.md#as-they-fill'],
     ['data-profile', 'StatefulSet', 'a profile name', 'Selects the profile, regardless of the image name.', 'profiles.md'],
     ['ignore-checks', 'StatefulSet', 'check IDs, comma-separated', '`perdure check` skips these checks.', 'reference/checks.md'],
     ['let-go', 'DataPolicy', 'a member or action name, `acceptData` or `endPermit`', 'Overrides the policy once for that member, abandons that action, accepts a leader that has lost data, or stops waiting for a member.', 'data-policies.md#override-a-hold'],
@@ -76,6 +79,8 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
   ...keys('perdure.dev', 'annotation', 'Perdure', [
     ['partition', 'StatefulSet', 'integer', 'The partition that the DataPolicy set.', 'data-policies.md#how-it-works'],
     ['data-policy', 'StatefulSet', 'a DataPolicy name', 'Names the policy of a StatefulSet that has another name.', 'data-policies.md#several-statefulsets'],
+    ['resize-to', 'StatefulSet', '`data=50Gi`', 'The sizes that a manifest requested, until the claims and templates have them.', 'volume-growth.md#from-a-manifest'],
+    ['resize-by', 'StatefulSet', 'a field manager', 'The client that requested those sizes, and whose rollback withdraws them.', 'volume-growth.md#from-a-manifest'],
     ['ordinal-failures', 'Pod', 'integer', 'Consecutive failures of earlier pods at this ordinal.', 'opt-ins.md#backoff'],
     ['size-limit', 'PersistentVolume', '`none`, `project-quota`, `file-system`', "How the volume's size is enforced.", 'volumes.md#size-limits'],
     ['self-fencing', 'Lease', 'seconds', 'How soon after this renewal the fenced pods are guaranteed to have stopped.', 'self-fencing.md#why-it-is-safe'],

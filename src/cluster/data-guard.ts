@@ -1,5 +1,6 @@
 import type { Attributes, Judge } from '../apiserver/admission/plugin.ts';
 import { lookup } from '../apiserver/core.ts';
+import { amendSizes } from '../operations/growth/amend.ts';
 import type { Guard, GuardedWrite } from '../operations/policy/index.ts';
 
 /**
@@ -24,10 +25,19 @@ export function judgeWith(guard: Guard | Promise<Guard | null>): Judge {
   };
 }
 
+/** Adds the admission of new claim sizes, which needs no DataPolicy. */
+export const withResizing = (judge: Judge): Judge => ({
+  ...judge,
+  mutate(attributes) {
+    if (isSetUpdate(attributes)) amend(attributes, { amend: amendSizes });
+    return judge.mutate(attributes);
+  },
+});
+
 const isSetUpdate = ({ kind: { definition }, operation }: Attributes): boolean =>
   operation === 'UPDATE' && definition.group === 'apps' && definition.plural === 'statefulsets';
 
-function amend({ object, old, subresource, fieldManager, warn }: Attributes, guard: Guard): null {
+function amend({ object, old, subresource, fieldManager, warn }: Attributes, guard: Pick<Guard, 'amend'>): null {
   if (object === null || old === null) return null;
   const amendment = guard.amend({ old, next: object as unknown as typeof old, subresource, fieldManager });
   // A section may be shared with the stored object, which is frozen.

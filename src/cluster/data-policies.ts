@@ -6,9 +6,10 @@ import type { InformerFactory } from '../client/informer-factory.ts';
 import type { Connection } from '../client/kubeconfig.ts';
 import { STATEFUL_SETS } from '../client/resources.ts';
 import { DATA_POLICIES } from '../operations/base/data-policy.ts';
+import { followsManifest } from '../operations/growth/settings.ts';
 import type { Guard } from '../operations/policy/index.ts';
 import { isPartitionManaged } from '../operations/policy/partition.ts';
-import { judgeWith } from './data-guard.ts';
+import { judgeWith, withResizing } from './data-guard.ts';
 
 export interface DataPoliciesOptions {
   readonly client: Client;
@@ -23,7 +24,8 @@ export interface DataPoliciesOptions {
 
 /**
  * Runs the DataPolicy controller and guard. They are loaded with the first policy, or the first StatefulSet whose partition a policy
- * left behind. Resolves once existing policies are guarded, with the function that stops both.
+ * left behind or that accepts new claim sizes: a judge slows every write.
+ * Resolves once existing policies are guarded, with the function that stops both.
  */
 export async function followDataPolicies(options: DataPoliciesOptions): Promise<() => void> {
   const { client, informers, clock, events, server, connection, onError } = options;
@@ -57,12 +59,15 @@ export async function followDataPolicies(options: DataPoliciesOptions): Promise<
       onError?.('data-policy', '', error);
       return null;
     });
-    server.judgeBy(judgeWith(guard));
+    server.judgeBy(withResizing(judgeWith(guard)));
   };
   const [policies, sets] = [informers.informer(DATA_POLICIES), informers.informer(STATEFUL_SETS)];
   await Promise.all([policies.start(), sets.start()]);
   policies.on({ add: start });
-  sets.on({ add: (set) => void (isPartitionManaged(set) && start()) });
+  sets.on({
+    add: (set) => void ((isPartitionManaged(set) || followsManifest(set)) && start()),
+    update: (set) => void (followsManifest(set) && start()),
+  });
   return () => {
     stopped = true;
     // Shutting down stops pods regardless of their policies.

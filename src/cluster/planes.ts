@@ -14,6 +14,7 @@ import { followDataPolicies } from './data-policies.ts';
 import type { Faults } from './faults/fault.ts';
 import { callFaults, FAULTS_PATH } from './faults/protocol.ts';
 import { makeNodePlane } from './node-plane.ts';
+import { followVolumeGrowth } from './volume-growth.ts';
 
 /** What a pod gets to end when Perdure stops, however long its own grace is. */
 const LONGEST_GRACE_MS = 30_000;
@@ -76,6 +77,12 @@ export async function startPlanes(
     random,
     recorder: events.recorder({ component: 'default-scheduler' }),
   });
+  const connection = {
+    server: `https://${addresses.local}:${port}`,
+    certificateAuthority: keys.rootCa,
+    token: administratorToken,
+    namespace: 'default',
+  };
   // The guard must be in place before any controller can delete a pod.
   const endDataPolicies = await followDataPolicies({
     client: as('system:perdure-data-policy', 'perdure'),
@@ -83,12 +90,7 @@ export async function startPlanes(
     clock,
     events,
     server,
-    connection: {
-      server: `https://${addresses.local}:${port}`,
-      certificateAuthority: keys.rootCa,
-      token: administratorToken,
-      namespace: 'default',
-    },
+    connection,
     onError: parts.onError,
   });
   const endSchedules = followBackupSchedules(
@@ -97,6 +99,11 @@ export async function startPlanes(
       onError: (key, error) => parts.onError?.('backup-schedule', key, error),
     },
     server,
+  );
+  const endGrowth = await followVolumeGrowth(
+    { informers, clock, random, events, onError: (key, error) => parts.onError?.('volume-growth', key, error) },
+    controllerClient,
+    connection,
   );
   await nodes.follow();
   await Promise.all([...controllers.map((controller) => controller.start()), scheduler.start()]);
@@ -111,6 +118,7 @@ export async function startPlanes(
       for (const controller of controllers) controller.stop();
       endDataPolicies();
       endSchedules();
+      endGrowth();
       await stopNodes(longestGraceMs);
       events.stop();
       informers.stop();

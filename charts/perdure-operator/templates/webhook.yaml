@@ -57,3 +57,4 @@ webhooks:
     matchConditions:
       - name: partition-is-managed
         expression: has(oldObject.metadata.annotations) && 'perdure.dev/partition' in oldObject.metadata.annotations
+{{- include "perdure.growthWebhook" . }}

@@ -77,6 +77,7 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
       term = startTerm({
         ...common,
         events,
+        namespace,
         servesWebhook: webhookPort !== undefined,
         jobImage: options.jobImage,
         onStale,

@@ -1,8 +1,10 @@
 import type { Clock } from '../../base/clock.ts';
 import { deepEqual } from '../../base/json.ts';
 import type { Client } from '../../client/client.ts';
+import type { PodExec } from '../../client/exec.ts';
 import { Informer } from '../../client/informer.ts';
 import { InformerFactory } from '../../client/informer-factory.ts';
+import { startGrowth } from '../growth/controller.ts';
 import { DATA_POLICIES, DataPolicies, type DataPoliciesOptions } from '../policy/index.ts';
 import { setKeysOf } from '../policy/policy-index.ts';
 import { checkCaches } from './cache-check.ts';
@@ -14,6 +16,9 @@ import { startSchedules } from './schedules.ts';
 const RESYNC_MS = 60_000;
 
 interface TermOptions extends Omit<DataPoliciesOptions, 'informers'> {
+  readonly client: Client & PodExec;
+  /** The operator's own. */
+  readonly namespace: string;
   readonly onError: (key: string, error: unknown) => void;
   readonly servesWebhook: boolean;
   readonly jobImage?: string | undefined;
@@ -28,6 +33,7 @@ export function startTerm(options: TermOptions): Pick<DataPolicies, 'stop' | 'wr
   const policies = new DataPolicies({ ...options, informers });
   policies.start().catch((error: unknown) => onError('controller', error));
   const schedules = startSchedules({ ...options, informers });
+  const stopGrowth = startGrowth({ ...options, informers });
   const stopChecks = checkCaches({ client, clock, informers, onStale });
   const stopFailClosed = servesWebhook ? keepFailClosed(client, clock, informers, onError) : undefined;
   return {
@@ -40,6 +46,7 @@ export function startTerm(options: TermOptions): Pick<DataPolicies, 'stop' | 'wr
       stopFailClosed?.();
       policies.stop();
       schedules.stop();
+      stopGrowth();
       informers.stop();
     },
   };

@@ -5,7 +5,8 @@ import type { AddressInfo } from 'node:net';
 import type { Clock } from '../../base/clock.ts';
 import { type Status, StatusError } from '../../schema/status.ts';
 import { OperationError } from '../base/context.ts';
-import { DATA_POLICIES, type Review } from '../policy/index.ts';
+import { amendSizes } from '../growth/amend.ts';
+import { answerMutatingReview, DATA_POLICIES, type Review } from '../policy/index.ts';
 import { readPolicyOf } from '../policy/reader.ts';
 import { CallerTokens } from './caller-token.ts';
 import { readValidating, WEBHOOK } from './configuration.ts';
@@ -94,6 +95,7 @@ async function answerTo(request: IncomingMessage, callers: CallerTokens, options
     return {};
   }
   const review = await reviewOf(request);
+  if (path === '/resize') return answerMutatingReview(review, { amend: amendSizes });
   return path === '/mutate' ? options.mutate(review) : validated(review, url, callers, options);
 }
 

@@ -78,7 +78,7 @@ export async function answerReview(review: Review, guard: Guard, client: Client)
 }
 
 /** Answers a mutating review. Reads and writes nothing. */
-export function answerMutatingReview({ apiVersion, kind, request }: Review, guard: Guard): object {
+export function answerMutatingReview({ apiVersion, kind, request }: Review, guard: Pick<Guard, 'amend'>): object {
   const { uid, resource, subResource: subresource = '', object: next, oldObject: old, options } = request;
   const isSetUpdate = resource.resource === 'statefulsets' && next !== null && old !== null;
   const amendment = isSetUpdate ? guard.amend({ old, next, subresource, fieldManager: options?.fieldManager }) : null;

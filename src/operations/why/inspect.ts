@@ -26,6 +26,7 @@ type InspectClient = Client & Partial<PodLogs>;
 interface Summary extends KubeObject {
   readonly pods?: readonly {
     readonly volume?: readonly (Partial<VolumeUsage> & {
+      readonly time?: string;
       readonly pvcRef?: { readonly namespace: string; readonly name: string };
     })[];
   }[];
@@ -54,11 +55,17 @@ export function readLogs(client: PodLogs, clock: Clock, pods: readonly Pod[], wo
   return Promise.all(requests);
 }
 
-/** Asks a kubelet how full its mounted claims are. */
-export async function readNodeUsage(client: Client, clock: Clock, node: string): Promise<readonly VolumeUsage[]> {
+/** Asks a kubelet how full its mounted claims are. With `maxAgeMs`, figures that are older or undated are left out. */
+export async function readNodeUsage(
+  client: Client,
+  clock: Clock,
+  node: string,
+  maxAgeMs?: number,
+): Promise<readonly VolumeUsage[]> {
   const { pods } = await withKubeletTimeout(clock, client.get<Summary>(NODES, node, 'proxy/stats/summary'));
   return (pods ?? [])
     .flatMap(({ volume }) => volume ?? [])
+    .filter(({ time = '' }) => maxAgeMs === undefined || Math.abs(clock.now() - Date.parse(time)) <= maxAgeMs)
     .flatMap(({ pvcRef, capacityBytes, availableBytes, inodes, inodesFree }): VolumeUsage[] =>
       pvcRef === undefined || !capacityBytes || availableBytes === undefined
         ? []

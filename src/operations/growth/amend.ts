@@ -1,0 +1,62 @@
+import { deepEqual } from '../../base/json.ts';
+import { compareQuantity } from '../../base/quantity.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { kubectl } from '../base/commands.ts';
+import type { Amendment, SetUpdate } from '../policy/amend.ts';
+import { claimTemplates, followsManifest, REQUEST_ANNOTATION, REQUESTER_ANNOTATION, sizesText } from './settings.ts';
+
+/** These start from the stored object, so a size that they leave alone says nothing about what the user wants. */
+const EDITORS = ['', 'kubectl-patch', 'kubectl-edit'];
+
+const sizeOf = (template: KubeObject | undefined): string | undefined => template?.spec?.resources?.requests?.storage;
+
+function withSize(template: KubeObject, storage: string): KubeObject {
+  const { resources } = template.spec;
+  return {
+    ...template,
+    spec: { ...template.spec, resources: { ...resources, requests: { ...resources.requests, storage } } },
+  };
+}
+
+/**
+ * Lets an update with other sizes pass validation: it puts the stored sizes back, and records the larger ones for the controller.
+ * Any other change to the templates is still rejected. It depends on the update alone, so a dry run has no effect.
+ */
+export function amendSizes({ old, next, subresource, fieldManager = '' }: Omit<SetUpdate, 'now'>): Amendment | null {
+  if (subresource !== '' || !followsManifest(next)) return null;
+  const { namespace, name: set } = old.metadata;
+  const larger = new Map<string, string>();
+  const warnings: string[] = [];
+  const templates = claimTemplates(next).map((template) => {
+    const name = template.metadata?.name ?? '';
+    const [stored, wanted] = [claimTemplates(old).find(({ metadata }) => metadata?.name === name), template].map(
+      sizeOf,
+    );
+    if (stored === undefined || wanted === undefined || compareQuantity(wanted, stored) === 0) return template;
+    if (compareQuantity(wanted, stored) > 0) larger.set(name, wanted);
+    warnings.push(
+      larger.has(name)
+        ? `Perdure expands the claims of ${name} to ${wanted} after this update, if their StorageClass allows it. See: ${kubectl(namespace, 'events', '--for', `sts/${set}`)}`
+        : `volumeClaimTemplate ${name} stays at ${stored}, not ${wanted}. To shrink its volumes, use perdure resize`,
+    );
+    return withSize(template, stored);
+  });
+  const {
+    [REQUEST_ANNOTATION]: pending,
+    [REQUESTER_ANNOTATION]: requester,
+    ...others
+  } = next.metadata.annotations ?? {};
+  // A rollback to the stored size looks like any unrelated update, except that it comes from the client that asked for more.
+  const isRollback = requester === fieldManager && !EDITORS.includes(fieldManager);
+  if (deepEqual(templates, claimTemplates(next)) && !isRollback) return null;
+  if (pending !== undefined && larger.size === 0)
+    warnings.push(`the request for ${pending} is closed; claims that have grown keep their size`);
+  const request = larger.size > 0 && { [REQUEST_ANNOTATION]: sizesText(larger), [REQUESTER_ANNOTATION]: fieldManager };
+  return {
+    changes: [
+      { section: 'spec', field: 'volumeClaimTemplates', value: templates },
+      { section: 'metadata', field: 'annotations', value: { ...others, ...request } },
+    ],
+    warnings,
+  };
+}

@@ -1,0 +1,69 @@
+// Gives a template its new size with the last step of `perdure resize`. A controller that is killed in that step may leave no
+// StatefulSet to watch, so it first notes the set in its own namespace, where the set's users cannot write.
+import { CONFIG_MAPS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { findJournal } from '../backup/journal.ts';
+import { nullIfMissing, unlessForbidden } from '../backup/manifests.ts';
+import type { Context } from '../base/context.ts';
+import { type ChangeOptions, type ChangeState, commandLine, NO_WORK } from '../changes/change.ts';
+import { type Change, runChange } from '../changes/run.ts';
+import { planTemplates } from '../changes/set/templates.ts';
+import { RECREATING } from './settings.ts';
+
+const TIMEOUT_MS = 2 * 60_000;
+
+/** `home` is the controller's namespace. */
+export type GrowthContext = Context & { readonly home: string };
+
+/** The command of each unfinished recreation, by `namespace/name`. */
+export async function unfinished({ client, home }: GrowthContext): Promise<ReadonlyMap<string, string>> {
+  const notes = await client
+    .get<KubeObject>({ ...CONFIG_MAPS, namespace: home }, RECREATING)
+    .catch(nullIfMissing)
+    // Without the chart's opt-in, the operator may not read it, and has recreated nothing.
+    .catch(unlessForbidden);
+  return new Map(Object.entries<string>(notes?.data ?? {}).map(([key, command]) => [key.replace('_', '/'), command]));
+}
+
+async function note(
+  { client, home }: GrowthContext,
+  { namespace, name }: ChangeOptions,
+  command: string | null,
+): Promise<void> {
+  const [target, data] = [{ ...CONFIG_MAPS, namespace: home }, { [`${namespace}_${name}`]: command }];
+  const patched = await client.patch(target, RECREATING, 'merge', { data }).catch(nullIfMissing);
+  if (patched === null && command !== null)
+    await client.create(target, { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: RECREATING }, data });
+}
+
+const run = (context: Context, set: ChangeOptions, command: string, plan: Change['plan']) =>
+  runChange(context, { ...set, timeoutMs: TIMEOUT_MS }, { operation: 'resize', command, plan });
+
+/** Returns why it left the template alone, if it did. */
+export async function recreateWithSize(
+  context: GrowthContext,
+  set: ChangeOptions,
+  template: string,
+  size: string,
+): Promise<string | undefined> {
+  const command = commandLine(`resize sts/${set.name}`, set, { to: size, claim: template });
+  await note(context, set, command);
+  const { steps, warnings } = await run(context, set, command, (within, view) =>
+    planTemplates(within, view, [template], { size }),
+  );
+  await note(context, set, null);
+  return steps.length === 0 ? warnings.at(-1) : undefined;
+}
+
+/** Repairs an interrupted recreation. A journal that records anything else is not the controller's, and is left to its author. */
+export async function resume(context: GrowthContext, set: ChangeOptions): Promise<void> {
+  const { namespace, name } = set;
+  const command = (await unfinished(context)).get(`${namespace}/${name}`);
+  if (command === undefined) return;
+  const state = (await findJournal<ChangeState>(context, { operation: 'change', namespace, workload: name }))?.state;
+  const before = state?.replacing?.before;
+  const isAboutSet = before === undefined || (before.kind === 'StatefulSet' && before.metadata.name === name);
+  if (state?.command === command && isAboutSet && state.created.length === 0 && !state.swap && !state.disruption)
+    await run(context, set, command, async () => NO_WORK);
+  await note(context, set, null);
+}

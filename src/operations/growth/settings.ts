@@ -1,0 +1,45 @@
+// The annotations with which a StatefulSet opts in to growth. Users can write all of them, so nothing here trusts their form.
+import { quantityValue } from '../../base/quantity.ts';
+import type { KubeObject } from '../../schema/object.ts';
+
+const RESIZE_ANNOTATION = 'perdure.dev/resize';
+export const REQUEST_ANNOTATION = 'perdure.dev/resize-to';
+export const REQUESTER_ANNOTATION = 'perdure.dev/resize-by';
+export const LIMIT_ANNOTATION = 'perdure.dev/grow-limit';
+export const THRESHOLD_ANNOTATION = 'perdure.dev/grow-at';
+
+/** The ConfigMap, in the controller's own namespace, that lists the StatefulSets that it is recreating. */
+export const RECREATING = 'perdure-recreating';
+
+/** By the name of the volumeClaimTemplate. */
+export type Sizes = ReadonlyMap<string, string>;
+
+export const claimTemplates = (set: KubeObject): readonly KubeObject[] => set.spec?.volumeClaimTemplates ?? [];
+
+export const followsManifest = ({ metadata }: KubeObject): boolean =>
+  metadata.annotations?.[RESIZE_ANNOTATION] === 'true';
+
+export const wantsGrowth = (set: KubeObject): boolean =>
+  set.metadata.annotations?.[LIMIT_ANNOTATION] !== undefined ||
+  (followsManifest(set) && set.metadata.annotations?.[REQUEST_ANNOTATION] !== undefined);
+
+export const sizesText = (sizes: Sizes): string => [...sizes].map((entry) => entry.join('=')).join(',');
+
+/** Reads `data=20Gi,logs=5Gi`. Null if that is malformed, or names a template that the set lacks. */
+export function sizesIn(set: KubeObject, annotation: string): Sizes | null {
+  const sizes = new Map<string, string>();
+  for (const entry of set.metadata.annotations?.[annotation]?.split(',') ?? []) {
+    const [, name = '', size] =
+      /^(.+)=(\d{1,19}(?:\.\d{1,9})?(?:[KMGTP]i|[mkMGTP]|e\d{1,2})?)$/.exec(entry.trim()) ?? [];
+    if (!size || quantityValue(size) === 0 || !claimTemplates(set).some(({ metadata }) => metadata.name === name))
+      return null;
+    sizes.set(name, size);
+  }
+  return sizes;
+}
+
+/** In percent. Null if it is malformed. */
+export function thresholdOf({ metadata }: KubeObject): number | null {
+  const text = metadata.annotations?.[THRESHOLD_ANNOTATION] ?? '80%';
+  return /^[1-9]\d%$/.test(text) ? Number.parseInt(text, 10) : null;
+}
