@@ -1,12 +1,13 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import type { Manifest } from '../client/manifests/index.ts';
+import type { ClusterFlags } from '../operations/base/commands.ts';
 import type { CheckResult, CheckSeverity, Place, Report } from '../operations/check/index.ts';
 import { repositoryPlace } from './check-places.ts';
 import { isDataDirNamed, withCommon } from './common.ts';
 import { readManifests } from './manifests.ts';
 import { screenOf, UserError } from './output.ts';
-import { type ReachOptions, reach } from './reach.ts';
+import { flagsOf, type ReachOptions, reach } from './reach.ts';
 
 const FORMATS = ['text', 'json', 'sarif', 'junit'] as const;
 
@@ -70,7 +71,7 @@ export function registerCheck(program: Command): void {
 
 interface Checked extends CheckResult {
   readonly placeOf: Report['placeOf'];
-  readonly kubectl?: string;
+  readonly flags?: ClusterFlags;
 }
 
 async function check(names: readonly string[], options: CheckOptions, command: Command): Promise<void> {
@@ -80,7 +81,7 @@ async function check(names: readonly string[], options: CheckOptions, command: C
     throw new UserError('-f cannot be combined with --context or --kubeconfig. Check either manifests or a cluster.');
   if (options.filename !== undefined && options.askMembers)
     throw new UserError('--ask-members cannot be combined with -f. Remove -f to check a running cluster.');
-  const { sets, findings, ignored, unseen, placeOf, kubectl } =
+  const { sets, findings, ignored, unseen, placeOf, flags } =
     options.filename === undefined
       ? await inCluster(names, options, isDataDirNamed(command))
       : await inFiles(options.filename, names, options.namespace);
@@ -96,7 +97,7 @@ async function check(names: readonly string[], options: CheckOptions, command: C
   const worst = operations.CHECK_SEVERITIES.indexOf(options.failOn as CheckSeverity);
   const fails = operations.CHECK_SEVERITIES.slice(0, worst + 1);
   const print = {
-    text: () => operations.textReport(report, { ...screenOf(), ...(kubectl === undefined ? {} : { kubectl }) }),
+    text: () => operations.textReport(report, { ...screenOf(), ...flags }),
     json: () => operations.jsonReport(report),
     sarif: () =>
       operations.sarifReport(
@@ -145,9 +146,11 @@ const placeOfManifest = ({ file, source, line = 1 }: Manifest): Place => ({ file
 
 async function inCluster(names: readonly string[], options: CheckOptions, dataDirNamed: boolean): Promise<Checked> {
   const operations = await import('../operations/check/index.ts');
-  const { client, kubectl } = await reach({ ...options, output: 'text', dataDirNamed }, { reads: true });
+  const where = { ...options, output: 'text', dataDirNamed } as const;
+  const reached = await reach(where, { reads: true });
+  const [{ client }, flags] = [reached, flagsOf(where, reached)];
   try {
-    return { ...(await operations.check({ ...options, names }, { client })), placeOf: () => undefined, kubectl };
+    return { ...(await operations.check({ ...options, names }, { client })), placeOf: () => undefined, flags };
   } finally {
     client.close();
   }

@@ -120,7 +120,7 @@ describe.skipIf(kubectl === undefined || !hasChromium)('perdure ui in Chromium',
     await rowOf('uploads').getByText('100%').waitFor();
     await rowOf('uploads').getByRole('link').click();
     await cause('VolumeFull');
-    expect(await fix('patch pvc data-uploads-0')).toContain('32Mi');
+    expect(await fix('perdure resize sts/uploads')).toContain('32Mi');
   });
 
   it('shows a blocked drain, with its cause and fix one click away', async () => {

@@ -123,10 +123,11 @@ export const NODES: readonly Situation[] = [
   {
     cause: 'drain-strands',
     own: { nodes: 2 },
-    subject: ofMember,
+    subject: 'node/node-1',
+    words: { NODE: 'node-2' },
     setUp: async (place) => {
       await up(place, { claims: true });
-      await cordon(place, await nodeOf(place, 'web-0'));
+      await cordon(place, 'node-1');
     },
   },
   {

@@ -365,9 +365,9 @@ const lost = new Map<string, string>();
 export const CLAIMS: readonly Situation[] = [
   {
     cause: 'claim-class-missing',
+    words: { CLASS: 'standard' },
     files: {
       'storage-class.yaml': ({ space }) => classOf(space, LOCAL),
-      'set.yaml': JSON.stringify(set({ claims: true })),
     },
     setUp: (place) => put(place, service(), set({ claims: { storageClassName: place.space } })),
   },

@@ -47,7 +47,10 @@ export const hasKubectl = (process.env.PATH ?? '')
   .split(delimiter)
   .some((folder) => existsSync(join(folder, 'kubectl')));
 
-const READ_ONLY = /^kubectl (-n \S+ )?(get|describe|logs|api-resources|rollout history) /;
+const READ_ONLY = /^kubectl (-n \S+ )?(get|describe|logs|api-resources|rollout history) |^perdure volumes -n /;
+/** Simulated pods copy no files, so this runs with --dry-run, which shows that it accepts the case. */
+const COPIES = /^perdure move /;
+const BIN = join(import.meta.dirname, '../../bin');
 /** Runs until the user interrupts it. */
 const ENDLESS = / -w$| exec -it /;
 const LONGEST_MS = 30 * 60_000;
@@ -60,11 +63,12 @@ const manualStepsOf = ({ commands }: Fix, { manualSteps = {} }: Situation) =>
 
 /** Whether applying the fix changes anything, through its commands or through a manual step. */
 const changesSomething = (fix: Fix, situation: Situation): boolean =>
-  !fix.commands.every((command) => READ_ONLY.test(command) || ENDLESS.test(command)) ||
+  !fix.commands.every((command) => [READ_ONLY, ENDLESS, COPIES].some((each) => each.test(command))) ||
   manualStepsOf(fix, situation).length > 0;
 
 /** The test cluster runs in this process, so `perdure down` would reach some other cluster. */
-const restartsPerdure = ({ commands }: Fix): boolean => commands.some((command) => command.startsWith('perdure '));
+const restartsPerdure = ({ commands }: Fix): boolean =>
+  commands.some((command) => /^perdure (up|down|image) /.test(command));
 
 const sameCommands = (a: Fix, b: Fix): boolean =>
   a.commands.length === b.commands.length &&
@@ -177,7 +181,7 @@ export class Stage {
     for (const command of fix.commands) {
       if (ENDLESS.test(command)) continue;
       const filled = command.replace(/(?<![\w-])[A-Z]{4,}(?![\w-])/g, (word) => words[word] ?? word);
-      output += `$ ${filled}\n${await this.#shell(filled, folder)}`;
+      output += `$ ${filled}\n${await this.#shell(COPIES.test(filled) ? `${filled} --dry-run` : filled, folder)}`;
     }
     for (const [, act] of manualStepsOf(fix, situation)) await act(place);
     return output;
@@ -185,7 +189,7 @@ export class Stage {
 
   #shell(command: string, folder: string): Promise<string> {
     const env = {
-      PATH: process.env.PATH,
+      PATH: `${BIN}${delimiter}${process.env.PATH}`,
       HOME: this.#folder,
       KUBECONFIG: join(this.#folder, 'kubeconfig'),
       KUBE_EDITOR: join(this.#folder, 'editor'),

@@ -25,7 +25,7 @@ it('are listed with age and size, and can be deleted with one command', async ()
   expect(finding(await cluster.explain('pvc/data-db-2'), 'claim-orphaned')).toBeDefined();
   const [look, remove] = commands(why, 'orphaned-claims');
   expect([look, remove]).toEqual([
-    ['kubectl -n default get pvc'],
+    ['perdure volumes -n default'],
     ['kubectl -n default delete pvc data-db-1 data-db-2'],
   ]);
   expect(finding(why, 'orphaned-claims').ways[1]?.data.kind).toBe('loses');

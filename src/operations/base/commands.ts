@@ -20,15 +20,9 @@ export const forceDeletePod = (namespace: string, name: string): string =>
 export const logsOf = (namespace: string, pod: string, container: string, previous = false): string =>
   kubectl(namespace, 'logs', pod, '-c', container, ...(previous ? ['--previous'] : []), '--tail=50');
 
-/** Recreates a StatefulSet without restarting its pods, because podManagementPolicy is immutable. */
-export function recreateSet(namespace: string, set: string, policy: 'OrderedReady' | 'Parallel'): readonly string[] {
-  const before = policy === 'Parallel' ? 'OrderedReady' : 'Parallel';
-  return [
-    `${kubectl(namespace, 'get', 'sts', set, '-o', 'yaml')} | sed 's/podManagementPolicy: ${before}/podManagementPolicy: ${policy}/' > set.yaml`,
-    kubectl(namespace, 'delete', 'sts', set, '--cascade=orphan'),
-    kubectl(namespace, 'apply', '-f', 'set.yaml'),
-  ];
-}
+/** A perdure command that works on any cluster. */
+export const perdure = (namespace: string, ...args: readonly string[]): string =>
+  ['perdure', ...[...args, '-n', namespace].map(shellQuote)].join(' ');
 
 /** A JSON merge patch. */
 export const mergePatch = (namespace: string | undefined, kind: string, name: string, patch: object): string =>
@@ -36,7 +30,7 @@ export const mergePatch = (namespace: string | undefined, kind: string, name: st
 
 /** Whether one of the commands that we suggest only inspects the cluster. */
 export const isReadOnly = (command: string): boolean =>
-  /^kubectl (-n \S+ )?(logs|describe|get|exec) (?!.*pg_drop_)/.test(command);
+  /^kubectl (-n \S+ )?(logs|describe|get|exec) (?!.*pg_drop_)|^perdure volumes -n /.test(command);
 
 /** How commands select the cluster that the user asked about. */
 export interface ClusterFlags {
@@ -49,8 +43,12 @@ export interface ClusterFlags {
 }
 
 /** Points a suggested command at a cluster. */
-export const forCluster = (command: string, { kubectl: own = 'kubectl', dataDir = '' }: ClusterFlags): string =>
+export const forCluster = (
+  command: string,
+  { kubectl: own = 'kubectl', dataDir = '', reach = '' }: ClusterFlags,
+): string =>
   command
     .replace(/^kubectl\b/, () => own)
-    .replace(/(\| |\$\()kubectl\b/, (_, before: string) => before + own)
-    .replace(/^perdure (?:up|down|image load)\b/, (start) => start + dataDir);
+    .replace(/(\| |\$\()kubectl\b/g, (_, before: string) => before + own)
+    .replace(/^perdure (?:up|down|image load)\b/, (start) => start + dataDir)
+    .replace(/^perdure (?!(?:up|down|image load)\b).*/, (whole) => whole + reach);

@@ -1,6 +1,7 @@
 import { kubectl } from '../base/commands.ts';
 import { type DataEffect, type Fix, fix, keepsData } from '../base/finding.ts';
 import type { Container } from '../base/observed.ts';
+import { recreateSet } from '../why/day-two.ts';
 import type { Target } from './target.ts';
 
 /** Patches a mutable field of the StatefulSet. */
@@ -25,17 +26,10 @@ export function patchContainer(
 }
 
 /** Changes an immutable field by recreating the StatefulSet, without deleting its pods. */
-export function recreateWith({ name, namespace }: Target, does: string, patch: object): Fix {
-  const patched = kubectl('', 'patch', '--local', '-f', '-', '-p', JSON.stringify(patch), '-o', 'yaml');
-  return {
-    ...fix(does, [
-      `${kubectl(namespace, 'get', 'sts', name, '-o', 'yaml')} | ${patched} > set.yaml`,
-      kubectl(namespace, 'delete', 'sts', name, '--cascade=orphan'),
-      kubectl(namespace, 'apply', '-f', 'set.yaml'),
-    ]),
-    patch: { kind: 'StatefulSet', name, patch },
-  };
-}
+export const recreateWith = ({ set, name, world }: Target, does: string, patch: { readonly spec: object }): Fix => ({
+  ...fix(does, recreateSet(set, patch.spec, world)),
+  patch: { kind: 'StatefulSet', name, patch },
+});
 
 /** For a change that cannot be written as a patch. */
 export const editSet = ({ name, namespace }: Target, does: string): Fix =>

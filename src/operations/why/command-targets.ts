@@ -21,6 +21,9 @@ interface Targets {
 const COMMAND =
   /^kubectl (?:-n (\S+) )?(annotate|delete|drain|taint|edit|patch|scale|set \w+|rollout (?:restart|undo|resume)) (?:(\w+)[ /])?(\w[\w.-]*)(.*)$/s;
 
+/** A day-two command that restarts a member: its pod and namespace. The member's old volumes are kept. */
+const RESTARTS_MEMBER = /^perdure (?:rebuild pod\/|move \S+ --member )(\S+).* -n (\S+)$/;
+
 /** The parts of a patch that start or release a rollout. */
 const ROLLS_OUT = /template"|\/template\/|partition|RollingUpdate|Recreate|paused/;
 
@@ -53,6 +56,9 @@ function workloadTargets(workload: Subject, verb: string, rest: string, world: W
 function commandTargets(command: string, world: World): Targets {
   const { pods } = world.observed;
   if (command.startsWith('perdure down')) return { restarted: pods };
+  const [, member, within] = RESTARTS_MEMBER.exec(command) ?? [];
+  if (member !== undefined)
+    return { replaced: pods.filter(({ metadata }) => metadata.name === member && metadata.namespace === within) };
   const [, namespace = '', verb = '', kind, name = '', rest = ''] = COMMAND.exec(command) ?? [];
   const emptiesNode = verb === 'drain' || (kind === 'node' && (verb === 'delete' || rest.endsWith(':NoExecute')));
   if (emptiesNode) return { replaced: pods.filter(({ spec }) => spec.nodeName === name) };

@@ -10,6 +10,7 @@ import type { Container, PersistentVolumeClaim, Pod } from '../base/observed.ts'
 import { type Subject, shortKind, subjectOf } from '../base/subject.ts';
 import { listed, namesOf } from '../base/text.ts';
 import type { World } from '../base/world.ts';
+import { resizeCommand } from './day-two.ts';
 
 /** Fixes that several causes offer. */
 
@@ -83,8 +84,9 @@ export const expandClaim = ({ metadata }: PersistentVolumeClaim, storage: string
 /** Expands claims of one StorageClass, first allowing that if the class does not. */
 export function expansionFix(claims: readonly PersistentVolumeClaim[], storage: string, world: World): Fix {
   const storageClass = classOf(claims[0]!, world);
-  const does = `expand ${listed(namesOf(claims))} to ${storage}`;
-  const commands = claims.map((claim) => expandClaim(claim, storage));
+  const resize = storageClass && resizeCommand(claims[0]!, storage, world);
+  const does = `expand ${listed(namesOf(claims))} to ${storage}${resize ? ', along with any smaller peers and the template' : ''}`;
+  const commands = resize ? [resize] : claims.map((claim) => expandClaim(claim, storage));
   if (storageClass === undefined || storageClass.allowVolumeExpansion === true) return fix(does, commands);
   const name = storageClass.metadata.name ?? '';
   return fix(`if the driver of StorageClass ${name} supports expansion, allow it and ${does}`, [

@@ -1,4 +1,5 @@
 import { stringify } from 'yaml';
+import { forCluster } from '../../base/commands.ts';
 import type { Fix } from '../../base/finding.ts';
 import { sameSubject, shortName } from '../../base/subject.ts';
 import { counted } from '../../base/text.ts';
@@ -57,7 +58,7 @@ function findingText(finding: CheckFinding, first: boolean, report: Report, opti
 
 /** Shows the fields to write for manifests, and the commands to run for a cluster. */
 function fixText(fix: Fix, inManifests: boolean, options: PrintOptions): string {
-  const { width, paint, kubectl = 'kubectl' } = options;
+  const { width, paint } = options;
   const { patch, commands } = fix;
   const label = wrapped(fixLabel(fix), width, '    - ', '      ');
   if (inManifests && patch !== undefined) {
@@ -68,10 +69,7 @@ function fixText(fix: Fix, inManifests: boolean, options: PrintOptions): string 
   const useful = inManifests
     ? commands.filter((command) => !/^kubectl( -n \S+)? edit /.test(command)).map(asManifest)
     : commands;
-  return [
-    label,
-    ...useful.map((command) => `        ${paint.dim('$')} ${command.replaceAll(/(^|\| )kubectl\b/g, `$1${kubectl}`)}`),
-  ].join('\n');
+  return [label, ...useful.map((command) => `        ${paint.dim('$')} ${forCluster(command, options)}`)].join('\n');
 }
 
 /** Makes a command print the manifest of the object that it would create. */

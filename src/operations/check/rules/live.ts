@@ -1,4 +1,5 @@
 // Checks that need a running cluster.
+
 import { quantityValue } from '../../../base/quantity.ts';
 import { parseTime } from '../../../base/time.ts';
 import { kubectl, logsOf } from '../../base/commands.ts';
@@ -7,6 +8,7 @@ import { claimsOfMember, setFacts } from '../../base/facts/set-facts.ts';
 import { fix } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import { ageText, counted, listed } from '../../base/text.ts';
+import { expansionFix } from '../../why/fixes.ts';
 import { check } from '../rule.ts';
 
 export const imagesDiffer = check({
@@ -145,7 +147,6 @@ export const claimsDiffer = check({
       const [largest] = claims.toSorted((a, b) => quantityValue(b.size) - quantityValue(a.size));
       const smaller = claims.filter(({ size }) => quantityValue(size) < quantityValue(largest!.size));
       if (largest === undefined || smaller.length === 0) continue;
-      const patch = JSON.stringify({ spec: { resources: { requests: { storage: largest.size } } } });
       return {
         says: reason(
           'ClaimSizesDiffer',
@@ -154,9 +155,10 @@ export const claimsDiffer = check({
             `claim ${p.largest.name} requests ${p.largest.size}, but ${listed(p.smaller.map(({ name, size }) => `${name} requests ${size}`))}; the smaller volumes fill up first`,
         ),
         ways: [
-          fix(
-            'expand the smaller claims',
-            smaller.map(({ name }) => kubectl(namespace, 'patch', 'pvc', name, '-p', patch)),
+          expansionFix(
+            smaller.flatMap(({ name }) => world.claim(namespace, name) ?? []),
+            largest.size,
+            world,
           ),
         ],
       };

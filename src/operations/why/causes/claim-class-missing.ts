@@ -5,6 +5,7 @@ import { memberOfClaim } from '../../base/facts/owner.ts';
 import { fix } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import { listed, namesOf } from '../../base/text.ts';
+import { recreateSet } from '../day-two.ts';
 import { replaceClaim } from '../fixes.ts';
 
 /** The claim's StorageClass does not exist. */
@@ -19,6 +20,10 @@ export const claimClassMissing = cause({
     if (world.observed.volumes.some(({ spec }) => spec.storageClassName === storageClass)) return null;
     const { namespace = '', name = '' } = claim.metadata;
     const member = memberOfClaim(namespace, name, world);
+    const volumeClaimTemplates = member?.set.spec.volumeClaimTemplates?.map(({ metadata, spec }) => ({
+      metadata,
+      spec: spec.storageClassName === storageClass ? { ...spec, storageClassName: 'CLASS' } : spec,
+    }));
     return {
       severity: 'blocks',
       says: reason(
@@ -38,9 +43,8 @@ export const claimClassMissing = cause({
               fix(
                 'recreate the StatefulSet with another class, because volumeClaimTemplates is immutable; this claim holds no data yet',
                 [
-                  kubectl(namespace, 'delete', 'sts', member.set.metadata.name ?? '', '--cascade=orphan'),
+                  ...recreateSet(member.set, { volumeClaimTemplates }, world),
                   ...replaceClaim(namespace, name, member.pod),
-                  kubectl(namespace, 'apply', '-f', 'set.yaml'),
                 ],
               ),
             ]),

@@ -1,4 +1,5 @@
 // The assessment of a database (members/assess.ts), as findings. Nothing is judged here.
+
 import { type Cause, cause, type Found } from '../../base/cause.ts';
 import { isReady, isTerminating } from '../../base/facts/pod-facts.ts';
 import { reportsOf } from '../../base/facts/reports.ts';
@@ -11,6 +12,7 @@ import type { World } from '../../base/world.ts';
 import type { DataProblem } from '../../members/assess.ts';
 import { containerFor } from '../../members/select.ts';
 import { dataHealthOf } from '../data-health.ts';
+import { rebuildFix } from '../day-two.ts';
 import { readLog } from '../fixes.ts';
 
 const source = 'docs/why.md, members that keep data';
@@ -120,6 +122,8 @@ const memberUnhealthy = problemCause(
 const dataUnhealthy = problemCause(
   'data-unhealthy',
   'A pod can be Ready while its database refuses writes, does not replicate, or holds other data than its peers.',
+  ({ member }, set, world) =>
+    member === undefined ? {} : { ways: [...logOf(set, member, world), ...rebuildFix(set, member, world)] },
 );
 
 const memberSilent = cause({

@@ -1,10 +1,12 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { isCordoned, nodesOfVolume, topologyOf, topologyText, unusable } from '../../base/facts/node-facts.ts';
+import { setOf } from '../../base/facts/owner.ts';
 import { claimsOf, isDone } from '../../base/facts/pod-facts.ts';
 import { fix } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import { listed, plural } from '../../base/text.ts';
+import { moveFix } from '../day-two.ts';
 import { VOLUME_TOPOLOGY_RULE } from '../messages.ts';
 
 /** Pods whose volumes no other node can use. After a drain they stay Pending until this node is back. */
@@ -13,7 +15,7 @@ export const drainStrands = cause({
   kind: 'Node',
   applies(node, world) {
     const { name = '' } = node.metadata;
-    const pods = world.observed.pods
+    const stranded = world.observed.pods
       .filter((pod) => pod.spec.nodeName === name && !isDone(pod))
       .flatMap((pod) => {
         const claims = claimsOf(pod, world).flatMap((claim) => {
@@ -23,9 +25,15 @@ export const drainStrands = cause({
           const canMove = nodesOfVolume(volume, world).some((other) => other !== node && unusable(other) === null);
           return canMove ? [] : [{ claim: claim.metadata.name, topology }];
         });
-        return claims.length === 0 ? [] : [{ pod: pod.metadata.name, claims }];
+        return claims.length === 0 ? [] : [{ pod, claims }];
       });
+    const pods = stranded.map(({ pod, claims }) => ({ pod: pod.metadata.name, claims }));
     if (pods.length === 0) return null;
+    const hasDestination = world.observed.nodes.some((other) => other !== node && unusable(other) === null);
+    const moves = stranded.flatMap(({ pod }) => {
+      const set = setOf(pod, world);
+      return set && hasDestination ? moveFix(set, pod, world) : [];
+    });
     return {
       severity: 'risk',
       says: reason('DrainStrandsPods', { pods }, (p) => {
@@ -37,8 +45,8 @@ export const drainStrands = cause({
       }),
       rule: VOLUME_TOPOLOGY_RULE,
       ways: isCordoned(node)
-        ? [fix('uncordon the node after the maintenance', kubectl(undefined, 'uncordon', name))]
-        : [],
+        ? [fix('uncordon the node after the maintenance', kubectl(undefined, 'uncordon', name)), ...moves]
+        : moves,
     };
   },
 });

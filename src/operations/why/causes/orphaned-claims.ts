@@ -1,5 +1,5 @@
 import { cause } from '../../base/cause.ts';
-import { kubectl } from '../../base/commands.ts';
+import { kubectl, perdure } from '../../base/commands.ts';
 import { claimSummary, orphanedClaims } from '../../base/facts/claim-facts.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
 import { fix, losesData } from '../../base/finding.ts';
@@ -32,7 +32,7 @@ export const orphanedClaimsOfSet = cause({
       ),
       rule: RETENTION_RULE,
       ways: [
-        fix('list the claims', kubectl(facts.namespace, 'get', 'pvc')),
+        fix('list the claims', perdure(facts.namespace, 'volumes')),
         ...(isTroubled
           ? []
           : [

@@ -1,11 +1,12 @@
 import { cause } from '../../base/cause.ts';
-import { patchTemplate, recreateSet } from '../../base/commands.ts';
+import { patchTemplate } from '../../base/commands.ts';
 import { crashed, crashingFollowers } from '../../base/facts/followers.ts';
 import { memberSubject, setFacts } from '../../base/facts/set-facts.ts';
-import { fix, risk } from '../../base/finding.ts';
+import { fix, keepsData, risk } from '../../base/finding.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { reason } from '../../base/reason.ts';
 import { listedAre, plural } from '../../base/text.ts';
+import { canRecreate, recreateSet } from '../day-two.ts';
 
 /** With Parallel, followers start before there is a leader, and crash. */
 export const parallelCrashLoop = cause({
@@ -38,8 +39,10 @@ export const parallelCrashLoop = cause({
         ),
         fix(
           'switch to OrderedReady by recreating the StatefulSet without deleting its pods',
-          recreateSet(namespace, name, 'OrderedReady'),
-          risk('between the last two commands, a member that fails is not replaced'),
+          recreateSet(set, { podManagementPolicy: 'OrderedReady' }, world),
+          canRecreate(set, world)
+            ? keepsData
+            : risk('between the last two commands, a member that fails is not replaced'),
         ),
       ],
       next: followers.slice(0, 1).map((member) => memberSubject(facts, member.name)),

@@ -1,5 +1,5 @@
 import { cause } from '../../base/cause.ts';
-import { kubectl, recreateSet } from '../../base/commands.ts';
+import { kubectl } from '../../base/commands.ts';
 import { setOf } from '../../base/facts/owner.ts';
 import { containersOf, isReady, unreadyFor, wordsOf } from '../../base/facts/pod-facts.ts';
 import { isLive } from '../../base/facts/pod-gates.ts';
@@ -8,6 +8,7 @@ import { fix } from '../../base/finding.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { reason } from '../../base/reason.ts';
 import { ageText } from '../../base/text.ts';
+import { recreateSet } from '../day-two.ts';
 
 /** A start that does not depend on peers has finished by then. */
 const STUCK_AFTER_MS = 5000;
@@ -20,7 +21,7 @@ export const peersUnnamed = cause({
     const set = setOf(pod, world);
     const unreadyMs = unreadyFor(pod, world);
     if (set === undefined || !isLive(pod, world) || isReady(pod) || unreadyMs < STUCK_AFTER_MS) return null;
-    const { members, replicas, ordered, namespace, name } = setFacts(set, world);
+    const { members, replicas, ordered, namespace } = setFacts(set, world);
     if (replicas < 2 || members.some((member) => member.pod !== null && isReady(member.pod))) return null;
     if (!containersOf(pod).some(({ status }) => status?.state?.running !== undefined)) return null;
     const service = set.spec.serviceName ?? '';
@@ -45,7 +46,7 @@ export const peersUnnamed = cause({
           ? [
               fix(
                 `if the pod waits for all ${replicas} members, also switch to Parallel, because OrderedReady does not create the next pod until this one is Ready`,
-                [publish, ...recreateSet(namespace, name, 'Parallel')],
+                [publish, ...recreateSet(set, { podManagementPolicy: 'Parallel' }, world)],
               ),
             ]
           : []),

@@ -366,9 +366,7 @@ export const SET_CASES: readonly Case[] = [
     state: 'blocked',
     reason: 'ContainerCrashes',
     says: 'container db crashes (exit code 1); 5 restarts in 24h, now in CrashLoopBackOff',
-    ways: [
-      ['delete sts web --cascade=orphan', 'risk: between the last two commands, a member that fails is not replaced'],
-    ],
+    ways: [['perdure recreate -f set.yaml -n shop', 'keeps data']],
   },
   {
     name: 'a member on a dead node, Terminating until that is confirmed',

@@ -98,7 +98,7 @@ export const SURROUNDING_CASES: readonly Case[] = [
     state: 'blocked',
     reason: 'VolumeFull',
     says: 'volume data-web-2 is full: 0B of 10Gi free',
-    ways: [['"storage":"20Gi"', 'keeps data']],
+    ways: [['perdure resize sts/web --to 20Gi', 'keeps data']],
   },
   {
     name: 'a volume without free inodes',
@@ -126,7 +126,7 @@ export const SURROUNDING_CASES: readonly Case[] = [
     state: 'blocked',
     reason: 'VolumeFull',
     says: 'volume data-web-2 is full: 0B of 500Gi free on a shared file system',
-    never: 'patch pvc',
+    never: '20Gi',
   },
   {
     name: 'a file system that reports no inodes is not out of them',
@@ -166,7 +166,7 @@ export const SURROUNDING_CASES: readonly Case[] = [
     state: 'warned',
     reason: 'ClaimsSmallerThanTemplate',
     says: 'volumeClaimTemplate data requests 50Gi, but data-web-0 has 10Gi and data-web-2 has 10Gi',
-    ways: [['"storage":"50Gi"', 'keeps data']],
+    ways: [['perdure resize sts/web --to 50Gi', 'keeps data']],
   },
   {
     name: 'an expansion that no resizer starts',
