@@ -63,7 +63,7 @@ describe('printChain', () => {
           with the data that is on it.
           [spec.persistentVolumeClaimRetentionPolicy, KEP-1847]
         - list the claims [keeps data]
-            $ kubectl -n shop get pvc
+            $ perdure volumes -n shop
         - delete it if the data is no longer needed [loses data of pvc
           data-web-3]
             $ kubectl -n shop delete pvc data-web-3
