@@ -75,7 +75,7 @@ export const configChanged = causeForKinds(['StatefulSet', 'Pod'], {
           `${listed(p.objects)} changed after ${listed(p.pods)} started; a restarted pod may get values that its peers or its data do not match`,
       ),
       rule: {
-        text: 'Variables, and most configuration files, are read only when a container starts. Changing a Secret does not change the password inside a database.',
+        text: 'Variables, and most configuration files, are read only when a container starts. Changing a Secret does not change the password inside a database; perdure rotate changes both, if the Secret has the current one.',
         source,
       },
     };
