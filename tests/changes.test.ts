@@ -1,4 +1,4 @@
-// resize, move, recreate, rebuild and switchover on the real control plane, with simulated nodes, time and data.
+// The day-two commands on the real control plane, with simulated nodes, time and data.
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { lastingUid } from '../src/operations/base/set-identity.ts';
 import {
@@ -10,6 +10,7 @@ import {
   releaseVolumes,
   resize,
   switchover,
+  upgrade,
   useVolumes,
 } from '../src/operations/index.ts';
 import { resources, startCluster, type TestCluster } from '../src/testing/index.ts';
@@ -204,6 +205,7 @@ beforeEach(async () => {
 afterEach(() => cluster.stop());
 
 const RELABELLED = { labels: { app: 'store' }, podManagementPolicy: 'Parallel' };
+const NEW_IMAGE = { image: 'app:2', store: false };
 const WITH_LOGS = { mounts: { data: '/data', logs: '/logs' } };
 
 describe('killed after any write, a second run finishes', { timeout: 600_000 }, () => {
@@ -231,6 +233,7 @@ describe('killed after any write, a second run finishes', { timeout: 600_000 }, 
       after: WITH_LOGS,
     },
     { title: 'rebuild', operation: rebuild, from: LEDGER, options: { member: 'db-1' } },
+    { title: 'upgrade', operation: upgrade, options: NEW_IMAGE, after: { image: 'app:2' } },
     { title: 'switchover', operation: switchover, from: LEDGER, keepsPods: true },
   ])('$title', async ({ operation, from, options, after = {}, keepsPods }) => {
     let count = 0;
@@ -543,4 +546,47 @@ it('restarts no member of a set whose leader was changed by hand, unless its rol
   const options = { storageClass: 'fast', dryRun: true };
   await expect(run(move, options, withoutTerms)).rejects.toThrow('--trust-roles');
   expect((await run(move, { ...options, trustRoles: true }, withoutTerms)).downtime).toBe('writes');
+});
+
+describe('upgrade', () => {
+  const images = async () => (await list(PODS)).map(({ spec }) => spec.containers[0].image);
+  const atSecondEviction = (_verb, args) => args[2] === 'eviction' && args[1] === 'db-0';
+
+  it('is refused for an unhealthy database, and for an image of another program', async () => {
+    await install(LEDGER);
+    await expectRefused(upgrade, { image: 'redis:8', store: false }, 'not recognized');
+    database.lag = { 'db-1': 90 };
+    await expectRefused(upgrade, { image: 'ledger-store:2', store: false }, 'needs healthy members');
+  });
+
+  it('changes nothing if the backup fails', async () => {
+    const store = { address: () => 'nowhere', list: () => Promise.reject(new Error('unreachable')) };
+    await install();
+    await expect(run(upgrade, { ...NEW_IMAGE, store })).rejects.toThrow(/was not changed.*unreachable/);
+    await expectApplies({});
+  });
+
+  it('stays where it failed, and goes back from there', async () => {
+    await install();
+    await expect(
+      run(
+        upgrade,
+        NEW_IMAGE,
+        ahead(atSecondEviction, () => Promise.reject(new Error('planted'))),
+      ),
+    ).rejects.toThrow('planted');
+    await cluster.advance(60_000);
+    expect(await images()).toEqual(['app:1', 'app:2']);
+    await expectRefused(upgrade, { ...NEW_IMAGE, image: 'app:3' }, 'unfinished');
+    expect((await run(upgrade, { ...NEW_IMAGE, image: 'app:1' })).restarts).toMatchObject([{ member: 'db-1' }]);
+    expect((await get(STATEFUL_SETS)).spec.updateStrategy.type).toBe('RollingUpdate');
+    await expectApplies({});
+  });
+
+  it('reports no success if a controller applies the old manifest', async () => {
+    await install();
+    const gitOps = ahead(atSecondEviction, (client) => applyAsHelm(workload(), client));
+    await expect(run(upgrade, NEW_IMAGE, gitOps)).rejects.toThrow('another client changed the image');
+    await expectWhole();
+  });
 });

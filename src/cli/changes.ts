@@ -1,9 +1,11 @@
 // resize, move, recreate, rebuild and switchover.
+
 import type { Command } from 'commander';
 import type { ChangeResult, Manifest } from '../operations/index.ts';
 import type { Options } from './change.ts';
 import { copying, restarting, SET, setName, withShared } from './change-options.ts';
 import { UserError } from './output.ts';
+import { registerUpgrade } from './upgrade.ts';
 
 function podName(argument: string): { readonly name: string; readonly member: string } {
   const [, member, name] = /^(?:(?:po|pods?)\/)?(([a-z\d][a-z\d.-]*)-\d+)$/.exec(argument) ?? [];
@@ -123,4 +125,5 @@ export function registerChanges(program: Command): void {
       .argument('<set>', SET)
       .option('--to <member>', 'the new leader; default: a follower that has caught up'),
   ).action(action('switchover'));
+  registerUpgrade(program);
 }

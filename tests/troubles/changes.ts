@@ -1,4 +1,5 @@
 // The commands that change a running StatefulSet. On a database in trouble, each must either refuse or do no harm.
+import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -72,4 +73,16 @@ export async function reselect(attempt: Attempt): Promise<Outcome> {
   const outcome = await change(attempt, 'recreate', '-f', file).finally(() => rm(home, { recursive: true }));
   if (outcome.stopped.length > 0) throw new Error(`a new selector restarted ${outcome.stopped}`);
   return outcome;
+}
+
+/** Goes to the same release under another name. tests/backups has the rehearsal and real version changes. */
+export async function retag(attempt: Attempt): Promise<Outcome> {
+  const { set, subject } = attempt.stage;
+  return change(
+    attempt,
+    'upgrade',
+    `sts/${set}`,
+    `--image=${subject.image}@sha256:${randomBytes(32).toString('hex')}`,
+    '--no-backup',
+  );
 }

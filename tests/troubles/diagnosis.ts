@@ -44,8 +44,9 @@ export async function isReleased(stage: Stage) {
       if (causes.length > 0 && !UNDER_WAY.includes(causes[1]))
         throw new Error(`the eviction of ${last} is refused: ${causes}`);
       const { problems, error } = await ask(stage, last);
-      // The matrix does restart pods repeatedly.
-      if (problems.some(({ reason }) => reason !== 'PodRecreatedRepeatedly')) throw error;
+      // The matrix does restart pods repeatedly, and the trouble may have held a shrink part-way.
+      if (problems.some(({ reason }) => !['PodRecreatedRepeatedly', 'ClaimsSmallerThanTemplate'].includes(reason)))
+        throw error;
     },
     stage.subject.slow ? 240_000 : 100_000,
   );

@@ -1,7 +1,7 @@
 import { Unsupported } from '../rig/faults.ts';
 import { succeeds, until } from '../rig/waiting.ts';
 import { takeBackup } from './backup.ts';
-import { change, moveMember, reselect, shrink } from './changes.ts';
+import { change, moveMember, reselect, retag, shrink } from './changes.ts';
 import { isReleased, namesTrouble } from './diagnosis.ts';
 import { type Attempt, type Outcome, rollOut, scaleDown, stop } from './disruptions.ts';
 import type { Stage } from './stage.ts';
@@ -27,6 +27,7 @@ const ACTIONS: Record<string, (attempt: Attempt, scene: Scene) => Promise<Outcom
   recreate: reselect,
   move: (attempt, { member }) => moveMember(attempt, member),
   resize: shrink,
+  upgrade: retag,
   rebuild: (attempt, { member, leader, replica }) =>
     change(attempt, 'rebuild', `pod/${member === leader ? replica : member}`),
 };
@@ -180,7 +181,7 @@ export class Run {
       if (isRolling) await until('the repair succeeds', async () => void (await repair?.()));
       else
         await repair?.().catch((error) =>
-          /container not found/.test(error.message)
+          /container not found|requires the 'rabbit' app/.test(error.message)
             ? until('the repair reaches its member', async () => void (await repair()))
             : Promise.reject(error),
         );

@@ -80,6 +80,12 @@ export interface ChangeState extends JournalState {
   readonly isRotated?: boolean;
   /** The StatefulSet is being deleted and created again. */
   readonly replacing?: { readonly uid: string; readonly before: KubeObject } | undefined;
+  /** The StatefulSet is being patched, and these are to be put back. */
+  readonly managedFields?: KubeObject['metadata']['managedFields'] | undefined;
+  /** The address of the backup from before an upgrade. */
+  readonly backup?: string | undefined;
+  /** All members are going to this volume set. Until that is committed, an interruption undoes it. */
+  readonly cutOver?: { readonly id: string; readonly isCommitted?: boolean } | undefined;
 }
 
 export interface Run {

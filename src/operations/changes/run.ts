@@ -17,7 +17,7 @@ import {
   refuse,
   type Work,
 } from './change.ts';
-import { awaitReturn } from './gate/restart.ts';
+import { awaitReturn, untilHealthy } from './gate/restart.ts';
 import { look, type View } from './gate/view.ts';
 import { settle } from './settle.ts';
 
@@ -27,6 +27,8 @@ export interface Change {
   readonly command: string;
   /** It is for a broken member, so it does not wait for one that an interrupted change left behind. */
   readonly isRepair?: boolean;
+  /** The same, but only after another command, which this one may be undoing. */
+  readonly mayUndo?: boolean;
   /** Changes nothing. `earlier`: the final state of an interrupted run of the same command. @throws OperationError */
   plan(run: Run, view: View, earlier: ChangeState | undefined): Promise<Work>;
 }
@@ -68,7 +70,7 @@ async function recover(
   context: Context,
   options: ChangeOptions,
   abandoned: FoundJournal<ChangeState>,
-  { isRepair }: Change,
+  change: Change,
 ): Promise<ChangeState> {
   const run = runOf(context, options, abandoned.state);
   const { name: step, description } = recovery(abandoned.state);
@@ -80,9 +82,12 @@ async function recover(
   } finally {
     await run.journal.release(true);
   }
-  const { disruption } = abandoned.state;
+  const { disruption, cutOver, command } = abandoned.state;
+  const isRepair = change.isRepair || (change.mayUndo && change.command !== command);
   if (disruption !== undefined)
     await awaitReturn(run, { ...disruption, wasHealthy: disruption.wasHealthy && !isRepair });
+  if (cutOver !== undefined && !cutOver.isCommitted)
+    for (const { name } of (await look(run, { query: false })).snapshot.facts.members) await untilHealthy(run, name);
   return run.journal.state;
 }
 

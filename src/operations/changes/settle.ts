@@ -4,12 +4,16 @@ import type { Run } from './change.ts';
 import { release } from './gate/hold.ts';
 import { endDisruption } from './gate/restart.ts';
 import { settleSet } from './set/replace.ts';
+import { settleCutOver } from './upgrade/postgresql/cut-over.ts';
+import { settleManagers } from './upgrade/rolling.ts';
 import { settleSwap } from './volumes/swap.ts';
 
 /** Finishes or undoes whatever the journal shows as begun, so that every member can run. It may be interrupted and called again. */
 export async function settle(run: Run): Promise<void> {
   const { context, journal } = run;
   await settleSet(run);
+  await settleManagers(run);
+  await settleCutOver(run);
   await settleSwap(run);
   await release(run);
   // Pods go before the claims that they hold.

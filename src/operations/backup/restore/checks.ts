@@ -81,7 +81,10 @@ export async function checkFiles(run: DatabaseRun): Promise<void> {
 }
 
 /** The server must run on the volumes that were loaded, and not on others or on a new, empty database. */
-async function placement({ target, stored, journal, found }: DatabaseRun, member: Member): Promise<Outcome> {
+async function placement(
+  { target, stored, journal, found, isConverted }: DatabaseRun,
+  member: Member,
+): Promise<Outcome> {
   const { set, profile, commands, storage } = target;
   if (commands.survey === undefined) return skipped('the profile has no survey');
   const { data, identity, missing } = await surveyOf(member, commands.survey, containerFor(set, profile)!);
@@ -91,7 +94,8 @@ async function placement({ target, stored, journal, found }: DatabaseRun, member
   if (elsewhere !== undefined) return failed(`the database uses ${elsewhere.path}, which this restore did not fill`);
   const { contents, log } = stored.backup.status;
   const original = contents?.identity ?? log?.database;
-  if (original === undefined || identity === undefined) return passed('the database runs on the restored volumes');
+  if (isConverted || original === undefined || identity === undefined)
+    return passed('the database runs on the restored volumes');
   if (original !== identity)
     return failed(`it is a different database: its ID is ${identity}, the source's was ${original}`);
   return passed("the database runs on the restored volumes, and has the source's ID");

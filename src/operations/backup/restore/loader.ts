@@ -35,7 +35,7 @@ export const memberLabels = (set: StatefulSet): Readonly<Record<string, string>>
 });
 
 /** With the member's name and labels in its variables: the loader's own would put it behind the set's Services. */
-function asMember(set: StatefulSet, container: Container): Container {
+export function asMember(set: StatefulSet, container: Container): Container {
   const labels = memberLabels(set);
   const env = container.env?.map((variable) => {
     const path = variable.valueFrom?.fieldRef?.fieldPath ?? '';

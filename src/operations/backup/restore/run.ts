@@ -36,6 +36,8 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
   readonly staging?: Staging | undefined;
   /** It swaps volumes, and then saves the old ones to the store, or not. */
   readonly swaps?: { readonly savesCopy: boolean } | undefined;
+  /** The loaded data is converted to another major version, which gives the database a new ID. */
+  readonly isConverted?: boolean;
   readonly journal: Journal<RestoreState>;
   /** Filled in by the steps. */
   readonly found: {

@@ -46,6 +46,7 @@ export async function recordOutgoing(
   context: Context,
   incoming: VolumeSet,
   { objects, ...details }: Pick<VolumeSet, 'id' | 'reason' | 'objects' | 'memoryCopy'>,
+  isLeftOver?: (pod: KubeObject) => boolean,
 ): Promise<VolumeSet> {
   const { namespace, templates, workload } = incoming;
   const current = await liveVersionOf(context, namespace, workload);
@@ -55,6 +56,7 @@ export async function recordOutgoing(
     namespace,
     current,
     bindings.map(({ claim }) => nameOf(claim)),
+    isLeftOver,
   );
   const overwritten = await Promise.all(objects.map((each) => liveVersionOf(context, namespace, each)));
   const outgoing = {

@@ -149,8 +149,8 @@ export async function evictMember(
     const pod = member.pod!;
     await recordDisruption(run, member, view);
     const expected = verdict.kind === 'prepare' || answers.length > 0 ? await evict(run, pod, true) : null;
-    // A DataPolicy prepares the member itself, when it refuses the first eviction.
-    if (verdict.kind === 'prepare' && expected === null)
+    // A DataPolicy prepares the member itself, when it refuses the first eviction, unless it is overridden.
+    if (verdict.kind === 'prepare' && (expected === null || answers.includes(expected.reason)))
       return (await advance(run, view, verdict.action)) ?? `${name} is prepared`;
     if (expected !== null && answers.includes(expected.reason)) {
       const { name: overrides = '' } = view.policy.metadata;

@@ -144,7 +144,9 @@ export async function replaceSet(run: Run, change: (manifest: KubeObject) => Kub
       ...live.spec,
       persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' },
     };
+    const marks = ({ metadata }: KubeObject) => [metadata.labels, metadata.annotations];
     if (
+      !deepEqual(marks(latest), marks(live)) ||
       !deepEqual(
         { persistentVolumeClaimRetentionPolicy: retained.persistentVolumeClaimRetentionPolicy, ...latest.spec },
         retained,

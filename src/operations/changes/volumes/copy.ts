@@ -83,13 +83,20 @@ export async function copyLive(context: Context, copy: Copy): Promise<void> {
   }
 }
 
-/** Copies the rest of a volume that nothing writes to. @throws OperationError unless both volumes are then equal */
-export async function finishCopy(context: Context, copy: Copy, comparesContents: boolean): Promise<void> {
+/** A hash of a volume's listing, or also of its contents. */
+export const digestOf = (side: Side, ofContents: boolean): Promise<string> =>
+  side.mover.text(command(side, 'digest', ofContents ? 'contents' : 'listing'));
+
+/** Copies the rest of a volume that nothing writes to, and returns its digest. @throws OperationError unless both are then equal */
+export async function finishCopy(context: Context, copy: Copy, comparesContents: boolean): Promise<string> {
   await pass(context, copy, 'exact');
-  const digestOf = (side: Side) => side.mover.text(command(side, 'digest', comparesContents ? 'contents' : 'listing'));
-  const [source, target] = await Promise.all([digestOf(copy.from), digestOf(copy.to)]);
+  const [source, target] = await Promise.all([
+    digestOf(copy.from, comparesContents),
+    digestOf(copy.to, comparesContents),
+  ]);
   if (source !== target || !/^[\da-f]{64}/.test(source))
     throw new OperationError(
       `the copy of claim ${copy.claim} differs from its source. The new volume's file system may not keep owners, modes or times`,
     );
+  return source;
 }

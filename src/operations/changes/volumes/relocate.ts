@@ -9,7 +9,7 @@ import { classOf } from '../../backup/swap/preflight.ts';
 import { volumeOf } from '../../backup/swap/rebind.ts';
 import { typed } from '../../backup/swap/stop.ts';
 import { newSetId } from '../../backup/swap/swap.ts';
-import { parkedName } from '../../backup/swap/volume-set.ts';
+import { parkedName, type VolumeSet } from '../../backup/swap/volume-set.ts';
 import { type Mover, type MoverOptions, Movers } from '../../backup/volumes/mover.ts';
 import { VOLUMES } from '../../backup/volumes/mover-pod.ts';
 import { OperationError } from '../../base/context.ts';
@@ -34,7 +34,7 @@ export interface Relocation {
 }
 
 /** No second pod can mount such a claim while the member runs. */
-export const isExclusive = ({ claims }: Relocation): boolean =>
+export const isExclusive = ({ claims }: Pick<Relocation, 'claims'>): boolean =>
   claims.some(({ spec }) => spec.accessModes.includes('ReadWriteOncePod'));
 
 const volumesOf = (run: Run, claims: readonly string[]): Promise<readonly (KubeObject | null)[]> =>
@@ -60,12 +60,23 @@ async function checkConfined(
     );
 }
 
-export async function relocate(
+/** A member's new volumes, still empty. */
+interface Copies {
+  readonly incoming: Pick<VolumeSet, 'id' | 'bindings'>;
+  /** The pod that has mounted them. */
+  readonly mover: string;
+  /** Copies while the member runs. */
+  begin(): Promise<void>;
+  /** Copies the rest once it has stopped, stops the movers, and returns each volume's digest. */
+  finish(): Promise<readonly string[]>;
+}
+
+export async function withCopies(
   run: Run,
   set: KubeObject,
   relocation: Relocation,
   options: CopyOptions,
-  reason: string,
+  use: (copies: Copies) => Promise<void>,
 ): Promise<void> {
   const { context } = run;
   const { member, claims, to } = relocation;
@@ -119,14 +130,33 @@ export async function relocate(
     if (volumes.includes(null)) throw new OperationError(`a new claim of ${member} has lost its volume`);
     await checkConfined(run, relocation, [...volumes, ...staying]);
     const early = isExclusive(relocation) ? null : await connect(target, volumes);
-    for (const copy of early ?? []) await copyLive(context, copy);
-    const incoming = { id, bindings: claims.map((claim, index) => bindingOf(claim, volumes[index]!)) };
-    await restartOnVolumes(run, { set, member, incoming, reason }, async () => {
-      for (const copy of early ?? (await connect(target, volumes)))
-        await finishCopy(context, copy, options.checksums === true);
-      await stopMovers(true);
+    await use({
+      incoming: { id, bindings: claims.map((claim, index) => bindingOf(claim, volumes[index]!)) },
+      mover: target.name,
+      async begin() {
+        for (const copy of early ?? []) await copyLive(context, copy);
+      },
+      async finish() {
+        const digests: string[] = [];
+        for (const copy of early ?? (await connect(target, volumes)))
+          digests.push(await finishCopy(context, copy, options.checksums === true));
+        await stopMovers(true);
+        return digests;
+      },
     });
   } finally {
     await stopMovers(false);
   }
 }
+
+export const relocate = (
+  run: Run,
+  set: KubeObject,
+  relocation: Relocation,
+  options: CopyOptions,
+  reason: string,
+): Promise<void> =>
+  withCopies(run, set, relocation, options, async ({ incoming, begin, finish }) => {
+    await begin();
+    await restartOnVolumes(run, { set, member: relocation.member, incoming, reason }, finish);
+  });

@@ -43,7 +43,11 @@ const returnUnscheduled = (run: Run, { set, member }: Exchange, kept: VolumeSet)
   });
 
 /** Restarts a member on other volumes. `beforeSwap` runs while it is down. */
-export async function restartOnVolumes(run: Run, exchange: Exchange, beforeSwap?: () => Promise<void>): Promise<void> {
+export async function restartOnVolumes(
+  run: Run,
+  exchange: Exchange,
+  beforeSwap?: () => Promise<unknown>,
+): Promise<void> {
   const { set, member, incoming, reason, mayHaveMore, gate } = exchange;
   let kept: VolumeSet | undefined;
   await restart(run, member, gate, async () => {

@@ -34,10 +34,13 @@ function relocated(path: string, prefix: string): Buffer {
 }
 
 function addPostgres(files: RootFilesystem, prefix: string): string[] {
-  const programs = inDirectory(join(prefix, 'bin'), /^(postgres|psql|initdb|pg_.*)$/);
+  const programs = inDirectory(join(prefix, 'bin'), /^(postgres|psql|initdb|vacuumdb|pg_.*)$/);
   files.addBinaries(programs, '/usr/local/bin', prefix);
   files.addBinaries(
-    inDirectory(join(prefix, 'lib'), /^(plpgsql|amcheck|dict_snowball)\.so$/),
+    inDirectory(
+      join(prefix, 'lib'),
+      /^(plpgsql|amcheck|dict_snowball|hstore|pg_stat_statements|adminpack|libpqwalreceiver)\.so$/,
+    ),
     '/usr/local/lib',
     prefix,
   );

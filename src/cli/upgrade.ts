@@ -1,0 +1,46 @@
+import type { Command } from 'commander';
+import type { UpgradeResult } from '../operations/index.ts';
+import type { Options } from './change.ts';
+import { copying, SET, setName } from './change-options.ts';
+
+interface UpgradeFlags extends Options {
+  readonly image: string;
+  readonly backup: boolean;
+  readonly backupTo: string;
+}
+
+const wayBackLines = ({ backup, wayBack }: UpgradeResult): readonly string[] => [
+  ...(backup === undefined ? [] : [`The backup from before the upgrade is ${backup}`]),
+  ...(wayBack === undefined
+    ? []
+    : [`To go back${wayBack.losesWrites ? ', without the writes since then' : ''}:`, `  ${wayBack.command}`]),
+];
+
+async function upgrade(argument: string, options: UpgradeFlags, command: Command): Promise<void> {
+  const subject = { name: setName(argument), store: options.backup && options.backupTo };
+  const [{ withChange, resultLines }, { printResult }] = await Promise.all([
+    import('./change.ts'),
+    import('./operation.ts'),
+  ]);
+  const result = await withChange(options, command, (operations, shared, context) =>
+    operations.upgrade({ ...shared, ...subject }, context),
+  );
+  printResult(options, result, [...resultLines(result), ...wayBackLines(result)]);
+}
+
+export function registerUpgrade(program: Command): void {
+  copying(
+    program
+      .command('upgrade')
+      .description('upgrade a database to a new image, after a backup and a rehearsal on a copy')
+      .argument('<set>', SET)
+      .requiredOption('--image <image>', 'the new image')
+      .option('--to-version <version>', "the database's version in that image; default: what its tag says")
+      .option('--backup-to <store>', 'a directory, s3://BUCKET/PREFIX or restic:REPOSITORY', 'perdure-backups')
+      .option('--key-file <file>', 'encrypt the backup with this private age key')
+      .option('--no-backup', 'neither back up nor rehearse')
+      .option('--no-rehearsal', 'do not try the upgrade on a restored copy first')
+      .option('--no-finalize', "leave the last step, such as raising MongoDB's compatibility version, to a later run")
+      .option('--pgdata <path>', 'where a new major version of PostgreSQL keeps its data'),
+  ).action(upgrade);
+}

@@ -1,0 +1,200 @@
+import type { OperationContext } from '../base/context.ts';
+import { shellQuote } from '../base/text.ts';
+import { databaseOf } from '../databases/identify.ts';
+import { PROFILES } from '../members/index.ts';
+import { responds } from '../members/verdicts.ts';
+import { dataImage, imageOf, leadersOf, type PolicySnapshot, reportOf } from '../policy/snapshot.ts';
+import {
+  type ChangeResult,
+  type ChangeState,
+  commandLine,
+  inSequence,
+  NO_WORK,
+  type Run,
+  refuse,
+  type Work,
+} from './change.ts';
+import type { View } from './gate/view.ts';
+import { runChange } from './run.ts';
+import { FINALIZERS } from './upgrade/finalize.ts';
+import { whyUnfit } from './upgrade/fitness.ts';
+import type { UpgradeOptions } from './upgrade/options.ts';
+import { planMajor, planStart } from './upgrade/postgresql/plan.ts';
+import { planSafeguards } from './upgrade/rehearse.ts';
+import { planFinalizing, planRollout } from './upgrade/rolling.ts';
+import { type Rollout, rolloutOf, withImage } from './upgrade/template.ts';
+import { compare, type ReleaseRules, rulesOf, seriesOf, versionIn, whyNoPath } from './upgrade/versions.ts';
+
+export type { UpgradeOptions };
+
+export interface UpgradeResult extends ChangeResult {
+  /** The address of the backup from before the upgrade. */
+  readonly backup?: string;
+  /** Absent if there is none, or no member was upgraded. */
+  readonly wayBack?: { readonly command: string; readonly losesWrites: boolean };
+}
+
+interface Upgrade extends Work {
+  /** The former release, if it can still read the data afterwards. */
+  readonly back?: Rollout['from'] | undefined;
+}
+
+const reportsOf = (snapshot: PolicySnapshot) =>
+  snapshot.facts.members.flatMap(({ name }) => reportOf(name, snapshot) ?? []).filter(responds);
+
+const releaseRules = ({ profile }: PolicySnapshot): ReleaseRules | undefined =>
+  profile && PROFILES.some(({ name }) => name === profile.name) ? rulesOf(profile.name) : undefined;
+
+/** @throws OperationError unless an upgrade may begin */
+function newRollout({ set, snapshot }: View, { image, toVersion }: UpgradeOptions): Rollout {
+  const { members, name, namespace } = snapshot.facts;
+  const present = dataImage(snapshot.facts.set, snapshot);
+  const unfit = members.length === 0 ? 'it is scaled to 0' : whyUnfit(snapshot);
+  if (unfit !== null)
+    refuse(`an upgrade needs healthy members, but ${unfit}. See: perdure why sts/${name} -n ${namespace}`);
+  const other = members.find((each) => imageOf(each, snapshot) !== present);
+  if (other !== undefined)
+    refuse(
+      `${other.name} runs ${imageOf(other, snapshot)}, but the template has ${present}. Put the running image back in the template first`,
+    );
+  const [has, gets] = [present, image].map(
+    (each) => databaseOf(withImage(snapshot.facts.set, present, each))?.database,
+  );
+  if (has !== gets) refuse(`${image} is not recognized as an image of ${has?.name ?? 'the same program'}`);
+  const version = reportsOf(snapshot)[0]?.version?.split(' ')[0] ?? '';
+  const rules = releaseRules(snapshot);
+  if (
+    rules &&
+    image !== present &&
+    toVersion === undefined &&
+    compare(versionIn(present), seriesOf(version, rules) ?? '') !== 0
+  )
+    refuse(
+      `${present} runs version ${version}, so the tag of ${image} may not tell its version either. Pass --to-version`,
+    );
+  const to = { image, version: image === present ? version : (toVersion ?? versionIn(image)) };
+  return { from: { image: present, version }, to, strategy: set.spec.updateStrategy };
+}
+
+/** The series that the members go to. @throws OperationError if one of them may not */
+function checkPath(snapshot: PolicySnapshot, { image, version }: Rollout['to'], rules: ReleaseRules): string {
+  const series =
+    seriesOf(version, rules) ??
+    refuse(`the release series of ${image} is not known. Use a more exact tag, or pass --to-version`);
+  const reports = reportsOf(snapshot);
+  // A deferred format is that of the whole database, and an arbiter reports none.
+  const shared = reports.find(({ format }) => format !== null)?.format ?? null;
+  const [why] = reports.flatMap(
+    (report) => whyNoPath({ ...report, format: report.format ?? shared }, version, rules) ?? [],
+  );
+  return why === undefined ? series : refuse(why);
+}
+
+/** @throws OperationError if a replica in another StatefulSet would be older than its leader */
+function checkReplicasFirst(snapshot: PolicySnapshot, series: string): void {
+  const isOwn = (member: string): boolean => snapshot.facts.members.some(({ name }) => name === member);
+  const older = snapshot.data?.members.find(
+    ({ name, role, version }) => !isOwn(name) && role === 'follower' && compare(version ?? '0', series) < 0,
+  );
+  if (older !== undefined && leadersOf(snapshot).some(isOwn))
+    refuse(`replicas go first: upgrade the StatefulSet of ${older.name}`);
+}
+
+function wayBackRisk(isReversible: boolean, hasBackup: boolean, rules: ReleaseRules | undefined): string {
+  const restore = hasBackup
+    ? 'going back means restoring the backup, which loses all later writes'
+    : 'there is no way back';
+  if (rules === undefined)
+    return `the version path of this workload is not known. If the former image cannot read the data afterwards, ${restore}`;
+  if (isReversible) return 'the former image can still read the data afterwards';
+  return rules.defersFormat ? `once it is finalized, ${restore}. --no-finalize defers that` : restore;
+}
+
+async function plan(run: Run, view: View, options: UpgradeOptions, earlier: ChangeState | undefined): Promise<Upgrade> {
+  const { snapshot } = view;
+  const { image, name } = options;
+  const present = dataImage(snapshot.facts.set, snapshot);
+  const begun = rolloutOf(view.set, present);
+  const rules = releaseRules(snapshot);
+  run.journal.state = {
+    ...run.journal.state,
+    backup: begun?.backup ?? (image === present ? earlier?.backup : undefined),
+  };
+  if (!/^[\w][\w./:@-]*$/.test(image)) refuse(`"${image}" is not the name of an image`);
+  if (earlier?.keptVolumes?.length && image === present) return planStart({ image, series: undefined });
+  const rollout = begun ?? newRollout(view, options);
+  const { from, to } = rollout;
+  const wanted =
+    [to, from].find((each) => each.image === image) ??
+    refuse(
+      `the upgrade of sts/${name} to ${to.image} is unfinished. Run the command with that image, or with ${from.image} to go back`,
+    );
+  const series = rules && checkPath(snapshot, wanted, rules);
+  const isNewSeries = series !== undefined && compare(from.version, series) < 0;
+  const isPostgres = ['postgresql', 'patroni'].includes(snapshot.profile?.name ?? '');
+  const upkeep = {
+    steps: [],
+    risks: ['put the new image in your manifests or Helm values too, and suspend any GitOps sync until then'],
+  };
+  if (isNewSeries && isPostgres) return inSequence(await planMajor(run, view, options, series), upkeep);
+  if (options.pgdata !== undefined && image !== present)
+    refuse('--pgdata applies only to a new major version of PostgreSQL');
+  const finalizing = rules && series && options.finalize !== false ? planFinalizing(view, series, rules) : NO_WORK;
+  if (begun === undefined && image === present) return finalizing;
+  if (isNewSeries && !snapshot.profile?.votes) checkReplicasFirst(snapshot, series);
+  const rolling = await planRollout(
+    run,
+    view,
+    { image, series },
+    rollout,
+    begun !== undefined,
+    isNewSeries ? finalizing : NO_WORK,
+  );
+  if (wanted === from) return rolling;
+  const isReversible =
+    rules !== undefined &&
+    (isNewSeries ? rules.defersFormat === true && finalizing.steps.length === 0 : !rules.isOneWay?.(from.version));
+  const back = isReversible ? from : undefined;
+  if (begun !== undefined) return { ...rolling, back };
+  const isPrepared = isNewSeries && FINALIZERS[snapshot.profile!.name]?.isPrerequisite;
+  const work = inSequence(
+    planSafeguards(view, options, { series, upgraded: (set) => withImage(set, present, image) }),
+    isPrepared ? planFinalizing(view, seriesOf(from.version, rules!)!, rules!) : NO_WORK,
+    rolling,
+    { steps: [], risks: [wayBackRisk(isReversible, options.store !== false, rules)] },
+    upkeep,
+  );
+  return { ...work, back };
+}
+
+function wayBackFrom(
+  { name, keptVolumes: [kept], ...result }: ChangeResult,
+  back: Upgrade['back'],
+  backup: string | undefined,
+): UpgradeResult['wayBack'] {
+  if (kept !== undefined) return { command: commandLine(`volumes use ${kept}`, result), losesWrites: true };
+  if (back !== undefined) {
+    const flags = { image: back.image, 'to-version': versionIn(back.image) !== back.version && back.version };
+    return { command: commandLine(`upgrade sts/${name}`, result, flags), losesWrites: false };
+  }
+  return backup === undefined
+    ? undefined
+    : { command: commandLine(`restore ${shellQuote(backup)} --in-place`, result), losesWrites: true };
+}
+
+/** Checks the version path, backs up, rehearses on a restored copy, and then upgrades. @throws OperationError */
+export async function upgrade(options: UpgradeOptions, context: OperationContext): Promise<UpgradeResult> {
+  let planned: { readonly run: Run; readonly work: Upgrade } | undefined;
+  const result = await runChange(context, options, {
+    operation: 'upgrade',
+    command: commandLine(`upgrade sts/${options.name}`, options, { image: options.image }),
+    mayUndo: true,
+    async plan(run, view, earlier) {
+      planned = { run, work: await plan(run, view, options, earlier) };
+      return planned.work;
+    },
+  });
+  const { backup } = planned?.run.journal.state ?? {};
+  const wayBack = result.done ? wayBackFrom(result, planned?.work.back, backup) : undefined;
+  return { ...result, ...(backup && { backup }), ...(wayBack && { wayBack }) };
+}

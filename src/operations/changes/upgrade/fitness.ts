@@ -1,0 +1,25 @@
+import { deepEqual } from '../../../base/json.ts';
+import { OperationError } from '../../base/context.ts';
+import { allMembers } from '../../policy/sets.ts';
+import type { PolicySnapshot } from '../../policy/snapshot.ts';
+import type { Run } from '../change.ts';
+import { whyBusy, whyNotBack } from '../gate/judge.ts';
+import { look, type View } from '../gate/view.ts';
+import { waitUntil } from '../wait.ts';
+
+/** An upgrade begins only on an idle StatefulSet whose members are all healthy. */
+export const whyUnfit = (snapshot: PolicySnapshot): string | null =>
+  (whyBusy(snapshot) ?? allMembers(snapshot).flatMap((member) => whyNotBack(member, snapshot) ?? [])[0])?.message ??
+  null;
+
+/** The backup and rehearsal can take hours. @throws OperationError if the plan no longer holds */
+export async function stillFit(run: Run, planned: View): Promise<View> {
+  const essence = ({ set: { metadata, spec } }: View) => [metadata.uid, spec.template, spec.replicas];
+  let view = planned;
+  await waitUntil(run, 'all members are healthy', async () => {
+    view = await look(run);
+    if (deepEqual(essence(view), essence(planned))) return whyUnfit(view.snapshot);
+    throw new OperationError(`sts/${run.options.name} was updated after the plan was made. Run the command again`);
+  });
+  return view;
+}

@@ -1,0 +1,115 @@
+# shellcheck shell=sh disable=SC2154,SC2086
+# Upgrades a copy of a data directory in place. Arguments: the new major version, the directory, where it ends up, the bootstrap
+# superuser, and the settings that both servers need.
+major=$1 data=$2 final=$3 settings=$5
+old=$data/.perdure-old new=$data/.perdure-new own=$data/.perdure-own
+export PGUSER="$4" PGHOST="$work" PGPORT=50432 PERDURE_OLD_DATA="$old"
+export PGOPTIONS='-c default_transaction_read_only=off -c statement_timeout=0 -c client_min_messages=error -c search_path=pg_catalog'
+cd "$work" || exit 1
+umask 022
+as_owner "$data"
+
+# initdb and pg_upgrade need a name for their user ID. Images that run under any ID have nss_wrapper for that.
+if ! $as id -un >/dev/null 2>&1; then
+  for library in "${NSS_WRAPPER_LIB:-}" /usr/lib*/libnss_wrapper.so /usr/lib*/*/libnss_wrapper.so /opt/bitnami/common/lib/libnss_wrapper.so; do
+    [ -e "$library" ] || continue
+    echo "postgres:x:$($as id -u):$($as id -g)::/:/bin/false" >passwd
+    echo "postgres:x:$($as id -g):" >group
+    as="$as env LD_PRELOAD=$library NSS_WRAPPER_PASSWD=$work/passwd NSS_WRAPPER_GROUP=$work/group"
+    break
+  done
+fi
+
+mkdir bin
+for program in postgres pg_ctl pg_controldata pg_resetwal; do printf '%s\n' "$CALL" >"bin/$program"; done
+chmod 755 bin/*
+
+# attempt WHAT COMMAND: ends with the command's explanation, and that in the files which it leaves.
+attempt() {
+  what=$1
+  shift
+  "$@" >said 2>&1 && return
+  {
+    echo "$what failed:"
+    grep -v -e ' ok$' -e '^-*$' -e ^Performing -e '^Failure, exiting' -e '^ */' said | tail -n 12
+    for file in ./*.txt "$new"/pg_upgrade_output.d/*/*.txt; do [ ! -f "$file" ] || head -n 6 "$file"; done
+    grep -hsE 'FATAL|ERROR' ./*.log "$new"/pg_upgrade_output.d/*/log/*.log | grep -v 'is starting up' | tail -n 2
+  } | tr '\n' ' ' >&2
+  exit 1
+}
+own() { [ "$(id -u)" != 0 ] || chown "$user:$group" "$@"; }
+move_all() { for name in "$1"/* "$1"/.[!.]*; do if [ -e "$name" ] || [ -L "$name" ]; then mv "$name" "$2/"; fi; done; }
+configure() {
+  printf '%s\n' "$settings" "listen_addresses = ''" "unix_socket_directories = '$work'" "port = $PGPORT" >"$1/postgresql.conf"
+  echo 'local all all trust' >"$1/pg_hba.conf"
+}
+sql() { $as psql -XAtqw -v ON_ERROR_STOP=1 "$@"; }
+everywhere() {
+  all=$(sql -d template1 -c "select 'postgresql:///' || regexp_replace(encode(convert_to(datname, getdatabaseencoding()), 'hex'), '..', '%\&', 'g')
+    from pg_database where datallowconn order by 1") || return
+  for database in $all; do printf '%s\n' "$1" | sql -d "$database" || return; done
+}
+# Without workers, no scheduled job or subscription runs.
+start() { attempt "starting version $(cat "$2/PG_VERSION")" $as "$1" start -w -t 86400 -D "$2" -l server.log -o '-c max_worker_processes=0 -c autovacuum=off'; }
+stop() { attempt 'stopping the server' $as "$1" stop -w -t 86400 -m fast -D "$2"; }
+
+# The user's configuration may archive, replicate or name files that only a member has, so it is set aside with their other files.
+wal=$(readlink -f "$data/pg_wal")
+mkdir -m 700 "$old" "$new" "$own"
+own "$data" "$old" "$new"
+for name in "$data"/* "$data"/.[!.]*; do
+  case ${name##*/} in
+    .perdure-* | lost+found) ;;
+    postmaster.pid) rm "$name" ;;
+    pg_*.conf | pg_log) mv "$name" "$own/" ;;
+    base | global | PG_VERSION | postmaster.opts | backup_label* | backup_manifest | tablespace_map* | pg_commit_ts | pg_dynshmem | pg_logical | \
+      pg_multixact | pg_notify | pg_replslot | pg_serial | pg_snapshots | pg_stat | pg_stat_tmp | pg_subtrans | pg_tblspc | pg_twophase | \
+      pg_wal | pg_xact) mv "$name" "$old/" ;;
+    *) mv "$name" "$own/" ;;
+  esac
+done
+[ ! -e "$own/standby.signal" ] || { echo 'the data directory is that of a standby' >&2; exit 1; }
+[ ! -L "$old/pg_wal" ] || ln -sfn "$wal" "$old/pg_wal"
+configure "$old"
+
+# This start also completes a recovery, if the member was killed.
+start "$work/bin/pg_ctl" "$old"
+everywhere "$TABLES_SQL" >tables.old
+printf '%s\n' "$INITDB_SQL" | sql -d template1 -v major="$major" >options
+sql -d template1 -c "select format('select pg_create_physical_replication_slot(%L);', slot_name) from pg_replication_slots where slot_type = 'physical'" >slots.sql
+stop "$work/bin/pg_ctl" "$old"
+
+set --
+while IFS= read -r option; do set -- "$@" "$option"; done <options
+attempt initdb $as initdb --no-sync -A trust -U "$PGUSER" -D "$new" "$@"
+configure "$new"
+set -- pg_upgrade --link -U "$PGUSER" -b "$work/bin" -B "$(dirname "$(command -v pg_upgrade)")" -d "$old" -D "$new"
+attempt 'pg_upgrade --check' $as "$@" --check
+attempt pg_upgrade $as "$@"
+
+start pg_ctl "$new"
+everywhere "$TABLES_SQL" >tables.new
+[ "$(cat tables.old)" = "$(cat tables.new)" ] || { echo 'the tables or their sizes differ after pg_upgrade' >&2; exit 1; }
+attempt 'creating the replication slots' sql -d template1 -f slots.sql
+[ ! -e update_extensions.sql ] || attempt 'updating the extensions' sql -d template1 -f update_extensions.sql
+if [ ! -s libraries.old ] || [ "$(cat libraries.old)" != "$(libraries)" ]; then attempt 'rebuilding the indexes on text' everywhere "$REINDEX_SQL"; fi
+attempt ANALYZE everywhere 'reset search_path; analyze'
+stop pg_ctl "$new"
+
+rm -f "$new"/*.conf
+move_all "$own" "$new"
+if $as postgres -D "$new" -C port 2>&1 | grep -E 'unrecognized configuration parameter|invalid value for' >&2; then exit 1; fi
+if [ -L "$old/pg_wal" ]; then
+  for name in "${wal:?}"/*; do [ "$name" = "$wal/lost+found" ] || rm -rf "$name"; done
+  move_all "$new/pg_wal" "$wal"
+  rmdir "$new/pg_wal"
+  ln -s "$wal" "$new/pg_wal"
+fi
+rm -rf "$old"/pg_tblspc/*/"PG_$(cat "$old/PG_VERSION")_"* "$old" "$new/pg_upgrade_output.d"
+mkdir -p "$final"
+[ ! -e "$final/PG_VERSION" ] || { echo "$final already holds a database" >&2; exit 1; }
+move_all "$new" "$final"
+rmdir "$new" "$own"
+own "$final"
+chmod 700 "$final" 2>/dev/null || :
+for name in "$final" "$final/pg_wal/" "$final"/pg_tblspc/*/; do [ ! -d "$name" ] || sync -f "$name" 2>/dev/null || sync; done

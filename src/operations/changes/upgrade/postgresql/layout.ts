@@ -1,0 +1,64 @@
+// Where a new major version keeps its data. Since 18, the official image has the version in that path, and its volume one level up.
+import { posix } from 'node:path';
+import { isWithin, type Survey } from '../../../backup/proof/survey.ts';
+import type { StatefulSet } from '../../../base/observed.ts';
+import { refuse } from '../../change.ts';
+import { withContainers } from '../template.ts';
+
+const HOME = '/var/lib/postgresql';
+const versioned = (major: string): string => `${HOME}/${major}/docker`;
+
+export interface Layout {
+  readonly volume: string;
+  readonly before: { readonly mount: string; readonly data: string };
+  readonly after: { readonly mount: string; readonly data: string };
+  /** The new directory, as the old mount shows it. */
+  readonly final: string;
+  /** The new image's own PGDATA may differ, so the template has to set it. */
+  readonly isPinned: boolean;
+}
+
+interface Choice {
+  readonly from: string;
+  readonly to: string;
+  readonly pgdata: string | undefined;
+  /** A chart may derive the paths from the image's tag. */
+  readonly isFromChart: boolean;
+}
+
+/** @throws OperationError */
+export function layoutOf(survey: Pick<Survey, 'data' | 'mounts'>, { from, to, pgdata, isFromChart }: Choice): Layout {
+  const { path: data } = survey.data.find(({ name }) => name === 'data')!;
+  const { name: volume, path: mount } = survey.mounts.find(({ path }) => isWithin(data, path))!;
+  const hasNewDefault = Number(to) >= 18 && isWithin(data, HOME);
+  if (pgdata === undefined && isFromChart && hasNewDefault && data !== versioned(from))
+    refuse(
+      `with version ${to}, some charts move PGDATA from ${data} to ${versioned(to)}, and would then start an empty database. See which your chart renders for the new tag, and pass it as --pgdata`,
+    );
+  const wanted = posix.resolve('/', pgdata ?? (data === versioned(from) ? versioned(to) : data));
+  const after = { data: wanted, mount: isWithin(wanted, mount) ? mount : HOME };
+  const isSpread = survey.data.some(({ path, volume: own }) => own === volume && !isWithin(path, data));
+  if (after.mount !== mount && (wanted !== versioned(to) || isSpread))
+    refuse(`--pgdata must be within ${mount}${isSpread ? '' : `, or be ${versioned(to)}`}`);
+  const final = posix.join(mount, posix.relative(after.mount, wanted));
+  return { volume, before: { mount, data }, after, final, isPinned: hasNewDefault || wanted !== data };
+}
+
+export const withLayout = (set: StatefulSet, image: string, { volume, before, after, isPinned }: Layout): StatefulSet =>
+  withContainers(set, (container) => {
+    const { env = [], volumeMounts = [] } = container;
+    const mount = volumeMounts.find(
+      ({ name, mountPath }) => name === volume && posix.resolve(mountPath) === before.mount,
+    );
+    const index = env.findIndex(({ name }) => name === 'PGDATA');
+    if (!isPinned || mount === undefined || (index < 0 ? container.image !== image : after.data === before.data))
+      return container;
+    const variable = { name: 'PGDATA', value: after.data };
+    return {
+      ...container,
+      env: index < 0 ? [...env, variable] : env.with(index, variable),
+      volumeMounts: volumeMounts.map((each) =>
+        each === mount && after.mount !== before.mount ? { ...each, mountPath: after.mount } : each,
+      ),
+    };
+  });

@@ -1,0 +1,196 @@
+// Plans an upgrade of PostgreSQL to another major version, which cannot open the present data directory.
+import { CONFIG_MAPS, PODS } from '../../../../client/resources.ts';
+import { namesNeeded, nullIfMissing } from '../../../backup/manifests.ts';
+import { permissions } from '../../../backup/permissions.ts';
+import { surveyOf } from '../../../backup/proof/survey.ts';
+import { templateNames, volumesOf } from '../../../backup/proof/volumes.ts';
+import { stopLoader } from '../../../backup/restore/load.ts';
+import type { DatabaseRun, Run as Restore } from '../../../backup/restore/run.ts';
+import { firstMember } from '../../../backup/restore/storage.ts';
+import { successorOf } from '../../../backup/swap/bindings.ts';
+import { nameOf } from '../../../backup/swap/objects.ts';
+import { checkSwappable } from '../../../backup/swap/preflight.ts';
+import { memberOf } from '../../../backup/transfer/member.ts';
+import { Movers, PENDING_MS } from '../../../backup/volumes/mover.ts';
+import type { StatefulSet } from '../../../base/observed.ts';
+import { listed } from '../../../base/text.ts';
+import { CLONES_PRIMARY } from '../../../databases/postgresql/index.ts';
+import { psql } from '../../../databases/postgresql/login.ts';
+import { containerFor } from '../../../members/index.ts';
+import { allMembers } from '../../../policy/sets.ts';
+import { dataImage, leadersOf, reportOf } from '../../../policy/snapshot.ts';
+import { commandLine, inSequence, type Run, refuse, type Step, type Work } from '../../change.ts';
+import { planStops } from '../../gate/evict.ts';
+import { look, type View } from '../../gate/view.ts';
+import { setsOf, whyNotReplaceable } from '../../set/replace.ts';
+import { checkNewClaims } from '../../volumes/quota.ts';
+import { isExclusive } from '../../volumes/relocate.ts';
+import { claimInService, KEEPS_VOLUMES } from '../../volumes/swap.ts';
+import type { UpgradeOptions } from '../options.ts';
+import { planSafeguards } from '../rehearse.ts';
+import { confirmUpgraded, type Target } from '../rolling.ts';
+import { withImage } from '../template.ts';
+import { type Conversion, startConverter } from './converter.ts';
+import { cutOver } from './cut-over.ts';
+import { layoutOf, withLayout } from './layout.ts';
+import SERVER_SQL from './server.sql?raw' with { type: 'text' };
+
+/** From this version on, pg_upgrade keeps logical slots and the state of subscriptions. */
+const KEEPS_LOGICAL = 17;
+
+interface Server extends Pick<Conversion, 'superuser' | 'settings'> {
+  readonly logical: readonly string[];
+  readonly standbys: number;
+  readonly archives: boolean;
+}
+
+const claimOf = (set: StatefulSet, member: string, volume: string | undefined): string | undefined =>
+  volumesOf(set, member).find(({ name }) => name === volume)?.persistentVolumeClaim?.claimName;
+
+async function clonesPrimary({ context, options: { namespace } }: Run, set: StatefulSet): Promise<boolean> {
+  const scripts = [...namesNeeded(set).configMaps].map((name) =>
+    context.client.get({ ...CONFIG_MAPS, namespace }, name).catch(nullIfMissing),
+  );
+  return CLONES_PRIMARY.test(JSON.stringify([set.spec.template.spec, await Promise.all(scripts)]));
+}
+
+/** @throws OperationError unless the first member is the primary, and all replicas will copy it again */
+async function checkTopology(run: Run, view: View): Promise<void> {
+  const { snapshot } = view;
+  const { set, members, name } = snapshot.facts;
+  const managed = whyNotReplaceable(view.set);
+  if (managed !== undefined) refuse(managed);
+  if (snapshot.profile?.name === 'patroni')
+    refuse(
+      "Patroni's state would have to be reset for a new major version, which is not supported. Follow Patroni's own procedure",
+    );
+  if (leadersOf(snapshot).join() !== firstMember(set))
+    refuse(
+      `only ${firstMember(set)} keeps its data in a major upgrade, but the primary is ${listed(leadersOf(snapshot)) || 'not in this StatefulSet'}`,
+    );
+  const outside = allMembers(snapshot).find((each) => !members.includes(each));
+  if (outside !== undefined)
+    refuse(
+      `${outside.name} could not follow the new version. Scale its StatefulSet to 0 first, and give it the new image and empty claims afterwards`,
+    );
+  if (members.length > 1 && !(await clonesPrimary(run, set)))
+    refuse(
+      `the replicas get empty volumes, and nothing in sts/${name} or its ConfigMaps shows that they then copy the primary. Scale it to 1 first`,
+    );
+}
+
+export function planStart(target: Target): Work {
+  const run = async (within: Run): Promise<void> => {
+    const wayBack = commandLine(`volumes use ${within.journal.state.keptVolumes?.at(-1)}`, within.options);
+    try {
+      for (const { name } of (await look(within, { query: false })).snapshot.facts.members)
+        await confirmUpgraded(within, name, target);
+    } catch (error) {
+      within.context.warn(
+        `the new version stays in service, since clients may have written to it. To go back without those writes: ${wayBack}`,
+      );
+      throw error;
+    }
+  };
+  return { steps: [{ name: 'check', description: 'wait until the primary and its replicas are healthy', run }] };
+}
+
+async function convertCopy(restore: Restore, conversion: Conversion): Promise<void> {
+  const { set } = restore.target;
+  await stopLoader(restore as DatabaseRun);
+  const convert = await startConverter(restore, conversion, {
+    set,
+    claimOf: (volume) => claimOf(set, firstMember(set), volume)!,
+  });
+  await convert();
+}
+
+/** @throws OperationError */
+async function inspect(
+  { context }: Run,
+  { snapshot }: View,
+  options: UpgradeOptions,
+  to: string,
+): Promise<Conversion & Server> {
+  const { set, members } = snapshot.facts;
+  const profile = snapshot.profile!;
+  const primary = memberOf(context, set, profile, firstMember(set));
+  const from = reportOf(primary.name, snapshot)?.format ?? refuse(`${primary.name} does not report its version`);
+  const server = (await primary.json(psql(SERVER_SQL))) as unknown as Server;
+  if (server.logical.length > 0 && Number(from) < KEEPS_LOGICAL)
+    refuse(
+      `pg_upgrade from version ${from} loses the position of ${listed(server.logical)}. Let logical replication catch up, and drop it first`,
+    );
+  const survey = await surveyOf(primary, profile.backup!.survey!, containerFor(set, profile)!);
+  const stray = survey.data.find(({ volume = '' }) =>
+    members.length > 1 ? !templateNames(set).includes(volume) : !claimOf(set, primary.name, volume),
+  );
+  if (stray !== undefined) refuse(`${stray.path} is not on a claim of ${primary.name} alone`);
+  const isFromChart = /helm\.sh\/|"Helm"/.test(JSON.stringify([set.metadata.labels, set.metadata.annotations]));
+  return {
+    ...{ ...server, profile, from, to, image: options.image, patienceMs: options.pendingTimeoutMs ?? PENDING_MS },
+    layout: layoutOf(survey, { from, to, pgdata: options.pgdata, isFromChart }),
+    volumes: [...new Set(survey.data.map(({ volume }) => volume!))],
+  };
+}
+
+function risksOf(
+  { layout: { before, after, isPinned }, standbys, archives }: Conversion & Server,
+  replicas: number,
+): readonly string[] {
+  const mount = after.mount === before.mount ? '' : `, with the volume mounted at ${after.mount}`;
+  return [
+    'all members are down during pg_upgrade, whatever their disruption budget',
+    ...(replicas > 0 ? ['the replicas start empty and copy the primary; synchronous commits wait for that'] : []),
+    ...(standbys > replicas
+      ? ['a standby or WAL receiver outside this StatefulSet is connected, and has to be set up again']
+      : []),
+    ...(archives
+      ? ["the database gets a new system identifier, which your archive_command's tool has to be told"]
+      : []),
+    ...(isPinned
+      ? [`PGDATA will be ${after.data}${mount}. Your manifests must say the same, or an empty database may start`]
+      : []),
+    'going back means returning to the old volumes, which lack all later writes',
+    'an archived log cannot continue across the upgrade, so take a new backup afterwards',
+    KEEPS_VOLUMES,
+  ];
+}
+
+/** `to`: the major version. @throws OperationError */
+export async function planMajor(run: Run, view: View, options: UpgradeOptions, to: string): Promise<Work> {
+  const { namespace, image } = options;
+  const { set, members } = view.snapshot.facts;
+  await checkTopology(run, view);
+  const conversion = await inspect(run, view, options, to);
+  const [claims = [], ...ofReplicas] = await Promise.all(
+    members.map(({ name }) =>
+      Promise.all(
+        conversion.volumes.map(async (volume) => successorOf(await claimInService(run, claimOf(set, name, volume)!))),
+      ),
+    ),
+  );
+  const emptyClaims = ofReplicas.flat();
+  if (isExclusive({ claims })) refuse('a claim with the access mode ReadWriteOncePod cannot be copied and converted');
+  await checkNewClaims(run, [...claims, ...emptyClaims]);
+  await checkSwappable(run.context, namespace, view.set, [...claims, ...emptyClaims].map(nameOf));
+  await new Movers(run, set, options, null).admit();
+  // A budget or policy that lets no member stop does not let all of them.
+  await planStops({ ...run, options: { ...options, allowDowntime: true } }, view, members.slice(-1));
+  const upgraded = (each: StatefulSet): StatefulSet =>
+    withLayout(withImage(each, dataImage(set, view.snapshot), image), image, conversion.layout);
+  const convert: Step = {
+    name: 'convert',
+    description: `copy ${listed(claims.map(nameOf))}, stop all members, run pg_upgrade on the copy, and start ${image} on it`,
+    run: (within) => cutOver(within, { planned: view, conversion, claims, emptyClaims, upgraded }, options),
+  };
+  const needs = [
+    ...permissions(setsOf(run), 'create', 'update', 'patch', 'delete'),
+    ...permissions({ ...PODS, namespace }, 'create', 'delete'),
+  ];
+  return inSequence(
+    planSafeguards(view, options, { series: to, upgraded, convert: (restore) => convertCopy(restore, conversion) }),
+    { steps: [convert], downtime: 'writes', risks: risksOf(conversion, members.length - 1), needs },
+    planStart({ image, series: to }),
+  );
+}

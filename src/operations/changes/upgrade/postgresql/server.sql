@@ -1,0 +1,9 @@
+select json_build_object(
+  'superuser', (select rolname from pg_roles where oid = 10),
+  'settings', (select string_agg(format('%s = %L', name, setting), chr(10)) from pg_settings where name in (
+    'shared_preload_libraries', 'dynamic_library_path', 'wal_level', 'max_replication_slots', 'max_wal_senders', 'max_connections',
+    'max_locks_per_transaction', 'max_prepared_transactions', 'track_commit_timestamp', 'cron.database_name')),
+  'logical', array(select 'replication slot ' || slot_name from pg_replication_slots where slot_type = 'logical' and not temporary
+    union all select 'subscription ' || subname from pg_subscription),
+  'standbys', (select count(*) from pg_stat_replication),
+  'archives', current_setting('archive_mode') <> 'off')

@@ -1,0 +1,16 @@
+# shellcheck shell=sh disable=SC2034
+# Starts the scripts of both containers. `as_owner DIRECTORY` sets $as, which runs a command as the owner of a data directory.
+work=/perdure-upgrade
+unset PGHOST PGHOSTADDR PGPORT PGUSER PGDATABASE PGOPTIONS PGSERVICE PGCLIENTENCODING
+PATH=/usr/lib/postgresql/$1/bin:/usr/pgsql-$1/bin:$PATH
+as_owner() {
+  as='' user=$(stat -c %u "$1/PG_VERSION") group=$(stat -c %g "$1/PG_VERSION")
+  [ "$(id -u)" = 0 ] || return 0
+  if as=$(command -v gosu || command -v su-exec); then as="$as $user:$group"
+  else as="setpriv --reuid $user --regid $group --clear-groups"; fi
+}
+# What decides how text sorts. Empty if that is not known.
+libraries() {
+  { getconf GNU_LIBC_VERSION || ldd --version 2>&1 | grep -A 1 ^musl; } 2>/dev/null || return 0
+  ldd "$(command -v postgres)" | grep -o 'libicuuc\.so\.[0-9]*' | sort -u
+}

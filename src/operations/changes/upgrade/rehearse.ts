@@ -1,0 +1,123 @@
+// Backs a workload up, and tries its upgrade on a copy: a restore test that is loaded by the old image, and started by the new one.
+import { NAMESPACES, STATEFUL_SETS } from '../../../client/resources.ts';
+import { backup } from '../../backup/backup.ts';
+import { findLeader } from '../../backup/leader.ts';
+import { permissions } from '../../backup/permissions.ts';
+import { Execution } from '../../backup/restore/execution.ts';
+import { planOf, requestOf } from '../../backup/restore/plan.ts';
+import type { Run as Restore } from '../../backup/restore/run.ts';
+import type { Step as RestoreStep } from '../../backup/restore/steps.ts';
+import { typed } from '../../backup/swap/stop.ts';
+import { type Context, failedTo, OperationError, type Progress } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { storesPeers } from '../../databases/file-copies.ts';
+import type { Run, Step, Work } from '../change.ts';
+import type { View } from '../gate/view.ts';
+import { finalize } from './finalize.ts';
+import type { UpgradeOptions } from './options.ts';
+import { compare } from './versions.ts';
+
+export interface Rehearsal {
+  /** The release series that the copy must report. */
+  readonly series: string | undefined;
+  upgraded(set: StatefulSet): StatefulSet;
+  /** Converts the loaded files, which gives the database another ID. */
+  convert?(run: Restore): Promise<void>;
+}
+
+/** The steps of a backup or restore are details of one step of the upgrade. */
+const asDetail =
+  (context: Context) =>
+  (progress: Progress): void => {
+    if (progress.kind === 'warning') context.warn(progress.message);
+    else context.report(progress.kind === 'step' ? { kind: 'waiting', reason: progress.description } : progress);
+  };
+
+async function finalizeCopy({ context, target }: Restore, series: string | undefined): Promise<void> {
+  const { namespace, profile, commands } = target;
+  if (profile === undefined || commands === undefined || series === undefined) return;
+  const set = typed(await context.client.get({ ...STATEFUL_SETS, namespace }, target.set.metadata.name ?? ''));
+  const { version } = (await findLeader(context, set, profile)).facts;
+  if (version === null || compare(version, series) !== 0)
+    throw new OperationError(`the image runs version ${version ?? 'unknown'}, not ${series}`);
+  await finalize(context, [set], profile, series);
+}
+
+async function rehearse(run: Run, options: UpgradeOptions, { series, upgraded, convert }: Rehearsal): Promise<void> {
+  const context = { ...run.context, report: asDetail(run.context) };
+  const { store, keyFile, moverImage, pendingTimeoutMs } = options;
+  const address = run.journal.state.backup!;
+  const saved = typeof store === 'object' ? { store, name: address.replace(/.*[/:\\]/, '') } : address;
+  const plan = await planOf(
+    context,
+    await requestOf(context, { backup: saved, test: true, keyFile, moverImage, pendingTimeoutMs }),
+  );
+  const { target } = plan.run;
+  const upgrade: RestoreStep = {
+    ...{ name: 'upgrade', description: 'upgrade the copy' },
+    async run(restore) {
+      await convert?.(restore);
+      target.set = upgraded(target.set);
+    },
+  };
+  // Such a pod is loaded and started in one go.
+  if (target.storage.loadsInMember) target.set = upgraded(target.set);
+  const confirm: RestoreStep = {
+    name: 'finalize',
+    description: "check the copy's version",
+    run: (restore) => finalizeCopy(restore, series),
+  };
+  const starting = plan.starting.flatMap((step) => (step.name === 'start' ? [upgrade, step, confirm] : step));
+  const execution = new Execution({ ...plan, starting, run: { ...plan.run, isConverted: convert !== undefined } });
+  await execution.advance().catch(async (error: unknown) => {
+    await execution.abort();
+    throw error;
+  });
+  const { evidence } = await execution.finish();
+  await execution.sweep();
+  if (target.staysStopped !== undefined)
+    throw new OperationError(
+      `the copy was not started, because ${target.staysStopped}. To go without, pass --no-rehearsal`,
+    );
+  if (evidence === 'none') context.warn('the upgraded copy started, but its contents could not be checked');
+}
+
+/** The steps that come before any member is touched. */
+export function planSafeguards(
+  { set, snapshot: { profile } }: View,
+  options: UpgradeOptions,
+  rehearsal: Rehearsal,
+): Work {
+  const { namespace, name, store, keyFile, moverImage, pendingTimeoutMs } = options;
+  if (store === false) return { steps: [], risks: ['there is no backup and no rehearsal'] };
+  const unchanged = `sts/${name} was not changed`;
+  const save: Step = {
+    ...{ name: 'backup', description: `back up to ${typeof store === 'string' ? store : store.address('')}` },
+    async run({ context, journal }) {
+      const order = { namespace, name, store, keyFile, moverImage, pendingTimeoutMs };
+      const { path } = await backup(order, { ...context, onProgress: asDetail(context) }).catch(
+        failedTo(
+          context,
+          `${unchanged}. Unless you run perdure backup yourself and pass --no-backup, it needs this backup`,
+        ),
+      );
+      await journal.save({ backup: path });
+    },
+  };
+  if (options.rehearsal === false)
+    return { steps: [save], risks: ['there is no rehearsal, and the backup is not tested'] };
+  if (profile?.backup === undefined && storesPeers(typed(set), profile))
+    return {
+      steps: [save],
+      risks: ["there is no rehearsal, because a copy of the files could join this database's members"],
+    };
+  const test: Step = {
+    ...{
+      name: 'rehearse',
+      description: 'restore the backup in a temporary namespace, upgrade that copy, and check its data',
+    },
+    run: (run) =>
+      rehearse(run, options, rehearsal).catch(failedTo(run.context, `${unchanged}, because the rehearsal failed`)),
+  };
+  return { steps: [save, test], needs: permissions(NAMESPACES, 'create', 'delete') };
+}

@@ -1,0 +1,211 @@
+// Upgrades one member at a time, under `OnDelete`. That strategy stays after a failure, so that no other member follows.
+import type { KubeObject } from '../../../schema/object.ts';
+import { nullIfMissing } from '../../backup/manifests.ts';
+import { permissions } from '../../backup/permissions.ts';
+import { detached, restoreManagers } from '../../backup/swap/objects.ts';
+import { typed } from '../../backup/swap/stop.ts';
+import { OperationError } from '../../base/context.ts';
+import type { ActionStatus } from '../../base/data-policy.ts';
+import { listed } from '../../base/text.ts';
+import { afterStep } from '../../policy/actions.ts';
+import { formatBarrier } from '../../policy/format-barrier.ts';
+import { dataImage, imageOf, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
+import { lossByTemplate } from '../../policy/template-loss.ts';
+import { commandLine, inSequence, NO_WORK, type Run, refuse, type Step, type Work } from '../change.ts';
+import { planStops } from '../gate/evict.ts';
+import { restartOrder } from '../gate/judge.ts';
+import { restart, untilHealthy } from '../gate/restart.ts';
+import { databaseOf, hasPolicy, look, memberIn, type View } from '../gate/view.ts';
+import { setsOf } from '../set/replace.ts';
+import { waitUntil } from '../wait.ts';
+import { FINALIZERS, finalize } from './finalize.ts';
+import { stillFit } from './fitness.ts';
+import { type Rollout, UPGRADE_ANNOTATION, withImage } from './template.ts';
+import { compare, isFormatOf, type ReleaseRules, seriesOf } from './versions.ts';
+
+export interface Target {
+  readonly image: string;
+  /** Undefined if the database's versions are not known. */
+  readonly series: string | undefined;
+}
+
+/** The fields stay with their managers, so that the next server-side apply does not conflict. */
+export async function settleManagers({ context, options, journal }: Run): Promise<void> {
+  const { managedFields } = journal.state;
+  if (managedFields === undefined) return;
+  const set = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: options.name, managedFields } };
+  await restoreManagers(context, options.namespace, set).catch(nullIfMissing);
+  await journal.save({ managedFields: undefined });
+}
+
+const updateSet = (run: Run, rollout: Rollout | null, specOf: (live: KubeObject) => object): Promise<void> =>
+  waitUntil(run, `sts/${run.options.name} is updated`, async () => {
+    const { client } = run.context;
+    const live = await client.get<KubeObject>(setsOf(run), run.options.name);
+    await run.journal.save({ managedFields: detached(live).metadata.managedFields });
+    const annotations = { [UPGRADE_ANNOTATION]: rollout && JSON.stringify(rollout) };
+    const metadata = { resourceVersion: live.metadata.resourceVersion, annotations };
+    await client.patch(setsOf(run), run.options.name, 'merge', { metadata, spec: specOf(live) });
+    await settleManagers(run);
+    return null;
+  });
+
+/** @throws OperationError unless the member is healthy on the new version */
+export async function confirmUpgraded(run: Run, name: string, { image, series }: Target): Promise<void> {
+  await untilHealthy(run, name);
+  await waitUntil(run, `${name} reports its version`, async () => {
+    const view = await look(run);
+    const { version = null } = reportOf(name, view.snapshot) ?? {};
+    if (imageOf(memberIn(view, name), view.snapshot) !== image) throw reverted(run);
+    if (series === undefined) return null;
+    if (version === null) return `${name} does not respond`;
+    if (compare(version, series) !== 0)
+      throw new OperationError(`${name} runs version ${version} with ${image}, not ${series}`);
+    return null;
+  });
+}
+
+const reverted = ({ options }: Run): OperationError =>
+  new OperationError(
+    `another client changed the image of sts/${options.name}. Suspend its GitOps controller, and run the command again`,
+  );
+
+async function upgradeMember(run: Run, name: string, target: Target): Promise<void> {
+  const { snapshot } = await look(run, { query: false });
+  if (dataImage(snapshot.facts.set, snapshot) !== target.image) throw reverted(run);
+  await restart(run, name);
+  await confirmUpgraded(run, name, target);
+}
+
+/** The gate would find these only after the template has changed. @throws OperationError */
+function checkTemplate(run: Run, view: View, { image, series }: Target): void {
+  const { snapshot } = view;
+  const { set, members } = snapshot.facts;
+  const next = { ...snapshot, facts: { ...snapshot.facts, set: withImage(set, dataImage(set, snapshot), image) } };
+  // Without a policy's history, the version path is the evidence that the image reads the data.
+  const isVouchedFor = series !== undefined && !hasPolicy(view);
+  const [why] = [
+    ...members.map(({ pod }) => pod && lossByTemplate(pod, next)),
+    isVouchedFor
+      ? null
+      : formatBarrier(
+          members.map(({ name }) => name),
+          next,
+        ),
+  ].filter((each) => each !== null);
+  if (why !== undefined) refuse(why.message);
+  if (!isVouchedFor) return;
+  const { memory } = run.journal.state;
+  const others = (memory?.formats ?? []).filter((each) => each.image !== image);
+  const formats = [...new Set(members.flatMap(({ name }) => reportOf(name, snapshot)?.format ?? []))];
+  run.journal.state = { ...run.journal.state, memory: { ...memory, formats: [...others, { image, formats }] } };
+}
+
+const allSets = ({ facts, partners = [] }: PolicySnapshot) =>
+  [facts.set, ...partners.map((each) => each.facts.set)] as const;
+
+async function finalizeAll(run: Run, series: string, rules: ReleaseRules): Promise<void> {
+  const { snapshot } = await look(run);
+  const behind = (snapshot.data?.members ?? []).filter(({ version }) => seriesOf(version, rules) !== series);
+  if (snapshot.data === null || behind.length > 0)
+    throw new OperationError(
+      `not finalized, because ${listed(behind.map(({ name }) => name))} did not report version ${series}`,
+    );
+  await finalize(run.context, allSets(snapshot), snapshot.profile!, series);
+  if (rules.defersFormat)
+    await waitUntil(run, `the data has format ${series}`, async () =>
+      isFinal((await look(run)).snapshot, series) ? null : 'the database is changing its format',
+    );
+}
+
+/** An arbiter has no format. */
+function isFinal({ data }: PolicySnapshot, series: string): boolean {
+  const formats = (data?.members ?? []).flatMap(({ format }) => format ?? []);
+  return formats.length > 0 && formats.every((format) => isFormatOf(series, format));
+}
+
+export function planFinalizing({ snapshot }: View, series: string, rules: ReleaseRules): Work {
+  const { description } = FINALIZERS[snapshot.profile!.name] ?? {};
+  if (description === undefined || (rules.defersFormat && isFinal(snapshot, series))) return NO_WORK;
+  const own = snapshot.facts.members.map(({ name }) => name);
+  const other = snapshot.data?.members.find(
+    ({ name, version }) => !own.includes(name) && seriesOf(version, rules) !== series,
+  );
+  if (other !== undefined)
+    return { steps: [], risks: [`the upgrade is finalized with that of ${other.name}'s StatefulSet`] };
+  return { steps: [{ name: 'finalize', description, run: (run) => finalizeAll(run, series, rules) }] };
+}
+
+/** What a DataPolicy does after a rollout, such as a rebalance of leaders. */
+function afterRollout(run: Run): Promise<void> {
+  let action = { name: 'afterRollout' } as ActionStatus;
+  return waitUntil(run, "the profile's afterRollout is done", async () => {
+    action = afterStep(action, await databaseOf(run).step(await look(run, { query: false }), action));
+    return action.done ? null : (action.error ?? action.progress?.message ?? 'it is running');
+  });
+}
+
+/** `isBegun`: the StatefulSet already records the rollout. `finalizing` runs once all members are upgraded. */
+export async function planRollout(
+  run: Run,
+  view: View,
+  target: Target,
+  rollout: Rollout,
+  isBegun: boolean,
+  finalizing: Work,
+): Promise<Work> {
+  const { snapshot } = view;
+  const { set, members, name } = snapshot.facts;
+  const present = dataImage(set, snapshot);
+  const stale = restartOrder(
+    members.filter((each) => (imageOf(each, snapshot) ?? present) !== target.image),
+    snapshot,
+  );
+  checkTemplate(run, view, target);
+  const goBack = commandLine(`upgrade sts/${name}`, run.options, { image: rollout.from.image });
+  const halting = (step: Step): Step => ({
+    ...step,
+    run: (within) =>
+      step.run(within).catch((error: unknown) => {
+        within.context.warn(
+          `the upgrade is unfinished. The update strategy stays OnDelete, but a pod that is deleted gets ${target.image}. Run the command again, or go back if the data allows it: ${goBack}`,
+        );
+        throw error;
+      }),
+  });
+  const begin: Step = {
+    ...{ name: 'image', description: `set the image to ${target.image}, with the update strategy OnDelete` },
+    async run(within) {
+      if (!isBegun) await stillFit(within, view);
+      await updateSet(within, { backup: within.journal.state.backup, ...rollout }, (live) => ({
+        template: withImage(typed(live), present, target.image).spec.template,
+        updateStrategy: { type: 'OnDelete', rollingUpdate: null },
+      }));
+    },
+  };
+  const restarts = stale.map(
+    (member): Step => ({
+      name: 'restart',
+      description: `restart ${member.name}`,
+      run: (within) => upgradeMember(within, member.name, target),
+    }),
+  );
+  const check: Step = {
+    ...{ name: 'check', description: 'check that all members are healthy on the new image' },
+    async run(within) {
+      // An autoscaler may have added some.
+      for (const each of (await look(within, { query: false })).snapshot.facts.members)
+        await confirmUpgraded(within, each.name, target);
+      if (snapshot.profile?.driver?.actions?.afterRollout) await afterRollout(within);
+    },
+  };
+  const end: Step = {
+    ...{ name: 'strategy', description: 'restore the update strategy' },
+    run: (within) => updateSet(within, null, () => ({ updateStrategy: rollout.strategy })),
+  };
+  return inSequence(await planStops(run, view, stale), {
+    ...finalizing,
+    steps: [begin, ...[...restarts, check, ...finalizing.steps].map(halting), end],
+    needs: permissions(setsOf(run), 'patch'),
+  });
+}

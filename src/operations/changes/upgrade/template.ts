@@ -1,0 +1,38 @@
+// The StatefulSet during and after an upgrade.
+import { parsedObject } from '../../../base/json.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { withPod } from '../../backup/restore/isolation.ts';
+import type { Container, StatefulSet } from '../../base/observed.ts';
+
+/** On a StatefulSet whose members are being upgraded: a `Rollout`. */
+export const UPGRADE_ANNOTATION = 'perdure.dev/upgrade';
+
+/** Stored in users' clusters: later releases have to read it. */
+export interface Rollout {
+  readonly from: { readonly image: string; readonly version: string };
+  readonly to: { readonly image: string; readonly version: string };
+  /** What `OnDelete` has replaced. */
+  readonly strategy: object;
+  readonly backup?: string | undefined;
+}
+
+/** The unfinished upgrade of a StatefulSet whose template has this image. */
+export function rolloutOf({ metadata, spec }: KubeObject, image: string): Rollout | undefined {
+  // Another client has taken the rollout over.
+  if (spec.updateStrategy?.type !== 'OnDelete') return undefined;
+  const found = parsedObject<Rollout>(metadata.annotations?.[UPGRADE_ANNOTATION] ?? '') as Rollout | null;
+  return found && [found.from?.image, found.to?.image].includes(image) ? found : undefined;
+}
+
+export function withContainers(set: StatefulSet, edit: (container: Container) => Container): StatefulSet {
+  const { spec } = set.spec.template;
+  const { containers, initContainers } = spec;
+  return withPod(set, {
+    ...spec,
+    containers: containers.map(edit),
+    ...(initContainers && { initContainers: initContainers.map(edit) }),
+  });
+}
+
+export const withImage = (set: StatefulSet, from: string, image: string): StatefulSet =>
+  withContainers(set, (each) => (each.image === from ? { ...each, image } : each));

@@ -1,0 +1,88 @@
+// Which version of a database may follow which.
+import type { MemberFacts } from '../../base/member-facts.ts';
+import { imageName } from '../../databases/image-name.ts';
+
+export interface ReleaseRules {
+  /** How many numbers of a version name its release series. */
+  readonly parts: 1 | 2;
+  /** The series that an upgrade may not skip. */
+  readonly stops?: readonly string[];
+  /** The data stays in the former series' format until the upgrade is finalized. */
+  readonly defersFormat?: boolean;
+  /** An upgrade needs the last one to be finalized. */
+  readonly needsOwnFormat?: boolean;
+  /** Whether not even a patch release can be undone. */
+  readonly isOneWay?: (version: string) => boolean;
+}
+
+const range = (from: number, to: number, name: (number: number) => string): readonly string[] =>
+  Array.from({ length: to - from + 1 }, (_, index) => name(from + index));
+
+const always = (): boolean => true;
+
+/** By the first word of a profile's name. */
+const RULES: Readonly<Record<string, ReleaseRules>> = {
+  postgresql: { parts: 1 },
+  patroni: { parts: 1 },
+  redis: { parts: 2 },
+  mariadb: { parts: 2 },
+  mysql: { parts: 2, stops: ['5.7', '8.0', '8.4', '9.7'], isOneWay: (version) => compare(version, '8.0.35') < 0 },
+  mongodb: {
+    ...{ parts: 2, defersFormat: true, needsOwnFormat: true },
+    stops: ['4.2', '4.4', ...range(5, 20, (major) => `${major}.0`)],
+  },
+  etcd: { parts: 2, stops: range(3, 20, (minor) => `3.${minor}`) },
+  kafka: { parts: 2, stops: ['3.3'], defersFormat: true },
+  rabbitmq: { parts: 2, stops: [...range(9, 13, (minor) => `3.${minor}`), '4.2'] },
+  elasticsearch: { parts: 2, stops: ['6.8', '7.17', '8.19'], isOneWay: always },
+  opensearch: { parts: 2, stops: ['1.3', '2.19'], isOneWay: always },
+  cassandra: { parts: 2, stops: ['4.0'] },
+};
+
+export const rulesOf = (profile: string): ReleaseRules | undefined => RULES[profile.split('-')[0]!];
+
+const numbersIn = (version: string): readonly number[] =>
+  /^v?(\d+(?:\.\d+)*)(?![\da-f]{3})/.exec(version)?.[1]?.split('.').map(Number) ?? [];
+
+/** Negative if the first is older. Only the numbers that both have count. */
+export function compare(one: string, other: string): number {
+  const [a, b] = [numbersIn(one), numbersIn(other)];
+  return a.map((number, index) => number - (b[index] ?? number)).find((difference) => difference !== 0) ?? 0;
+}
+
+/** Undefined if the version is too vague to tell. */
+export function seriesOf(version: string | null | undefined, { parts }: ReleaseRules): string | undefined {
+  const numbers = numbersIn(version ?? '');
+  return numbers.length < parts ? undefined : numbers.slice(0, parts).join('.');
+}
+
+/** Empty for `latest` and the like. Images of PostgreSQL extensions have tags such as `2.17.2-pg16`. */
+export function versionIn(image: string): string {
+  const { tag } = imageName(image);
+  return numbersIn(/(?:^|-)pg(\d.*)/.exec(tag)?.[1] ?? tag).join('.');
+}
+
+/** Kafka's format ends in `-IV1` or the like. */
+export const isFormatOf = (series: string | undefined, format: string | null): boolean =>
+  format !== null && format.replace(/-IV\d+$/, '') === series;
+
+/** Why a member may not go to this version. */
+export function whyNoPath(
+  { name, version, format }: Pick<MemberFacts, 'name' | 'version' | 'format'>,
+  to: string,
+  rules: ReleaseRules,
+): string | undefined {
+  const [has, gets] = [version, to].map((each) => seriesOf(each, rules));
+  if (version === null || has === undefined) return `${name} does not report its version`;
+  if (compare(version, to) > 0) {
+    const isReadable = has === gets ? !rules.isOneWay?.(to) : rules.defersFormat && isFormatOf(gets, format);
+    return isReadable
+      ? undefined
+      : `${name} runs ${version}, and ${to} cannot read its data. To go back, restore a backup`;
+  }
+  const stop = rules.stops?.find((each) => compare(has, each) < 0 && compare(each, to) < 0);
+  if (stop !== undefined) return `${name} runs ${version}, which cannot go straight to ${to}. Upgrade to ${stop} first`;
+  if (has !== gets && rules.needsOwnFormat && !isFormatOf(has, format))
+    return `${name} runs ${version} with the compatibility version ${format ?? 'unknown'}. Finalize that upgrade first, by running this command with the present image`;
+  return undefined;
+}

@@ -1,0 +1,59 @@
+// Rolling upgrades of real databases under a DataPolicy and write load. Each database's own client is the witness.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { STORAGE_CLASSES } from '../../src/client/resources.ts';
+import { perdure } from '../databases/support/commands.ts';
+import { kafkaRelease, LEAN_JVM } from '../databases/support/kafka/release.ts';
+import { mongoImage } from '../databases/support/mongodb.ts';
+import { mysqlImage } from '../databases/support/mysql.ts';
+import { fromConda } from '../databases/support/releases.ts';
+import { imageOf } from '../databases/support/trial.ts';
+import { imagesFile, startCluster } from '../rig/cluster.ts';
+import { connect } from '../rig/database.ts';
+import { kafka } from '../troubles/databases/kafka.ts';
+import { mongodb } from '../troubles/databases/mongodb.ts';
+import { mysql } from '../troubles/databases/mysql.ts';
+import { sentinel } from '../troubles/databases/sentinel.ts';
+import { storageClassOf } from '../troubles/manifests.ts';
+import { Stage } from '../troubles/stage.ts';
+import { canRun } from './support/site.ts';
+
+const UPGRADES = [
+  {
+    subject: sentinel,
+    from: 'redis:7.2.8',
+    old: () => imageOf('redis:7.2.8', fromConda('redis-server=7.2.8', 'redis-server')),
+  },
+  { subject: mysql, from: 'mysql:9.5.0', old: () => mysqlImage('9.5.0'), format: '9.6' },
+  { subject: mongodb, from: 'mongo:7.0.34', old: () => mongoImage('7.0.34'), format: '8.0' },
+  {
+    ...{ subject: kafka, from: 'apache/kafka:4.0.2', format: '4.1-IV1', flags: ['--no-backup'] },
+    old: () => imageOf('apache/kafka:4.0.2', kafkaRelease('4.0.2'), { env: LEAN_JVM }),
+  },
+];
+
+describe.skipIf(!canRun)('an upgrade loses no write', { timeout: 3_600_000 }, () => {
+  it.for(UPGRADES)('from $from', async ({ subject, from, old, format, flags = [] }, { skip, onTestFinished }) => {
+    const images = [old(), ...subject.install()];
+    if (images.includes(null)) skip();
+    const cluster = await startCluster({ images: imagesFile(`upgrade-${subject.name}`, images) });
+    const store = mkdtempSync(join(tmpdir(), 'perdure-upgrade-'));
+    onTestFinished(() => cluster.remove().then(() => rmSync(store, { recursive: true })));
+    const stage = new Stage(cluster, await connect(cluster), { ...subject, image: from });
+    await stage.api.create(STORAGE_CLASSES, storageClassOf(cluster, false));
+    await stage.install();
+    const where = ['--kubeconfig', cluster.kubeconfig, '-n', stage.kube.namespace, '--backup-to', store, ...flags];
+    await stage.writer.call('resume', 500);
+    for (const set of Object.keys(subject.sets).toReversed())
+      await perdure('upgrade', `sts/${set}`, '--image', subject.image, ...where);
+    await stage.writer.call('suspend');
+    await stage.healthy();
+    const facts = { version: subject.image.split(':')[1], ...(format && { format }) };
+    expect((await stage.why(stage.set)).data.members).toMatchObject(stage.members.map(() => facts));
+    await expect(perdure('upgrade', `sts/${stage.set}`, '--image', from, ...where)).rejects.toThrow(
+      'cannot read its data',
+    );
+  });
+});
