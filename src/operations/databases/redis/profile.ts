@@ -20,6 +20,7 @@ ${WRITES}
 /**
  * SENTINEL FAILOVER alone loses the writes that the old leader acknowledges before it learns of the new one. So this script pauses
  * writes, waits until every replica that Sentinel could choose has caught up, and makes the old leader a replica before it resumes.
+ * It closes the clients' connections, as Sentinel would: only that makes them look for the new leader.
  * The pause expires even if the script is killed. https://redis.io/docs/latest/commands/client-pause/
  */
 const HAND_OVER_REDIS = `sentinel() { cli -p 26379 SENTINEL "$@" 2>/dev/null; }
@@ -42,7 +43,7 @@ said='not every replica has caught up'
 within 4 copied && said=$(sentinel failover "$name")
 case $said in OK | INPROG*) ;; *) cli CLIENT UNPAUSE; fail "$said" ;; esac
 within 22 moved || fail 'Sentinel did not promote a replica'
-cli REPLICAOF $new | grep -q ^OK && cli CLIENT UNPAUSE`;
+cli REPLICAOF $new | grep -q ^OK && { cli CLIENT KILL TYPE normal; cli CLIENT KILL TYPE pubsub; cli CLIENT UNPAUSE; }`;
 
 /** A Sentinel counts every Sentinel it has ever seen toward the majority for a failover. */
 const FORGET_REDIS = `cli -p 26379 SENTINEL RESET '*'`;
