@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { move } from './move.ts';
 import type { Figure, Scenario } from './scenario.ts';
 import { api, list, memory } from './scenarios/api.ts';
 import { backup } from './scenarios/backup/index.ts';
@@ -35,6 +36,7 @@ const SCENARIOS: readonly Scenario[] = [
   idlePolicy,
   imageStarts,
   backup,
+  move,
   ui,
 ];
 const HELP = `usage: npm run bench -- [SCENARIO…] [--server URL --token T | --cert F --key F] [--keep] [--upstream DIR] [--rounds N] [--json]

@@ -8,7 +8,7 @@ import { RawClient } from '../../raw-client.ts';
 import { root, type Server, startPerdure } from '../../server.ts';
 
 const PROGRAM = join(root, 'bin', 'perdure');
-const PASSWORD = 'bench-password';
+export const PASSWORD = 'bench-password';
 
 /** Preloaded into the command: its peak memory can only be read while it exists. */
 const SAVE_STATUS = `const fs = require('node:fs');
@@ -30,7 +30,7 @@ function statefulSet(name: string, replicas: number, container: object): object 
   return { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name }, spec: { ...spec, volumeClaimTemplates } };
 }
 
-const postgres = (replicas: number): object =>
+export const postgres = (replicas: number): object =>
   statefulSet('db', replicas, {
     image: 'postgres',
     args: ['postgres', '-c', 'autovacuum=off', '-c', 'max_wal_size=256MB'],
