@@ -1,13 +1,16 @@
 // The commands that change a running StatefulSet. On a database in trouble, each must either refuse or do no harm.
+
 import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { perdure } from '../databases/support/commands.ts';
+import { PASSWORD } from './databases/common.ts';
 import type { Attempt, Outcome } from './disruptions.ts';
 
 /** Refusals that follow from the kind of database, and not from its state. */
-const UNSUPPORTED = /does not rejoin by itself|has no switchover|takes its roles from its own configuration/;
+const UNSUPPORTED =
+  /does not rejoin by itself|has no switchover|takes its roles from its own configuration|rotate supports only|Sentinel monitors/;
 
 export async function change({ stage, insists }: Attempt, ...args: string[]): Promise<Outcome> {
   const before = await stage.pods();
@@ -60,17 +63,28 @@ export async function shrink(attempt: Attempt): Promise<Outcome> {
   return change(attempt, 'resize', `sts/${attempt.stage.set}`, `--to=${mebibytes - 8}Mi`);
 }
 
+async function withFile(content: string, use: (file: string) => Promise<Outcome>): Promise<Outcome> {
+  const home = await mkdtemp(join(tmpdir(), 'perdure-troubles-'));
+  const file = join(home, 'input');
+  await writeFile(file, content);
+  return use(file).finally(() => rm(home, { recursive: true }));
+}
+
+/** Rotates the password, and then back to the one that the witness has. */
+export async function rotateTwice(attempt: Attempt): Promise<Outcome> {
+  const command = ['rotate', `sts/${attempt.stage.set}`];
+  const outcome = await change(attempt, ...command);
+  return outcome.held
+    ? outcome
+    : withFile(PASSWORD, (file) => change({ ...attempt, insists: true }, ...command, '--password-file', file));
+}
+
 /** Adds a label to the selector. */
 export async function reselect(attempt: Attempt): Promise<Outcome> {
   const { metadata, spec } = await scaledSet(attempt);
   for (const labels of [spec.selector.matchLabels, spec.template.metadata.labels]) labels.edition = metadata.uid;
-  const home = await mkdtemp(join(tmpdir(), 'perdure-troubles-'));
-  const file = join(home, 'set.json');
-  await writeFile(
-    file,
-    JSON.stringify({ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: metadata.name }, spec }),
-  );
-  const outcome = await change(attempt, 'recreate', '-f', file).finally(() => rm(home, { recursive: true }));
+  const manifest = { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name: metadata.name }, spec };
+  const outcome = await withFile(JSON.stringify(manifest), (file) => change(attempt, 'recreate', '-f', file));
   if (outcome.stopped.length > 0) throw new Error(`a new selector restarted ${outcome.stopped}`);
   return outcome;
 }

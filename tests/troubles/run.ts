@@ -1,7 +1,7 @@
 import { Unsupported } from '../rig/faults.ts';
 import { succeeds, until } from '../rig/waiting.ts';
 import { takeBackup } from './backup.ts';
-import { change, moveMember, reselect, retag, shrink } from './changes.ts';
+import { change, moveMember, reselect, retag, rotateTwice, shrink } from './changes.ts';
 import { isReleased, namesTrouble } from './diagnosis.ts';
 import { type Attempt, type Outcome, rollOut, scaleDown, stop } from './disruptions.ts';
 import type { Stage } from './stage.ts';
@@ -28,6 +28,7 @@ const ACTIONS: Record<string, (attempt: Attempt, scene: Scene) => Promise<Outcom
   move: (attempt, { member }) => moveMember(attempt, member),
   resize: shrink,
   upgrade: retag,
+  rotate: rotateTwice,
   rebuild: (attempt, { member, leader, replica }) =>
     change(attempt, 'rebuild', `pod/${member === leader ? replica : member}`),
 };
