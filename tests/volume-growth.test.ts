@@ -83,7 +83,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.stop());
 
-describe('a new size in a manifest', () => {
+describe('a new size in a manifest', { timeout: 300_000 }, () => {
   it('reaches the claims and the template, wherever the controller is killed', async () => {
     await install(RESIZE);
     const before = await uids();

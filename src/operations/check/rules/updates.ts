@@ -12,7 +12,7 @@ export const imageMoves = check({
   severity: 'note',
   summary: 'The image tag names a release series, not a release',
   rule: {
-    text: 'A tag such as 17 is moved to each new release of that series. Pods that start at different times can run different releases.',
+    text: 'A tag such as 17 is moved to each new release of that series. Pods that start at different times can run different releases. Pin one, and change it with perdure upgrade sts/NAME --image IMAGE.',
     source: 'spec.template.spec.containers[].image',
   },
   find(target) {
