@@ -54,6 +54,8 @@ const logging = (subject) =>
 const withAppAccount = (subject) => ({
   ...variant(logging(subject), ({ kind, stringData }, pod) => {
     if (kind === 'Secret') stringData.app = PASSWORD;
+    // The rig's init container shares the mounts, which would call for a restart.
+    pod?.initContainers.splice(0);
     pod?.volumes.push({ name: 'app', secret: { secretName: subject.name } });
     pod?.containers[0].volumeMounts.push({ name: 'app', mountPath: '/app' });
     pod?.containers[0].env.push(
