@@ -15,14 +15,14 @@ import { connect } from '../rig/database.ts';
 import { kafka } from '../troubles/databases/kafka.ts';
 import { mongodb } from '../troubles/databases/mongodb.ts';
 import { mysql } from '../troubles/databases/mysql.ts';
-import { sentinel } from '../troubles/databases/sentinel.ts';
+import { redis } from '../troubles/databases/redis.ts';
 import { storageClassOf } from '../troubles/manifests.ts';
 import { Stage } from '../troubles/stage.ts';
 import { canRun } from './support/site.ts';
 
 const UPGRADES = [
   {
-    subject: sentinel,
+    subject: redis,
     from: 'redis:7.2.8',
     old: () => imageOf('redis:7.2.8', fromConda('redis-server=7.2.8', 'redis-server')),
   },

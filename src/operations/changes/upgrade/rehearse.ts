@@ -1,7 +1,10 @@
 // Backs a workload up, and tries its upgrade on a copy: a restore test that is loaded by the old image, and started by the new one.
-import { NAMESPACES, STATEFUL_SETS } from '../../../client/resources.ts';
+
+import { NAMESPACES, SECRETS, STATEFUL_SETS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
 import { backup } from '../../backup/backup.ts';
 import { findLeader } from '../../backup/leader.ts';
+import { manifestsFor } from '../../backup/manifests.ts';
 import { permissions } from '../../backup/permissions.ts';
 import { Execution } from '../../backup/restore/execution.ts';
 import { planOf, requestOf } from '../../backup/restore/plan.ts';
@@ -17,7 +20,7 @@ import { finalize } from './finalize.ts';
 import type { UpgradeOptions } from './options.ts';
 import { compare } from './versions.ts';
 
-export interface Rehearsal {
+interface Rehearsal {
   /** The release series that the copy must report. */
   readonly series: string | undefined;
   upgraded(set: StatefulSet): StatefulSet;
@@ -43,15 +46,21 @@ async function finalizeCopy({ context, target }: Restore, series: string | undef
   await finalize(context, [set], profile, series);
 }
 
+/** The copy gets them from the cluster, so that the backup need not hold them. */
+async function secretsOf({ context: { client }, options: { namespace, name } }: Run): Promise<readonly KubeObject[]> {
+  const set = await client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name);
+  const { manifests } = await manifestsFor(client, { set, pods: [], profile: '', withSecrets: true });
+  return manifests.filter(({ kind }) => kind === 'Secret');
+}
+
 async function rehearse(run: Run, options: UpgradeOptions, { series, upgraded, convert }: Rehearsal): Promise<void> {
   const context = { ...run.context, report: asDetail(run.context) };
   const { store, keyFile, moverImage, pendingTimeoutMs } = options;
   const address = run.journal.state.backup!;
   const saved = typeof store === 'object' ? { store, name: address.replace(/.*[/:\\]/, '') } : address;
-  const plan = await planOf(
-    context,
-    await requestOf(context, { backup: saved, test: true, keyFile, moverImage, pendingTimeoutMs }),
-  );
+  const request = await requestOf(context, { backup: saved, test: true, keyFile, moverImage, pendingTimeoutMs });
+  const manifests = [...(await secretsOf(run)), ...request.stored.manifests];
+  const plan = await planOf(context, { ...request, stored: { ...request.stored, manifests } });
   const { target } = plan.run;
   const upgrade: RestoreStep = {
     ...{ name: 'upgrade', description: 'upgrade the copy' },
@@ -119,5 +128,8 @@ export function planSafeguards(
     run: (run) =>
       rehearse(run, options, rehearsal).catch(failedTo(run.context, `${unchanged}, because the rehearsal failed`)),
   };
-  return { steps: [save, test], needs: permissions(NAMESPACES, 'create', 'delete') };
+  return {
+    steps: [save, test],
+    needs: [...permissions(NAMESPACES, 'create', 'delete'), ...permissions({ ...SECRETS, namespace }, 'get')],
+  };
 }

@@ -22,7 +22,7 @@ import { type CopyOptions, withCopies } from '../../volumes/relocate.ts';
 import { stillFit } from '../fitness.ts';
 import { type Conversion, startConverter } from './converter.ts';
 
-export interface CutOver {
+interface CutOver {
   readonly planned: View;
   readonly conversion: Conversion;
   /** The primary's claims, in the order of the conversion's volumes, and the replicas'. */
