@@ -10,6 +10,8 @@ import { type Change, runChange } from '../changes/run.ts';
 import { planTemplates } from '../changes/set/templates.ts';
 import { RECREATING } from './settings.ts';
 
+/** What the journal of a recreation holds. */
+const OWN_FIELDS = ['command', 'token', 'startedAt', 'created', 'memory', 'keptVolumes', 'replacing'];
 const TIMEOUT_MS = 2 * 60_000;
 
 /** `home` is the controller's namespace. */
@@ -63,7 +65,8 @@ export async function resume(context: GrowthContext, set: ChangeOptions): Promis
   const state = (await findJournal<ChangeState>(context, { operation: 'change', namespace, workload: name }))?.state;
   const before = state?.replacing?.before;
   const isAboutSet = before === undefined || (before.kind === 'StatefulSet' && before.metadata.name === name);
-  if (state?.command === command && isAboutSet && state.created.length === 0 && !state.swap && !state.disruption)
+  const hasNoMore = Object.keys(state ?? {}).every((field) => OWN_FIELDS.includes(field));
+  if (state?.command === command && isAboutSet && hasNoMore && state.created.length === 0)
     await run(context, set, command, async () => NO_WORK);
   await note(context, set, null);
 }
