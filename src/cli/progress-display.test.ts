@@ -24,3 +24,14 @@ it('redraws one line on a terminal, within its width', async () => {
   const [first] = (await shown(20)).split('\n');
   expect(first!.split('\r\u001b[K').slice(1, 4)).toEqual(['load', 'load: 50.0 MiB of 1', 'load: 50.0 MiB of 1']);
 });
+
+it('leaves a wait out of the rate', async () => {
+  const [clock, lines] = [new ManualClock(), []];
+  const display = new ProgressDisplay((line) => lines.push(line), clock, null);
+  display.show({ kind: 'step', step: 'move', description: 'move' });
+  await clock.advance(8000);
+  display.show({ kind: 'waiting', reason: 'copying' });
+  display.show({ kind: 'bytes', bytes: 2 ** 21 });
+  await clock.advance(2000);
+  expect(lines.at(-1)).toBe('move: 2.0 MiB, 1.0 MiB/s (10s)\n');
+});

@@ -20,6 +20,8 @@ export class ProgressDisplay {
   readonly #columns: number | null;
   #step: { readonly description: string; readonly began: number } | undefined;
   #latest: Progress | undefined;
+  /** When the present transfer began. A step may wait between several. */
+  #transferBegan = 0;
   #timer: Timer | undefined;
 
   constructor(write: (text: string) => void, clock: Clock, columns: number | null) {
@@ -36,6 +38,7 @@ export class ProgressDisplay {
     } else if (progress.kind === 'warning') this.#line(`! ${progress.message}`);
     else if (progress.kind === 'waiting' && this.#step === undefined) this.#line(progress.reason);
     else this.#latest = progress;
+    if (progress.kind === 'step' || progress.kind === 'waiting') this.#transferBegan = this.#clock.monotonic();
   };
 
   /** Ends the current step. */
@@ -59,7 +62,7 @@ export class ProgressDisplay {
     if (latest?.kind !== 'bytes') return `${description}${elapsed}`;
     const { bytes, totalBytes = 0 } = latest;
     const total = totalBytes > bytes ? ` of ${humanBytes(totalBytes)}` : '';
-    return `${description}: ${humanBytes(bytes)}${total}, ${humanBytes((bytes * 1000) / Math.max(1, ms))}/s${elapsed}`;
+    return `${description}: ${humanBytes(bytes)}${total}, ${humanBytes((bytes * 1000) / Math.max(1, this.#clock.monotonic() - this.#transferBegan))}/s${elapsed}`;
   }
 
   #draw(): void {
