@@ -12,7 +12,7 @@ import { about, progress, type Statement } from './reasons.ts';
 import { ROLE_LABEL, roleChanges } from './roles.ts';
 import { governedSets, waitingPartition } from './sets.ts';
 import { isObserved, leadersOf, type PolicySnapshot } from './snapshot.ts';
-import { storeAction, storeEvent, storeStatus } from './store.ts';
+import { storeAction, storeDecision, storeEvent } from './store.ts';
 
 /** How long to wait for a new leader; less if the request returned an error. */
 const SWITCHOVER_TIMEOUT_MS = 60_000;
@@ -72,7 +72,7 @@ export class Executor {
 
   async #store(found: Observation, status: PolicyStatus, events: readonly Statement[], overrideUsed: boolean) {
     const { client, recorder } = this.#options;
-    await storeStatus(client, found.policy, status, overrideUsed);
+    await storeDecision(client, found.policy, status, overrideUsed);
     await this.#label(found, status);
     for (const { reason, params, message, override } of [...(found.snapshot.changes ?? []), ...events]) {
       if (reason === 'Failover') recorder.event(found.set, params.afterStop ? 'Normal' : 'Warning', reason, message);

@@ -35,7 +35,7 @@ export interface GuardedWrite {
 
 /** Retries after a conflict with another writer of the policy. */
 const MAX_TRIES = 5;
-/** Each renewal of a preparation can make the controller's own write conflict, so a client's retries do not all renew it. */
+/** Each renewal of a preparation is a write, so a client's retries do not all renew it. */
 const RENEWAL_MS = 20_000;
 /** A kubelet deletes a pod only after its containers have exited. */
 const NODES = /^system:node(:|$)/;

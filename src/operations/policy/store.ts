@@ -41,6 +41,32 @@ export async function storeStatus(
   if (status.action !== undefined && stored.status?.action === undefined) throw new OutdatedCrd();
 }
 
+const apartFromRenewal = ({ metadata: { uid, generation, annotations }, status }: DataPolicy) => ({
+  ...{ uid, generation, annotations },
+  status: { ...status, action: { ...status?.action, wantedAt: '' } },
+});
+
+/**
+ * `storeStatus` for the controller. A client that retries an eviction renews the preparation more often than a slow database can be
+ * queried, so a renewal alone is no conflict: the member would never be prepared.
+ */
+export async function storeDecision(
+  client: Client,
+  policy: DataPolicy,
+  status: PolicyStatus,
+  overrideUsed: boolean,
+): Promise<void> {
+  const { namespace = '', name = '' } = policy.metadata;
+  const { action } = status;
+  await storeStatus(client, policy, status, overrideUsed).catch(async (error: unknown) => {
+    if (!isStatus(error, 'Conflict') || action?.name !== 'beforeStop') throw error;
+    const latest = await client.get<DataPolicy>({ ...DATA_POLICIES, namespace }, name);
+    const { wantedAt } = latest.status?.action ?? {};
+    if (wantedAt === undefined || !deepEqual(apartFromRenewal(latest), apartFromRenewal(policy))) throw error;
+    await storeStatus(client, latest, { ...status, action: { ...action, wantedAt } }, overrideUsed);
+  });
+}
+
 const MAX_TRIES = 5;
 
 /** Stores the result of a step, unless the action has been replaced in the meantime. */
