@@ -590,3 +590,31 @@ describe('upgrade', () => {
     await expectWhole();
   });
 });
+
+describe('a restart with side effects is refused', () => {
+  it('if the pod could not come back', async () => {
+    await install();
+    const manifest = workload({
+      podManagementPolicy: 'Parallel',
+      pod: { volumes: [{ name: 'x', configMap: { name: 'gone' } }] },
+    });
+    await expectRefused(recreate, { manifest }, 'needs ConfigMap gone');
+    await cluster.client.patch(NODES, (await get(PODS, 'db-0')).spec.nodeName, 'merge', {
+      spec: { unschedulable: true },
+    });
+    await expectRefused(upgrade, NEW_IMAGE, 'no node that db-0');
+    await add('v1', 'ResourceQuota', 'cpu', { spec: { hard: { 'requests.cpu': '1' } } });
+    await cluster.advance(5000);
+    await expectRefused(upgrade, NEW_IMAGE, 'would be rejected');
+  });
+
+  it('if it would bring another image, unless that is accepted', async () => {
+    await install({ updateStrategy: { type: 'OnDelete' } });
+    await applyAsHelm(workload({ updateStrategy: { type: 'OnDelete' }, image: 'app:2' }));
+    await cluster.advance(5000);
+    await expectRefused(move, { storageClass: 'fast' }, "from app:1 to the template's app:2");
+    expect((await run(move, { storageClass: 'fast', acceptRisks: true, dryRun: true })).risks.join()).toContain(
+      'app:2',
+    );
+  });
+});

@@ -23,6 +23,7 @@ export const restarting = (command: Command): Command =>
   withShared(
     command
       .option('--allow-downtime', 'stop a member even if writes need it, such as the last synchronous replica')
+      .option('--accept-risks', 'restart a member that may not come back, or not with its present image or settings')
       .option('--trust-roles', 'confirm that the members keep their roles across a restart, after a manual failover'),
   );
 

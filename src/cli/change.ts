@@ -23,6 +23,7 @@ const DOWNTIME: Readonly<Record<Plan['downtime'], string>> = {
   member: 'one member at a time is down',
   switchover: 'writes pause while the leader changes; what is not replicated, such as an unlogged table, is lost',
   writes: 'writes stop while a member restarts',
+  all: 'the whole database is down',
 };
 
 const planLines = ({ operation, namespace, name, steps, downtime, risks }: Plan): readonly string[] => [

@@ -54,6 +54,9 @@ describe.skipIf(!canRun || !hasPostgres)('a change', { timeout: 3_600_000 }, () 
     await shop.save();
     await shop.write();
     await expect(shop.run(['resize', 'sts/db', '--to', '9Mi', '--dry-run'])).rejects.toThrow('would fill');
+    await shop.sql('alter system set max_connections = 77');
+    await expect(shop.run(['resize', 'sts/db', '--to', '900Mi'])).rejects.toThrow('untried changes to max_connections');
+    await shop.sql('alter system reset max_connections');
     await shop.run(['resize', 'sts/db', '--to', '900Mi']);
     const logged = await shop.write();
     await shop.run(['backup', 'sts/db', shop.store, '--log']);

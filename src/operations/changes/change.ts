@@ -23,6 +23,8 @@ export interface ChangeOptions {
   readonly allowDowntime?: boolean | undefined;
   /** Vouches that the members keep their roles across a restart, although the leader was chosen outside the set. */
   readonly trustRoles?: boolean | undefined;
+  /** Restarts a member although it may not come back, or not with its present image, settings or paused data. */
+  readonly acceptRisks?: boolean | undefined;
 }
 
 export interface ChangePlan {
@@ -31,8 +33,8 @@ export interface ChangePlan {
   readonly name: string;
   /** Empty if there is nothing to do. */
   readonly steps: readonly PlannedStep[];
-  /** `member`: one member at a time is down. `switchover`: writes pause for a change of leader. `writes`: they stop while a member is down. */
-  readonly downtime: 'none' | 'member' | 'switchover' | 'writes';
+  /** `member`: one member at a time is down. `switchover`: writes pause for a change of leader. `writes`: they stop while a member is down. `all`: so do reads. */
+  readonly downtime: 'none' | 'member' | 'switchover' | 'writes' | 'all';
   /** The profile that decides whether a member may stop. Null: only readiness and disruption budgets do. */
   readonly profile: string | null;
   readonly risks: readonly string[];
@@ -109,7 +111,7 @@ export interface Work {
 }
 
 export const NO_WORK: Work = { steps: [] };
-const DOWNTIMES = ['writes', 'switchover', 'member'] as const;
+const DOWNTIMES = ['all', 'writes', 'switchover', 'member'] as const;
 
 export const inSequence = (...parts: readonly Work[]): Required<Work> => ({
   steps: parts.flatMap(({ steps }) => steps),

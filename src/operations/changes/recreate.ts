@@ -23,7 +23,7 @@ import {
   type Work,
 } from './change.ts';
 import { whyBusy } from './gate/judge.ts';
-import type { View } from './gate/view.ts';
+import { givenImage, type View } from './gate/view.ts';
 import { runChange } from './run.ts';
 import { changedFields, displacedPaths, hasOtherService, lacksClaims, merged } from './set/compare.ts';
 import { admitted, permissionsToReplace, replaceSet, whyNotReplaceable } from './set/replace.ts';
@@ -43,6 +43,11 @@ const isOnDelete = ({ spec }: KubeObject): boolean => spec.updateStrategy?.type 
 function checkKeepsData({ set, snapshot }: View, wanted: KubeObject, allowUnmount: boolean): void {
   if (dataImage(typed(set), snapshot) !== dataImage(typed(wanted), snapshot))
     refuse('the manifest also changes the image. Keep the present image in it, and roll the new one out afterwards');
+  const other = snapshot.facts.members.find(
+    (each) => each.pod && givenImage(each, snapshot) !== dataImage(typed(set), snapshot),
+  );
+  if (other !== undefined && isOnDelete(set))
+    refuse(`${other.name} does not run the template's image yet. Finish or undo that rollout first`);
   if ((set.spec.ordinals?.start ?? 0) !== (wanted.spec.ordinals?.start ?? 0))
     refuse('the manifest changes the first ordinal, which removes members');
   const paths = displacedPaths(typed(set), typed(wanted));

@@ -3,7 +3,7 @@ import { shellQuote } from '../base/text.ts';
 import { databaseOf } from '../databases/identify.ts';
 import { PROFILES } from '../members/index.ts';
 import { responds } from '../members/verdicts.ts';
-import { dataImage, imageOf, leadersOf, type PolicySnapshot, reportOf } from '../policy/snapshot.ts';
+import { dataImage, leadersOf, type PolicySnapshot, reportOf } from '../policy/snapshot.ts';
 import {
   type ChangeResult,
   type ChangeState,
@@ -14,7 +14,7 @@ import {
   refuse,
   type Work,
 } from './change.ts';
-import type { View } from './gate/view.ts';
+import { givenImage, type View } from './gate/view.ts';
 import { runChange } from './run.ts';
 import { FINALIZERS } from './upgrade/finalize.ts';
 import { whyUnfit } from './upgrade/fitness.ts';
@@ -52,10 +52,10 @@ function newRollout({ set, snapshot }: View, { image, toVersion }: UpgradeOption
   const unfit = members.length === 0 ? 'it is scaled to 0' : whyUnfit(snapshot);
   if (unfit !== null)
     refuse(`an upgrade needs healthy members, but ${unfit}. See: perdure why sts/${name} -n ${namespace}`);
-  const other = members.find((each) => imageOf(each, snapshot) !== present);
+  const other = members.find((each) => givenImage(each, snapshot) !== present);
   if (other !== undefined)
     refuse(
-      `${other.name} runs ${imageOf(other, snapshot)}, but the template has ${present}. Put the running image back in the template first`,
+      `${other.name} runs ${givenImage(other, snapshot)}, but the template has ${present}. Put the running image back in the template first`,
     );
   const [has, gets] = [present, image].map(
     (each) => databaseOf(withImage(snapshot.facts.set, present, each))?.database,

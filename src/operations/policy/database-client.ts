@@ -13,7 +13,7 @@ import {
   runStep,
   type SetDataFacts,
 } from '../members/index.ts';
-import type { DatabaseAccess } from '../members/session.ts';
+import { type DatabaseAccess, openSession } from '../members/session.ts';
 import type { Switchover } from './decision.ts';
 import type { PolicyTarget, ReaderOptions } from './reader.ts';
 import { allMembers } from './sets.ts';
@@ -73,6 +73,14 @@ export class DatabaseClient {
       () => undefined,
       (error: Error) => shortened(error.message),
     );
+  }
+
+  /** What a command prints in a member's database container. */
+  async exec(target: Target, member: string, command: readonly string[]): Promise<string> {
+    const session = await openSession(this.#access(target, target.snapshot.profile!), 'action');
+    const peer = session.members.find(({ name }) => name === member);
+    if (peer === undefined) throw new Error(`${member} is not running`);
+    return session.exec(peer, command);
   }
 
   requestSwitchover(target: Target, { from, to, id = to, exact }: Switchover): Promise<string | undefined> {

@@ -1,4 +1,5 @@
 // Stops a member by eviction, so that disruption budgets and a DataPolicy have their say too.
+
 import { PODS } from '../../../client/resources.ts';
 import { StatusError } from '../../../schema/status.ts';
 import { nullIfMissing } from '../../backup/manifests.ts';
@@ -13,6 +14,7 @@ import { waitUntil } from '../wait.ts';
 import { advance, requestSwitchover } from './actions.ts';
 import { hold, release } from './hold.ts';
 import { downtimeOf, type Judge, judgeRestart, whyNotBack, whyRolesMayRevert } from './judge.ts';
+import { checkSideEffects, type Intent } from './side-effects.ts';
 import { look, memberIn, type View } from './view.ts';
 
 const MAX_SWITCHOVERS = 3;
@@ -68,7 +70,12 @@ async function obstacleTo(run: Run, view: View, name: string, { judge = usualJud
 }
 
 /** What it means to stop these members in this order. @throws OperationError if one of them could not stop now */
-export async function planStops(run: Run, planned: View, members: readonly Member[], gate: Gate = {}): Promise<Work> {
+export async function planStops(
+  run: Run,
+  planned: View,
+  members: readonly Member[],
+  gate: Gate & Intent = {},
+): Promise<Work> {
   const [first] = members;
   if (first === undefined) return { steps: [] };
   // While the first is unhealthy, it holds the others.
@@ -83,11 +90,17 @@ export async function planStops(run: Run, planned: View, members: readonly Membe
       view = await look(run, { member: name });
     }
   const { snapshot } = view;
+  // A repair has its own judge, and replaces what the member has.
+  const effects = gate.judge ? [] : await checkSideEffects(run, view, members, gate);
   const pods = { ...PODS, namespace: run.options.namespace };
   const risk =
     'no profile that you can read matches this workload, so only readiness and disruption budgets decide when a member may stop';
   return {
-    ...{ steps: [], downtime: downtimeOf(members, snapshot), risks: snapshot.profile === undefined ? [risk] : [] },
+    ...{
+      steps: [],
+      downtime: downtimeOf(members, snapshot),
+      risks: [...(snapshot.profile === undefined ? [risk] : []), ...effects],
+    },
     needs: [...permissions(pods, 'patch'), ...permissions({ ...pods, subresource: 'eviction' }, 'create')],
   };
 }

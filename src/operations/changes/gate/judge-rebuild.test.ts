@@ -37,7 +37,7 @@ it.each([
     'FactUnknown',
     'FactUnknown',
   ],
-  ['a second leader', { reports: { 2: { role: 'leader' } } }, 'MultipleLeaders', 'MultipleLeaders'],
+  ['a second leader', { reports: { 2: { role: 'leader' } } }, 'RebuildOfSecondLeader', 'RebuildOfSecondLeader'],
   ['a follower without a leader', { reports: { 0: CRASHED } }, 'NoLeader', 'NoLeader'],
   [
     'the last synchronous replica',

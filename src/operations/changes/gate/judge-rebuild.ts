@@ -10,7 +10,7 @@ import { errorOf, responds } from '../../members/verdicts.ts';
 import { databaseGate, withoutProfile } from '../../policy/data-gates.ts';
 import { gate, health, oneAtATime, unlessDowntimeAllowed } from '../../policy/reasons.ts';
 import { allMembers } from '../../policy/sets.ts';
-import { type PolicySnapshot, reportOf, whyUnhealthy } from '../../policy/snapshot.ts';
+import { leadersOf, type PolicySnapshot, reportOf, whyUnhealthy } from '../../policy/snapshot.ts';
 import { type Judge, judgeRestart, verdictFrom, whyBusy, whyRolesMayRevert } from './judge.ts';
 
 const FORCE = 'To rebuild it anyway, pass --discard; its old volume is kept';
@@ -21,6 +21,8 @@ const rebuilding = reasons({
   RebuildFromLog: (_: Record<string, never>) =>
     'an empty replica does not rejoin by itself with all data: it gets only what the binary logs still have. Seed it from a dump or a clone',
   RebuildOfLeader: (_: Record<string, never>) => 'it is the leader. Switch over first',
+  RebuildOfSecondLeader: (_: Record<string, never>) =>
+    'it is one of several leaders. Save the writes that only it has, make it a replica again, and then pass --discard',
   RebuildFromEmpty: (p: { leader: string }) => `the leader ${p.leader} is empty, so this member may have the only copy`,
   RebuildDiscards: (p: { cause: string }) => `it may have data that the leader lacks: ${p.cause}. ${FORCE}`,
   RebuildUnproven: (p: { leader: string }) =>
@@ -102,6 +104,7 @@ function whyNotRebuild(
   if (data === null || report === undefined) return trouble.NoLeader({});
   if (!rejoinsEmpty(data)) return rebuilding.RebuildUnsupported({ profile: data.profile });
   if (['mysql', 'mariadb'].includes(data.profile)) return rebuilding.RebuildFromLog({});
+  if (report.role === 'leader' && leadersOf(snapshot).length > 1) return rebuilding.RebuildOfSecondLeader({});
   const leader = leaderOf(report, data);
   const closed = databaseGate(snapshot) ?? snapshot.claimsAtRisk?.[name];
   if (closed || leader === undefined) return closed ?? trouble.NoLeader({});

@@ -36,7 +36,9 @@ async function untilPodIs(run: Run, name: string, state: 'running' | 'Ready'): P
     if (containersOf(pod).some(({ status }) => !status?.ready && (status?.restartCount ?? 0) >= MAX_CRASHES))
       throw new OperationError(`${name} keeps crashing. ${advice}`);
     const { status, message } = conditionOf(pod, 'PodScheduled') ?? {};
-    if (status !== 'False') return `${name} is starting`;
+    const waiting = containersOf(pod).flatMap((each) => each.status?.state?.waiting?.reason ?? []);
+    const failure = waiting.find((reason) => !['ContainerCreating', 'PodInitializing'].includes(reason));
+    if (status !== 'False') return failure ? `${name} is in ${failure}. ${advice}` : `${name} is starting`;
     const patienceMs = Math.min(UNSCHEDULABLE_MS, (run.options.timeoutMs ?? Number.POSITIVE_INFINITY) / 2);
     if (run.context.clock.now() - parseTime(pod.metadata.creationTimestamp) < patienceMs)
       return `${name} has no node yet`;

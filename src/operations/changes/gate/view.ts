@@ -1,13 +1,16 @@
 // Reads a database as its DataPolicy would, whether or not it has one.
+
 import { unlessForbidden } from '../../backup/manifests.ts';
 import { OperationError } from '../../base/context.ts';
 import { type DataPolicy, policySpec } from '../../base/data-policy.ts';
+import { revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import { memberTransport } from '../../members/index.ts';
 import { DatabaseClient } from '../../policy/database-client.ts';
 import type { Observation } from '../../policy/executor.ts';
 import { PolicyReader, readPolicyOf } from '../../policy/reader.ts';
 import { allMembers } from '../../policy/sets.ts';
+import { dataImage, imageOf, isObserved, type PolicySnapshot } from '../../policy/snapshot.ts';
 import { withAnswers } from '../../policy/status.ts';
 import type { ChangeState, Run } from '../change.ts';
 
@@ -75,3 +78,9 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
   const allowDowntime = spec.allowDowntime || options.allowDowntime === true || allMembers(answered).length === 1;
   return { ...target, snapshot: { ...answered, spec: { ...spec, allowDowntime } } };
 }
+
+/** The database image that a member was given. Its pod may name another, if a webhook redirects images to a mirror. */
+export const givenImage = (member: Member, snapshot: PolicySnapshot): string | undefined =>
+  member.pod !== null && isObserved(snapshot.facts) && revisionLabel(member.pod) === snapshot.facts.updateRevision
+    ? dataImage(snapshot.facts.set, snapshot)
+    : imageOf(member, snapshot);

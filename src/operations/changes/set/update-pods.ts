@@ -1,9 +1,11 @@
 // Brings the pods of a recreated StatefulSet up to its manifest.
+
 import { deepEqual } from '../../../base/json.ts';
 import { CONTROLLER_REVISIONS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { nullIfMissing } from '../../backup/manifests.ts';
 import { detached, restoreManagers } from '../../backup/swap/objects.ts';
+import { typed } from '../../backup/swap/stop.ts';
 import { REVISION_LABEL, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import { listed } from '../../base/text.ts';
@@ -94,5 +96,5 @@ export async function planPods(run: Run, view: View, wanted: KubeObject): Promis
       description: `relabel ${listed(relabelled.map(({ name }) => name))}, without a restart`,
       run: (within) => relabel(within, relabelled),
     });
-  return inSequence(await planStops(run, view, ordered), { steps });
+  return inSequence(await planStops(run, view, ordered, { set: typed(wanted) }), { steps });
 }

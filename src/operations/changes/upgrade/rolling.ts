@@ -9,13 +9,13 @@ import type { ActionStatus } from '../../base/data-policy.ts';
 import { listed } from '../../base/text.ts';
 import { afterStep } from '../../policy/actions.ts';
 import { formatBarrier } from '../../policy/format-barrier.ts';
-import { dataImage, imageOf, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
+import { dataImage, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
 import { lossByTemplate } from '../../policy/template-loss.ts';
 import { commandLine, inSequence, NO_WORK, type Run, refuse, type Step, type Work } from '../change.ts';
 import { planStops } from '../gate/evict.ts';
 import { restartOrder } from '../gate/judge.ts';
 import { restart, untilHealthy } from '../gate/restart.ts';
-import { databaseOf, hasPolicy, look, memberIn, type View } from '../gate/view.ts';
+import { databaseOf, givenImage, hasPolicy, look, memberIn, type View } from '../gate/view.ts';
 import { setsOf } from '../set/replace.ts';
 import { waitUntil } from '../wait.ts';
 import { FINALIZERS, finalize } from './finalize.ts';
@@ -56,7 +56,7 @@ export async function confirmUpgraded(run: Run, name: string, { image, series }:
   await waitUntil(run, `${name} reports its version`, async () => {
     const view = await look(run);
     const { version = null } = reportOf(name, view.snapshot) ?? {};
-    if (imageOf(memberIn(view, name), view.snapshot) !== image) throw reverted(run);
+    if (givenImage(memberIn(view, name), view.snapshot) !== image) throw reverted(run);
     if (series === undefined) return null;
     if (version === null) return `${name} does not respond`;
     if (compare(version, series) !== 0)
@@ -158,7 +158,7 @@ export async function planRollout(
   const { set, members, name } = snapshot.facts;
   const present = dataImage(set, snapshot);
   const stale = restartOrder(
-    members.filter((each) => (imageOf(each, snapshot) ?? present) !== target.image),
+    members.filter((each) => (givenImage(each, snapshot) ?? present) !== target.image),
     snapshot,
   );
   checkTemplate(run, view, target);
@@ -203,7 +203,7 @@ export async function planRollout(
     ...{ name: 'strategy', description: 'restore the update strategy' },
     run: (within) => updateSet(within, null, () => ({ updateStrategy: rollout.strategy })),
   };
-  return inSequence(await planStops(run, view, stale), {
+  return inSequence(await planStops(run, view, stale, { set: withImage(set, present, target.image) }), {
     ...finalizing,
     steps: [begin, ...[...restarts, check, ...finalizing.steps].map(halting), end],
     needs: permissions(setsOf(run), 'patch'),

@@ -74,7 +74,7 @@ export async function planMoves(
     };
   });
   const pods = { ...PODS, namespace: run.options.namespace };
-  return inSequence(await planStops(run, view, members), {
+  return inSequence(await planStops(run, view, members, { getsVolumes: true }), {
     steps,
     risks: [
       KEEPS_VOLUMES,

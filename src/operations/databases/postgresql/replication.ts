@@ -56,7 +56,8 @@ const why = reasons({
 /** PostgreSQL assigns no transaction ID within 3 million of the wraparound. */
 const MAX_AGE = 2 ** 31 - 3_000_001;
 
-export const PAUSED = 'WAL replay is paused; resume it with pg_wal_replay_resume()';
+export const PAUSED =
+  'WAL replay is paused; resume it with pg_wal_replay_resume(), unless its log asks for higher settings';
 
 export const isRow = (answer: unknown): answer is Row =>
   Array.isArray((answer as Partial<Row> | null | undefined)?.slots);

@@ -140,8 +140,12 @@ function risksOf(
 ): readonly string[] {
   const mount = after.mount === before.mount ? '' : `, with the volume mounted at ${after.mount}`;
   return [
-    'all members are down during pg_upgrade, whatever their disruption budget',
-    ...(replicas > 0 ? ['the replicas start empty and copy the primary; synchronous commits wait for that'] : []),
+    'all members stop together, whatever their disruption budget',
+    ...(replicas > 0
+      ? [
+          'the replicas start empty and copy the primary, so they lose their own settings, such as a delay. Synchronous commits wait for that',
+        ]
+      : []),
     ...(standbys > replicas
       ? ['a standby or WAL receiver outside this StatefulSet is connected, and has to be set up again']
       : []),
@@ -176,7 +180,11 @@ export async function planMajor(run: Run, view: View, options: UpgradeOptions, t
   await checkSwappable(run.context, namespace, view.set, [...claims, ...emptyClaims].map(nameOf));
   await new Movers(run, set, options, null).admit();
   // A budget or policy that lets no member stop does not let all of them.
-  await planStops({ ...run, options: { ...options, allowDowntime: true } }, view, members.slice(-1));
+  const { risks = [] } = await planStops(
+    { ...run, options: { ...options, allowDowntime: true } },
+    view,
+    members.toReversed(),
+  );
   const upgraded = (each: StatefulSet): StatefulSet =>
     withLayout(withImage(each, dataImage(set, view.snapshot), image), image, conversion.layout);
   const convert: Step = {
@@ -190,7 +198,7 @@ export async function planMajor(run: Run, view: View, options: UpgradeOptions, t
   ];
   return inSequence(
     planSafeguards(view, options, { series: to, upgraded, convert: (restore) => convertCopy(restore, conversion) }),
-    { steps: [convert], downtime: 'writes', risks: risksOf(conversion, members.length - 1), needs },
+    { steps: [convert], downtime: 'all', risks: [...risksOf(conversion, members.length - 1), ...risks], needs },
     planStart({ image, series: to }),
   );
 }

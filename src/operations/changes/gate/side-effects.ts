@@ -1,0 +1,77 @@
+// What restarting a member does besides the change that was asked for.
+import { isReady, revisionLabel } from '../../base/facts/pod-facts.ts';
+import type { Member } from '../../base/facts/set-facts.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { shortened } from '../../base/text.ts';
+import { containerFor } from '../../members/index.ts';
+import { dataImage, imageOf, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
+import { type Run, refuse } from '../change.ts';
+import { lackOfNode, missingReference, podRejection } from './next-pod.ts';
+import { SETTINGS_CHECKS, type SideEffects } from './settings.ts';
+import { databaseOf, type View } from './view.ts';
+
+/** What the change itself gives the members. */
+export interface Intent {
+  /** Default: they keep their template. */
+  readonly set?: StatefulSet;
+  /** Their present volumes do not decide where they can run. */
+  readonly getsVolumes?: boolean;
+}
+
+const NONE: SideEffects = { dangers: [], notes: [] };
+
+function byState(member: Member, snapshot: PolicySnapshot, intent: Intent): SideEffects {
+  const { name, pod } = member;
+  const { set, updateRevision } = snapshot.facts;
+  const { link } = reportOf(name, snapshot) ?? {};
+  const isOutdated = intent.set === undefined && revisionLabel(pod!) !== updateRevision;
+  const [has, gets] = [imageOf(member, snapshot), dataImage(set, snapshot)];
+  const isPaused = link?.known && link.value.receiving && !link.value.applying;
+  return {
+    dangers: [
+      ...(isOutdated && has !== gets
+        ? [`a restart takes ${name} from ${has} to the template's ${gets}, without the checks of perdure upgrade`]
+        : []),
+      ...(isPaused
+        ? [`${name} is not applying what it receives. If that is meant to keep earlier data, a restart loses it`]
+        : []),
+    ],
+    notes: isOutdated ? [`${name} also gets the changes to the pod template that it lacks so far`] : [],
+  };
+}
+
+async function bySettings(run: Run, view: View, { name }: Member, set: StatefulSet): Promise<SideEffects> {
+  const { profile } = view.snapshot;
+  const [check, next] = [SETTINGS_CHECKS[profile?.name ?? ''], containerFor(set, profile)];
+  if (check === undefined || next === undefined) return NONE;
+  return databaseOf(run)
+    .exec(view, name, check.command)
+    .then(
+      (printed) => check.judge(printed, name, next),
+      ({ message }: Error) => ({
+        dangers: [],
+        notes: [`it is not known whether ${name} keeps its settings: ${shortened(message)}`],
+      }),
+    );
+}
+
+/** Returns the notes for the plan. @throws OperationError if there is a danger that the user has not accepted */
+export async function checkSideEffects(
+  run: Run,
+  view: View,
+  members: readonly Member[],
+  intent: Intent,
+): Promise<readonly string[]> {
+  const { set = view.snapshot.facts.set, getsVolumes } = intent;
+  const found = members.filter(({ pod }) => pod !== null).map((member) => byState(member, view.snapshot, intent));
+  const serving = members.filter(({ pod }) => pod !== null && isReady(pod));
+  const obstacles = serving[0] ? [await missingReference(run, set), await podRejection(run, set, serving[0].name)] : [];
+  for (const member of serving) {
+    found.push(await bySettings(run, view, member, set));
+    if (!getsVolumes) obstacles.push(await lackOfNode(run, set, member.pod!));
+  }
+  const dangers = [...obstacles.filter((each) => each !== undefined), ...found.flatMap((each) => each.dangers)];
+  if (dangers.length > 0 && !run.options.acceptRisks)
+    refuse(`${dangers.join('; ')}. To go ahead anyway, pass --accept-risks`);
+  return [...dangers, ...found.flatMap(({ notes }) => notes)];
+}
