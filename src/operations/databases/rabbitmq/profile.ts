@@ -1,5 +1,5 @@
 import { unless } from '../../base/member-facts.ts';
-import { type Action, askAny, outside, type Peer, type Report, type Session, type Step } from '../driver.ts';
+import { type Action, askAny, askEach, outside, type Peer, type Report, type Session, type Step } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
 import { shell } from '../shell/script.ts';
 import CHANGE from './change.erl?raw' with { type: 'text' };
@@ -18,6 +18,8 @@ import {
 } from './verdicts.ts';
 
 const CHANGES_PER_STEP = 20;
+/** A node that the others cannot reach may hang. */
+const UNREACHABLE_TIMEOUT_MS = 10_000;
 const ACTION_TIMEOUT_MS = 120_000;
 
 /** The tools authenticate with the Erlang cookie. One scheduler that does not spin makes them cheaper. */
@@ -28,15 +30,21 @@ printf '%s\\n' "$reply"`;
 const tool = (session: Session, member: Peer, ...words: readonly string[]): Promise<string> =>
   session.exec(member, shell([TOOL], ...words), { timeoutMs: ACTION_TIMEOUT_MS });
 
+async function surveyFrom(session: Session, via: Peer, limits: { readonly timeoutMs?: number } = {}): Promise<Cluster> {
+  const options = { input: SURVEY, maxBytes: 64 * 2 ** 20, ...limits };
+  return clusterOf(await session.exec(via, shell([TOOL], 'rabbitmqctl', 'eval'), options), session.maxLag);
+}
+
 /** Each start of a tool costs most of a second of CPU, so one node answers for all. */
 const survey = (session: Session): Promise<{ cluster: Cluster; via: Peer }> =>
-  askAny(session.members, async (via) => {
-    const output = await session.exec(via, shell([TOOL], 'rabbitmqctl', 'eval'), {
-      input: SURVEY,
-      maxBytes: 64 * 2 ** 20,
-    });
-    return { cluster: clusterOf(output, session.maxLag), via };
-  });
+  askAny(session.members, async (via) => ({ cluster: await surveyFrom(session, via), via }));
+
+/** A node that the cluster still lists, but cannot reach, may be serving clients in another cluster. */
+async function isForeign(session: Session, member: Peer, { version }: Broker, { id }: Cluster): Promise<boolean> {
+  if (!member.ready || version !== undefined || id === null) return false;
+  const own = await surveyFrom(session, member, { timeoutMs: UNREACHABLE_TIMEOUT_MS }).catch(() => null);
+  return (own?.id ?? id) !== id;
+}
 
 function reportOf(broker: Broker, cluster: Cluster): Report {
   const { node: id, version } = broker;
@@ -59,9 +67,9 @@ function reportOf(broker: Broker, cluster: Cluster): Report {
 
 async function observe(session: Session): Promise<Record<string, Report>> {
   const { cluster } = await survey(session);
-  const report = (member: Peer): Report => {
+  const report = async (member: Peer): Promise<Report> => {
     const broker = brokerOf(member, cluster);
-    if (broker !== undefined)
+    if (broker !== undefined && !(await isForeign(session, member, broker, cluster)))
       return {
         ...reportOf(broker, cluster),
         ...(member.leaving && { mayLeave: unless(whyNotLeave(broker, cluster)) }),
@@ -78,7 +86,7 @@ async function observe(session: Session): Promise<Record<string, Report>> {
     const mayLeave = unless(stray && whyNotLeave(stray, cluster));
     return { silent: 'it has not joined the cluster', ...(member.leaving && { mayLeave }) };
   };
-  return Object.fromEntries(session.members.map((member) => [member.name, report(member)]));
+  return askEach(session.members, report);
 }
 
 /** An action that knows the cluster, and its member's pod and node if they exist. */
