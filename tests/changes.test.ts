@@ -1,6 +1,11 @@
 // The day-two commands on the real control plane, with simulated nodes, time and data.
+
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { successorOf } from '../src/operations/backup/swap/bindings.ts';
 import { lastingUid } from '../src/operations/base/set-identity.ts';
+import { runChange } from '../src/operations/changes/run.ts';
+import { cutOver } from '../src/operations/changes/upgrade/postgresql/cut-over.ts';
+import { withImage } from '../src/operations/changes/upgrade/template.ts';
 import {
   listKeptVolumes,
   listVolumes,
@@ -35,11 +40,18 @@ vi.mock('../src/operations/changes/volumes/copy.ts', () => {
     const { claimName } = spec.volumes.find((each) => each.name === name).persistentVolumeClaim;
     return (await client.get(here(CLAIMS), claimName)).spec.volumeName;
   }
+  let reader = null;
+  const digestOf = async (side) => disks[await volumeAt(reader, side)];
   async function copy({ client }, { from, to }) {
+    reader = client;
     disks[await volumeAt(client, to)] = disks[await volumeAt(client, from)];
+    return digestOf(from);
   }
-  return { checkRoom: async () => {}, copyLive: copy, finishCopy: copy };
+  return { checkRoom: async () => {}, copyLive: copy, finishCopy: copy, digestOf };
 });
+vi.mock('../src/operations/changes/upgrade/postgresql/converter.ts', () => ({
+  startConverter: async () => async () => {},
+}));
 
 const here = (resource) => ({ ...resource, namespace });
 const get = (resource, name = 'db') => cluster.client.get(here(resource), name);
@@ -616,5 +628,51 @@ describe('a restart with side effects is refused', () => {
     expect((await run(move, { storageClass: 'fast', acceptRisks: true, dryRun: true })).risks.join()).toContain(
       'app:2',
     );
+  });
+});
+
+describe('the cut-over of a major upgrade', { timeout: 600_000 }, () => {
+  const [OLD, NEW] = ['ledger-store:1', 'ledger-store:2'].map((image) => ({ image, replicas: 1 }));
+  async function plan({ context }, planned) {
+    const claims = [successorOf(await context.client.get(here(CLAIMS), 'data-db-0'))];
+    const order = {
+      planned,
+      claims,
+      emptyClaims: [],
+      conversion: { volumes: ['data'] },
+      upgraded: (set) => withImage(set, OLD.image, NEW.image),
+    };
+    const isDone = planned.set.spec.template.spec.containers[0].image === NEW.image;
+    return { steps: isDone ? [] : [{ run: (within) => cutOver(within, order, {}) }] };
+  }
+  const major = (options, context) => runChange(context, options, { operation: 'upgrade', command: 'upgrade', plan });
+
+  it('is finished by a second run after a kill at any write', async () => {
+    let count = 0;
+    for (let wasKilled = true; wasKilled; ) {
+      await install(OLD);
+      wasKilled = await run(killed(++count, major));
+      await cluster.advance(20_000);
+      await write();
+      await run(major);
+      await expectWhole();
+      expect(await run(listKeptVolumes), `write ${count}`).toMatchObject([{ state: 'Kept' }]);
+      await expectTidy();
+      await expectApplies(NEW);
+    }
+    expect(count).toBeGreaterThan(30);
+  });
+
+  it('is undone if the old version has taken a write since the copy', async () => {
+    await install(OLD);
+    const { volumeName } = (await get(CLAIMS, 'data-db-0')).spec;
+    const lateWrite = ahead(
+      (verb, [{ resource }]) => verb === 'delete' && resource === 'statefulsets',
+      () => [disks[volumeName]++, acknowledged['db-0']++],
+    );
+    await expect(run(major, {}, lateWrite)).rejects.toThrow('while it was stopped');
+    await expectWhole();
+    await expectTidy();
+    await expectApplies(OLD);
   });
 });

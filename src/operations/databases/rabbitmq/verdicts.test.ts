@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Broker, brokerOf, type Cluster, clusterOf, type Group, type Replica } from './cluster.ts';
+import { rabbitmq } from './profile.ts';
 import RECORDED from './testing/rabbitmq-4.2.json' with { type: 'json' };
 import { mayStop, planDrain, strayIn, whyNotLeave, whyRecovering, whyUnhealthy } from './verdicts.ts';
 
@@ -32,6 +33,17 @@ it('the answer of RabbitMQ 4.2 shows three healthy nodes that may stop', () => {
     ]);
   }
   expect(brokerOf({ name: 'rabbitmq-10' }, found)).toBeUndefined();
+});
+
+it.each([
+  ['other', { healthy: { why: { reason: 'NotClustered' } } }],
+  ['ours', { silent: expect.stringContaining('cannot reach') }],
+])('asks an unreachable node itself, whose cluster is %s', async (id, report) => {
+  const nodes = RECORDED.nodes.map((each) => (each.node.includes('rabbitmq-1') ? { node: each.node } : each));
+  const exec = async ({ name }) =>
+    `PERDURE ${btoa(JSON.stringify({ ...RECORDED, nodes, id: name === 'rabbitmq-1' ? id : 'ours' }))}\n`;
+  const members = ['rabbitmq-0', 'rabbitmq-1'].map((name) => ({ name, ready: true }));
+  expect((await rabbitmq.driver.observe({ members, exec, maxLag: 0 }))['rabbitmq-1']).toMatchObject(report);
 });
 
 describe('the health of a node', () => {
