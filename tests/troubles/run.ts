@@ -37,7 +37,7 @@ export const ACTION_NAMES = ['why', ...Object.keys(ACTIONS)];
 
 const isWritable = ({ writes }: Scene) => writes === 'accepted' || writes === 'quiet';
 
-/** Takes one database through its rows. It is installed again only after a failure, or after a scale-down has removed a member. */
+/** Takes one database through its rows. It is installed again only after a failure or a full disk, or after a scale-down has removed a member. */
 export class Run {
   readonly #subject: Subject;
   readonly #newStage: () => Stage;
@@ -71,6 +71,8 @@ export class Run {
         await this.#attempt(row, action).catch((error) => this.#fail(row, action, error));
       }
       if (this.#scene) await this.#repair(row);
+      // It can leave damage that shows only at a later restart.
+      if (row === 'full-disk') await this.discard();
       if (row !== 'healthy') this.#tally.counts.troubles++;
     } catch (error) {
       if (!(error instanceof Unsupported)) return this.#fail(row, 'set-up', error);

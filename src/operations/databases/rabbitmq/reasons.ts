@@ -10,6 +10,8 @@ export const why = reasons({
   BrokerStopped: () => 'its rabbit application is stopped',
   InMaintenance: () => 'it is in maintenance mode. End that with rabbitmq-upgrade revive',
   ResourceAlarm: (p: { resource: string }) => `its ${p.resource} alarm blocks the publishers of all nodes`,
+  DiskAlarm: (p: { node: string }) =>
+    `${p.node} has a disk alarm, so it may crash and not start again. Free or grow its volume first`,
   QueueWithoutLeader: (p: Queue) => `${queue(p)} has no leader`,
   QueueReplicaDown: (p: Queue & { state: string }) => `its replica of ${queue(p)} is in state ${p.state}`,
   QueueReplicaRecovering: (p: Queue) => `its replica of ${queue(p)} is recovering its log`,

@@ -18,11 +18,15 @@ const broker = (node: string, changes: Partial<Broker> = {}): Broker => ({ node,
 const cluster = (groups: readonly Group[], nodes = 'abcd'): Cluster => ({
   nodes: [...nodes].map((node) => broker(node)),
   groups,
+  alarms: [],
   maxLag: 0,
 });
 
 it('the answer of RabbitMQ 4.2 shows three healthy nodes that may stop', () => {
-  const found = clusterOf(`a warning\nPERDURE ${Buffer.from(JSON.stringify(RECORDED)).toString('base64')}\nok\n`, 0);
+  const found = clusterOf(
+    `a warning\nPERDURE ${Buffer.from(JSON.stringify({ alarms: [], ...RECORDED })).toString('base64')}\nok\n`,
+    0,
+  );
   expect(new Set(found.groups.map(({ kind }) => kind))).toEqual(new Set(['internal', 'quorum', 'stream']));
   for (const name of ['rabbitmq-0', 'rabbitmq-1', 'rabbitmq-2']) {
     const node = brokerOf({ name }, found)!;
@@ -44,6 +48,14 @@ it.each([
     `PERDURE ${btoa(JSON.stringify({ ...RECORDED, nodes, id: name === 'rabbitmq-1' ? id : 'ours' }))}\n`;
   const members = ['rabbitmq-0', 'rabbitmq-1'].map((name) => ({ name, ready: true }));
   expect((await rabbitmq.driver.observe({ members, exec, maxLag: 0 }))['rabbitmq-1']).toMatchObject(report);
+});
+
+it.each([
+  ['disk', false],
+  ['memory', true],
+])('with a %s alarm on one node, that any may stop is %s', (resource, value) => {
+  const alarmed = { ...cluster([group('quorum', 'abc')]), alarms: [{ node: 'a', resource }] };
+  expect(['a', 'b'].map((node) => mayStop(broker(node), alarmed).value)).toEqual([value, value]);
 });
 
 describe('the health of a node', () => {

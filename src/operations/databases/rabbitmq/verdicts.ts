@@ -49,7 +49,10 @@ export function mayStop({ node }: Broker, cluster: Cluster): DatabaseVerdict {
   // With fewer than three replicas no restart keeps a majority, however long it waits.
   const degraded = critical.find((group) => votersOf(group).length >= 3);
   const group = degraded ?? critical[0];
-  const objection = group === undefined ? whyClassic(node, cluster) : whyCritical(node, group, cluster);
+  // A full disk can damage a node's Raft log, which shows only at its next start.
+  const full = cluster.alarms.filter(({ resource }) => resource === 'disk').map((each) => each.node);
+  const alarm = full[0] === undefined ? undefined : why.DiskAlarm({ node: full[0] });
+  const objection = group === undefined ? (alarm ?? whyClassic(node, cluster)) : whyCritical(node, group, cluster);
   return objection === undefined
     ? { value: true }
     : { value: false, why: objection, downtimeOnly: degraded === undefined };
