@@ -39,6 +39,8 @@ interface Upgrade extends Work {
   readonly back?: Rollout['from'] | undefined;
 }
 
+const FINAL = 'no backup is taken for this step, and no earlier release series can read the data afterwards';
+
 const reportsOf = (snapshot: PolicySnapshot) =>
   snapshot.facts.members.flatMap(({ name }) => reportOf(name, snapshot) ?? []).filter(responds);
 
@@ -140,7 +142,8 @@ async function plan(run: Run, view: View, options: UpgradeOptions, earlier: Chan
   if (options.pgdata !== undefined && image !== present)
     refuse('--pgdata applies only to a new major version of PostgreSQL');
   const finalizing = rules && series && options.finalize !== false ? planFinalizing(view, series, rules) : NO_WORK;
-  if (begun === undefined && image === present) return finalizing;
+  if (begun === undefined && image === present)
+    return inSequence(finalizing, { steps: [], risks: finalizing.steps.map(() => FINAL) });
   if (isNewSeries && !snapshot.profile?.votes) checkReplicasFirst(snapshot, series);
   const rolling = await planRollout(
     run,
@@ -171,6 +174,7 @@ function wayBackFrom(
   { name, keptVolumes: [kept], ...result }: ChangeResult,
   back: Upgrade['back'],
   backup: string | undefined,
+  keyFile: string | undefined,
 ): UpgradeResult['wayBack'] {
   if (kept !== undefined) return { command: commandLine(`volumes use ${kept}`, result), losesWrites: true };
   if (back !== undefined) {
@@ -179,7 +183,10 @@ function wayBackFrom(
   }
   return backup === undefined
     ? undefined
-    : { command: commandLine(`restore ${shellQuote(backup)} --in-place`, result), losesWrites: true };
+    : {
+        command: commandLine(`restore ${shellQuote(backup)} --in-place`, result, { 'key-file': keyFile }),
+        losesWrites: true,
+      };
 }
 
 /** Checks the version path, backs up, rehearses on a restored copy, and then upgrades. @throws OperationError */
@@ -187,7 +194,11 @@ export async function upgrade(options: UpgradeOptions, context: OperationContext
   let planned: { readonly run: Run; readonly work: Upgrade } | undefined;
   const result = await runChange(context, options, {
     operation: 'upgrade',
-    command: commandLine(`upgrade sts/${options.name}`, options, { image: options.image }),
+    command: commandLine(`upgrade sts/${options.name}`, options, {
+      image: options.image,
+      pgdata: options.pgdata,
+      'no-finalize': options.finalize === false,
+    }),
     mayUndo: true,
     async plan(run, view, earlier) {
       planned = { run, work: await plan(run, view, options, earlier) };
@@ -195,6 +206,6 @@ export async function upgrade(options: UpgradeOptions, context: OperationContext
     },
   });
   const { backup } = planned?.run.journal.state ?? {};
-  const wayBack = result.done ? wayBackFrom(result, planned?.work.back, backup) : undefined;
+  const wayBack = result.done ? wayBackFrom(result, planned?.work.back, backup, options.keyFile) : undefined;
   return { ...result, ...(backup && { backup }), ...(wayBack && { wayBack }) };
 }
