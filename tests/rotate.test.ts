@@ -352,3 +352,13 @@ describe('rotate', { timeout: 120_000 }, () => {
     expect(accepts('unknown unknown', 'rejected accepted')).toBe('new');
   });
 });
+
+it('restarts no member whose settings cannot be read', async () => {
+  await install();
+  const unreadable = intercepted((call, verb, args) =>
+    verb === 'exec' && args[0].command.join().includes('pg_file_settings')
+      ? Promise.reject(new Error('denied'))
+      : call(),
+  );
+  await expect(run({}, rotate, unreadable)).rejects.toThrow(/nothing was changed.*keeps its settings/);
+});

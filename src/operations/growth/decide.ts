@@ -89,7 +89,7 @@ function nextSize(capacity: string): string {
   return formatQuantity(quantityOf(Math.ceil(bytes / unit) * unit, 'BinarySI'));
 }
 
-/** The size that a claim's usage calls for, or why that cannot be had. */
+/** The size that a claim's usage calls for, or why it cannot grow. */
 function byUsage(object: KubeObject, { mounted }: GrowthFacts, threshold: number, limit: string): Goal | Reason | null {
   const [claim, capacity] = [nameOf(object), capacityOf(object)];
   const reading = mounted.get(claim);

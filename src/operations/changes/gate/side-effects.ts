@@ -49,8 +49,8 @@ async function bySettings(run: Run, view: View, { name }: Member, set: StatefulS
     .then(
       (printed) => check.judge(printed, name, next),
       ({ message }: Error) => ({
-        dangers: [],
-        notes: [`it is not known whether ${name} keeps its settings: ${shortened(message)}`],
+        notes: [],
+        dangers: [`it is not known whether ${name} keeps its settings: ${shortened(message)}`],
       }),
     );
 }
