@@ -17,8 +17,7 @@ import {
   refuse,
   type Work,
 } from './change.ts';
-import { awaitReturn, untilHealthy } from './gate/restart.ts';
-import { soak } from './gate/soak.ts';
+import { awaitReturn, confirmRestarts, untilHealthy } from './gate/restart.ts';
 import { look, type View } from './gate/view.ts';
 import { settle } from './settle.ts';
 
@@ -106,7 +105,7 @@ async function carryOut(run: Run, { steps }: Work, planned: View): Promise<void>
       context.report({ kind: 'step', step: step.name, description: step.description });
       await step.run(run);
     }
-    await soak(run, planned.snapshot.spec.soakMs);
+    await confirmRestarts(run, planned.snapshot.spec.soakMs);
     await settle(run);
     await recordEvent(run, 'ChangeComplete', command);
     await journal.release(false);

@@ -12,7 +12,7 @@ import { complete } from './actions.ts';
 import { evictMember, type Gate, withdrawOverride } from './evict.ts';
 import { podNamed, release, untilStopped } from './hold.ts';
 import { whyNotBack } from './judge.ts';
-import { crashesOf } from './soak.ts';
+import { crashesOf, soak } from './soak.ts';
 import { look, memberIn } from './view.ts';
 
 const MAX_CRASHES = 4;
@@ -64,6 +64,14 @@ export async function untilHealthy(run: Run, name: string): Promise<void> {
   });
   for (const kept of (await setsIn(run.context, run.options.namespace).catch(unlessForbidden)) ?? [])
     if (kept.member === name && !kept.isOutdated) await updateSet(run.context, { ...kept, isOutdated: true });
+}
+
+/** Watches the restarted members stay up, and checks the last one again. The gate of its restart checked the others. */
+export async function confirmRestarts(run: Run, soakMs: number): Promise<void> {
+  if (!(await soak(run, soakMs))) return;
+  const { member } = run.restarts.at(-1)!;
+  const { snapshot } = await look(run, { query: false });
+  if (snapshot.facts.members.some(({ name }) => name === member)) await untilHealthy(run, member);
 }
 
 /** Undoes what was done to let the journal's member stop. */

@@ -14,8 +14,7 @@ import { lossByTemplate } from '../../policy/template-loss.ts';
 import { commandLine, inSequence, NO_WORK, type Run, refuse, type Step, type Work } from '../change.ts';
 import { planStops } from '../gate/evict.ts';
 import { restartOrder } from '../gate/judge.ts';
-import { restart, untilHealthy } from '../gate/restart.ts';
-import { soak } from '../gate/soak.ts';
+import { confirmRestarts, restart, untilHealthy } from '../gate/restart.ts';
 import { databaseOf, givenImage, hasPolicy, look, memberIn, type View } from '../gate/view.ts';
 import { setsOf } from '../set/replace.ts';
 import { waitUntil } from '../wait.ts';
@@ -195,7 +194,7 @@ export async function planRollout(
     ...{ name: 'check', description: 'check that all members are healthy on the new image' },
     async run(within) {
       // The steps after this one cannot be undone.
-      await soak(within, snapshot.spec.soakMs);
+      await confirmRestarts(within, snapshot.spec.soakMs);
       // List the members again, because an autoscaler may have added some.
       for (const each of (await look(within, { query: false })).snapshot.facts.members)
         await confirmUpgraded(within, each.name, target);
