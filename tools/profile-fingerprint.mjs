@@ -6,14 +6,14 @@ import { fileURLToPath } from 'node:url';
 
 const DATABASES = fileURLToPath(new URL('../src/operations/databases', import.meta.url));
 const RESULTS = fileURLToPath(new URL('../tests/databases/results', import.meta.url));
-const TEST_FILE = /\.test\.ts$|(^|\/)testing\//;
+const EXCLUDED = /\.test\.ts$|(^|\/)(testing|backup)\//;
 
-/** SHA-256 over the names and contents of the files in src/operations/databases/FOLDER, except tests and `testing/`. */
+/** SHA-256 over the names and contents of the files in src/operations/databases/FOLDER, except tests and `backup/`, which has its own trial. */
 export function fingerprintOf(folder) {
   const hash = createHash('sha256');
   for (const name of readdirSync(join(DATABASES, folder), { recursive: true }).sort()) {
     const path = join(DATABASES, folder, name);
-    if (TEST_FILE.test(name) || !statSync(path).isFile()) continue;
+    if (EXCLUDED.test(name) || !statSync(path).isFile()) continue;
     const content = readFileSync(path);
     hash.update(`${name}\0${content.length}\0`).update(content);
   }

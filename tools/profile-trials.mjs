@@ -9,8 +9,9 @@ import { fingerprintOf, recordedTrials } from './profile-fingerprint.mjs';
 const args = process.argv.slice(2);
 const onlyChanged = args.includes('--changed');
 const due = recordedTrials().filter(
-  ({ folder, fingerprint, shortFingerprint }) =>
-    !onlyChanged || ![fingerprint, shortFingerprint].includes(fingerprintOf(folder)),
+  ({ variant, folder, fingerprint, shortFingerprint }) =>
+    !onlyChanged ||
+    ([undefined, 'backup'].includes(variant) && ![fingerprint, shortFingerprint].includes(fingerprintOf(folder))),
 );
 const files = [...new Set(due.map(({ test }) => `tests/databases/${test}`))];
 if (files.length === 0) {

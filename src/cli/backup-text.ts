@@ -41,17 +41,20 @@ const CONSISTENCY: Readonly<Record<Consistency, string>> = {
   live: 'a live copy: files were read while they could change. For a consistent one, add hooks or a VolumeSnapshotClass',
 };
 
-function consistencyOf({ status: { consistency, volumes = [] } }: BackupResult): readonly string[] {
+function consistencyOf({ status: { consistency, guarantee, volumes = [] } }: BackupResult): readonly string[] {
   if (consistency === undefined) return [];
   const isOfDatabase = consistency === 'live' && !volumes.some((each) => each.consistency === 'live');
   return [
     `It is ${isOfDatabase ? 'a live copy: some data was read while it could change' : CONSISTENCY[consistency]}.`,
+    ...(guarantee === undefined ? [] : [guarantee]),
   ];
 }
 
-function sourceOf({ spec, status: { volumes = [], parts } }: BackupResult): string {
+function sourceOf({ spec, status: { volumes = [], parts, files } }: BackupResult): string {
   if (parts !== undefined) return counted(parts.length, 'workload');
-  return [spec.member, volumes.length > 0 && counted(volumes.length, 'claim')].filter(Boolean).join(' and ');
+  return [files ? spec.statefulSet : spec.member, volumes.length > 0 && counted(volumes.length, 'claim')]
+    .filter(Boolean)
+    .join(' and ');
 }
 
 export function backupLines(result: BackupResult): readonly string[] {

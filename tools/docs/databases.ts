@@ -10,7 +10,7 @@ const FEATURES: readonly (readonly [string, string, (profile: DataProfile) => bo
   ['Rollout', 'rollout', () => true],
   ['Drain', 'drain', () => true],
   ['Scale-down', 'scale-down', () => true],
-  ['Backup', 'backup', ({ backup }) => backup !== undefined],
+  ['Backup', 'backup', ({ backup, clusterBackup }) => (backup ?? clusterBackup) !== undefined],
   ['Point-in-time recovery', 'pitr', ({ backup }) => backup?.log !== undefined],
 ];
 
@@ -28,14 +28,16 @@ function pageOf({ name, driver }: DataProfile): string | undefined {
   return pages.find((each) => each === name) ?? (driver && pages.find(introduces));
 }
 
-function rowOf(profile: DataProfile, trial: RecordedTrial | undefined): readonly string[] {
+function rowOf(profile: DataProfile, trials: readonly RecordedTrial[]): readonly string[] {
   const { name, images } = profile;
   const manual = pageOf(profile);
+  const versions = [...new Set(trials.flatMap((trial) => trial.versions))];
+  const tested = trials.flatMap((trial) => trial.tested);
   return [
     manual === undefined ? code(name) : `[${code(name)}](../databases/${manual}.md)`,
     images.map(code).join(', '),
-    trial?.versions.join(', ') ?? 'none',
-    ...FEATURES.map(([, key, has]) => (!has(profile) ? 'no' : trial?.tested.includes(key) ? 'yes' : 'not tested')),
+    versions.sort((a, b) => a.localeCompare(b, 'en', { numeric: true })).join(', ') || 'none',
+    ...FEATURES.map(([, key, has]) => (!has(profile) ? 'no' : tested.includes(key) ? 'yes' : 'not tested')),
   ];
 }
 
@@ -44,7 +46,7 @@ export function databasesPage(): string {
   const rows = PROFILES.toSorted((a, b) => (a.name < b.name ? -1 : 1)).map((profile) =>
     rowOf(
       profile,
-      trials.find((trial) => trial.profile === profile.name),
+      trials.filter((trial) => trial.profile === profile.name),
     ),
   );
   return page('Supported databases', 'the profiles and tests/databases/results', [

@@ -3,6 +3,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
 import { QUIET } from '../databases/background-work.ts';
+import { ownBackupOf } from '../databases/profile.ts';
 import { containerFor, type DataProfile } from '../members/index.ts';
 import { movedTo } from './owners.ts';
 import { isWorkload } from './workload.ts';
@@ -34,7 +35,7 @@ const withArguments = (workload: KubeObject, edit: (words: readonly string[]) =>
 
 /** Rewrites a backup's objects so that the copy neither joins nor disturbs its source. */
 export function setApart(saved: readonly KubeObject[], { from, to, profile, test, peers = [] }: Move): Apart {
-  const { rewrite = [], shares: signs = [], namespaceVariable } = profile?.backup ?? {};
+  const { rewrite = [], shares: signs = [], namespaceVariable } = ownBackupOf(profile) ?? {};
   const { rewrite: quiet = [], editArguments } = (test ? QUIET.get(profile?.name) : undefined) ?? {};
   const rules = [...rewrite, ...quiet, ...addressRules([...saved, ...peers], from, to)];
   const [changed, shares] = [new Set<string>(), new Set<string>()];

@@ -27,13 +27,18 @@ class NeedsBackup extends OperationError {
   readonly needsBackup = true;
 }
 
+const cannotArchive = (profile: string): Error =>
+  new OperationError(`profile ${profile} cannot archive the log. Omit --log.`);
+
 async function saveLog(context: Context, options: SourceOptions): Promise<BackupResult> {
   const destination = await openDestination(options);
-  const source = await openSource(context, await readWorkload(context, options));
+  const workload = await readWorkload(context, options);
+  if (workload.profile?.clusterBackup !== undefined) throw cannotArchive(workload.profile.name);
+  const source = await openSource(context, workload);
   const { store, recipients } = destination;
   const { profile, commands, member } = source;
   const { log } = commands;
-  if (log === undefined) throw new OperationError(`profile ${profile.name} cannot archive the log. Omit --log.`);
+  if (log === undefined) throw cannotArchive(profile.name);
   const set = { statefulSet: options.name, uid: lastingUid(source.set) };
   const [backup] = await backupsOfSet(store, set);
   const span = backup?.status.log;

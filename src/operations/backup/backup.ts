@@ -12,16 +12,8 @@ import { retentionWarnings } from './retention/messages.ts';
 import { type Pruned, prune } from './retention/prune.ts';
 import { byAge, hasPassed, isFromFuture } from './retention.ts';
 import type { SaveOptions, SaveOrder } from './save.ts';
-import { saveClaims } from './save-claims.ts';
-import { saveDatabase } from './save-database.ts';
-import {
-  type DestinationOptions,
-  openDestination,
-  openSource,
-  readWorkload,
-  type SourceOptions,
-  type Workload,
-} from './source.ts';
+import { saveWorkload } from './save-workload.ts';
+import { type DestinationOptions, openDestination, readWorkload, type SourceOptions } from './source.ts';
 import { AccessDenied, type BackupStore } from './stores/store.ts';
 
 interface RetentionOptions extends RetentionRules {
@@ -54,14 +46,6 @@ export async function findWorkload(context: Context, options: SourceOptions): Pr
   const workload = await readWorkload(context, options);
   const uid = lastingUid(workload.set);
   return { uid, workloadUids: [uid], save: (order) => saveWorkload(context, workload, order, 'backup') };
-}
-
-export async function saveWorkload(context: Context, workload: Workload, order: SaveOrder, purpose: 'backup' | 'part') {
-  const { volumes } = order.options;
-  const hasOwnBackup = workload.profile?.backup !== undefined && workload.set.spec.replicas !== 0;
-  return volumes === 'none' || (hasOwnBackup && volumes !== 'only')
-    ? saveDatabase(context, await openSource(context, workload), order)
-    : saveClaims(context, workload, order, purpose);
 }
 
 /** Tolerates a denied request, because write-only credentials cannot list the store. */

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../schema/object.ts';
 import { readDocuments } from './documents.ts';
-import { type Backup, type Compression, FORMAT_VERSION, type StoredFile } from './format.ts';
+import { type Backup, type Compression, LATEST_FORMAT, type StoredFile } from './format.ts';
 import { type BackupStore, DESCRIPTION } from './stores/store.ts';
 
 /** The name of a workload or application, and the time. */
@@ -18,7 +18,7 @@ export function asBackup(object: KubeObject | undefined): Backup {
 }
 
 export const formatVersionOf = ({ spec }: Backup): number => spec.formatVersion ?? 1;
-export const isReadable = (backup: Backup): boolean => formatVersionOf(backup) <= FORMAT_VERSION;
+export const isReadable = (backup: Backup): boolean => formatVersionOf(backup) <= LATEST_FORMAT;
 export const storedName = ({ spec }: Backup, file: string): string => (spec.encryption ? `${file}.age` : file);
 
 /** A backup's compression method. Before format 3, log pieces were gzipped but did not record it. */
@@ -31,9 +31,13 @@ type DataFile = Omit<StoredFile, 'source'>;
 
 export const dataOf = ({ status: { bytes, sha256 } }: Backup): DataFile => ({ file: 'data', bytes, sha256 });
 
+/** The name in the store of a file that a backup driver saves. */
+export const driverFile = (name: string): string => `data.${name}`;
+
 /** The files with data that Perdure wrote itself. */
 export const dataFilesOf = (backup: Backup): readonly DataFile[] => [
   ...(backup.spec.method === undefined ? [dataOf(backup)] : []),
+  ...(backup.status.files ?? []),
   ...(backup.status.volumes ?? []).flatMap(({ archive }) => archive ?? []),
 ];
 

@@ -6,6 +6,8 @@ import type { Measured } from './transfer/receipt.ts';
  * volumes or applications.
  */
 export const FORMAT_VERSION = 3;
+/** Adds `status.files` and `spec.physical`. Only backups that have one of them use it, so earlier releases can read the rest. */
+export const LATEST_FORMAT = 4;
 
 export type Compression = 'gzip' | 'zstd';
 
@@ -22,6 +24,8 @@ export interface Backup {
     readonly uid?: string | undefined;
     /** Absent for a database-native backup, which is in the file `data`. The other methods have no such file. */
     readonly method?: 'volumes' | 'application';
+    /** It was taken with the profile's `physicalBackup`. */
+    readonly physical?: true;
     /** Empty if there is none. */
     readonly profile: string;
     /** The source of `data`, or empty. */
@@ -57,6 +61,10 @@ export interface BackupStatus extends Measured {
   readonly contents?: Contents;
   /** The weakest consistency level of anything in the backup. Absent before format 3. */
   readonly consistency?: Consistency;
+  /** What a backup driver saved. `data` then has the driver's index, as JSON. */
+  readonly files?: readonly StoredFile[];
+  /** A backup driver's statement of what is consistent with what. */
+  readonly guarantee?: string;
   readonly volumes?: readonly SavedVolume[];
   /** The database's files, where restic copied them from its volumes. `data` then has only what makes them consistent. */
   readonly databaseFiles?: ResticSnapshot & { readonly volumes: readonly string[] };
@@ -207,7 +215,12 @@ export const bytesOf = ({ archive, restic }: SavedVolume): number => archive?.by
 
 /** What the whole backup adds to the store. */
 export function storedBytes({ spec, status }: Backup): number {
-  const { bytes, volumes = [], databaseFiles } = status;
+  const { volumes = [], files = [], databaseFiles } = status;
+  const bytes = files.reduce((sum, each) => sum + each.bytes, status.bytes);
   if (spec.method !== undefined) return bytes;
   return volumes.reduce((sum, each) => sum + bytesOf(each), bytes + (databaseFiles?.addedBytes ?? 0));
 }
+
+/** The size of the database's own backup before compression. */
+export const sourceBytesOf = ({ status }: Backup): number =>
+  (status.files ?? []).reduce((sum, { source }) => sum + source.bytes, (status.source ?? status).bytes);

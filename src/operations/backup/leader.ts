@@ -1,18 +1,10 @@
-import { PODS } from '../../client/resources.ts';
-import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError, pause, unlessCancelled } from '../base/context.ts';
 import type { KnownData } from '../base/member-facts.ts';
 import type { Pod, StatefulSet } from '../base/observed.ts';
-import {
-  credentialsIn,
-  type DataProfile,
-  type MemberFacts,
-  memberTransport,
-  queryDatabase,
-  withHistory,
-} from '../members/index.ts';
+import { type DataProfile, type MemberFacts, PROFILES, queryDatabase, withHistory } from '../members/index.ts';
 import { chooseSource } from './choose-source.ts';
-import { referenceTo, runningPods } from './workload.ts';
+import { databaseAccess } from './cluster-access.ts';
+import { referenceTo } from './workload.ts';
 
 export interface Leader {
   readonly facts: MemberFacts;
@@ -25,8 +17,16 @@ export interface Leader {
 /** Every member replicates from somewhere else. */
 export class OnlyFollowers extends OperationError {}
 
-/** A backup can wait longer for a busy member than a rollout gate does. */
-const ANSWER_MS = 20_000;
+/** The members report that another profile applies, whose backup needs more than a leader. */
+export class OtherTopology extends OperationError {
+  readonly profile: DataProfile;
+
+  constructor(profile: DataProfile) {
+    super(`its members run as ${profile.name}`);
+    this.profile = profile;
+  }
+}
+
 const RETRY_MS = 1000;
 
 /** @throws OperationError with each member's state if there is no single leader */
@@ -37,15 +37,18 @@ export async function findLeader(
   attempts = 1,
   history: readonly KnownData[] = [],
 ): Promise<Leader> {
-  const { client, clock, signal } = context;
+  const { clock, signal } = context;
   const { namespace = '' } = set.metadata;
   for (let attempt = 1; ; attempt++) {
-    const { items } = await client.list<KubeObject>({ ...PODS, namespace });
-    const pods = runningPods(set, items as unknown as readonly Pod[]);
-    const transport = memberTransport(client, clock, ANSWER_MS);
-    const credentials = () => credentialsIn(client, namespace, profile.connection ?? {});
-    const asked = queryDatabase({ sets: [{ set, pods }], profile, transport, credentials }, () => clock.now());
-    const choice = chooseSource(withHistory(await unlessCancelled(signal, asked), history, [set]));
+    const access = await databaseAccess(context, set, profile);
+    const [{ pods }] = access.sets;
+    const data = await unlessCancelled(
+      signal,
+      queryDatabase(access, () => clock.now()),
+    );
+    const detected = data.profile === profile.name ? undefined : PROFILES.find(({ name }) => name === data.profile);
+    if (detected?.clusterBackup !== undefined) throw new OtherTopology({ ...detected, connection: profile.connection });
+    const choice = chooseSource(withHistory(data, history, [set]));
     if ('leader' in choice) {
       const pod = pods.find(({ metadata }) => metadata.name === choice.leader.name)!;
       return { facts: choice.leader, pod, pods, warning: choice.warning };

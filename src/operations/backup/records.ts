@@ -3,7 +3,7 @@ import type { Client, Target } from '../../client/client.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import type { Context } from '../base/context.ts';
-import { type Backup, withoutObjects } from './format.ts';
+import { type Backup, storedBytes, withoutObjects } from './format.ts';
 import { isMissing } from './manifests.ts';
 
 /** How many Restore records are kept for each StatefulSet in a namespace. */
@@ -40,8 +40,14 @@ export class Records {
   saved(backup: Backup, path: string): Promise<void> {
     const { apiVersion, kind, metadata, spec, status } = withoutObjects(backup);
     // The list of volumes can be larger than an object may be.
-    const { volumes: _, sharedClaims: __, ...rest } = status;
-    const object = { apiVersion, kind, metadata, spec: { ...spec, path }, status: rest };
+    const { volumes: _, sharedClaims: __, files: ___, ...rest } = status;
+    const object = {
+      apiVersion,
+      kind,
+      metadata,
+      spec: { ...spec, path },
+      status: { ...rest, ...(status.files && { bytes: storedBytes(backup) }) },
+    };
     return this.#try(() =>
       this.#client.create(targetIn(metadata.namespace, 'backups'), object).catch((error: unknown) => {
         if (!isStatus(error, 'AlreadyExists')) throw error;

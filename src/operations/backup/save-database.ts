@@ -71,7 +71,12 @@ async function copyDatabase(
 }
 
 /** The claims that the database's own backup does not cover. */
-async function copyOtherClaims(context: Context, source: Surveyed, order: SaveOrder, into: Into) {
+export async function copyOtherClaims(
+  context: Context,
+  source: Pick<Surveyed, 'set' | 'profile' | 'container' | 'survey'>,
+  order: SaveOrder,
+  into: Into,
+) {
   const { options, savedClaims } = order;
   const { set, profile, container, survey } = source;
   if (options.volumes === 'none') return { volumes: [], copied: new Map<string, null>() };

@@ -16,6 +16,8 @@ import type { Destination } from './write.ts';
 export interface SaveOptions extends VolumeOptions {
   /** Also saves the Secrets that the pods use. */
   readonly withSecrets?: boolean | undefined;
+  /** Copies the files of MySQL or MariaDB instead of taking a dump. */
+  readonly physical?: boolean | undefined;
   /** False: does not count rows or keys, so a restore has nothing to compare with. */
   readonly counts?: boolean | undefined;
   /** Also records checksums of values where the backup is a physical copy. That reads every value of the source. */

@@ -12,7 +12,7 @@ import { type DataProfile, profileFor, profilesIn } from '../members/index.ts';
 import { readPolicyOf } from '../policy/reader.ts';
 import { readKeys } from './age/keys.ts';
 import { chooseCompression } from './compression.ts';
-import { type Backup, type BackupStatus, type Compression, FORMAT_VERSION } from './format.ts';
+import { type Backup, type BackupStatus, type Compression, FORMAT_VERSION, LATEST_FORMAT } from './format.ts';
 import { findLeader, type Leader } from './leader.ts';
 import type { Mark } from './log.ts';
 import { unlessForbidden } from './manifests.ts';
@@ -83,12 +83,21 @@ export async function readWorkload(context: Context, { namespace, name, kind }: 
   return workloadOf(context, set as unknown as StatefulSet);
 }
 
-export async function openSource(context: Context, { set, profile, history }: Workload): Promise<Source> {
-  const { namespace, name } = set.metadata;
+/** @throws OperationError */
+export function checkReplicas(set: StatefulSet): void {
   if (isDeployment(set) && set.spec.replicas !== 1)
     throw new OperationError(
       `the Deployment has ${set.spec.replicas} replicas. Only one with exactly 1 can be backed up, because its pods do not replicate each other`,
     );
+}
+
+export async function openSource(
+  context: Context,
+  { set, profile, history }: Workload,
+  physical = false,
+): Promise<Source> {
+  const { namespace, name } = set.metadata;
+  checkReplicas(set);
   if (profile?.backup === undefined)
     throw new OperationError(
       `${profile === undefined ? 'no profile matches its images' : `profile ${profile.name} has no backup commands`}. See docs/backup-profiles.md`,
@@ -96,7 +105,8 @@ export async function openSource(context: Context, { set, profile, history }: Wo
   context.report({ kind: 'step', step: 'find-leader', description: `find the leader of ${namespace}/${name}` });
   const leader = await findLeader(context, set, profile, LEADER_ATTEMPTS, history);
   if (leader.warning !== undefined) context.warn(leader.warning);
-  return { set, profile, commands: profile.backup, leader, member: memberOf(context, set, profile, leader.facts.name) };
+  const commands = (physical && profile.physicalBackup) || profile.backup;
+  return { set, profile, commands, leader, member: memberOf(context, set, profile, leader.facts.name) };
 }
 
 export function describe(
@@ -108,11 +118,21 @@ export function describe(
   const uid = lastingUid(from.set);
   const { name: member = '', version = null, format = null } = 'leader' in from ? from.leader.facts : {};
   const method = !('leader' in from) && { method: 'volumes' as const };
+  const physical = 'leader' in from &&
+    from.commands === from.profile.physicalBackup && { formatVersion: LATEST_FORMAT, physical: true as const };
   return {
     apiVersion: 'perdure.dev/v1alpha1',
     kind: 'Backup',
     metadata: { name, namespace },
-    spec: { formatVersion: FORMAT_VERSION, statefulSet, uid, ...method, profile: from.profile?.name ?? '', member },
+    spec: {
+      formatVersion: FORMAT_VERSION,
+      statefulSet,
+      uid,
+      ...method,
+      ...physical,
+      profile: from.profile?.name ?? '',
+      member,
+    },
     status: { ...status, version, format },
   };
 }

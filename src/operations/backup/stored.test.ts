@@ -124,8 +124,8 @@ it('opens what the first version wrote', async () => {
 it('refuses a format that it does not know', async () => {
   const path = await backup();
   const file = join(path, 'backup.yaml');
-  writeFileSync(file, readFileSync(file, 'utf8').replace('formatVersion: 3', 'formatVersion: 4'));
-  await expect(open(path)).rejects.toThrow('it has format 4: upgrade Perdure');
+  writeFileSync(file, readFileSync(file, 'utf8').replace('formatVersion: 3', 'formatVersion: 5'));
+  await expect(open(path)).rejects.toThrow('it has format 5: upgrade Perdure');
 });
 
 it('deletes the draft of a process that was killed, and no other', async () => {

@@ -30,6 +30,17 @@ interface FileSource {
   readonly expectedBytes?: number | undefined;
 }
 
+/** A file that this process made. It offers no compressor, so it is compressed here. */
+export function textSource(text: string): FileSource {
+  const run: Member['run'] = async (_command, _values, streams) => {
+    const [content, digest] = [Buffer.from(text), new Digest()];
+    digest.add(content);
+    streams?.output?.write(content);
+    return { ...digest.result(), lines: 0 };
+  };
+  return { member: { run, text: async () => '' }, command: [] };
+}
+
 /** Stores what a command prints as one file of a backup. */
 export type WriteFile = (file: string, from: FileSource) => Promise<StoredFile>;
 

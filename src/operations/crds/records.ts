@@ -26,6 +26,7 @@ export const BACKUP_CRD = crd({
       formatVersion: integer('The format of the files in the store.'),
       statefulSet: text('The name of the StatefulSet, Deployment or application.'),
       method: text("volumes or application. Absent for a database's own backup."),
+      physical: flag('True if it was taken with --physical.'),
       compression: text('gzip or zstd, if the data is compressed.'),
       uid: text('The UID of the StatefulSet.'),
       profile: text('The name of the DataProfile.'),

@@ -1,5 +1,5 @@
 /** Runs in the database's container. An argument that is a name in braces is replaced by its value, which may be empty. */
-type Command = readonly string[];
+export type Command = readonly string[];
 
 /** A backup whose files restic copies straight from the volumes. */
 export interface FileBackup {

@@ -1,6 +1,6 @@
 import type { StatefulSet } from '../base/observed.ts';
 import { databaseOf } from './identify.ts';
-import type { DataProfile } from './profile.ts';
+import { type DataProfile, ownBackupOf } from './profile.ts';
 
 /** When a copy of a database's files is a backup, by its own manual. */
 export interface FileCopyRule {
@@ -53,7 +53,7 @@ export function fileCopyRuleFor(set: StatefulSet, profile: DataProfile | undefin
 
 /** Whether a copy of its files that starts under other addresses could connect to its source. Only a database's own backup is isolated on restore. */
 export const storesPeers = (set: StatefulSet, profile: DataProfile | undefined): boolean =>
-  profile?.backup !== undefined ||
+  ownBackupOf(profile) !== undefined ||
   profile?.votes === true ||
   databaseOf(set)?.database.votes === true ||
   namesOf(set, profile).some((name) => STORES_PEERS.includes(name));

@@ -5,6 +5,7 @@ import type { MemberFacts, SafetyFact } from '../base/member-facts.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import type { BackupProfile } from './backup-profile.ts';
+import type { ClusterBackup, OwnBackup } from './cluster-backup.ts';
 import type { Driver, Report, Responses, Session } from './driver.ts';
 
 export const DATA_PROFILES: ResourceId = { group: 'perdure.dev', version: 'v1alpha1', resource: 'dataprofiles' };
@@ -124,11 +125,18 @@ export interface DataProfile {
   readonly forget?: Request;
   readonly actions?: Readonly<Partial<Record<ActionName, DeclaredAction>>>;
   readonly backup?: BackupProfile;
+  /** Built-in profiles only: replaces `backup` with `--physical`. */
+  readonly physicalBackup?: BackupProfile;
+  /** Built-in profiles only: replaces `backup` where that needs several members, or logic. */
+  readonly clusterBackup?: ClusterBackup;
   /** Run in the database's container before and after a member's claims are copied. */
   readonly hooks?: { readonly pre?: readonly string[]; readonly post?: readonly string[] };
   /** Not part of a DataProfile: the overrides of the DataPolicy for which the profile was chosen. */
   readonly connection?: Connection | undefined;
 }
+
+export const ownBackupOf = (profile: DataProfile | undefined): OwnBackup | undefined =>
+  profile?.clusterBackup ?? profile?.backup;
 
 /** The profile in a DataProfile object; the CRD's schema validates its structure. */
 export function profileOf({ metadata, spec }: KubeObject): DataProfile | null {

@@ -8,17 +8,29 @@ const results = join(import.meta.dirname, '../../databases/results');
 
 interface Claim {
   readonly profile: string;
+  /**
+   * Names a further test of the profile, such as one of another version. CI repeats only the variant `backup`, whose folder is the
+   * profile's `backup` subfolder.
+   */
+  readonly variant?: string;
   /** Under src/operations/databases. */
   readonly folder: string;
   readonly versions: readonly string[];
   readonly tested: readonly string[];
 }
 
-export function writeResult({ profile, folder, versions, tested }: Claim, test: string, fingerprint: string): void {
+export function writeResult(
+  { profile, variant, folder, versions, tested }: Claim,
+  test: string,
+  fingerprint: string,
+): void {
   if (process.env.PERDURE_UPSTREAM) return;
   mkdirSync(results, { recursive: true });
-  const result = { profile, folder, test, versions, tested, fingerprint };
-  writeFileSync(join(results, `${profile}.json`), `${JSON.stringify(result, null, 2)}\n`);
+  const result = { profile, variant, folder, test, versions, tested, fingerprint };
+  writeFileSync(
+    join(results, `${variant ? `${profile}.${variant}` : profile}.json`),
+    `${JSON.stringify(result, null, 2)}\n`,
+  );
 }
 
 /** Records that the short form passed on this source. The claims stay those of the last full trial. */

@@ -19,6 +19,8 @@ type Hook<T = unknown> = (trial: TrialSet) => Promise<T>;
 
 export interface Trial {
   readonly profile: string;
+  /** Names a further trial of the profile, such as one of another version. Only its full form is recorded. */
+  readonly variant?: string;
   /** Under src/operations/databases. */
   readonly folder: string;
   /** The DataPolicy's name, and the pods' label `app.kubernetes.io/name`. Default: the profile. */
@@ -181,7 +183,7 @@ async function printState(t: TrialSet) {
 
 /** Defines the tests of one profile. After a full trial without a failure, it writes tests/databases/results/PROFILE.json. */
 export function describeTrial(trial: Trial): void {
-  const { profile, folder, unsafe } = trial;
+  const { profile, variant, folder, unsafe } = trial;
   describe.skipIf(!kubectl || trial.images.includes(null))(`profile ${profile} on ${trial.version}`, () => {
     const fingerprint = fingerprintOf(folder);
     const tested: string[] = [];
@@ -210,10 +212,14 @@ export function describeTrial(trial: Trial): void {
     });
     afterAll(async () => {
       await t?.cluster.remove();
-      if (MODE === 'short' && pending === 0) writeShortResult(profile, fingerprint);
+      if (MODE === 'short' && pending === 0 && !variant) writeShortResult(profile, fingerprint);
       if (MODE !== 'full' || pending > 0) return;
       const versions = [trial.version, ...(trial.upgrade ? [trial.upgrade.version] : [])];
-      writeResult({ profile, folder, versions, tested: [...tested, ...(trial.alsoTested ?? [])] }, test, fingerprint);
+      writeResult(
+        { profile, variant, folder, versions, tested: [...tested, ...(trial.alsoTested ?? [])] },
+        test,
+        fingerprint,
+      );
     });
 
     step('starts, and why shows the facts of its members', ['facts'], async () => {

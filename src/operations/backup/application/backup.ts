@@ -3,7 +3,8 @@ import { type Context, contextOf, failedTo, type OperationContext, OperationErro
 import type { StatefulSet } from '../../base/observed.ts';
 import { lastingUid } from '../../base/set-identity.ts';
 import { listed, shellQuote } from '../../base/text.ts';
-import { type BackupOptions, type BackupResult, type Subject, saveWorkload, takeBackup } from '../backup.ts';
+import { ownBackupOf } from '../../databases/profile.ts';
+import { type BackupOptions, type BackupResult, type Subject, takeBackup } from '../backup.ts';
 import { removeParts } from '../catalog.ts';
 import {
   type Backup,
@@ -11,6 +12,7 @@ import {
   type Inventory,
   type Omission,
   type Part,
+  sourceBytesOf,
   storedBytes,
   weakest,
 } from '../format.ts';
@@ -20,6 +22,7 @@ import { volumesOf } from '../proof/volumes.ts';
 import { OTHER_SECRETS } from '../retention/change.ts';
 import { endOf, type SaveOrder, totalsOf } from '../save.ts';
 import { saveClaims } from '../save-claims.ts';
+import { saveWorkload } from '../save-workload.ts';
 import { type Workload, workloadOf } from '../source.ts';
 import { claimsFor } from '../volumes/select.ts';
 import { isWorkload, referenceTo } from '../workload.ts';
@@ -73,7 +76,7 @@ async function saveParts(
   order: SaveOrder,
 ): Promise<readonly SavedPart[]> {
   const workloads = await Promise.all(sets.map((set) => workloadOf(context, set as unknown as StatefulSet)));
-  const isDatabase = ({ profile }: Workload): boolean => profile?.backup !== undefined;
+  const isDatabase = ({ profile }: Workload): boolean => ownBackupOf(profile) !== undefined;
   const savedClaims = new Map<string, string | null>();
   const parts: SavedPart[] = [];
   const save = async (workload: Workload, purpose: 'part' | 'replica'): Promise<void> => {
@@ -186,7 +189,7 @@ async function saveApplication(context: Context, application: Application, order
     const all = [...parts, ...shared].map(({ backup }) => backup);
     const components = all.map((each) => ({
       bytes: storedBytes(each),
-      sourceBytes: each.status.source?.bytes ?? 0,
+      sourceBytes: sourceBytesOf(each),
       checksum: each.status.sha256,
     }));
     const unsaved = parts.flatMap(sharedFilesOf);

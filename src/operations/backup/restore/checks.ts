@@ -1,5 +1,6 @@
 import { OperationError } from '../../base/context.ts';
 import { listed, shortened } from '../../base/text.ts';
+import { isClusterBackup } from '../../databases/cluster-backup.ts';
 import { containerFor } from '../../members/index.ts';
 import type { Counted } from '../format.ts';
 import { compareContents, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
@@ -7,6 +8,7 @@ import type { Check } from '../proof/evidence.ts';
 import { surveyOf } from '../proof/survey.ts';
 import { type Member, rowsOf } from '../transfer/member.ts';
 import { CommandFailed } from '../transfer/transfer.ts';
+import { restoreAccess } from './driver.ts';
 import { loaderOf, locationsOf } from './load.ts';
 import type { DatabaseRun, Query } from './run.ts';
 import { restoredMember } from './start.ts';
@@ -55,8 +57,10 @@ async function runVerifiers(
 ): Promise<Record<string, number>> {
   const expected: Record<string, number> = {};
   // A database that was rebuilt from a dump has a sound structure, however many rows it lacks.
-  const proves = stage === 'files' || run.target.commands.keepsPosition === false ? 'bytes' : 'contents';
-  for (const { name, command } of (run.target.commands.checks ?? []).filter((each) => each.stage === stage))
+  const { commands } = run.target;
+  const proves =
+    stage === 'files' || commands.keepsPosition === false || isClusterBackup(commands) ? 'bytes' : 'contents';
+  for (const { name, command } of (commands.checks ?? []).filter((each) => each.stage === stage))
     await check(run, name, proves, async () => {
       const rows = rowsOf(await member.text(command, locationsOf(run)));
       const value = (kind: string): string | undefined => rows.find(([first]) => first === kind)?.[1];
@@ -114,15 +118,22 @@ function position({ target, stored, journal, found }: DatabaseRun): Outcome {
 
 async function contents(run: DatabaseRun, member: Member): Promise<Outcome> {
   const { stored, target, journal } = run;
-  const { count, read } = target.commands;
+  const { commands } = target;
   const recorded = stored.backup.status.contents;
+  const hasChecksums = recorded?.objects?.some(({ checksum }) => checksum !== undefined) === true;
+  if (isClusterBackup(commands)) {
+    if (recorded?.objects === undefined) return skipped(recorded?.unknown ?? 'the backup records no contents');
+    const restored = countedIn(await commands.driver.count(await restoreAccess(run), hasChecksums));
+    return compareContents(recorded, [], restored, !target.test);
+  }
+  const { count, read } = commands;
   if (journal.state.logPieces > 0)
     return skipped('the log was replayed beyond the moment at which the source was counted');
   const promised = Object.entries(journal.state.expected ?? {}).map(
     ([name, atLeast]): Counted => ({ name, count: null, atLeast }),
   );
   if (count !== undefined && (recorded?.objects !== undefined || promised.length > 0)) {
-    const checksums = recorded?.objects?.some(({ checksum }) => checksum !== undefined) ? 'true' : '';
+    const checksums = hasChecksums ? 'true' : '';
     const restored = countedIn(rowsOf(await member.text(count, { state: '', checksums })));
     return compareContents(recorded ?? {}, promised, restored, !target.test);
   }
@@ -146,9 +157,10 @@ export async function checkServer(run: DatabaseRun): Promise<void> {
   throwIfFailed(run);
   await check(run, 'contents', 'contents', async () => (verify ? contents(run, member) : skipped('--no-verify')));
   if (verify) await runVerifiers(run, 'server', member);
-  if (target.test && found.bytesRead === undefined)
+  const { commands } = target;
+  if (target.test && found.bytesRead === undefined && !isClusterBackup(commands))
     await check(run, 'read', 'placement', async () => {
-      found.bytesRead = (await member.run(target.commands.read)).bytes;
+      found.bytesRead = (await member.run(commands.read)).bytes;
       return passed(`the profile's read printed ${found.bytesRead} bytes`);
     });
   for (const query of queries) await check(run, 'query', 'contents', () => answer(run, member, query));

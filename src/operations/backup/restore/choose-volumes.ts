@@ -62,6 +62,8 @@ export function chooseVolumes(
 ): ChosenVolumes {
   let volumes = backup.status.volumes ?? [];
   let set = test && backup.spec.method !== undefined ? tested(whole, volumes) : whole;
+  if (member !== undefined && backup.status.files !== undefined)
+    throw new OperationError('the backup of a cluster is restored to all of its members. Omit --member');
   if (member !== undefined && backup.spec.method === undefined) {
     const start = whole.spec.ordinals?.start ?? 0;
     if (inPlace || isDeployment(whole) || ![`${start}`, `${backup.spec.statefulSet}-${start}`].includes(member))

@@ -1,6 +1,7 @@
 import { rfc3339 } from '../../../base/time.ts';
 import { NAMESPACES } from '../../../client/resources.ts';
 import { type Context, uncancellable } from '../../base/context.ts';
+import { isClusterBackup } from '../../databases/cluster-backup.ts';
 import { Journal } from '../journal.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { Records } from '../records.ts';
@@ -151,7 +152,7 @@ export class Execution {
     // By the last step, the restored data has passed its checks.
     if (canUndo && !context.signal.aborted && !this.#begun.has('finish')) return 'used';
     context.warn(
-      `${namespace}/${set.metadata.name} is left ${commands === undefined ? 'as it is' : 'with one member'}, since clients may have written to it. The same command resumes the restore; --no-verify skips the checks of its contents.`,
+      `${namespace}/${set.metadata.name} is left ${commands === undefined || isClusterBackup(commands) ? 'as it is' : 'with one member'}, since clients may have written to it. The same command resumes the restore; --no-verify skips the checks of its contents.`,
     );
     return undefined;
   }

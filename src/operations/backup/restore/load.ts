@@ -2,6 +2,7 @@ import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
 import { listed } from '../../base/text.ts';
+import { isClusterBackup } from '../../databases/cluster-backup.ts';
 import { create, isMarked } from '../created.ts';
 import { dataOf } from '../description.ts';
 import { nullIfMissing } from '../manifests.ts';
@@ -11,6 +12,7 @@ import { untilGone, untilPod } from '../pods/wait.ts';
 import { contentOf } from '../stored-log.ts';
 import { type Member, memberOf } from '../transfer/member.ts';
 import { withProgress } from '../transfer/progress.ts';
+import { loadAccess } from './driver.ts';
 import { inputFor } from './input.ts';
 import { provideClaim } from './load-volumes.ts';
 import { LOADER, loaderPod, loaderPodName } from './loader.ts';
@@ -36,7 +38,7 @@ const hostOf = ({ set, namespace }: Target): string =>
   set.spec.serviceName ? `${firstMember(set)}.${set.spec.serviceName}.${namespace}.svc` : '';
 
 export const membersOf = ({ target }: Pick<DatabaseRun, 'target'>): readonly string[] =>
-  loadedMembers(target.set, target.profile, target.test);
+  loadedMembers(target.set, target.commands, target.test);
 
 async function provideNamed(run: Run, claim: KubeObject): Promise<void> {
   const { name = '' } = claim.metadata;
@@ -86,8 +88,13 @@ export async function loadData(run: DatabaseRun, members = membersOf(run)): Prom
     members: members.join('\n'),
     token: run.journal.state.token,
   };
+  const { commands, set } = target;
+  if (isClusterBackup(commands)) {
+    const access = await loadAccess(run, { loader, member: firstMember(set), members, values });
+    return commands.driver.load?.(access).catch(failed);
+  }
   const input = await inputFor(context, loader, stored, file).catch(failed);
-  await loader.run(target.commands.load, values, input).catch(failed);
+  await loader.run(commands.load, values, input).catch(failed);
 }
 
 /** Loads the members after the first, one at a time, since their loaders have one name. */

@@ -47,7 +47,7 @@ export function offline(
     String.raw`(?<=(?://|@|-h |host[=: ] ?)[\w.-]+\.)${sourceNamespace}(?![\w.-])|(?<=\w\.)${sourceNamespace}(?=:\d)`,
     'g',
   );
-  let keepsDns = profile.votes === true;
+  let keepsDns = profile.votes === true || profile.clusterBackup !== undefined;
   const edit = (text: string): string => {
     keepsDns ||= LOOKS_UP.test(text);
     const isAllowed = (namespace: string, dot: number): boolean =>

@@ -10,6 +10,7 @@ import { until, untilGone } from '../pods/wait.ts';
 import { ISOLATION } from './isolation.ts';
 import { TEST_OF_LABEL } from './place.ts';
 import type { RestoreState } from './state.ts';
+import { loadedMembers } from './storage.ts';
 import type { Target } from './target.ts';
 
 const GONE_MS = 2 * 60_000;
@@ -54,7 +55,8 @@ export async function rollBack(context: Context, target: Target, { token, create
     for (const each of created.filter(({ target: where }) => where.resource === resource))
       if (await remove(each).catch(failed(each))) removed.push(each);
   const hadMember = removed.some(({ target: where }) => CONTROLLERS.includes(where.resource));
-  const members = !hadMember ? 0 : target.commands === undefined ? (set.spec.replicas ?? 1) : 1;
+  const started = target.commands ? loadedMembers(set, target.commands, target.test).length : (set.spec.replicas ?? 1);
+  const members = hadMember ? started : 0;
   for (let index = 0; index < members; index++) {
     const name = `${set.metadata.name}-${(set.spec.ordinals?.start ?? 0) + index}`;
     const member = { target: { ...PODS, namespace }, name };

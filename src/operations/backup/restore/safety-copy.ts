@@ -4,10 +4,13 @@ import { parseTime, rfc3339 } from '../../../base/time.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
+import { ownBackupOf } from '../../databases/profile.ts';
 import { redisBackup } from '../../databases/redis/backup.ts';
 import { containerFor } from '../../members/index.ts';
 import { freeName } from '../backup.ts';
+import { clusterAccess } from '../cluster-access.ts';
 import type { Backup } from '../format.ts';
+import { OtherTopology } from '../leader.ts';
 import { podsIn } from '../pods/claims.ts';
 import { isWithin, surveyOf } from '../proof/survey.ts';
 import { volumesOf } from '../proof/volumes.ts';
@@ -15,6 +18,7 @@ import { hasPassed } from '../retention.ts';
 import type { SaveOrder } from '../save.ts';
 import { saveClaims } from '../save-claims.ts';
 import { saveDatabase } from '../save-database.ts';
+import { saveOwnBackup } from '../save-workload.ts';
 import { openDestination, openSource, type Workload, workloadOf } from '../source.ts';
 import { nameOf } from '../swap/objects.ts';
 import { typed } from '../swap/stop.ts';
@@ -63,6 +67,22 @@ const areOnClaims = (
     volumesOf(set, '').some((each) => each.name === volume && each.persistentVolumeClaim),
   ) ?? false;
 
+function unlessCluster(error: unknown): null {
+  if (error instanceof OtherTopology) return null;
+  throw error;
+}
+
+async function saveRunningCluster(
+  run: Run,
+  workload: Workload,
+): Promise<Pick<Replaced, 'databaseCopy' | 'filesSuffice'>> {
+  const { status, address } = await saveCopy(run, (order) => saveOwnBackup(run.context, workload, order));
+  const { members } = await clusterAccess(run.context, workload.set, workload.profile!).facts();
+  const persists =
+    members.every(({ persistent = true }) => persistent) && areOnClaims(workload.set, status.inventory?.locations);
+  return { databaseCopy: address, filesSuffice: persists ? 'after-shutdown' : 'never' };
+}
+
 /** Takes the database's own backup, if one is running. @throws OperationError if that fails */
 export async function saveRunningDatabase(
   run: Run,
@@ -70,9 +90,10 @@ export async function saveRunningDatabase(
 ): Promise<Pick<Replaced, 'databaseCopy' | 'filesSuffice'> & { readonly pod?: string | undefined }> {
   const { context, target } = run;
   const workload = await workloadOf(context, set);
-  if (workload.profile?.backup === undefined || !(await isUp(context, set))) return {};
+  if (ownBackupOf(workload.profile) === undefined || !(await isUp(context, set))) return {};
   try {
-    const source = await openSource(context, workload);
+    const source = workload.profile?.clusterBackup ? null : await openSource(context, workload).catch(unlessCluster);
+    if (source === null) return await saveRunningCluster(run, workload);
     const { status, address: databaseCopy } = await saveCopy(run, (order) => saveDatabase(context, source, order));
     const { persistent = true } = source.leader.facts;
     if (!persistent || !areOnClaims(set, status.inventory?.locations))
@@ -98,7 +119,7 @@ function mountsClaimsAt({ set, profile }: Workload, paths: readonly string[]): b
 /** Whether the database keeps its data on claims. If it does not answer, this is inferred from its mounts. */
 async function keepsDataOnClaims({ context, target }: Run, workload: Workload): Promise<boolean> {
   const { set, profile } = workload;
-  if (profile?.backup?.save === redisBackup.save) return false;
+  if (profile?.backup?.save === redisBackup.save || profile?.clusterBackup?.isInMemory) return false;
   const surveyed = async (): Promise<boolean> => {
     const { leader, member, commands } = await openSource({ ...context, report() {}, warn() {} }, workload);
     const container = containerFor(set, profile, leader.pod.spec.containers)!;
@@ -114,7 +135,7 @@ export async function saveVolatileData(run: Run): Promise<{ address: string; pod
   const set = await currentOf(context, target);
   if (set === null || !(await isUp(context, set))) return undefined;
   const workload = await workloadOf(context, set);
-  if (workload.profile?.backup === undefined || (await keepsDataOnClaims(run, workload))) return undefined;
+  if (ownBackupOf(workload.profile) === undefined || (await keepsDataOnClaims(run, workload))) return undefined;
   const { databaseCopy: address, filesSuffice, pod } = await saveRunningDatabase(run, set);
   if (address === undefined) return undefined;
   context.warn(`the database as it ran before the stop is in ${address}`);

@@ -5,6 +5,8 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { labelSelectorMatcher } from '../../../schema/selectors.ts';
 import { failedTo } from '../../base/context.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { type BackupDriver, isClusterBackup } from '../../databases/cluster-backup.ts';
+import { containerFor } from '../../members/index.ts';
 import { create } from '../created.ts';
 import { findLeader } from '../leader.ts';
 import { nullIfMissing } from '../manifests.ts';
@@ -13,6 +15,7 @@ import { until, untilPod } from '../pods/wait.ts';
 import { type Member, memberOf } from '../transfer/member.ts';
 import { isDeployment, podsOfDeployment, resourceOf } from '../workload.ts';
 import { joinReplicaSet, joinStatefulSet, releaseLoader } from './adopt.ts';
+import { restoreAccess } from './driver.ts';
 import { locationsOf, membersOf, stopLoader } from './load.ts';
 import { applyPolicy } from './place.ts';
 import { releaseFields } from './release-fields.ts';
@@ -67,8 +70,31 @@ async function untilAnswer({ context, target, stored, found }: DatabaseRun): Pro
   }
 }
 
+const isPodReady = (pod: Pod): boolean => isReady(pod as unknown as KubeObject);
+
+async function untilEach(run: DatabaseRun, names: readonly string[], holds: (pod: Pod) => boolean): Promise<void> {
+  const { context, target, patienceMs } = run;
+  const { namespace, set } = target;
+  const owner = isDeployment(set) ? undefined : set.metadata.name;
+  for (const name of names) await untilPod(context, { namespace, name, owner, withinMs: READY_MS, patienceMs, holds });
+}
+
+async function restoreCluster(run: DatabaseRun, driver: BackupDriver): Promise<void> {
+  const { context, target, journal } = run;
+  const access = await restoreAccess(run);
+  const database = containerFor(target.set, target.profile)?.name;
+  const isRunning = ({ status }: Pod): boolean =>
+    (status.containerStatuses ?? []).some(({ name, state }) => name === database && state?.running !== undefined);
+  if (!journal.state.isImported) {
+    await untilEach(run, access.members, driver.restoresUnready ? isRunning : isPodReady);
+    await driver.restore(access).catch(failedTo(context, 'the data could not be restored'));
+    await journal.save({ isImported: true });
+  }
+  await untilEach(run, access.members, isPodReady);
+}
+
 export async function startMember(run: DatabaseRun): Promise<void> {
-  const { context, target, journal, patienceMs } = run;
+  const { context, target, journal } = run;
   const { namespace, set, storage, commands } = target;
   const sets = { ...resourceOf(set), namespace };
   if ((await context.client.get(sets, set.metadata.name ?? '').catch(nullIfMissing)) === null) {
@@ -84,17 +110,11 @@ export async function startMember(run: DatabaseRun): Promise<void> {
   if (storage.loadsInMember && !isDeployment(set)) await joinStatefulSet(run);
   if (storage.loadsInMember) await releaseLoader(run);
   run.found.member = await currentMember(run);
-  await untilPod(context, {
-    ...{
-      namespace,
-      name: run.found.member,
-      owner: isDeployment(set) ? undefined : set.metadata.name,
-      withinMs: READY_MS,
-      patienceMs,
-    },
-    holds: (pod) => isReady(pod as unknown as KubeObject),
-  });
-  await untilAnswer(run);
+  if (isClusterBackup(commands)) await restoreCluster(run, commands.driver);
+  else {
+    await untilEach(run, [run.found.member], isPodReady);
+    await untilAnswer(run);
+  }
   const { rtoSeconds = Math.round(context.clock.now() - parseTime(journal.state.startedAt)) / 1000 } = journal.state;
   await journal.save({ rtoSeconds });
   if (commands.finish !== undefined)

@@ -20,6 +20,8 @@ export interface RestoreState extends JournalState {
   readonly logPieces: number;
   /** `loaded`: the volumes hold the recovered data. `started`: the StatefulSet exists, so clients may have written. */
   readonly reached?: 'loaded' | 'started';
+  /** A backup driver has finished its `restore`, which is then not repeated. */
+  readonly isImported?: boolean;
   readonly recovered?: Recovered;
   /** The results of the file checks. `expected` holds the counts that those checks predict. */
   readonly checks?: readonly Check[];

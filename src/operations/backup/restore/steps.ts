@@ -1,11 +1,13 @@
 import { failedTo, OperationError } from '../../base/context.ts';
 import { counted, listed, namesOf, plural } from '../../base/text.ts';
 import { QUIET } from '../../databases/background-work.ts';
+import { isClusterBackup } from '../../databases/cluster-backup.ts';
 import { dataOf, snapshotsOf } from '../description.ts';
 import { withProgress } from '../transfer/progress.ts';
 import { referenceTo } from '../workload.ts';
 import { checkMembers } from './check-members.ts';
 import { checkFiles, checkServer } from './checks.ts';
+import { checkFit } from './driver.ts';
 import { isolate, stopBackgroundWork } from './isolate.ts';
 import { loadData, loadLog, loadOthers, membersOf, recover, startLoader } from './load.ts';
 import { loadDatabaseFiles, loadVolumes } from './load-volumes.ts';
@@ -40,6 +42,7 @@ async function checkChecksums({ context, stored, pieces, target, found, swaps }:
       of: each,
       file: dataOf(each.backup),
     })),
+    ...(backup.status.files ?? []).map((file) => ({ of: stored, file })),
     ...target.volumes.flatMap(({ saved: { archive } }) => (archive ? { of: stored, file: archive } : [])),
   ];
   async function* everything(): AsyncGenerator<Buffer> {
@@ -90,6 +93,7 @@ function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: P
   );
   const verifiers = (commands.checks ?? []).filter(({ stage }) => stage === 'files').map(({ name }) => name);
   const others = membersOf({ target }).slice(1);
+  const loadsFiles = !isClusterBackup(commands) || commands.driver.load !== undefined;
   const judging = (name: string, description: string, work: (run: DatabaseRun) => Promise<void>): Step => ({
     ...{ name, description, judgesBackup: true, run: on(target, work) },
   });
@@ -98,7 +102,7 @@ function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: P
       ...{ name: 'start-loader', run: on(target, startLoader) },
       description: `create ${listed([...(target.inPlace ? [] : claims), `pod ${loaderPodName(target)}`], 8)}`,
     },
-    judging('load', 'load the data', loadData),
+    ...when(loadsFiles, judging('load', 'load the data', loadData)),
     ...when(
       stored.backup.status.databaseFiles,
       judging('load-files', "load the database's files with restic", loadDatabaseFiles),
@@ -119,7 +123,7 @@ function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: P
     }),
     ...when(others.length > 0, {
       name: 'load-others',
-      description: `load ${listed(others)}`,
+      description: `${loadsFiles ? 'load' : 'create the volumes of'} ${listed(others)}`,
       run: on(target, loadOthers),
     }),
   ];
@@ -138,6 +142,11 @@ export function loadingSteps(planned: Planned): readonly Step[] {
       ...{ name: 'checksum', judgesBackup: true, run: checkChecksums },
       description: `verify the checksum of the backup${pieces.length > 0 ? ` and of ${counted(pieces.length, 'log piece')}` : ''}`,
     },
+    ...when(isClusterBackup(target.commands), {
+      name: 'fit',
+      description: `check that ${referenceTo(set)} fits the backup`,
+      run: checkFit,
+    }),
     ...when(inPlace && !swaps, {
       name: 'safety-copy',
       description: `stop ${referenceTo(set)}, and save its data as it is`,
@@ -181,7 +190,12 @@ function workloadSteps({ target, verify }: Planned): readonly Step[] {
   const members = membersOf({ target });
   const others = (set.spec.replicas ?? 1) - members.length;
   return [
-    { name: 'start', description: `start ${listed(members)}`, judgesBackup: true, run: on(target, startMember) },
+    {
+      name: 'start',
+      description: `start ${listed(members)}${isClusterBackup(target.commands) ? ', and restore the cluster' : ''}`,
+      judgesBackup: true,
+      run: on(target, startMember),
+    },
     { name: 'check', description: 'check the restored database', judgesBackup: true, run: on(target, checkServer) },
     ...finish(others > 0 ? `start ${counted(others, 'more member')}` : 'finish'),
     ...when(target.inPlace && verify && (set.spec.replicas ?? 1) > 1, {

@@ -1,9 +1,10 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { isClusterBackup, type OwnBackup } from '../../databases/cluster-backup.ts';
 import { containerFor, type DataProfile } from '../../members/index.ts';
 import type { ClaimMetadata } from '../claim-metadata.ts';
 import { largest } from '../claims.ts';
-import type { Backup } from '../format.ts';
+import { type Backup, sourceBytesOf } from '../format.ts';
 import { kindOf, volumesOf } from '../proof/volumes.ts';
 import { isDeployment } from '../workload.ts';
 import type { PlacedVolume } from './choose-volumes.ts';
@@ -61,9 +62,10 @@ export const memberClaims = (
   recorded: ClaimMetadata = {},
 ): readonly KubeObject[] => claimsOf(set, ordinal, sizes, recorded).map(({ claim }) => claim);
 
-/** The pods that a restore loads: the first member, or all of them if they cannot copy it and this is not a test. */
-export function loadedMembers(set: StatefulSet, profile: DataProfile, test: boolean): readonly string[] {
-  const length = profile.backup?.loadsEveryMember && !test ? Math.max(1, set.spec.replicas ?? 1) : 1;
+/** The pods that a restore loads: the first member, or all of them if they cannot copy it. A test needs all only for a driver. */
+export function loadedMembers(set: StatefulSet, commands: OwnBackup | undefined, test: boolean): readonly string[] {
+  const needsAll = isClusterBackup(commands) || (commands?.loadsEveryMember && !test);
+  const length = needsAll ? Math.max(1, set.spec.replicas ?? 1) : 1;
   return Array.from({ length }, (_, index) => `${set.metadata.name}-${startOf(set) + index}`);
 }
 
@@ -111,7 +113,7 @@ export function storageOf(described: Described): Storage {
   const dataClaims = [...new Set(named(true))];
   const otherClaims = [...new Set(named(false))].filter((name) => !dataClaims.includes(name));
   const find = (name: string): KubeObject | undefined => saved.find(({ metadata }) => metadata.name === name);
-  const storage = `${Math.ceil((3 * (backup.status.source ?? backup.status).bytes + 1) / GIB)}Gi`;
+  const storage = `${Math.ceil((3 * sourceBytesOf(backup) + 1) / GIB)}Gi`;
   const manifestOf = (name: string): KubeObject =>
     find(name) ??
     claimOf({ name }, { accessModes: ['ReadWriteOnce'], storageClassName, resources: { requests: { storage } } });
@@ -121,6 +123,7 @@ export function storageOf(described: Described): Storage {
   );
   const isScratch = (name: string): boolean =>
     volumes.some((each) => each.name === name && kindOf(set, each) === 'scratch');
+  const loadsFiles = backup.status.files === undefined || described.profile?.clusterBackup?.driver.load !== undefined;
   return {
     newClaims: [...memberClaims(set, startOf(set), sizes, claimMetadata), ...dataClaims.map(manifestOf)],
     otherClaims: otherClaims.map(manifestOf),
@@ -134,7 +137,7 @@ export function storageOf(described: Described): Storage {
       })
       .map(({ name }) => name),
     dataPaths: backup.status.inventory?.locations?.map(({ path }) => path) ?? [],
-    loadsInMember: data.some(isScratch) || isDeployment(set),
+    loadsInMember: (loadsFiles && data.some(isScratch)) || isDeployment(set),
     claimSizes: sizes,
     claimMetadata,
     guessed: [...dataClaims, ...otherClaims].filter((name) => find(name) === undefined),

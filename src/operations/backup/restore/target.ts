@@ -6,7 +6,7 @@ import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { policySpec } from '../../base/data-policy.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
-import type { BackupProfile } from '../../databases/backup-profile.ts';
+import { isClusterBackup, type OwnBackup } from '../../databases/cluster-backup.ts';
 import { storesPeers } from '../../databases/file-copies.ts';
 import { profileOf } from '../../databases/profile.ts';
 import { type DataProfile, PROFILES, profilesIn } from '../../members/index.ts';
@@ -64,7 +64,7 @@ export interface Target extends ChosenVolumes {
   readonly inPlace: boolean;
   readonly profile: DataProfile | undefined;
   /** Undefined if the backup has only volumes. */
-  readonly commands: BackupProfile | undefined;
+  readonly commands: OwnBackup | undefined;
   /** All but the StatefulSet and the claims, without a namespace. */
   readonly objects: readonly KubeObject[];
   readonly peers: readonly KubeObject[];
@@ -84,7 +84,7 @@ export interface Target extends ChosenVolumes {
 
 export interface DatabaseTarget extends Target {
   readonly profile: DataProfile;
-  readonly commands: BackupProfile;
+  readonly commands: OwnBackup;
 }
 
 async function profileIn(
@@ -99,6 +99,13 @@ async function profileIn(
     ...PROFILES,
   ].find((each) => each.name === name);
   return named && { ...named, connection: policySpec(saved.find(({ kind }) => kind === 'DataPolicy')).connection };
+}
+
+/** The kind of the database's own backup that this one was taken with. */
+function commandsFor({ spec, status }: Backup, profile: DataProfile | undefined): OwnBackup | undefined {
+  if (spec.method !== undefined) return undefined;
+  if (status.files !== undefined) return profile?.clusterBackup;
+  return spec.physical ? profile?.physicalBackup : profile?.backup;
 }
 
 /** @throws OperationError */
@@ -179,7 +186,7 @@ export async function targetOf(
   const { volumeLayout = test ? 'disk' : undefined } = choices;
   if (volumeLayout !== undefined && !inPlace) saved = withLayout(saved, volumeLayout);
   const profile = await profileIn(context, saved, spec.profile);
-  const commands = spec.method === undefined ? profile?.backup : undefined;
+  const commands = commandsFor(backup, profile);
   const canRestore = commands !== undefined && (!withLog || (commands.log && commands.recover));
   if (spec.method === undefined && !canRestore)
     throw new OperationError(
@@ -239,7 +246,8 @@ export async function targetOf(
   });
   const templates = (set.spec.volumeClaimTemplates ?? []).map((each) => each.metadata?.name);
   const shared = status.inventory?.locations?.find(({ volume }) => !templates.includes(volume));
-  if (shared !== undefined && profile !== undefined && loadedMembers(set, profile, test).length > 1)
+  const loadsFiles = !isClusterBackup(commands) || commands.driver.load !== undefined;
+  if (shared !== undefined && loadsFiles && loadedMembers(set, commands, test).length > 1)
     throw new OperationError(
       `every member must be loaded before it starts, and ${shared.path} is not on a volumeClaimTemplate. Add one named ${shared.volume} to manifests.yaml, or set replicas to 1 there`,
     );

@@ -1,5 +1,5 @@
 // Whether a backup is of the same source as an older one, and can restore all that the older one could.
-import type { Backup, SavedVolume } from '../format.ts';
+import { type Backup, type SavedVolume, sourceBytesOf } from '../format.ts';
 
 /** Why a backup does not replace an older one. */
 export interface Change {
@@ -33,7 +33,7 @@ function claimChange(newer: Backup, older: Backup, claim: string): Change | unde
     : { reason: 'OtherClaim', message: `claim ${claim} was replaced` };
 }
 
-/** Detects a different database by its ID. Without an ID, a replaced claim on either backup's member is a change. */
+/** Detects a different database by its ID. Without an ID, a replaced claim on a member that was copied is a change. */
 function identityChange(newer: Backup, older: Backup): Change | undefined {
   const [now, before] = [identityOf(newer), identityOf(older)];
   if (now !== undefined && before !== undefined)
@@ -41,6 +41,7 @@ function identityChange(newer: Backup, older: Backup): Change | undefined {
       ? undefined
       : { reason: 'OtherDatabase', message: `the database's ID changed from ${before} to ${now}` };
   const isOfOtherMember = (claim: string): boolean =>
+    older.status.files === undefined &&
     claim.replace(/\d+$/, '').endsWith(`-${older.spec.statefulSet}-`) &&
     ![newer, older].some(({ spec }) => claim.endsWith(`-${spec.member}`));
   const claims = Object.keys({ ...uidsOf(newer), ...uidsOf(older) }).filter((claim) => !isOfOtherMember(claim));
@@ -51,8 +52,7 @@ function identityChange(newer: Backup, older: Backup): Change | undefined {
 function sizeChange(newer: Backup, older: Backup): Change | undefined {
   const what = `database ${older.spec.statefulSet}`;
   const [now, before] = [newer.status.contents?.total, older.status.contents?.total];
-  const bytes = ({ status }: Backup): number =>
-    (status.source ?? status).bytes + (status.databaseFiles?.fileBytes ?? 0);
+  const bytes = (backup: Backup): number => sourceBytesOf(backup) + (backup.status.databaseFiles?.fileBytes ?? 0);
   const unread = ({ status }: Backup): number => status.contents?.unreadCount ?? 0;
   if (unread(newer) > unread(older)) return unknown(`${what} could not read some of its tables for the new backup`);
   if (before === undefined) return shrinkage(what, 'bytes', bytes(newer), bytes(older));

@@ -1,0 +1,46 @@
+import { type Context, unlessCancelled } from '../base/context.ts';
+import type { StatefulSet } from '../base/observed.ts';
+import type { ClusterAccess } from '../databases/cluster-backup.ts';
+import { credentialsIn, type DataProfile, memberTransport, queryDatabase } from '../members/index.ts';
+import { type DatabaseAccess, openSession } from '../members/session.ts';
+import { podsIn } from './pods/claims.ts';
+import { until } from './pods/wait.ts';
+import { memberOf } from './transfer/member.ts';
+import { runningPods } from './workload.ts';
+
+/** A backup can wait longer for a busy member than a rollout gate does. */
+const ANSWER_MS = 20_000;
+
+/** The set with the pods that are running now. */
+export async function databaseAccess(
+  context: Context,
+  set: StatefulSet,
+  profile: DataProfile,
+): Promise<DatabaseAccess> {
+  const { client, clock } = context;
+  const { namespace = '' } = set.metadata;
+  return {
+    sets: [{ set, pods: runningPods(set, await podsIn(context, namespace)) }],
+    profile,
+    transport: memberTransport(client, clock, ANSWER_MS),
+    credentials: () => credentialsIn(client, namespace, profile.connection ?? {}),
+  };
+}
+
+export function clusterAccess(context: Context, set: StatefulSet, profile: DataProfile): ClusterAccess {
+  const { clock, signal, warn } = context;
+  const current = (): Promise<DatabaseAccess> => databaseAccess(context, set, profile);
+  return {
+    set,
+    warn,
+    session: async () => openSession(await current(), 'action'),
+    facts: async () =>
+      unlessCancelled(
+        signal,
+        queryDatabase(await current(), () => clock.now()),
+      ),
+    text: (member, command, values) => memberOf(context, set, profile, member).text(command, values),
+    until: (what, isDone, withinMs) => until(context, what, isDone, withinMs),
+    progress: (reason) => context.report({ kind: 'waiting', reason }),
+  };
+}

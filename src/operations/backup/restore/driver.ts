@@ -1,0 +1,70 @@
+// Connects a profile's backup driver to a running restore.
+import { json } from 'node:stream/consumers';
+import { OperationError } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { isClusterBackup, type LoadAccess, type RestoreAccess } from '../../databases/cluster-backup.ts';
+import { clusterAccess } from '../cluster-access.ts';
+import { driverFile } from '../description.ts';
+import { type Member, memberOf, type Values } from '../transfer/member.ts';
+import { isDeployment, resourceOf } from '../workload.ts';
+import { inputFor } from './input.ts';
+import type { DatabaseRun, Run } from './run.ts';
+import { loadedMembers } from './storage.ts';
+
+const indexOf = ({ stored }: Run): Promise<unknown> => json(stored.data());
+
+async function feed(
+  { context, stored }: Run,
+  name: string,
+  member: Member,
+  command: readonly string[],
+  values: Values,
+) {
+  const file = stored.backup.status.files?.find((each) => each.file === driverFile(name));
+  if (file === undefined) throw new OperationError(`${stored.address} has no file ${driverFile(name)}`);
+  await member.run(command, values, await inputFor(context, member, stored, file));
+}
+
+const commonOf = async (run: Run, members: readonly string[]) => ({
+  members,
+  index: await indexOf(run),
+  isTest: run.target.test,
+  token: run.journal.state.token,
+});
+
+/** @throws OperationError if the driver cannot restore the backup into this set */
+export async function checkFit(run: Run): Promise<void> {
+  const { commands, set } = run.target;
+  const why = isClusterBackup(commands) && commands.driver.whyUnfit?.(await indexOf(run), set);
+  if (why) throw new OperationError(why);
+}
+
+interface Loading {
+  readonly loader: Member;
+  readonly member: string;
+  readonly members: readonly string[];
+  readonly values: Values;
+}
+
+export async function loadAccess(run: Run, { loader, member, members, values }: Loading): Promise<LoadAccess<unknown>> {
+  return {
+    ...(await commonOf(run, members)),
+    member,
+    text: (command, more) => loader.text(command, { ...values, ...more }),
+    feed: (file, command, more) => feed(run, file, loader, command, { ...values, ...more }),
+  };
+}
+
+export async function restoreAccess(run: DatabaseRun): Promise<RestoreAccess<unknown>> {
+  const { context, target, found } = run;
+  const { namespace, profile } = target;
+  // Read the live workload, because its pods are found by its UID.
+  const live = await context.client.get({ ...resourceOf(target.set), namespace }, target.set.metadata.name ?? '');
+  const set = live as unknown as StatefulSet;
+  const members = isDeployment(target.set) ? [found.member!] : loadedMembers(target.set, target.commands, target.test);
+  return {
+    ...clusterAccess(context, set, profile),
+    ...(await commonOf(run, members)),
+    feed: (file, pod, command, values = {}) => feed(run, file, memberOf(context, set, profile, pod), command, values),
+  };
+}

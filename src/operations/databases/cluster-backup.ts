@@ -1,0 +1,110 @@
+// The backup of a database that has no single leader to copy, or that is restored through its running servers.
+import type { SetDataFacts } from '../base/member-facts.ts';
+import type { StatefulSet } from '../base/observed.ts';
+import type { BackupProfile, Command } from './backup-profile.ts';
+import type { Session } from './driver.ts';
+
+/** Replaces arguments such as `{name}`. */
+type Values = Readonly<Record<string, string | number>>;
+
+/** What `count` prints for one object, as in docs/backup-profiles.md: `NAME [COUNT [AT-LEAST [exact|unread [CHECKSUM]]]]`. */
+export type CountRow = readonly string[];
+
+/** Access to the running members. Unlike those of a `Session`, its commands have no time limit. */
+export interface ClusterAccess {
+  readonly set: StatefulSet;
+  /** A session with the pods that are running now, for the profile's own client. */
+  session(): Promise<Session>;
+  /** Queries the members now. */
+  facts(): Promise<SetDataFacts>;
+  /** Runs a command in a member, and returns its output of up to 64 MiB. */
+  text(member: string, command: Command, values?: Values): Promise<string>;
+  /** Calls `isDone` until it returns true, also after an error. Rejects after `withinMs`, or when the operation is cancelled. */
+  until(what: string, isDone: () => Promise<boolean>, withinMs: number): Promise<void>;
+  progress(text: string): void;
+  warn(text: string): void;
+}
+
+export interface SaveAccess extends ClusterAccess {
+  /** The name of the backup, for snapshots and other temporary objects. */
+  readonly name: string;
+  /** What the members reported just before. */
+  readonly data: SetDataFacts;
+  /** `counts` is false with `--no-counts`. `checksums`: they are wanted even where they are costly. */
+  readonly wants: { readonly counts: boolean; readonly checksums: boolean };
+  /** Stores what a command prints. The file name has only letters, digits, dots and hyphens, and is not encrypted. */
+  save(file: string, member: string, command: Command, values?: Values): Promise<void>;
+  /** Registers a clean-up that runs after `save`, even if the backup fails or is cancelled. The last one runs first. */
+  defer(what: string, cleanUp: (access: ClusterAccess) => Promise<unknown>): void;
+}
+
+export interface Saved<Index> {
+  /** What a restore needs besides the files. It is stored as JSON, so every later release must be able to read it. */
+  readonly index: Index;
+  /** A member that answered. The survey runs there. */
+  readonly member: string;
+  /** One sentence for the report: what is consistent with what. */
+  readonly guarantee: string;
+  /** False if some data was read while it could change. */
+  readonly isConsistent: boolean;
+  /** What the source held. Omit it only if counts are not wanted. */
+  readonly counts?: readonly CountRow[] | undefined;
+  /** What the backup leaves out. With `altered`, a restore changes or drops that data, and the backup is never verified. */
+  readonly missing?: readonly { readonly name: string; readonly reason: string; readonly altered?: true }[];
+}
+
+interface Restoring<Index> {
+  readonly index: Index;
+  readonly isTest: boolean;
+  /** Identifies the restore, and stays the same when it resumes. */
+  readonly token: string;
+  /** The pod names of the restored set, in order. They may differ from the source's in name and number. */
+  readonly members: readonly string[];
+}
+
+/** One member's new volumes, in a pod that has the database's image and runs no server. */
+export interface LoadAccess<Index> extends Restoring<Index> {
+  readonly member: string;
+  /** These commands also get `{locations}` and `{host}`. */
+  text(command: Command, values?: Values): Promise<string>;
+  /** Sends a stored file to a command. */
+  feed(file: string, command: Command, values?: Values): Promise<void>;
+}
+
+export interface RestoreAccess<Index> extends ClusterAccess, Restoring<Index> {
+  /** Sends a stored file to a command in a member. */
+  feed(file: string, member: string, command: Command, values?: Values): Promise<void>;
+}
+
+export interface BackupDriver<Index = unknown> {
+  /** Rejects with the reason unless the members prove that the backup has every acknowledged write, or `missing` says otherwise. */
+  save(access: SaveAccess): Promise<Saved<Index>>;
+  /** Why this set cannot take the backup, for example because it has too few members. Called before anything is created. */
+  whyUnfit?(index: Index, set: StatefulSet): string | null;
+  /** Runs for each member before any starts. */
+  load?(access: LoadAccess<Index>): Promise<void>;
+  /** True if members may become Ready only after `restore`. It then starts as soon as their containers run. */
+  readonly restoresUnready?: boolean;
+  /**
+   * Runs once all members have started, and returns when the database serves the data. It runs again after an interruption, when
+   * clients may have written. Before it writes, it must prove that the members have not joined another cluster, such as the source.
+   */
+  restore(access: RestoreAccess<Index>): Promise<void>;
+  /** Reads all data of the restored database. `checksums`: the source recorded some. */
+  count(access: RestoreAccess<Index>, checksums: boolean): Promise<readonly CountRow[]>;
+}
+
+/** For built-in profiles only. Its backups have format 4, and every member starts in a restore or restore test. */
+export interface ClusterBackup
+  extends Omit<BackupProfile, 'save' | 'load' | 'read' | 'count' | 'files' | 'loadsEveryMember'> {
+  readonly survey: Command;
+  readonly driver: BackupDriver;
+  /** True if its files may lack what it has in memory. A restore in place then backs up the running database first. */
+  readonly isInMemory?: boolean;
+}
+
+/** A backup by the database's own mechanism, as opposed to a copy of its claims. */
+export type OwnBackup = BackupProfile | ClusterBackup;
+
+export const isClusterBackup = (backup: OwnBackup | undefined): backup is ClusterBackup =>
+  backup !== undefined && 'driver' in backup;
