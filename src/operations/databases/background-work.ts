@@ -4,9 +4,9 @@ import postgresqlTarget from './postgresql/target.sh?raw' with { type: 'text' };
 import { ROWS, shell } from './shell/script.ts';
 
 interface Quiet {
-  /** Replaced in its commands, variables and configuration. */
+  /** Replacements to apply to the restored set's commands, variables and configuration. */
   readonly rewrite: NonNullable<BackupProfile['rewrite']>;
-  /** For an option whose values are separate arguments. */
+  /** Edits an option whose values are separate arguments. */
   readonly editArguments?: (words: readonly string[]) => readonly string[];
   /** Runs on the restored files, before the server starts. */
   readonly command?: readonly string[];
@@ -18,7 +18,10 @@ const onFiles = (...scripts: readonly string[]): readonly string[] =>
 /** A literal, or a reference to a variable. */
 const VALUE = String.raw`(?:\$\([^()]*\)|\$\{[^{}]*\}|\$?[\w.-]+)`;
 
-/** Every restore turns off archiving and standby mode. These stop subscriptions, pg_cron and TimescaleDB's jobs. */
+/**
+ * Every restore turns off archiving and standby mode. Setting these to 0 also stops subscriptions, pg_cron and
+ * TimescaleDB's jobs.
+ */
 const WORKERS = ['max_logical_replication_workers', 'cron.launch_active_jobs', 'timescaledb.max_background_workers'];
 const postgresql: Quiet = {
   // The command line takes precedence over postgresql.auto.conf.
@@ -29,7 +32,7 @@ const postgresql: Quiet = {
   ),
 };
 
-/** A loaded dump has no replication source. */
+/** A loaded dump has no replication source, so replication need not be turned off. */
 const mariadb: Quiet = {
   rewrite: [
     { match: String.raw`((?:^[ \t]*|--)(?:loose[_-])?event[_-]scheduler)(?: *= *(["']?)${VALUE}\2)?`, to: '$1=OFF' },
@@ -54,7 +57,7 @@ const redis: Quiet = {
   },
 };
 
-/** By the name of a profile. MongoDB and etcd are restored as new clusters, and schedule nothing. */
+/** Keyed by profile name. MongoDB and etcd are restored as new clusters, and schedule nothing. */
 export const QUIET: ReadonlyMap<string | undefined, Quiet> = new Map(
   Object.entries({ postgresql, patroni: postgresql, mariadb, mysql, 'mysql-group-replication': mysql, redis }),
 );

@@ -3,15 +3,18 @@ export type Command = readonly string[];
 
 /** A backup whose files restic copies straight from the volumes. */
 export interface FileBackup {
-  /** Enters backup mode and prints `started`. After a line on stdin, leaves it and prints `stopped STATE`. Ends with its stdin. */
+  /**
+   * Enters backup mode and prints `started`. After reading a line from stdin, leaves backup mode and prints `stopped
+   * STATE`. Exits when stdin closes.
+   */
   readonly hold: Command;
-  /** Prints what `load` needs besides the files, given that `{state}`. */
+  /** Prints what `load` needs besides the files. `{state}` is the STATE that `hold` printed. */
   readonly rest: Command;
   /** The survey's locations that `rest` covers. */
   readonly exceptRoles: readonly string[];
-  /** By role: what is not copied from the top of that location. */
+  /** The top-level entries to skip in each location, keyed by the location's role. */
   readonly exclude: Readonly<Record<string, readonly string[]>>;
-  /** Patterns for names at any depth. */
+  /** Patterns for file names to skip at any depth. */
   readonly excludeNames: readonly string[];
 }
 
@@ -21,7 +24,7 @@ export interface BackupProfile {
   readonly survey?: Command;
   /** Prints the data. */
   readonly save: Command;
-  /** Replaces `save` where a mover reaches the store. */
+  /** Replaces `save` if a data mover can reach the backup store. */
   readonly files?: FileBackup;
   /** True if `save` prints values as they are stored, and `load` converts none. The backup's checksums then prove the values. */
   readonly verbatim?: boolean;
@@ -59,9 +62,9 @@ export interface BackupProfile {
     /** The setting that controls how much log a member retains. */
     readonly keptBy?: string;
   };
-  /** Replaced in the commands, variables and configuration of a restored set. */
+  /** Replacements to apply to the commands, variables and configuration of a restored set. */
   readonly rewrite?: readonly { readonly match: string; readonly to: string }[];
-  /** Patterns in those that show that a restored set would connect to its source. */
+  /** If one of these patterns matches a restored set's settings, the set would connect to its source. */
   readonly shares?: readonly { readonly match: string; readonly says: string }[];
   /** The variable that names the namespace in which a member looks for its peers. */
   readonly namespaceVariable?: string;

@@ -30,7 +30,7 @@ export interface SaveAccess extends ClusterAccess {
   readonly name: string;
   /** What the members reported just before. */
   readonly data: SetDataFacts;
-  /** `counts` is false with `--no-counts`. `checksums`: they are wanted even where they are costly. */
+  /** `counts` is false with `--no-counts`. `checksums` is true if checksums are wanted even where they are costly. */
   readonly wants: { readonly counts: boolean; readonly checksums: boolean };
   /** Stores what a command prints. The file name has only letters, digits, dots and hyphens, and is not encrypted. */
   save(file: string, member: string, command: Command, values?: Values): Promise<void>;
@@ -90,7 +90,7 @@ export interface BackupDriver<Index = unknown> {
    * clients may have written. Before it writes, it must prove that the members have not joined another cluster, such as the source.
    */
   restore(access: RestoreAccess<Index>): Promise<void>;
-  /** Reads all data of the restored database. `checksums`: the source recorded some. */
+  /** Reads all data of the restored database. `checksums` is true if the backup recorded checksums. */
   count(access: RestoreAccess<Index>, checksums: boolean): Promise<readonly CountRow[]>;
 }
 

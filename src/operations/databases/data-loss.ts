@@ -27,7 +27,7 @@ export interface DataLoss extends Directory {
 /** Bitnami's images keep the data of every database here. */
 const BITNAMI = '/bitnami';
 
-/** The directory that the members report, where they were queried, takes the place of what the manifest implies. */
+/** If the members were queried, the directory that they report overrides the directory that the manifest implies. */
 function directoriesIn(database: Database, container: Container, set: StatefulSet, world: World): readonly Directory[] {
   const derived = directoriesOf(database, container, set, world);
   const path = reportsOf(set, world)?.members.find(({ directory }) => directory?.startsWith('/'))?.directory;

@@ -28,7 +28,7 @@ export interface Database {
   readonly replicationSettings?: RegExp;
   /** It has nothing to flush at shutdown. */
   readonly stopsQuickly?: true;
-  /** It answers probes during crash recovery, or has none. */
+  /** The server answers probes during crash recovery, or needs no crash recovery. */
   readonly respondsDuringRecovery?: true;
   /** Probe commands and paths that succeed only with a quorum. */
   readonly quorumProbes?: RegExp;

@@ -14,7 +14,7 @@ export interface Directory {
   readonly holds: 'data' | 'log';
   /** Absolute, though later segments may contain `$` references. Undefined if a setting's value is not known. */
   readonly path: string | undefined;
-  /** What may put it elsewhere. */
+  /** Why the directory may be somewhere other than `path`. */
   readonly caveat: Caveat | undefined;
   /** No setting was found for it, so the path is the image's default. */
   readonly isDefault?: true;

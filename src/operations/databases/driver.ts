@@ -31,7 +31,7 @@ interface ExecOptions {
 
 /** Access to the members of one database, for one observation or one step of an action. */
 export interface Session {
-  /** Of all StatefulSets of the database, in ordinal order within each. */
+  /** The running members of all the database's StatefulSets, in ordinal order within each set. */
   readonly members: readonly Peer[];
   /** The names of members that should exist but have no running pod. */
   readonly absent: readonly string[];
@@ -53,7 +53,7 @@ export interface Session {
   pause(): Promise<void>;
 }
 
-/** Null: the fact does not apply to this member, as an identity to an arbiter. */
+/** Null means that the fact does not apply to this member. For example, an arbiter has no identity. */
 type SafetyReport = { readonly [Name in SafetyFact]?: SafetyValues[Name] | Unknown | null };
 
 /** What is known about one member. An omitted fact is unknown. */

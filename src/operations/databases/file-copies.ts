@@ -2,7 +2,7 @@ import type { StatefulSet } from '../base/observed.ts';
 import { databaseOf } from './identify.ts';
 import { type DataProfile, ownBackupOf } from './profile.ts';
 
-/** When a copy of a database's files is a backup, by its own manual. */
+/** The conditions under which a copy of a database's files is a valid backup, according to the database's manual. */
 export interface FileCopyRule {
   /** `stopped`: while no member runs. `atomic`: also from a snapshot of a member's only claim. */
   readonly needs: 'never' | 'stopped' | 'atomic';
@@ -16,7 +16,7 @@ const SEARCH: FileCopyRule = {
   instead: 'Use its snapshot API, with a snapshot repository',
 };
 
-/** By the name of a profile, or else of a database. */
+/** Keyed by profile name, with the database name as a fallback. */
 const RULES: Readonly<Record<string, FileCopyRule>> = {
   elasticsearch: SEARCH,
   opensearch: SEARCH,
@@ -39,7 +39,7 @@ const RULES: Readonly<Record<string, FileCopyRule>> = {
   'redis-cluster': { needs: 'atomic', because: 'an AOF rewrite replaces several files during the copy' },
 };
 
-/** Databases whose members store the addresses of their peers, besides all that vote. */
+/** Databases whose members store the addresses of their peers, in addition to all quorum-based databases. */
 const STORES_PEERS = ['kafka', 'rabbitmq', 'cassandra', 'redis-cluster', 'redis-sentinel', 'patroni'];
 
 function namesOf(set: StatefulSet, profile: DataProfile | undefined): readonly string[] {

@@ -101,7 +101,10 @@ export interface DataProfile {
   readonly whyUnreadable?: (report: MemberFacts, before: Container, after: Container) => Reason | null;
   /** Built-in profiles only: why a member would discard data that it has loaded, if it started in this container. */
   readonly whyDiscarded?: (report: MemberFacts, next: Container) => Reason | null;
-  /** Built-in profiles only: of those with the same images, the first that matches is used. Default: it matches. */
+  /**
+   * Built-in profiles only: chooses among profiles that list the same images. The first match is used. A profile
+   * without this function always matches.
+   */
   readonly matches?: (container: Container, set: StatefulSet) => boolean;
   /** Built-in profiles only: runs beside `observe`, and names the profile to use instead, if any. It must not reject. */
   readonly detect?: (session: Session) => Promise<string | undefined>;

@@ -51,7 +51,7 @@ export function partnersOf(set: StatefulSet, world: World): readonly StatefulSet
   );
 }
 
-/** Of a StatefulSet and its partners, those whose members vote. */
+/** The StatefulSets whose members vote, among this set and its partners. */
 export const votingSets = (set: StatefulSet, world: World): readonly StatefulSet[] =>
   [set, ...partnersOf(set, world)].filter((each) => roleOf(each, world)?.votes === true);
 

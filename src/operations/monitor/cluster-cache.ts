@@ -13,7 +13,7 @@ import { WatchedList } from './watched-list.ts';
 const PROBE_EVERY_MS = 5000;
 const PROBE_TIMEOUT_MS = 10_000;
 
-/** They are listed before the others, because rows can be shown from them alone. */
+/** These lists are loaded first, because they are enough to show the rows. */
 const FIRST: readonly ListName[] = ['statefulSets', 'pods'];
 
 interface CacheHandlers {

@@ -34,7 +34,7 @@ function changesOf(pod: Pod, now: MemberInterval['state']): readonly Change[] {
   });
 }
 
-/** Events prove that an earlier pod of the same name existed from the first of them to the last, and no more. */
+/** Events prove only that an earlier pod with the same name existed between its first and last event. */
 function earlierPods({ name, pod }: MemberNow, events: readonly Event[]): readonly MemberInterval[] {
   const found = new Map<string, MemberInterval>();
   for (const event of events) {

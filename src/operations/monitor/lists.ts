@@ -30,7 +30,7 @@ const bySubject = ({ involvedObject: { kind, namespace = '', name = '' } }: Kube
 interface Kind extends Omit<ListSpec, 'target'> {
   readonly resource: ResourceId;
   readonly clusterWide?: boolean;
-  /** Its absence or refusal is no gap in a diagnosis. */
+  /** True if a diagnosis is complete even when this list is missing or forbidden. */
   readonly optional?: boolean;
 }
 

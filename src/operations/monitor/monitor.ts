@@ -54,7 +54,7 @@ export class Monitor {
       },
       onReplaced: () => {
         this.#namespaces = undefined;
-        // Once for the first rows, and once more when the other lists have arrived.
+        // Rebuild all rows twice: when the first lists arrive, and again when all lists have arrived.
         if (cache.isComplete || !table.hasRows) table.touchAll();
       },
     });

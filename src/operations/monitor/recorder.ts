@@ -10,17 +10,23 @@ import type { Recording } from './recording.ts';
 import type { SetState } from './set-state.ts';
 import type { Note } from './types.ts';
 
-/** `pod/NAME`. The other series are `leader/NAME` (true), `lag/NAME`, `replicas`, `unit` and `note/ID`. */
+/**
+ * A sample of the series `pod/NAME`. The other series are `leader/NAME` (true), `lag/NAME`, `replicas`, `unit` and
+ * `note/ID`.
+ */
 export interface PodSample {
   readonly state: MemberState | 'unknown';
   readonly node: string;
   readonly uid: string;
   readonly revision: string;
-  /** By its Ready condition. It outlives the pod, so that the time before the recording can still be inferred. */
+  /**
+   * When the pod became Ready, according to its condition. The sample outlives the pod, so the time before the
+   * recording can still be inferred.
+   */
   readonly readySinceMs?: number;
 }
 
-/** A policy refreshes a lag that persists once a minute. */
+/** While a member lags, its policy refreshes the reported lag once a minute. */
 const LAG_VALID_MS = 90_000;
 const MAX_MESSAGE = 600;
 const POLICY_WARNINGS = /^(Failover|.*Failed|.*Overridden|ActionBlocked)$/;
@@ -42,7 +48,7 @@ export function noteOfEvent(event: Event, { world }: SetState): Note {
   return { atMs, source: 'event', warning: event.type === 'Warning', reason, subject, message: text, count };
 }
 
-/** By an ID that stays the same. The policy keeps only its last 30 entries. */
+/** The policy's timeline entries, each with a stable ID. The policy itself keeps only the last 30. */
 function policyNotes({ policy, world }: SetState): readonly (readonly [string, Note])[] {
   return (policy?.status?.timeline ?? []).flatMap(({ time, says, reason = '', subject = '', override }) => {
     const atMs = parseTime(time);
@@ -56,7 +62,10 @@ function policyNotes({ policy, world }: SetState): readonly (readonly [string, N
 /** Two significant digits are enough for a picture, and most changes of a lag then need no sample. */
 const rounded = (lag: number): number => Number(lag.toPrecision(2));
 
-/** Records a set, or with `state` undefined that it is gone. Of events it keeps only warnings: there are too many others. */
+/**
+ * Records a set's state, or its deletion if `state` is undefined. Only Warning events are kept, because there are too
+ * many others.
+ */
 export function recordSet(
   recording: Recording,
   key: string,

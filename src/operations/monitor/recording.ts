@@ -72,7 +72,7 @@ export class Recording {
     this.#pending.push(sampleLine(set, series, sample));
   }
 
-  /** Everything that happened until now has been recorded. */
+  /** Marks the time up to now as fully recorded. */
   cover(nowMs: number): void {
     const last = this.#covered.at(-1);
     if (last !== undefined && nowMs < last.toMs) return;
@@ -110,7 +110,10 @@ export class Recording {
     this.#covered.push(period);
   }
 
-  /** A crash can leave half a line at the end. Its samples come before the period that they belong to, so nothing false remains. */
+  /**
+   * A crash can leave half a line at the end. Samples are written before the period that covers them, so the remaining
+   * lines are still correct.
+   */
   #load(line: string): void {
     let entry: unknown;
     try {
@@ -136,7 +139,8 @@ export class Recording {
       lines.push(...this.#covered.map(coverLine));
       const fits = bytesOf(lines) <= this.#maxBytes / 2;
       if (!fits && keepMs > 0) continue;
-      // The present alone is too large. Periods without their samples would be misread, so the store gets no header.
+      // If even the current values do not fit, nothing is stored, not even the header: periods without their samples
+      // would be misread.
       const kept = fits ? lines : [];
       this.#bytes = bytesOf(kept);
       this.#store?.replace(kept);

@@ -27,7 +27,7 @@ import type { VolumeFill } from './volume-fill.ts';
 export interface Sources {
   readonly cache: ClusterCache;
   readonly fill: VolumeFill;
-  /** By the key of a set that is open. */
+  /** The members' answers for each set that is open in a view, keyed by set. */
   readonly answers: Polled<SetDataFacts | undefined>;
 }
 
@@ -35,7 +35,7 @@ export interface MemberNow extends Member {
   readonly state: MemberState | 'unknown';
   readonly revision: string | undefined;
   readonly claims: readonly PersistentVolumeClaim[];
-  /** Only if it is about the process that runs now. */
+  /** Present only if the report describes the process that is running now. */
   readonly report: MemberReport | undefined;
 }
 
@@ -46,7 +46,7 @@ export interface SetState {
   /** Has only the set and its pods. */
   readonly world: World;
   readonly policy: DataPolicy | undefined;
-  /** Ascending, with the pods that are being scaled away. */
+  /** In ordinal order, including pods that a scale-down is removing. */
   readonly members: readonly MemberNow[];
   readonly reports: Reports | undefined;
 }

@@ -154,7 +154,8 @@ export class SetTable {
     }
     const row = rowOf(state, this.#sources);
     const before = this.#entries.get(key)?.row;
-    // Until the next diagnosis the last one stands, but a set whose members have changed is not called fine.
+    // The previous diagnosis applies until the next one, except that a set whose members have changed no longer counts
+    // as healthy.
     const stands = before !== undefined && (before.cause !== undefined || deepEqual(before.cells, row.cells));
     const diagnosis: Diagnosis = stands ? { health: before.health, cause: before.cause } : { health: 'unknown' };
     const entry = { row: { ...row, ...diagnosis }, dueMs: 0 };
@@ -163,7 +164,10 @@ export class SetTable {
     (isUrgent ? this.#urgent : this.#routine).add(key);
   }
 
-  /** The checks remember a World for as long as its StatefulSet objects live, so it gets copies and not those of the cache. */
+  /**
+   * The checks remember a World for as long as its StatefulSet objects live, so the World gets copies instead of the
+   * cached objects.
+   */
   #worldOf(namespace: string): World {
     const observed = observedIn([namespace], this.#sources);
     return new World(

@@ -92,7 +92,7 @@ export interface Revision {
   readonly images: readonly string[];
   readonly pods: number;
   readonly isTarget: boolean;
-  /** From the revision before it. Values of environment variables are masked. */
+  /** The changes since the previous revision. Values of environment variables are masked. */
   readonly changes: readonly { readonly path: string; readonly before?: string; readonly after?: string }[];
 }
 
@@ -109,7 +109,7 @@ export interface Rollout {
     readonly revision?: string | undefined;
   }[];
   readonly partition?: number | undefined;
-  /** Of the member whose step is `next`. */
+  /** The gates of the member whose step is `next`. */
   readonly gates: readonly Gate[];
   /** The newest first. */
   readonly revisions: readonly Revision[];
@@ -130,7 +130,7 @@ export interface TopologyNode {
   readonly more: number;
 }
 
-/** What a set would be left with. `onlyCopy`: all of its members are there. */
+/** What a set would have left after losing a node or zone. `onlyCopy` means that all its members are in that node or zone. */
 export interface Impact extends SetName {
   readonly members: readonly string[];
   readonly leaders: readonly string[];
@@ -152,7 +152,7 @@ export interface Topology {
   readonly unplaced: readonly PlacedMember[];
   readonly moreNodes: number;
   readonly moreSets: number;
-  /** Of losing the selected node or zone, worst first. */
+  /** The impact of losing the selected node or zone, worst first. */
   readonly impact?: readonly Impact[] | undefined;
 }
 
@@ -189,7 +189,7 @@ export interface RestoreRecord {
 
 export interface SetBackups extends SetName {
   readonly summary: BackupSummary;
-  /** Both the newest first. */
+  /** Backups and restores are both sorted newest first. */
   readonly backups: readonly BackupRecord[];
   readonly restores: readonly RestoreRecord[];
   readonly schedules: readonly {

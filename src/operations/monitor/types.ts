@@ -64,7 +64,7 @@ export interface SetRow extends SetName {
   readonly leaders?: readonly string[] | undefined;
   /** Two members claim to lead the same data. */
   readonly splitBrain: boolean;
-  /** The latest one within an hour. */
+  /** The most recent failover within the last hour. */
   readonly failover?: { readonly atMs: number; readonly from: string; readonly to: string } | undefined;
   readonly claims: number;
   /** The fullest of the claims that were measured. */
@@ -80,7 +80,7 @@ export interface NodeAlert {
 }
 
 export interface SetsView {
-  /** Of the sets that match the filters. */
+  /** How many of the sets that match the filters are in each state. */
   readonly counts: Readonly<Record<Health, number>>;
   readonly total: number;
   readonly page: number;
@@ -147,7 +147,7 @@ export interface ViewResult<Name extends ViewName = ViewName> {
   readonly status: MonitorStatus;
   /** The namespaces that have StatefulSets. */
   readonly namespaces: readonly string[];
-  /** If the query names a StatefulSet. */
+  /** Present if the query names a StatefulSet. */
   readonly set?: SetRow | undefined;
   /** Absent while it is loading, and if there is an error. */
   readonly data?: Views[Name][1] | undefined;

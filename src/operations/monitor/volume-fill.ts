@@ -13,7 +13,7 @@ import { setsOfClaim, setsOnNode } from './affected.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 import type { Fill } from './types.ts';
 
-/** With these, the kubelets get at most 4 requests a second. A kubelet measures once a minute. */
+/** With these limits, the kubelets get at most 4 requests a second. A kubelet measures once a minute. */
 const EVERY_MS = 10_000;
 const NODES_PER_SECOND = 4;
 const MAX_PENDING = 8;

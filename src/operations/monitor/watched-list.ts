@@ -27,7 +27,7 @@ export interface ListSpec {
 interface ListHandlers {
   /** `other` is the previous version in an update. */
   onObject(object: KubeObject, other?: KubeObject): void;
-  /** The state has changed. `replaced`: so may have any object. */
+  /** Called when the list's state changes. If `replaced` is true, any object may have changed too. */
   onState(replaced: boolean): void;
 }
 

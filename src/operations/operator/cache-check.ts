@@ -22,7 +22,10 @@ interface CacheCheckOptions {
   readonly onStale: (reason: string) => void;
 }
 
-/** Names what a cache still lacks of an earlier read from the API server; undefined if it has caught up. */
+/**
+ * Compares a cache with an earlier read from the API server, and names what the cache is missing. Undefined if it has
+ * caught up.
+ */
 type Comparison = () => string | undefined;
 
 /** All that is kept of an object until the comparison. */
@@ -32,7 +35,7 @@ const versionOf = (object: KubeObject) => ({
   revision: revisionOf(object),
 });
 
-/** Rejects if a read takes too long. Each has its own limit, because their number grows with the policies. */
+/** Rejects if a read takes too long. The limit is per read, because the number of reads grows with the number of policies. */
 type Timely = <T>(read: Promise<T>) => Promise<T>;
 
 async function readLive({ client, informers }: CacheCheckOptions, timely: Timely): Promise<Comparison> {

@@ -9,7 +9,10 @@ const CONDITION = 'has-a-data-policy';
 /** CEL accepts expressions of 100,000 characters. */
 const MAX_LIST_LENGTH = 90_000;
 
-/** An eviction carries no labels, so no object selector can tell whether its pod has a policy. Names can. */
+/**
+ * An eviction carries no labels, so no object selector can tell whether its pod has a policy. Requests are matched by
+ * name instead.
+ */
 const POD_NAME = "(request.operation == 'DELETE' ? oldObject.metadata.name : request.name)";
 const SET_NAME = `(request.resource.resource == 'statefulsets' ? request.name : ${POD_NAME}.substring(0, ${POD_NAME}.lastIndexOf('-')))`;
 /** Cleanup must not depend on the operator: pods that have terminated, pods of deleted nodes, deleted namespaces and owners. */
@@ -19,7 +22,10 @@ const IS_CLEANUP = `request.userInfo.username in ${JSON.stringify(
   ),
 )} || (request.operation == 'DELETE' && has(oldObject.status.phase) && oldObject.status.phase in ['Failed', 'Succeeded'])`;
 
-/** `policies` are the `namespace/name` of StatefulSets that have one. With too many to list, their whole namespaces match. */
+/**
+ * `policies` are the `namespace/name` of StatefulSets that have a DataPolicy. If there are too many to list, the
+ * expression matches their whole namespaces.
+ */
 function isProtected(policies: readonly string[]): string {
   const names = JSON.stringify(policies.toSorted());
   const namespaces = JSON.stringify([...new Set(policies.map((key) => key.split('/')[0]))].sort());

@@ -7,7 +7,7 @@ const KEY = 'all';
 
 interface ResyncOptions {
   readonly clock: Clock;
-  /** Any event of these triggers a pass. The caller starts and stops them. */
+  /** Any event from these informers triggers a pass. The caller starts and stops them. */
   readonly informers: readonly Informer[];
   /** A pass also runs this often, in case a watch has stalled. */
   readonly everyMs: number;

@@ -59,7 +59,7 @@ export async function runOperator(options: OperatorOptions): Promise<void> {
     end = resolve;
     fail = reject;
   });
-  // It can reject before it is awaited.
+  // Prevent an unhandled rejection: the promise can reject before it is awaited.
   ended.catch(() => undefined);
   const onError = (key: string, error: unknown): void => {
     onProgress?.({ kind: 'warning', message: `${key}: ${(error as Error).message}` });

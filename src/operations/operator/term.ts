@@ -26,17 +26,17 @@ const RESYNC_MS = 60_000;
 
 interface TermOptions extends Omit<DataPoliciesOptions, 'informers'> {
   readonly client: Client & PodExec;
-  /** The operator's own. */
+  /** The operator's own namespace. */
   readonly namespace: string;
   readonly onError: (key: string, error: unknown) => void;
   readonly servesWebhook: boolean;
   readonly jobImage?: string | undefined;
   readonly jobPackage?: string | undefined;
-  /** The watches no longer deliver. */
+  /** Called when the watches have stopped delivering events. */
   readonly onStale: (reason: string) => void;
 }
 
-/** Starts what only the holder of the Lease runs, on new watches. */
+/** Starts the controllers that only the Lease holder runs, with fresh watches. */
 export function startTerm(options: TermOptions): Pick<DataPolicies, 'stop' | 'writeMetrics'> {
   const { client, clock, servesWebhook, onError, onStale } = options;
   const informers = new InformerFactory(compactSource(client), clock);

@@ -74,7 +74,7 @@ function validated(review: Review, url: string, callers: CallerTokens, options: 
   const decide = async (): Promise<object> => {
     if (!(await callers.accepts(url))) return retryLater(review, 'the operator could not authenticate this review');
     if (isProbe(review)) return replyTo(review, PROBE_DENIAL);
-    // Not from a cache: one whose watch has stalled would miss a new policy.
+    // Read the policy directly, because a cache with a stalled watch would miss a new policy.
     return (await readPolicyOf(options.client, namespace, set)) === null ? replyTo(review) : options.validate(review);
   };
   const seconds = Number(/[?&]timeout=(\d+)s/.exec(url)?.[1] ?? USUAL_TIMEOUT_SECONDS);
@@ -116,7 +116,7 @@ export async function serveWebhook(options: WebhookOptions): Promise<() => Promi
       ({ message }: Error) => response.writeHead(400, { 'content-type': 'text/plain' }).end(message),
     );
   });
-  // Before it listens, which makes it Ready.
+  // Register before listening, because the pod becomes Ready as soon as the server listens.
   const stopRegistration = await keepRegistered({
     ...options,
     useKeys: ({ certificate, key }) => server.setSecureContext({ cert: certificate, key }),

@@ -30,7 +30,8 @@ export const drain: Action = async (session, task) => {
   const progress: Step = { done: false, why: WHY.CassandraDecommissioning({ unsent: member.unsent ?? null }) };
   if (member.unsent != null || entryOf(member, member) === undefined) return progress;
 
-  // Streams that failed are resumed by the same command, and what they sent already takes up space.
+  // Running `decommission` again resumes failed streams. Capacity is checked only before the first attempt, because
+  // data that was already streamed takes up space on the other nodes.
   const why = whyOthersNeed(member, cluster) ?? (mode === 'NORMAL' ? whyIrreplaceable(member, cluster) : null);
   if (why !== null) return blocked(why);
   if (task.state !== REQUESTED) return { ...progress, state: REQUESTED };
@@ -60,12 +61,15 @@ export const cancelDrain: Action = async (session, task) => {
   return waiting;
 };
 
-/** The state names the last member that is done, so that an SSTable that the server does not own cannot hold the action. */
+/**
+ * The state names the last member that is done. Otherwise a stray SSTable, which the server never upgrades, would block
+ * the action forever.
+ */
 export const afterRollout: Action = async (session, { state = '' }) => {
   const pending = session.members.filter(({ name }) => name > state).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   for (const [index, peer] of pending.entries()) {
     if ((await sstableVersions(session, peer)).length <= 1) continue;
-    // The command interrupts running compactions, its own included.
+    // Starting an SSTable upgrade interrupts running compactions, including an earlier upgrade.
     const isRunning = /upgrade sstables/i.test(await nodetool(session, peer, 'compactionstats'));
     const isComplete = !isRunning && (await begin(session, peer, 'upgradesstables'));
     const why = WHY.CassandraUpgradingSSTables({ member: peer.name });

@@ -7,7 +7,7 @@ export interface Node {
   readonly version: string | null;
   /** It accepts CQL connections. */
   readonly listening: boolean;
-  /** In bytes, of the fullest data directory. */
+  /** The free bytes in the fullest data directory. */
   readonly free: number | null;
 }
 

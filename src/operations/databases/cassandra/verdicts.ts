@@ -21,7 +21,7 @@ export interface Cluster extends Description {
 export const entryOf = ({ address }: Node, { ring }: Member): Endpoint | undefined =>
   ring.find((each) => each.address === address);
 
-/** The other members that are in the ring. One that has left stops following it. */
+/** The other members that are in the ring. A member that has left no longer updates its view of the ring. */
 const peersOf = (member: Member | undefined, { members }: Cluster): readonly Member[] =>
   members.filter((each) => each !== member && entryOf(each, each) !== undefined);
 
@@ -68,8 +68,8 @@ export function whyOthersNeed(member: Member, cluster: Cluster): Reason | null {
 }
 
 /**
- * Why a member may still own tokens. One that does not respond is known by its host ID if there is one. Otherwise it owns none
- * only if the others account for the whole ring.
+ * Why a member may still own tokens. An unresponsive member is looked up by its host ID. Without an ID, it counts as
+ * owning no tokens only if the other members account for the whole ring.
  */
 export function whyItOwnsTokens(member: Member | undefined, cluster: Cluster, id?: string): Reason | null {
   const peers = peersOf(member, cluster);

@@ -8,7 +8,7 @@ import { identify, idOf, readState } from './survey.ts';
 import { quorumWithout, shardsOn, votesOf, whyNotLeave, whyStuck } from './verdicts.ts';
 
 const ENABLE = 'cluster.routing.allocation.enable';
-/** By ID, so that a later node of the same name is not left empty. */
+/** Nodes are excluded by ID, so that a later node with the same name still receives shards. */
 const EXCLUDE = 'cluster.routing.allocation.exclude._id';
 const VOTING = '_cluster/voting_config_exclusions';
 
@@ -74,7 +74,7 @@ async function undo(context: Context): Promise<Step> {
   const kept = without(state.exclusions, votes);
   if (kept.length === state.exclusions.length) return DONE;
   await request('DELETE', `${VOTING}?wait_for_removal=false`);
-  // An exclusion by name of a node that is absent has no ID, and no effect.
+  // Excluding an absent node by name yields the placeholder ID `_absent_`. Such an exclusion has no effect.
   const restorable = without(kept, ['_absent_']);
   if (restorable.length > 0) await excludeVotes(context, restorable);
   return changing(VOTING);
@@ -94,7 +94,7 @@ async function beforeStop(context: Context): Promise<Step> {
     return changes.enable === undefined
       ? storing({ ...changes, enable }, ENABLE)
       : set(context, enable.level, ENABLE, 'primaries');
-  // It only shortens the recovery: acknowledged writes are in the translog.
+  // The flush may fail, because it only shortens the recovery: acknowledged writes are in the translog.
   await request('POST', '_flush?filter_path=_shards.failed').catch(() => undefined);
   return DONE;
 }

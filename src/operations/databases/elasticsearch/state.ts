@@ -40,7 +40,7 @@ export interface ClusterState {
   readonly nodes: readonly ClusterNode[];
   /** The IDs in the committed voting configuration. */
   readonly voters: readonly string[];
-  /** The IDs that are excluded from it. */
+  /** The IDs that are excluded from voting. */
   readonly exclusions: readonly string[];
   readonly shards: readonly Shard[];
   readonly settings: Readonly<Record<Level, Readonly<Record<string, string | readonly string[] | undefined>>>>;

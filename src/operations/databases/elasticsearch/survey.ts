@@ -17,7 +17,7 @@ export const readState = (members: readonly Peer[], send: Send): Promise<{ state
 export const idOf = ({ name, pod }: Peer, report: Report | undefined, { nodes }: ClusterState): string | undefined =>
   report?.id ?? nodes.find((node) => node.name === name || node.address === pod.status?.podIP)?.id;
 
-/** `speaks`: this member reports what concerns the whole cluster. */
+/** `speaks` is true for the member that reports cluster-wide facts. */
 function reportOf(id: string, state: ClusterState, speaks: boolean): Report {
   const recovering = whyRecovering(id, state);
   const canVote = state.nodes.some((node) => node.id === id && node.canVote);

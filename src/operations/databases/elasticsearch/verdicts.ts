@@ -9,7 +9,10 @@ const named = ({ index, shard }: Shard) => ({ index, shard });
 export const hasJoined = (id: string | undefined, { nodes }: ClusterState): boolean =>
   nodes.some((node) => node.id === id);
 
-/** It is being restored, or will be shortly. A replica that no node may take stays unassigned, and waiting for it would not end. */
+/**
+ * Whether a shard copy is being restored, or will be shortly. A replica that no node may take stays unassigned, and
+ * waiting for it would not end.
+ */
 const isRecovering = ({ state, unassigned_info: info }: Copy): boolean =>
   state === 'INITIALIZING' ||
   (state === 'UNASSIGNED' &&
@@ -30,7 +33,7 @@ export function whyRecovering(id: string, { shards }: ClusterState): Reason | un
 export const whyUnhealthy = (id: string, state: ClusterState): Reason | undefined =>
   hasJoined(id, state) ? whyRecovering(id, state) : why.NodeNotJoined({});
 
-/** The voting nodes that would remain, if they would be no majority. */
+/** Counts the voters that would remain without this node. Undefined if they would still be a majority. */
 export function quorumWithout(id: string, state: ClusterState): { left: number; voters: number } | undefined {
   const left = state.voters.filter((voter) => voter !== id && hasJoined(voter, state)).length;
   return left * 2 > state.voters.length ? undefined : { left, voters: state.voters.length };
@@ -55,7 +58,7 @@ export function mayStop(id: string, state: ClusterState): DatabaseVerdict {
     whyRed(state);
   if (objection !== undefined) return unless(objection);
   const quorum = quorumWithout(id, state);
-  // Of two master-eligible nodes only one votes, and `beforeStop` moves that vote.
+  // In a cluster with two master-eligible nodes, only one votes, and `beforeStop` moves that vote.
   const hasSubstitute = state.nodes.some(
     (node) => node.canVote && ![...state.voters, ...state.exclusions].includes(node.id),
   );
@@ -80,14 +83,14 @@ export const soleCopiesOn = (id: string, state: ClusterState): SoleCopies =>
       .map(({ index, shard }) => `shard ${shard} of index ${index}`),
   );
 
-/** The votes that must go with a member. One that is not in the cluster may be any voter that is missing. */
+/** The voter IDs to remove along with a member. If the member is not in the cluster, it could be any of the missing voters. */
 export const votesOf = (id: string | undefined, state: ClusterState): readonly string[] =>
   state.voters.filter((voter) => (hasJoined(id, state) ? voter === id : !hasJoined(voter, state)));
 
 export function whyNotLeave(id: string | undefined, state: ClusterState): Reason | undefined {
   const shards = id === undefined ? 0 : shardsOn(id, state).length;
   if (shards > 0) return why.HoldsShards({ shards });
-  // Its volume may have the last copy.
+  // While the cluster is red, this member's volume may hold the last copy of a shard.
   const red = whyRed(state);
   if (red !== undefined) return red;
   const degraded = hasJoined(id, state) ? undefined : state.shards.find(({ copies }) => !copies.every(isActive));

@@ -56,7 +56,7 @@ export function flagsFor(member: Peer, { port, tls }: Connection): readonly stri
     listening.find((url) => Number(url[3]) === port) ?? listening[0] ?? [];
   const isSecure = tls === undefined ? (scheme ?? advertised[0]?.[1]) === 'https' : tls.enabled !== false;
   const verifies = isSecure && tls?.caFile !== undefined && tls.insecureSkipVerify !== true;
-  // Any other advertised name could be a Service, which leads to any member.
+  // Only the pod's own host name is used. Any other advertised name could be a Service, which routes to any member.
   const ownName = advertised.map((url) => url[2]!).find((host) => host.split('.')[0] === name && !host.includes('$'));
   const local = /^(0\.0\.0\.0|\[::\])$|\$/.test(bound) ? '127.0.0.1' : bound;
   const ownCertificate = setting('trusted-ca-file') ? [setting('cert-file'), setting('key-file')] : [];
@@ -68,7 +68,7 @@ export function flagsFor(member: Peer, { port, tls }: Connection): readonly stri
     'dial-timeout': '8s',
     'command-timeout': '8s',
   };
-  // etcdctl exits if a flag has a variable too.
+  // etcdctl exits if an option is set both as a flag and as an environment variable.
   return Object.entries(flags)
     .filter(([flag, value]) => value !== undefined && variable(container, nameOf('ETCDCTL', flag)) === undefined)
     .map(([flag, value]) => `--${flag}=${value}`);

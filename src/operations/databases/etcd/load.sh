@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# $2 is this member's DNS name, $3 lists the pods of the new cluster, and $4 is the same for all of them and for no other cluster.
+# $2 is this member's DNS name, $3 lists the pods of the new cluster, and $4 is a token that is unique to that cluster.
 host=$2 pods=$3 token=$4
 data=$(location directory) wal=$(location wal)
 [ -n "$host" ] || host=$(cat /etc/hostname)

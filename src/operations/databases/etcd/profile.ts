@@ -21,7 +21,10 @@ export const etcdSecure: DataProfile = {
   backup: etcdBackup,
 };
 
-/** Authentication is turned on in the data, and before 3.6 the status queries succeed without a login. A read does not. */
+/**
+ * Authentication is a setting in etcd's data, so the pod does not show it. It is detected with a read, because before
+ * 3.6 the status queries succeed without a login.
+ */
 async function detect({ members, connection, http }: Session): Promise<string | undefined> {
   const { tls, username, secret, passwordFile, passwordVariable } = connection;
   if (

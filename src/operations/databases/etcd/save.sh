@@ -6,7 +6,7 @@ for each in "$data" "${TMPDIR:-/tmp}"; do
   if [ -z "$scratch" ] && [ -w "$each" ] && [ "${free:-0}" -gt "$needed" ]; then scratch=$each; fi
 done
 [ -n "$scratch" ] || fail "neither $data nor ${TMPDIR:-/tmp} has $needed KiB free for the snapshot"
-# What a killed backup left.
+# Remove the snapshots that a killed backup left behind.
 find "$scratch" -maxdepth 1 -name '.perdure-snapshot.*' -mmin +60 -exec rm -f {} + 2>/dev/null || :
 file=$scratch/.perdure-snapshot.$$
 trap 'rm -f "$file" "$file.part"' EXIT

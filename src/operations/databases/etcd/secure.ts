@@ -15,7 +15,7 @@ import {
   whyQuorumNeeds,
 } from './verdicts.ts';
 
-/** A follower that has not reached the leader's first answer after this many queries is lagging. */
+/** A follower counts as lagging if, after this many queries, it has not reached the position that the leader first reported. */
 const MAX_REQUERIES = 8;
 
 async function survey(session: Session) {
@@ -35,7 +35,7 @@ async function survey(session: Session) {
     await session.pause();
     await Promise.all(behind.map(ask));
   }
-  // Before 3.5, each member answers from its own copy of the list.
+  // Prefer the leader: before 3.5, each member answers from its own copy of the member list.
   const asked = responding.filter(({ name }) => leader === undefined || statuses.get(name) === leader);
   const entries = await askAny(asked, (member) => membersAt(session, member)).catch((error: Error) => error);
   return { statuses, silent, entries, maxLag: session.maxLag };

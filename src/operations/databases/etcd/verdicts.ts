@@ -17,7 +17,7 @@ export function leaderIn(statuses: Cluster['statuses']): Status | undefined {
   return [...statuses.values()].find((each) => each.leader === each.id && each.term === term);
 }
 
-/** In entries that the leader had committed and this member has not applied. */
+/** The number of entries that the leader had committed and this member has not applied. */
 export const lagOf = (status: Status, leader: Status): number =>
   status === leader ? 0 : Math.max(0, leader.received - status.applied);
 

@@ -86,7 +86,7 @@ function whyVoterStays({ client, cluster, id }: Subject): Reason | null {
   return whyQuorumNeeds(id, cluster, voters - 1);
 }
 
-/** Starts the state of a node that was a voter, so that an undo gives no vote to a controller that had none. */
+/** A prefix of the task's state that marks a former voter, so that an undo does not make any other controller a voter. */
 const VOTER = 'voter;';
 const ledgerOf = ({ state }: Task): string | undefined => state?.replace(VOTER, '');
 

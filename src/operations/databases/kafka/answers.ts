@@ -52,7 +52,7 @@ export interface Replica {
   readonly votes: boolean;
   readonly leads: boolean;
   readonly lag: number;
-  /** How long before the leader's answer it last had the whole log. Null: never under this leader. */
+  /** How long before the leader's answer this replica was last caught up. Null if it never was under this leader. */
   readonly behindMs: number | null;
 }
 
@@ -87,7 +87,7 @@ export interface Partition {
   readonly topicId: string;
   readonly index: number;
   readonly leader: number | null;
-  /** During a reassignment, both the old and the new ones. */
+  /** During a reassignment, this includes both the old and the new replicas. */
   readonly replicas: readonly number[];
   readonly inSync: readonly number[];
   readonly adding: readonly number[];
@@ -140,7 +140,7 @@ export const parseFormat = (text: string): string | null =>
 
 /** In bytes. */
 export interface Space {
-  /** Of the fullest log directory, since Kafka chooses the directory. */
+  /** The free space of the fullest log directory, because Kafka may choose any directory. */
   readonly free: number;
   readonly partitions: ReadonlyMap<string, number>;
 }

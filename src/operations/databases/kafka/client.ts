@@ -48,7 +48,7 @@ export class Client {
     return client;
   }
 
-  /** The members whose node is like this. */
+  /** The members whose node satisfies `matches`. */
   members(matches: (node: Node) => boolean): readonly Peer[] {
     return this.#session.members.filter(({ name }) => this.nodes.has(name) && matches(this.nodes.get(name)!));
   }

@@ -69,7 +69,7 @@ export const withMoves = (ledger: Ledger, moves: readonly Move[]): Ledger =>
   new Map([...ledger, ...moves.map(({ partition, to }) => [keyOf(partition), to] as const)]);
 
 export interface Brokers {
-  /** Those that stay and can take replicas. */
+  /** The brokers that remain and can take replicas. */
   readonly targets: readonly Node[];
   readonly rackOf: (id: number) => string;
 }

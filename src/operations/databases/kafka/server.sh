@@ -31,7 +31,7 @@ directories=${directories:-/tmp/kafka-logs}
 metadata=$(setting metadata.log.dir)
 metadata=${metadata:-${directories%% *}}
 
-# The listener that the servers use among themselves, whose credentials the configuration has.
+# The listener that the servers use among themselves. Its credentials are in the configuration.
 case $roles in
 *broker*) listener=$(setting inter.broker.listener.name security.inter.broker.protocol) ;;
 *) listener=$(setting controller.listener.names) ;;

@@ -31,7 +31,7 @@ enabled=$(split "$prefix.sasl.enabled.mechanisms" sasl.enabled.mechanisms)
 case " $enabled " in *" $mechanism "*) ;; *) mechanism=${enabled%% *} ;; esac
 mechanism=${mechanism:-GSSAPI}
 
-# A string in a JAAS entry in a properties file, which both take backslashes as escapes.
+# Quotes a string for a JAAS entry in a properties file. Both formats treat backslashes as escapes.
 quoted() { printf '"%s"' "$(printf '%s\n' "$1" | sed 's/[\\"]/\\&/g; s/\\/\\\\/g')"; }
 sasl() {
   echo "sasl.mechanism=$mechanism"
@@ -62,7 +62,7 @@ tls() {
   [ "${PERDURE_TLS_INSECURE:-}" != true ] || echo ssl.endpoint.identification.algorithm=
 }
 
-# Of two lines with the same key, the later one counts.
+# If two lines have the same key, the later line wins.
 properties() {
   printf '%s\n' "$config" | grep '^\(config\.providers\|sasl\.kerberos\.\|sasl\.oauthbearer\.\)'
   printf '%s\n' "security.protocol=$protocol" request.timeout.ms=5000 default.api.timeout.ms=10000 \

@@ -22,13 +22,16 @@ export function isCaughtUp(cluster: Cluster, id: number): boolean {
   return (replicaOf(cluster, id)?.behindMs ?? Infinity) < (leader?.fetchTimeoutMs ?? 0);
 }
 
-/** A value that may come from the static configuration of the broker that answered could be higher on another broker. */
+/**
+ * The partition's `min.insync.replicas`. If the reported value may be one broker's static setting, another broker's
+ * could be higher, so the highest is used.
+ */
 function minimumOf({ minInSync }: Partition, { nodes }: Cluster): number {
   const configured = [...nodes.values()].filter((node) => node.isBroker).map((node) => node.minInSync);
   return configured.includes(minInSync ?? 1) ? Math.max(...configured) : (minInSync ?? 1);
 }
 
-/** The replicas that it had before a reassignment, which is in progress or not. */
+/** The partition's replicas, without those that a reassignment is still adding. */
 const settled = ({ replicas, adding }: Partition): readonly number[] => replicas.filter((id) => !adding.includes(id));
 
 function whyUnhealthy(node: Node, cluster: Cluster): Reason | null {
@@ -63,7 +66,7 @@ function whyPartitionsNeed(id: number, cluster: Cluster): Reason | null {
   return WHY.KafkaMinInSync({ partition, inSync: others + own, minimum, count: short.length });
 }
 
-/** A partition that needs all its replicas is unwritable during any restart, however long that waits. */
+/** A partition that needs all its replicas is unwritable during any restart, so waiting does not help. */
 function whyNoSpare(id: number, cluster: Cluster): Reason | null {
   const tight = cluster.partitions.filter(
     (each) => each.inSync.includes(id) && settled(each).length <= minimumOf(each, cluster),

@@ -16,9 +16,12 @@ export interface Plan extends Step {
   readonly commands?: readonly Command[];
 }
 
-/** How long a member that is about to stop does not stand for election. A restart ends this early. */
+/** How long a member that is about to stop stays out of elections. A restart ends this early. */
 const STAND_ASIDE_SECONDS = 120;
-/** Longer than a step-down takes, and short enough that these members can still replace a successor that fails. */
+/**
+ * How long the other electable members are frozen: longer than a step-down takes, but short enough that they can still
+ * replace a successor that fails.
+ */
 const FREEZE_SECONDS = 15;
 /** The primary learns from heartbeats, every 2 s, which members are frozen. */
 const HEARTBEAT_MS = 2500;
@@ -74,7 +77,7 @@ export function beforeStop(observed: Observed, task: Task): Plan {
   return wouldTakeOver ? { done: true, state, commands: [freeze(member.host, STAND_ASIDE_SECONDS)] } : DONE;
 }
 
-/** Ends a freeze. One that cannot be ended expires. */
+/** Ends a freeze. If that is not possible, the freeze expires by itself. */
 export function unfreeze(observed: Observed, task: Task): Plan {
   const { state, host } = answerOf(observed, task) ?? {};
   return state === 'SECONDARY' && host !== undefined ? { done: true, commands: [freeze(host, 0)] } : DONE;

@@ -46,7 +46,7 @@ export interface Answer {
   readonly lockError?: string;
   readonly term?: number;
   readonly config?: Config;
-  /** Whether a majority has this configuration. Only a primary reports this and the rest. */
+  /** Whether a majority has this configuration. Only a primary reports this field and the following ones. */
   readonly committed?: boolean;
   readonly defaultW?: string | number;
   readonly members?: readonly Progress[];

@@ -16,7 +16,7 @@ for (const { name, collection } of all) {
 }
 row(...(all.length === 0 ? ['skipped', 'there are no collections'] : ['detail', 'collections validated with their indexes: ' + all.length]));`;
 
-/** The user's query is an expression of mongosh. Of a cursor, the first document is printed. */
+/** The user's query is a mongosh expression. If it returns a cursor, the first document is printed. */
 const QUERY = `db = admin.getSiblingDB(env.PERDURE_DATABASE || 'test');`;
 
 /** Runs a script beside the server, with its arguments in PERDURE_REQUEST and PERDURE_CHECKSUMS. */

@@ -12,7 +12,7 @@ export const LOGIN: readonly string[] = [CREDENTIALS, login];
 /** A mongosh script after connect.js, without comments. */
 export const withConnect = (script: string): string => `${connect}${script}`.replace(/^\s*\/\/ .*\n/gm, '');
 
-/** Lines of shell that run such a script. */
+/** Shell code that runs connect.js and then `script` in mongosh. */
 export const mongosh = (script: string): string => `${assign('script', withConnect(script))}\nmongo_shell "$script"`;
 
 const withRequest = (script: string, request: unknown): readonly string[] =>

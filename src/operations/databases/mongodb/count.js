@@ -1,6 +1,7 @@
 // Runs after the copy. A document that exists now, and was not inserted since the survey, existed during the whole copy.
 const before = env.PERDURE_REQUEST ? EJSON.parse(env.PERDURE_REQUEST) : undefined;
-// Sums a hash of each document's BSON, so their order does not matter. mongosh would slow down code that it can see by rewriting it.
+// Sums a hash of each document's BSON, so their order does not matter. The code is a string because mongosh rewrites
+// ordinary code, which makes it slow.
 const newChecksum = new Function(
   'createHash',
   `let count = 0, sum = 0;
@@ -13,7 +14,8 @@ function scan(collection) {
   return result();
 }
 
-// Each returns a function from a collection to the most documents that it may have gained: undefined if it was not written to.
+// Returns a function that gives the maximum number of documents that a collection may have gained, or undefined if the
+// collection was not written to.
 function changesInOplog() {
   const operations = { $cond: [{ $isArray: '$o.applyOps' }, '$o.applyOps', [{ op: '$op', ns: '$ns' }]] };
   const pipeline = [
@@ -36,7 +38,7 @@ function changesInOplog() {
 }
 
 function changesInCounters() {
-  // A statement adds to the counters of documents only when it ends.
+  // A statement updates the document counters only when it ends, so running writes are checked too.
   const isWriting = admin.runCommand({ currentOp: 1, op: { $in: ['insert', 'update', 'remove'] } }).inprog.length > 0;
   const now = counters();
   if (now.epoch !== before.epoch || now.uptime < before.uptime) return () => Infinity;

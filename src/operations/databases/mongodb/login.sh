@@ -21,7 +21,8 @@ case $arguments$configured in *shardsvr*) : "${port:=27018}" ;; *configsvr*) : "
 tls=${PERDURE_TLS:-}
 case $(setting '--(tls|ssl)Mode' mode) in require* | prefer*) : "${tls:=true}" ;; esac
 ca=${PERDURE_TLS_CA:-$(setting '--(tls|ssl)CAFile' CAFile)} certificate=${PERDURE_TLS_CERT:-}
-# A server with a CA file asks for a client certificate. Its own is signed by that CA.
+# A server with a CA file asks for a client certificate. The server's own certificate will do, because it is signed by
+# that CA.
 [ -z "$(setting '--(tls|ssl)CAFile' CAFile)" ] ||
   : "${certificate:=$(setting '--tlsCertificateKeyFile|--sslPEMKeyFile' 'certificateKeyFile|PEMKeyFile')}"
 : "${ca:=$(printf '%s\n' "${MONGODB_CLIENT_EXTRA_FLAGS:-}" | sed -n 's/.*--tlsCAFile[= ]\([^ ]*\).*/\1/p')}"

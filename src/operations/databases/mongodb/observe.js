@@ -1,4 +1,4 @@
-// Prints an Answer (answer.ts) for each pod in the request, and for each primary that is none of them.
+// Prints an Answer (answer.ts) for each pod in the request, and for each primary that is not one of those pods.
 const UNAUTHORIZED = 13;
 const NOT_A_MEMBER = [93, 94];
 const NO_REPLICATION = 76;

@@ -29,8 +29,9 @@ const DELAY_SLACK_SECONDS = 20;
 export const newestTerm = (answers: readonly Answer[]): number => Math.max(0, ...answers.map(({ term = 0 }) => term));
 
 /**
- * The answers from the database that a pod belongs to. Several StatefulSets may be the replica sets of a sharded cluster, so each
- * counts as part of the replica set that its members name. One whose members name none joins the only replica set, if there is one.
+ * The answers from the database that a pod belongs to. Several StatefulSets may be the replica sets of a sharded
+ * cluster, so each counts as part of the replica set that its members name. If the answers name only one replica set,
+ * all StatefulSets count as part of it.
  */
 export function answersAbout(pod: string, answers: readonly Answer[]): readonly Answer[] {
   if (new Set(answers.flatMap(({ setName }) => setName ?? [])).size < 2) return answers;
@@ -40,7 +41,7 @@ export function answersAbout(pod: string, answers: readonly Answer[]): readonly 
   return answers.filter((each) => (each.pod === undefined ? each.setName : named(each.pod)) === named(pod));
 }
 
-/** The replica set, or why there is none to judge by. */
+/** The replica set, or the reason why its state cannot be determined. */
 export function replicaSetOf(answers: readonly Answer[], peers: readonly Peer[], maxLag: number): ReplicaSet | Reason {
   const distinct = (key: (answer: Answer) => string | undefined): number =>
     new Set(answers.flatMap((answer) => key(answer) ?? [])).size;
@@ -64,8 +65,8 @@ export function replicaSetOf(answers: readonly Answer[], peers: readonly Peer[],
 }
 
 /**
- * The configured member that a pod is; null if it is none, and undefined if that is unknown. A pod that does not report its name
- * is looked up by `id`, or by the DNS name that its siblings' names imply.
+ * A pod's entry in the replica set configuration; null if it has no entry, and undefined if that is unknown. A pod that
+ * does not report its name is looked up by `id`, or by the DNS name that its siblings' names imply.
  */
 export function memberFor(
   pod: string,

@@ -6,7 +6,7 @@ case $header in login*) set -- "$@" --username="$username" --authenticationDatab
 # The tools cannot skip only the check of the host name, and a certificate does not name the loopback address.
 [ "$tls" != true ] || set -- "$@" --ssl --tlsInsecure ${certificate:+--sslPEMKeyFile="$certificate"}
 printf '%s\n' "$header" | sed 1d
-# Without a terminal, it reads the password from its input.
+# Without a terminal, mongodump reads the password from stdin.
 printf '%s\n' "$password" | mongodump "$@"
 # The oplog carries a replica set's schema changes, and mongodump itself fails on a rename.
 case $header in *'perdure-mongodb||'*)

@@ -10,7 +10,10 @@ export type Flavor = 'mysql' | 'mariadb';
 /** Defines `connect`, `sql`, `$version` and `$log_bin`. */
 export const loginTo = (flavor: Flavor): readonly string[] => [`flavor=${flavor}`, CREDENTIALS, login];
 
-/** A member that answered twice. Members are not queried at the same instant, so each comparison sets one's earlier state against another's later one. */
+/**
+ * A member that answered twice. Members are not queried at the same instant, so one member's earlier state is always
+ * compared with another member's later state.
+ */
 export interface Sample {
   readonly peer: Peer;
   readonly before: Server;

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# Runs after the copy; $1 holds the counters from before it. No table can have gained more rows since then than the whole server.
-# A restored server is asked without counters.
-# The dump has checksums of its own. These show a change after the load, so they need a server that is idle and runs no events.
+# Runs after the copy; $1 holds the counters from before it. No table can have gained more rows since then than the
+# whole server. A restored server is asked without counters. The dump has checksums of its own. The checksums here
+# detect a change after the load, so they need a server that is idle and runs no events.
 values=$(sql -e "SELECT @@event_scheduler <> 'ON' OR NOT EXISTS (SELECT 1 FROM information_schema.events WHERE status = 'ENABLED')")
 if [ -n "$1" ]; then
   activity

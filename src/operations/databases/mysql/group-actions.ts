@@ -10,7 +10,10 @@ export interface Plan extends Step {
 }
 
 const DONE: Plan = { done: true };
-/** Saved before a member is taken out. Without it, the member was already out, and an undo leaves it there. */
+/**
+ * The task state that is saved before a member is removed from the group. If it is absent, the member had already left,
+ * and an undo does not add it back.
+ */
 const WAS_MEMBER = 'member';
 
 const waiting = (why: Reason): Plan => ({ done: false, why });

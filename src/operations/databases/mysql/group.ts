@@ -11,7 +11,7 @@ import { identityOf, writesOf } from './safety.ts';
 import type { GroupMember } from './server.ts';
 
 export interface Group {
-  /** As a member of the majority sees it: the primary, if it answered. */
+  /** The membership as seen by a member of the majority, preferably the primary. */
   readonly view: readonly GroupMember[];
   /** The members that answered, and are ONLINE both in that view and in their own. */
   readonly online: readonly Sample[];
@@ -23,7 +23,7 @@ export const entryOf = (sample: Sample, view = viewOf(sample)): GroupMember | un
   view.find(({ id }) => id === sample.now.id);
 const majorityOf = (members: number): number => Math.floor(members / 2) + 1;
 
-/** The group, or why there is none to judge by. A member that is cut off goes on calling itself ONLINE. */
+/** The group, or the reason why its state cannot be determined. A member that is cut off goes on calling itself ONLINE. */
 export function groupOf(samples: readonly Sample[]): Group | Reason {
   const quorate = samples.filter((each) => {
     const reachable = viewOf(each).filter(({ state }) => state !== 'UNREACHABLE');
@@ -74,7 +74,7 @@ function stateOf(sample: Sample, group: Group): string {
   return states.find((each) => each !== 'ONLINE') ?? (group.online.includes(sample) ? 'ONLINE' : 'UNREACHABLE');
 }
 
-/** `pods`: all that should exist, whether or not they answered. */
+/** `pods` lists all pods that should exist, whether or not they answered. */
 export function groupReports(
   samples: readonly Sample[],
   pods: readonly string[],

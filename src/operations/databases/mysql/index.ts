@@ -8,7 +8,7 @@ export const MYSQL: Database = {
   server: /^mysqld$/,
   hasLeader: true,
   votes: false,
-  // Galera
+  // Only Galera members vote.
   role: ({ image = '' }, settings) => ({ votes: /galera|xtradb-cluster/.test(image) || /gcomm:\/\//.test(settings) }),
   storage: {
     data: { option: option('--datadir'), file: fileKey('datadir') },

@@ -42,7 +42,7 @@ export const mysqlGroupReplication: DataProfile = {
   votes: true,
   verdicts: true,
   reports: ['identity', 'writes'],
-  // Where the settings are in a file, the `mysql` profile finds the group and names this one.
+  // If the settings are in a file, the `mysql` profile detects the group and redirects to this profile.
   matches: ({ command = [], args = [] }) =>
     /group[-_]replication[-_]group[-_]name/.test([...command, ...args].join(' ')),
   driver: {

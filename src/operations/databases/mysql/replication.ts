@@ -94,7 +94,7 @@ export function replicationReports(samples: readonly Sample[], isComplete: boole
       return { received: position, applied: position };
     }
     if (primary !== undefined) return (usesGtids ? byGtids : byOffsets)(sample, primary);
-    // While the primary is down, these show which replica has the most.
+    // While the primary is down, the sizes of the GTID sets show which replica is furthest ahead.
     const isComparable = usesGtids && !isComplete && sizeOf(receivedBy(now)) > 0;
     return isComparable ? { received: sizeOf(receivedBy(now)), applied: sizeOf(now.applied) } : {};
   };
@@ -123,7 +123,10 @@ export function replicationReports(samples: readonly Sample[], isComplete: boole
   return Object.fromEntries(samples.map((sample) => [sample.peer.name, reportOf(sample)]));
 }
 
-/** A replica that was queried after the primary seems to have more. The engine itself queries again for those that seem to lag. */
+/**
+ * A replica that was queried after the primary can appear to be ahead, so the query is repeated. Replicas that appear
+ * to lag are queried again by the policy engine.
+ */
 const isLevel = (samples: readonly Sample[]): boolean =>
   Object.values(replicationReports(samples, true)).every(({ mayLeave }) => mayLeave === undefined);
 

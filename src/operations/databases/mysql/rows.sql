@@ -6,7 +6,7 @@ SET @number = "IFNULL(CAST(^ AS UNSIGNED), 'NULL')",
   @float = "IF(ISNULL(^), '?', '')), ^ * 1e0, CONCAT(''",
   @text = "IF(ISNULL(^), '?', '')), ^, CONCAT(''",
   @bytes = "IF(ISNULL(^), '?', '_binary')), ^, CONCAT(''";
--- A JSON value that its text does not describe is followed by the path and the typed value of each such scalar.
+-- If a JSON value has scalars whose types are lost in its text form, the path and typed value of each follow the text.
 SET @json = IF(@@version LIKE '5.%', @text, CONCAT("IF(ISNULL(^), '?', IF(", @typed_json, ", 'JSON_REPLACE(', ''))), ^, CONCAT(IF(", @typed_json, ", (
   WITH RECURSIVE nodes (path, node) AS (
     SELECT CAST('$' AS CHAR(65535)), ^

@@ -50,7 +50,7 @@ table_ids() {
 rows() {
   listing="SELECT id, ordinal_position AS n, CONVERT(data_type USING utf8mb4) AS type, IF($dumped, CONVERT($column USING utf8mb4), NULL) AS c,
     CONVERT(data_type USING utf8mb4) RLIKE 'char|text|binary|blob|geom|point|linestring|polygon|vector' AS is_bytes $columns WHERE NOT engine <=> 'MEMORY'"
-  # A sequence has no snapshot. Read last, it is ahead of every row.
+  # Snapshots do not cover sequences. They are read last, so that their values are ahead of every dumped row.
   statements=$(printf '%s\n' "$session ${ROWS_SQL%@columns@*}$listing${ROWS_SQL#*@columns@}
     SELECT CONCAT('SELECT CONCAT(', QUOTE(CONCAT('!DO SETVAL(', name, ', ')), ', next_not_cached_value, '', 0);'') FROM ', name, ';')
     FROM (SELECT CONVERT($quoted USING utf8mb4) AS name FROM information_schema.tables WHERE table_type = 'SEQUENCE') AS sequences" | sql --raw)

@@ -54,7 +54,7 @@ export const patroni: DataProfile = {
   },
   backup: {
     ...postgresqlBackup,
-    // It defaults to "default", not to the pod's namespace.
+    // This variable defaults to "default", not to the pod's namespace.
     namespaceVariable: 'PATRONI_KUBERNETES_NAMESPACE',
     stateAnnotations: ['initialize', 'config', 'leader', 'optime', 'acquireTime', 'sync_standby', 'member'],
     shares: [

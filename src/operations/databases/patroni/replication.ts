@@ -62,7 +62,7 @@ function serverOf(each: Responses): Server {
   return { peer: each.peer, senders: status.replication ?? [], receiver };
 }
 
-/** In synchronous mode Patroni picks another standby, or none unless the mode is strict. */
+/** In synchronous mode Patroni replaces a lost standby. If no other is available, commits wait only in strict mode. */
 function commitIn(own: Responses, all: readonly Responses[], config: Config, row: Row | undefined): Commit {
   const { senders } = serverOf(own);
   const servers = all.map(serverOf);

@@ -57,7 +57,7 @@ wal() {
     segment=$((segment + 1))
   done
   tar -cf - "$@" || exit 1
-  # A segment is renamed before it is reused.
+  # PostgreSQL renames a segment before reusing it, so a segment that still exists was copied intact.
   for name; do [ -e "$name" ] || { echo "$name was removed during the backup: free a replication slot" >&2; exit 1; }; done
 }
 

@@ -3,7 +3,7 @@
 each() { printf '%s\n' "${LOCATIONS:-data$tab$PGDATA}" | while IFS=$tab read -r role path; do "$1" "$role" "$path"; done; }
 empty() { for name in "$2"/* "$2"/.[!.]*; do [ "$name" = "$2/lost+found" ] || rm -rf "$name" 2>/dev/null || :; done; }
 create() {
-  # The server's user has to pass through the directories above.
+  # The server's user must be able to traverse the parent directories.
   (umask 022; mkdir -p "${2%/*}/")
   if [ "$1" = marker ]; then : >"$2"; else mkdir -p "$2"; fi
   case $1 in tablespace-*) mkdir -p "$PGDATA/pg_tblspc"; ln -s "$2" "$PGDATA/pg_tblspc/${1#*-}" ;; esac

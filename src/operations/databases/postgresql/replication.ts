@@ -123,7 +123,7 @@ export function writesOf({ databases }: Row): Writes {
   return { refusal: why.PostgresReadOnly({ databases: readOnly.slice(0, 10) }), partial };
 }
 
-/** What endangers its storage or its next start. */
+/** The conditions that endanger a member's storage or its next start. */
 export const hazardsOf = (member: string, { slots, fsync, unarchived: segment, badSetting: place }: Row): Report => ({
   ...(place && { mayStop: unless(why.PostgresBadSetting({ member, place })) }),
   retained: slots.map(({ name, bytes, active }) => ({ name, bytes, active })),

@@ -19,7 +19,7 @@ while [ "$at" -lt "$to" ]; do
   file=$(printf %08X%08X%08X "$timeline" $((start >> 32)) $((start % 4294967296 / size)))
   first=$(((at - start) / 8192)); count=$((((to < next ? to : next) - start + 8191) / 8192 - first))
   echo "$file $size 8192 $first $count"
-  # A segment is renamed before it is reused.
+  # PostgreSQL renames a segment before reusing it, so a segment that still exists was copied intact.
   { dd if="$file" bs=8192 skip=$first count=$count status=none && [ -e "$file" ]; } ||
     { echo "pg_wal/$file is gone: raise wal_keep_size, and take a new backup" >&2; exit 1; }
   at=$next

@@ -74,7 +74,7 @@ async function observe(session: Session): Promise<Record<string, Report>> {
         ...reportOf(broker, cluster),
         ...(member.leaving && { mayLeave: unless(whyNotLeave(broker, cluster)) }),
       };
-    // One that is Ready outside the cluster may have queues of its own.
+    // A pod that is Ready but outside the cluster may have queues of its own.
     if (member.ready)
       return {
         ...outside('it is not a member of the cluster'),
@@ -158,7 +158,7 @@ const afterLeave = action(async ({ session, via, broker }) => {
   return { done: false, why: why.NodeNotForgotten({ node: broker.node }) };
 });
 
-/** The member that restarted last leads no queue. */
+/** Rebalances the queue leaders, because the member that restarted last leads no queue. */
 const afterRollout: Action = async (session) => {
   await askAny(session.members, (member) => tool(session, member, 'rabbitmq-queues', 'rebalance', 'all', '--silent'));
   return { done: true };

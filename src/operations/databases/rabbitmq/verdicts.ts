@@ -46,7 +46,7 @@ function whyClassic(node: string, cluster: Cluster): Reason | undefined {
 
 export function mayStop({ node }: Broker, cluster: Cluster): DatabaseVerdict {
   const critical = replicated(node, cluster).filter((group) => whyCritical(node, group, cluster) !== undefined);
-  // With fewer than three replicas no restart keeps a majority, however long it waits.
+  // With fewer than three replicas, every restart loses the majority, so waiting does not help.
   const degraded = critical.find((group) => votersOf(group).length >= 3);
   const group = degraded ?? critical[0];
   // A full disk can damage a node's Raft log, which shows only at its next start.
@@ -74,7 +74,10 @@ export const soleCopiesOn = ({ node }: Broker, cluster: Cluster): SoleCopies =>
       .map((group) => queue(named(group))),
   );
 
-/** What no drain can solve. The internal groups lose the node only after its pod is gone, so they need a majority without it. */
+/**
+ * Why a node cannot leave even after a drain. The internal groups lose the node only after its pod is gone, so they
+ * need a majority without it.
+ */
 function whyStuck(node: string, cluster: Cluster): Reason | undefined {
   const internal = groupsOn(node, cluster).filter(({ kind }) => kind === 'internal');
   return whyClassic(node, cluster) ?? internal.flatMap((group) => whyCritical(node, group, cluster) ?? [])[0];
@@ -101,8 +104,8 @@ interface Change extends Pick<Group, 'kind' | 'vhost' | 'name'> {
 }
 
 /**
- * The next changes that take a node's replicas away, or why that is impossible. A queue first gets replicas on remaining nodes up
- * to its declared size, and loses this one only once those are in sync.
+ * The next changes that take a node's replicas away, or why that is impossible. A queue first gets replicas on
+ * remaining nodes up to its declared size, and loses its replica on this node only once the new replicas are in sync.
  */
 export function planDrain(
   node: string,

@@ -26,7 +26,7 @@ printf '%s\\n' "\${reply#'(integer) '}"`;
 
 /** Snapshots of Redis and Valkey as RDB files, whatever persistence the server is set to. */
 export const redisBackup: BackupProfile = {
-  // Before version 7 a server that starts from an RDB file counts from 0, and so does any that starts from an AOF.
+  // The replication offset restarts at 0 when a server loads an AOF or, before version 7, an RDB file.
   keepsPosition: false,
   verbatim: true,
   survey: inServer(survey),

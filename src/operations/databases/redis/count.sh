@@ -10,7 +10,8 @@ checksum() {
     case $step in '' | *[!0-9\ ]*) return ;; '0 '*) echo "db$1 ${step#0 }"; return ;; esac
   done
 }
-# $2 asks for checksums. They come before the offset is read, so that it shows any write during the scan.
+# $2 asks for checksums. They are computed before the offset is read, so that the offset shows any write during the
+# scan.
 checksums=$([ -z "$2" ] || for database in $(cli INFO keyspace | sed -n 's/^db\([0-9]*\):.*/\1/p'); do checksum "$database"; done)
 info=$(cli INFO | tr -d '\r')
 case $info in *'# Keyspace'*) ;; *) echo "INFO failed: $info" >&2; exit 1 ;; esac
@@ -45,7 +46,7 @@ if [ -n "$1" ]; then
 else
   volatile=$((volatile + gone + ${dropped:-0}))
   row 'keys with an expiry' $volatile
-  # check-rdb.sh says what these two must be.
+  # check-rdb.sh prints the expected values of these two counts.
   row 'keys without expiry in the RDB file' $all
   row 'keys loaded from the RDB file' $((all + volatile))
 fi

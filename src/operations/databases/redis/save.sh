@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# The server would answer with a snapshot that it is already writing for a replica, and that lacks the latest writes.
+# Wait for any snapshot that the server is already writing for a replica. Otherwise the server would send that
+# snapshot, which lacks the latest writes.
 waited=0
 while
   running=$(cli INFO persistence | sed -n 's/^rdb_current_bgsave_time_sec:\([0-9][0-9]*\).*/\1/p')

@@ -50,11 +50,11 @@ persists() {
   case $persistence in *aof_enabled:1*) ! aof_is_gone || { echo false; return; } ;; esac
   case $persistence in
     *aof_enabled:1*aof_last_write_status:err*) echo false ;;
-    # Turning it on at run time starts a rewrite.
+    # Turning appendonly on at run time starts a rewrite. There has been no rewrite, so it was on at startup.
     *aof_enabled:1*aof_rewrite_in_progress:0*aof_rewrite_scheduled:0*aof_last_rewrite_time_sec:-1*) echo true ;;
     *aof_enabled:1*)
       if [ "$(appends_at_start)" = yes ] || ! was_reconfigured || [ "$(saves_at_shutdown)" = true ]; then echo true; fi ;;
-    # If the configuration has it on, the next start loads an old file or none.
+    # If the configuration enables appendonly, the next start loads an outdated AOF or nothing.
     *aof_enabled:0*) if [ "$(appends_at_start)" != yes ]; then saves_at_shutdown; fi ;;
   esac
 }

@@ -9,8 +9,9 @@ const setting = (name: string, container: Container): string | undefined =>
   new RegExp(DISCOVER[`PERDURE_${name}`]!).exec(commandLine(container))?.[1];
 
 /**
- * Redis loads only the append-only file if that is on, and starts empty if the file is missing. That harms only a master that
- * restarts as a master, so not one that Sentinel switches over first, or whose slots have a replica.
+ * Redis loads only the append-only file if appendonly is on, and starts empty if the file is missing. That harms only a
+ * master that restarts as a master. A master is safe if Sentinel switches it over first, or if its slots have a
+ * replica.
  */
 export function whyUnreadable(
   { role, term, appends, soleCopies }: MemberFacts,

@@ -26,7 +26,7 @@ export const assign = (name: string, text: string): string => `${name}='${text.r
  */
 const supervised = (script: string): string => `(trap : HUP INT PIPE TERM; (\n${script}\n); [ $? = 0 ]); [ $? = 0 ]`;
 
-/** Whether a word of a command is a script of `shell`. */
+/** Whether a command argument is a script that `shell` built. */
 export const isScript = (word: string): boolean => word.startsWith(supervised('').split('\n')[0]!);
 
 /** A command that runs shell scripts in order, with `args` as `$1` and so on. */

@@ -15,7 +15,7 @@ function backupsOfSet(set: StatefulSet, { cache, flags: { reach = '' } }: ViewCo
   const backups = backupsOf(set, cache).map((backup) => ({ ...backup, path: quote(backup.path) }));
   const schedules = cache.lists.schedules.all<BackupSchedule>(namespace).filter((schedule) => covers(schedule, set));
   const path = backups[0]?.path;
-  // Anyone who may create a record chooses its path, which must not pass for an option.
+  // Anyone who may create a record chooses its path, which must not be mistaken for an option.
   const test = path && !path.startsWith('-') ? `perdure restore ${shellQuote(path)} --test${reach}` : undefined;
   return {
     ...{ namespace, name, summary: summaryOf(backups) },
@@ -34,7 +34,7 @@ function backupsOfSet(set: StatefulSet, { cache, flags: { reach = '' } }: ViewCo
   };
 }
 
-/** By the records in the cluster. No store is read. */
+/** Built from the records in the cluster, without reading any backup store. */
 export function backupsView(scope: Scope, context: ViewContext): Backups | undefined {
   const { cache } = context;
   const hasData = (set: StatefulSet): boolean =>

@@ -35,7 +35,7 @@ export function stateOfSet({ namespace, name }: SetName, context: ViewContext): 
   return setState(set, context, context.clock.now());
 }
 
-/** By namespace and name. */
+/** The StatefulSets in a scope, sorted by namespace and name. */
 export function setsIn({ namespace, name }: Scope, context: ViewContext): readonly StatefulSet[] {
   if (namespace !== undefined && name !== undefined) return [stateOfSet({ namespace, name }, context).facts.set];
   return context.cache.lists.statefulSets

@@ -11,7 +11,7 @@ import type { History, Note, Period, TimeRange } from '../types.ts';
 import type { ViewContext } from './context.ts';
 
 const MAX_NOTES = 200;
-/** The number of steps in which a range moves with the time, and in which a lag is drawn. */
+/** A time range is divided into this many steps. The range advances, and lag is drawn, in whole steps. */
 const STEPS = 300;
 const RANGES_MS = [1, 2, 3, 5, 10, 15, 30, 60].map((minutes) => minutes * 60_000);
 
@@ -19,7 +19,7 @@ const RANGES_MS = [1, 2, 3, 5, 10, 15, 30, 60].map((minutes) => minutes * 60_000
 function periodOf({ lastMs, fromMs, toMs }: TimeRange, state: SetState, latestMs: number): Period {
   if (fromMs !== undefined && toMs !== undefined && toMs > fromMs) return { fromMs, toMs };
   const { world, facts } = state;
-  // A young set fills the picture.
+  // Use the shortest range that covers the set's age, so that a new set fills the chart.
   const fitting = RANGES_MS.find((ms) => ms > world.age(facts.set)) ?? RANGES_MS.at(-1)!;
   const lengthMs = Math.min(Math.max(lastMs ?? fitting, RANGES_MS[0]!), KEEP_MS);
   const stepMs = Math.max(1000, lengthMs / STEPS);

@@ -94,7 +94,7 @@ export function rolloutView(state: SetState, context: ViewContext): Rollout {
   const inRange = new Set(facts.members.map(({ name }) => name));
   const members = state.members.filter(({ name }) => inRange.has(name)).reverse();
   const isOutdated = ({ revision }: MemberNow): boolean => revision !== undefined && revision !== facts.updateRevision;
-  // A policy moves the partition itself, so only the user's own holds members back.
+  // A policy moves the partition itself, so only a partition that the user set holds members back.
   const isPartitioned = ({ ordinal }: MemberNow): boolean => policy === undefined && ordinal < facts.boundary;
   const next = facts.onDelete
     ? undefined

@@ -30,7 +30,7 @@ export function observedAround({ kind, namespace, name }: Subject, context: View
   return isPartial ? { ...observed, unseen: { ...observed.unseen, budgets } } : observed;
 }
 
-/** Without `params`, which can hold text that was never quoted. */
+/** Drops a finding's `params`, which can contain unmasked secrets. */
 const shown = (finding: Finding, context: ViewContext): Finding => ({
   ...finding,
   params: {},

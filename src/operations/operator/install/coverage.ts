@@ -15,13 +15,13 @@ const NEEDED = [
   { verb: 'create', group: 'batch', resource: 'jobs' },
 ];
 
-/** The value `namespaces`, as the ValidatingWebhookConfiguration has it. Undefined means all. */
+/** Reads the chart value `namespaces` back from the ValidatingWebhookConfiguration. Undefined means all namespaces. */
 export const servedNamespaces = (validating: KubeObject | null): readonly string[] | undefined =>
   validating?.webhooks?.[0]?.namespaceSelector?.matchExpressions?.find(
     ({ key, operator }: Readonly<Record<string, string>>) => key === 'kubernetes.io/metadata.name' && operator === 'In',
   )?.values;
 
-/** Such as `create pods/exec in namespace shop`. `home` is the operator's namespace. */
+/** The permissions that the operator lacks, such as `create pods/exec in namespace shop`. `home` is the operator's namespace. */
 export async function missingPermissions(
   client: Client,
   home: string,

@@ -128,7 +128,7 @@ async function converge(verb: 'install' | 'upgrade', given: InstallOptions, cont
   const role = objects.find(({ kind, metadata }) => kind === 'ClusterRole' && metadata.name === WEBHOOK)!;
   if (!(await exists(namespace)))
     await applyObject(context, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
-  // Invalid values must not be recorded.
+  // Do a dry run first, so that invalid values are never recorded.
   await applyObject(context, objects.at(-1)!, true);
   const annotations = { [RECORD_ANNOTATION]: JSON.stringify(record) };
   await applyObject(context, { ...role, metadata: { ...role.metadata, annotations } });
@@ -141,7 +141,7 @@ async function converge(verb: 'install' | 'upgrade', given: InstallOptions, cont
     status = await statusOf(context, { by: 'perdure', ...record });
     return status.problems[0]?.message ?? null;
   });
-  // The previous pods serve until now, and may need their package and permissions.
+  // Prune last: the previous pods served until now, and may have needed their package and permissions.
   await prune(context, objects);
   return status!;
 }

@@ -6,7 +6,10 @@ import { nullIfMissing, unlessForbidden } from '../../backup/manifests.ts';
 import { OperationError } from '../../base/context.ts';
 import { VALIDATING, WEBHOOK, webhooksOf } from '../configuration.ts';
 
-/** On the ClusterRole, which is created first and deleted last, so that an interrupted command is recognized. */
+/**
+ * This annotation is on the ClusterRole, which is created first and deleted last, so that an interrupted command is
+ * recognized.
+ */
 export const RECORD_ANNOTATION = 'perdure.dev/installation';
 const CLUSTER_ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'clusterrolebindings' };
 /** Only `perdure up` creates it. */
@@ -30,7 +33,7 @@ export interface InstallationRecord {
   readonly namespace: string;
   readonly version: string;
   readonly source: ImageSource;
-  /** Only those that the user set, so that the others follow the defaults of later releases. */
+  /** Only the values that the user set, so that all other values follow the defaults of later releases. */
   readonly values: JsonRecord;
 }
 
@@ -38,7 +41,7 @@ export type Installation =
   | { readonly by: 'none' | 'built-in' }
   | ({ readonly by: 'perdure' } & InstallationRecord)
   | { readonly by: 'helm'; readonly namespace: string; readonly release: string }
-  /** By kubectl, or by a tool such as Argo CD that renders the chart. */
+  /** Installed by kubectl, or by a tool such as Argo CD that renders the chart. */
   | { readonly by: 'manifests'; readonly namespace: string | undefined };
 
 export const hasBuiltInControllers = async (client: Client): Promise<boolean> =>

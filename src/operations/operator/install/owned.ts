@@ -40,7 +40,7 @@ export async function listOwned(client: Client): Promise<readonly KubeObject[]> 
   return (await Promise.all(lists)).flat();
 }
 
-/** Server-side, which leaves the fields that the operator writes, such as `caBundle`. */
+/** Uses server-side apply, which preserves the fields that the operator writes, such as `caBundle`. */
 export async function applyObject(context: Context, object: KubeObject, dryRun = false): Promise<void> {
   context.signal.throwIfAborted();
   const options = { fieldManager: FIELD_MANAGER, force: true, dryRun };

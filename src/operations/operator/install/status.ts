@@ -22,12 +22,12 @@ export interface OperatorStatus {
   readonly ready: boolean;
   readonly installedBy: Installation['by'];
   readonly namespace?: string | undefined;
-  /** These two are known only if `perdure operator install` installed it. */
+  /** `version` and `source` are known only if `perdure operator install` installed the operator. */
   readonly version?: string;
   readonly source?: ImageSource;
   readonly image?: string | undefined;
   readonly replicas?: { readonly ready: number; readonly wanted: number };
-  /** Those that it serves. Absent if it serves all. */
+  /** The namespaces that the operator serves. Absent if it serves all namespaces. */
   readonly namespaces?: readonly string[] | undefined;
   /** The pod that holds the Lease. */
   readonly leader?: string | undefined;

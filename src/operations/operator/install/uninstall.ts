@@ -58,7 +58,7 @@ const untilStopped = (context: Context, options: UninstallOptions, namespace: st
     return running === undefined ? null : `pod ${running.metadata.name} is shutting down`;
   });
 
-/** Otherwise their last status would keep them healthy in Argo CD and Flux. */
+/** Marks policies and schedules as unobserved. Otherwise Argo CD and Flux would keep showing them as healthy. */
 async function markUnobserved({ client, clock }: Context, { policies, schedules }: UninstallFacts): Promise<void> {
   const readiness = { state: 'unknown', reason: 'OperatorUninstalled', message: 'no operator is installed' } as const;
   const kinds = [

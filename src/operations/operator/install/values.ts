@@ -19,7 +19,7 @@ export interface OperatorValues {
   readonly tolerations: readonly object[];
 }
 
-/** They go into the pod as they are, and the API server validates them. */
+/** These values are copied into the pod unchanged, and the API server validates them. */
 const FREE_FORM = ['resources', 'podSecurityContext', 'nodeSelector'];
 
 /** As Helm merges values: maps by key, and anything else whole. A null is kept, so that it also applies to later merges. */

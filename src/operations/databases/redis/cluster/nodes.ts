@@ -32,18 +32,18 @@ export interface Node extends Entry, Pick<Peer, 'name' | 'leaving' | 'outdated'>
   readonly syncing: boolean;
   readonly linkUp: boolean;
   readonly offset: number;
-  /** If it is set but cannot be read, all connected replicas are taken to be needed. */
+  /** If `min-replicas-to-write` is set but cannot be read, all connected replicas are taken to be needed. */
   readonly minReplicas: number;
   readonly goodReplicas: number;
   readonly identity: Identity | Unknown;
   readonly writes: Writes | Unknown;
-  /** It saves its data, and on a claim. */
+  /** True if the node persists its data to a PersistentVolumeClaim. */
   readonly durable: boolean;
   readonly appends: boolean;
   readonly memory: ReturnType<typeof memoryIn>;
   readonly keys: number;
   readonly dataBytes: number;
-  /** Up to maxmemory; Infinity without one. */
+  /** The bytes left until maxmemory is reached; Infinity if there is no limit. */
   readonly freeBytes: number;
 }
 
@@ -69,7 +69,7 @@ function isOnClaim(directory: string | undefined, { container, pod }: Peer): boo
   return pod.spec.volumes?.some((volume) => volume.name === mount?.name && 'persistentVolumeClaim' in volume) ?? false;
 }
 
-/** Parses the output of INFO, CLUSTER INFO and CLUSTER NODES. Null while the server loads its data and refuses the last. */
+/** Parses the output of INFO, CLUSTER INFO and CLUSTER NODES. Null while the server loads its data and refuses CLUSTER NODES. */
 export function nodeOf(peer: Peer, text: string): Node | null {
   const { name, leaving, outdated } = peer;
   const info = infoOf(text);

@@ -123,7 +123,7 @@ export function nextToLeave(member: string, cluster: Cluster): Move | undefined 
   return orphan && smallest && replicate(orphan, smallest);
 }
 
-/** What an undo needs: the IDs in the member's shard, and how many slots each other shard had, by the IDs in it. */
+/** What an undo needs: the node IDs of the member's shard, and the node IDs and slot count of every other shard. */
 export interface Layout {
   readonly shard: readonly string[];
   readonly slots: number;

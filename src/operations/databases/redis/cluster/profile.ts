@@ -101,7 +101,7 @@ async function observe(session: Session): Promise<Record<string, Report>> {
 
 async function perform(session: Session, { nodes }: Cluster, move: Move | undefined): Promise<Step> {
   if (move === undefined) return { done: true };
-  // Always the same member, which can then see a batch that is still running.
+  // Batches always run in the same member, so that it can detect a batch that is still running.
   const manager = nodes.find(({ leaving }) => !leaving)!;
   if (move.kind === 'failover') await run(session, move.to, 'failover');
   else if (move.kind === 'replicate') await run(session, move.replica, 'CLUSTER', 'REPLICATE', move.master.id);
@@ -162,7 +162,8 @@ const afterLeave: Action = async (session, { id }) => {
   const pending = nodes.flatMap((node) =>
     gone.filter((each) => knows(node, each)).map((each) => [node, each] as const),
   );
-  // Since Redis 7.2 the members pass it on, and one that has already forgotten it answers with an error.
+  // Since Redis 7.2, CLUSTER FORGET spreads by gossip, and a member that has already forgotten the node returns an
+  // error.
   const results = await Promise.allSettled(
     pending.map(([node, each]) => run(session, node, 'CLUSTER', 'FORGET', each)),
   );
@@ -174,7 +175,7 @@ const afterLeave: Action = async (session, { id }) => {
 export const redisCluster: DataProfile = {
   name: 'redis-cluster',
   images: ['redis-cluster', 'valkey-cluster', 'redis', 'valkey'],
-  // If a configuration file enables the cluster, the profile `redis` finds out and names this one.
+  // If a configuration file enables the cluster, the profile `redis` detects that and redirects to this profile.
   matches: (container) =>
     imageName(container.image).name.endsWith('-cluster') || /--cluster-enabled[ "']+yes/.test(commandLine(container)),
   unit: 'bytes',

@@ -34,7 +34,7 @@ export function whyUnhealthy(node: Node, { nodes, maxLag }: Cluster): Reason | u
     if (entry === undefined) return why.NotInCluster({ by });
     if (isFailing(entry)) return why.MarkedAsFailing({ by });
   }
-  // A failed master takes the whole cluster down, and is itself the one to report.
+  // A failed master takes the whole cluster down. In that case only the master is reported as unhealthy.
   if (!node.stateOk && !node.view.some((entry) => entry.slots > 0 && isFailing(entry)))
     return why.ClusterStateFail({ assigned: node.view.reduce((sum, { slots }) => sum + slots, 0) });
   if (node.masterId === null) return undefined;

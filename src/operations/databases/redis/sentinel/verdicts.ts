@@ -11,7 +11,7 @@ interface Monitored {
   readonly down: boolean;
   readonly quorum: number;
   readonly epoch: number;
-  /** Those that it can reach. */
+  /** The number of replicas that this Sentinel can reach. */
   readonly replicas: number;
   /** The other Sentinels that it has ever seen since its last reset. */
   readonly peers: readonly { readonly id: string; readonly down: boolean }[];
