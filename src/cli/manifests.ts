@@ -14,7 +14,7 @@ interface Source {
   readonly read: () => Uint8Array;
 }
 
-/** One file, the manifests of a directory (not below it), what its kustomization builds, or standard input. */
+/** Reads one file, the manifests in a directory (not recursively), the output of its kustomization, or standard input. */
 function sourcesOf(path: string): Source[] {
   if (path === '-') return [{ name: 'standard input', read: () => readFileSync(STANDARD_INPUT) }];
   let directory: boolean;

@@ -33,7 +33,7 @@ function textOutput(write: (text: string) => void, terminal: boolean): Output {
   };
 }
 
-/** Nothing until the end, then one document. */
+/** Prints nothing until the command ends, and then one JSON document. */
 function jsonOutput(write: (text: string) => void): Output {
   const warnings: string[] = [];
   return {

@@ -12,7 +12,10 @@ export function humanBytes(bytes: number): string {
   return `${(bytes / 1024 ** power).toFixed(power === 0 ? 0 : 1)} ${UNITS[power]}`;
 }
 
-/** On a terminal, one line for each step, redrawn while it runs. In a log, a plain line at its start and every ten seconds. */
+/**
+ * Shows progress. On a terminal, each step has one line that is redrawn while it runs. In a log, a plain line is
+ * printed when a step starts, and then every ten seconds.
+ */
 export class ProgressDisplay {
   readonly #write: (text: string) => void;
   readonly #clock: Clock;
@@ -20,7 +23,7 @@ export class ProgressDisplay {
   readonly #columns: number | null;
   #step: { readonly description: string; readonly began: number } | undefined;
   #latest: Progress | undefined;
-  /** When the present transfer began. A step may wait between several. */
+  /** When the current transfer began. A step may have several transfers, with waits between them. */
   #transferBegan = 0;
   #timer: Timer | undefined;
 

@@ -30,9 +30,9 @@ export interface Difference {
 }
 
 export interface DataCheck {
-  /** Acknowledged or read before, and now gone. */
+  /** Values that were acknowledged or read earlier, and are now gone. */
   readonly lost: readonly number[];
-  /** Refused or found lost before, and now present. */
+  /** Values that were refused or found lost earlier, and are now present. */
   readonly resurrected: readonly number[];
   readonly duplicated: readonly number[];
   /** Never written. */

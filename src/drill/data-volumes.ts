@@ -14,7 +14,10 @@ import { containerFor } from '../operations/members/index.ts';
 import { inspect } from '../operations/why/index.ts';
 import type { Scene } from './scene.ts';
 
-/** By member. Null stands for data that is, or may be, outside any PersistentVolume. A member without data has an empty list. */
+/**
+ * The volumes of each member, keyed by member name. Null stands for data that is, or may be, outside any
+ * PersistentVolume. A member without data has an empty list.
+ */
 export type DataVolumes = Readonly<Record<string, readonly (string | null)[]>>;
 
 const writableMounts = ({ volumeMounts = [] }: Container, { spec }: StatefulSet): readonly Mount[] =>

@@ -64,7 +64,7 @@ export interface DrillReport {
   readonly durationMs: number;
   readonly writes: Readonly<Record<Outcome | 'lost', number>>;
   readonly unsafeSettings: readonly UnsafeSetting[];
-  /** Those of `unsafeSettings` that no round put to the test. */
+  /** The entries of `unsafeSettings` that no round tested. */
   readonly unexercisedSettings: readonly UnsafeSetting[];
   /** The first round is a baseline without a fault: it checks that the members hold what the clients wrote. */
   readonly rounds: readonly RoundReport[];

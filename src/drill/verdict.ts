@@ -61,7 +61,7 @@ export type Finding = Reason<keyof typeof FINDINGS>;
 
 export const isFailure = ({ reason }: Finding): boolean => reason in FAILURES;
 
-/** Evidence of a failure stands even if something else is in doubt. */
+/** A proven failure decides the result, even if another finding is inconclusive. */
 export function resultOf(findings: readonly Finding[]): Result {
   if (findings.some(isFailure)) return 'failed';
   return findings.length > 0 ? 'inconclusive' : 'passed';

@@ -25,7 +25,10 @@ interface WritersOptions {
 const isRunning = ({ status }: Pod, container: string): boolean =>
   status.containerStatuses?.some(({ name, state }) => name === container && state?.running !== undefined) === true;
 
-/** A writer on each node, through the Service, and one beside each member. Each kind makes half of the writes. */
+/**
+ * Runs two kinds of writers: one on each node, which uses the Service, and one inside each member. Each kind makes half
+ * of the writes.
+ */
 export class Writers {
   /** The last error of a client pod. */
   lastError = 'no client has started';

@@ -12,7 +12,7 @@ const GAP = 1;
 /** The part of the width that the panels share equally, so that a short one stays legible. */
 const EQUAL_SHARE = 0.5;
 
-/** The length of a panel shows, but none takes all the room. */
+/** Longer panels are wider, but every panel gets a minimum share of the width. */
 export function placePanels({ panels, fromMs, toMs }: Timeline): readonly PlacedPanel[] {
   const all = (panels ?? [{ title: '', fromMs, toMs }]).filter((panel) => panel.toMs > panel.fromMs);
   const gap = Math.min(GAP, 10 / all.length);

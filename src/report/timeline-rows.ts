@@ -9,7 +9,7 @@ export const bandText = ({ label, detail }: Band): string => (detail ? `${label}
 
 export const TIMELINE_COLUMNS = ['Row', 'From', 'For', 'What'];
 
-/** Everything that the picture shows, in words. Of a member's lag, only the peak. */
+/** Describes everything in the chart as text. Only the peak of each member's lag is listed. */
 export function timelineRows(timeline: Timeline): string[][] {
   const { lanes, tracks = [], lagUnit } = timeline;
   const rowsOf = (name: string, entries: readonly (readonly [Span, string])[]): string[][] =>

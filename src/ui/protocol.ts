@@ -21,7 +21,7 @@ export const HEARTBEAT_MS = 5000;
 /** The response to `GET /api/what-if`. */
 export interface WhatIfResult {
   readonly command: string;
-  /** If the namespace has DataPolicies, the second is the same scenario without them. */
+  /** If the namespace has DataPolicies, the second report shows the same scenario without them. */
   readonly reports: readonly HtmlReport[];
 }
 

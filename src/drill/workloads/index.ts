@@ -11,7 +11,7 @@ import { elasticsearch, opensearch } from './search.ts';
 import type { Workload } from './workload.ts';
 import { zookeeper } from './zookeeper.ts';
 
-/** By profile. Sentinels hold no data: `redis-sentinel` is drilled through the StatefulSet that they monitor. */
+/** Keyed by profile name. Sentinels hold no data: `redis-sentinel` is drilled through the StatefulSet that they monitor. */
 export const WORKLOADS: ReadonlyMap<string, Workload> = new Map([
   ['cassandra', cassandra],
   ['elasticsearch', elasticsearch],

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# Indexes each number on standard input as a document. "hello" finds out whether the node speaks TLS.
+# Indexes each number on standard input as a document. "hello" detects whether the node speaks TLS.
 option() { [ -z "$2" ] || printf '%s = "%s"\n' "$1" "$(printf %s "$2" | sed 's/["\\]/\\&/g')"; }
 options=$(option user "${secret:+$user:$secret}"; option cert "${PERDURE_TLS_CERT:-}"; option key "${PERDURE_TLS_KEY:-}")
 send() {

@@ -35,8 +35,8 @@ export async function readBackups(store: BackupStore, listing: Listing, set: str
 }
 
 /**
- * The name of a backup: the one given if it exists, else the newest of the StatefulSet with this name; with a time (RFC 3339, UTC),
- * the newest that holds no later write.
+ * Resolves `given` to a backup name. If no backup has that name, it is taken as a StatefulSet's name, and the set's
+ * newest backup is used. With `moment` (RFC 3339, UTC), that is the newest backup that holds no later write.
  */
 export async function nameOf(store: BackupStore, given: string, moment?: string): Promise<string> {
   if ((await store.list(given)).has(given)) {
@@ -68,7 +68,7 @@ export async function nameOf(store: BackupStore, given: string, moment?: string)
   );
 }
 
-/** The backups of one StatefulSet, not of another with its name; the newest first. */
+/** The backups of one StatefulSet, newest first. Backups of other sets with the same name are excluded. */
 export async function backupsOfSet(store: BackupStore, { statefulSet, uid }: SetOfLog): Promise<readonly Backup[]> {
   const all = (await backupsIn(store, statefulSet)).map(({ backup }) => backup);
   return byAge(all.filter(({ spec }) => spec.uid === uid));

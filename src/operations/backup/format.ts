@@ -6,7 +6,10 @@ import type { Measured } from './transfer/receipt.ts';
  * volumes or applications.
  */
 export const FORMAT_VERSION = 3;
-/** Adds `status.files` and `spec.physical`. Only backups that have one of them use it, so earlier releases can read the rest. */
+/**
+ * Format 4 adds `status.files` and `spec.physical`. It is used only for backups that need one of these fields, so
+ * earlier releases can read all other backups.
+ */
 export const LATEST_FORMAT = 4;
 
 export type Compression = 'gzip' | 'zstd';
@@ -38,7 +41,10 @@ export interface Backup {
   readonly status: BackupStatus & TestStatus;
 }
 
-/** Without a file `data`, the lengths are sums, and the checksums cover those of its volumes or parts. */
+/**
+ * If the backup has no `data` file, the lengths are sums over its volumes or parts, and the checksums are computed from
+ * their checksums.
+ */
 export interface BackupStatus extends Measured {
   /** The backup holds every write that the leader had acknowledged by then. */
   readonly holdsUntil: string;
@@ -68,9 +74,12 @@ export interface BackupStatus extends Measured {
   readonly volumes?: readonly SavedVolume[];
   /** The database's files, where restic copied them from its volumes. `data` then has only what makes them consistent. */
   readonly databaseFiles?: ResticSnapshot & { readonly volumes: readonly string[] };
-  /** Of an application: a backup of each workload, in the order in which they are restored. */
+  /** For an application, this lists the backup of each workload, in restore order. */
   readonly parts?: readonly Part[];
-  /** Of an application: copies of the claims that a workload shares with a database. Each is restored only by its own name. */
+  /**
+   * For an application, this lists the copies of claims that a workload shares with a database. Such a copy is restored
+   * only when requested by name.
+   */
   readonly sharedClaims?: readonly Part[];
 }
 
@@ -137,9 +146,9 @@ export interface Inventory {
   readonly notSaved: readonly Omission[];
   /** Where the database keeps what was saved; absent if its profile does not say. */
   readonly locations?: readonly Location[];
-  /** By volumeClaimTemplate: the largest claim that any member had. */
+  /** The size of the largest claim that any member had, keyed by volumeClaimTemplate. */
   readonly claimSizes?: Readonly<Record<string, string>>;
-  /** By name: the UIDs of all the workload's claims. Absent in backups of earlier releases. */
+  /** The UIDs of all the workload's claims, keyed by claim name. Absent in backups of earlier releases. */
   readonly claimUids?: Readonly<Record<string, string>>;
 }
 
@@ -179,7 +188,7 @@ export interface Counted {
   readonly name: string;
   /** Rows or keys just after the copy; null if only its existence is known. */
   readonly count: number | null;
-  /** How many the backup must hold, given the writes during the copy; null if it may lack the object. */
+  /** The minimum count that the backup must hold, given the writes during the copy. Null if the backup may lack the object. */
   readonly atLeast: number | null;
   /** Nothing was written during the copy, so the backup holds exactly `count`. */
   readonly exact?: true;
@@ -193,7 +202,10 @@ export interface Reading extends Measured {
   readonly lines: number;
 }
 
-/** Without the names and counts of tables: for the readable description of an encrypted backup, and for records in the cluster. */
+/**
+ * Removes the names and counts of tables. Used for the readable description of an encrypted backup, and for records in
+ * the cluster.
+ */
 export function withoutObjects(backup: Backup): Backup {
   if (backup.status.contents === undefined) return backup;
   const { objects: _, read: __, ...contents } = backup.status.contents;

@@ -21,7 +21,7 @@ export interface JournalState {
   readonly created: readonly Created[];
 }
 
-/** Which journal: there is one for each operation and workload. */
+/** Identifies a journal. There is one journal for each operation and workload. */
 export interface JournalKey {
   readonly operation: 'restore' | 'backup' | 'change';
   readonly namespace: string;

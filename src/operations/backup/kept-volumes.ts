@@ -1,4 +1,4 @@
-// Lists, returns to and releases the volumes that operations have replaced.
+// Lists the volumes that operations have replaced, puts them back into service, and releases them.
 import { PODS } from '../../client/resources.ts';
 import { type Context, contextOf, type OperationContext, OperationError } from '../base/context.ts';
 import { listed } from '../base/text.ts';
@@ -31,7 +31,7 @@ export interface KeptVolumes {
 
 export interface VolumesOptions {
   readonly namespace: string;
-  /** As `listKeptVolumes` gives it. */
+  /** The name that `listKeptVolumes` returns. */
   readonly name: string;
 }
 

@@ -16,7 +16,7 @@ export interface ListedBackup extends Backup {
   readonly state: BackupState;
   /** The name of the last earlier backup with more than twice as many rows or keys. Data may have been lost since. */
   readonly shrunkSince?: string;
-  /** Of the newest backup of a StatefulSet: how far its archived log reaches. */
+  /** How far the archived log reaches. Set only on a StatefulSet's newest backup. */
   readonly logUntil?: string;
   /** The first piece of that log that is damaged, or follows a gap. */
   readonly logBrokenAt?: string;

@@ -55,7 +55,7 @@ type NextPiece =
   /** `skips`: the log between the last piece and the newest backup is no longer available. */
   { readonly after: LogPlace; readonly skips: boolean } | { readonly broken: 'dropped' | 'diverged' | 'rewound' };
 
-/** Where the next piece begins: at the end of the last, else at the newest backup. */
+/** Where the next log piece begins: at the end of the previous piece, or else at the newest backup. */
 export function nextPiece(backup: LogSpan, last: LogPlace | undefined, mark: Mark): NextPiece {
   const now = spanUntil(mark.oldest, mark);
   if (last !== undefined && isAfter(last, now)) return { broken: 'rewound' };

@@ -5,7 +5,10 @@ import type { Backup } from './format.ts';
 export const byAge = (backups: readonly Backup[]): Backup[] =>
   [...backups].sort((a, b) => (a.status.holdsUntil < b.status.holdsUntil ? 1 : -1));
 
-/** The newest that holds no write after a time (RFC 3339, UTC). One without `endedAt` counts as of its start. */
+/**
+ * The newest backup that holds no write after `moment` (RFC 3339, UTC). If a backup has no `endedAt`, its start time is
+ * used.
+ */
 export const newestBefore = (backups: readonly Backup[], moment: string): Backup | undefined =>
   byAge(backups).find(({ status }) => parseTime(status.endedAt ?? status.holdsUntil) <= parseTime(moment));
 

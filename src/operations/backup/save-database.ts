@@ -127,7 +127,8 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
       context.signal.throwIfAborted();
       return void context.warn(`point-in-time recovery cannot start from this backup: ${error.message}`);
     });
-  // The marks are transactions. They stay outside the survey and the count, so that an idle database is seen to be idle.
+  // Marking the log commits a transaction. The marks are made before the survey and after the count, so that an idle
+  // database still appears idle.
   const before = await mark();
   const { manifests, claimSizes, claimUids, ...read } = await readManifests(context, given, leader.pods, order);
   const source = await surveySource(context, given);

@@ -24,7 +24,7 @@ export async function saveOwnBackup(context: Context, workload: Workload, order:
   }
 }
 
-/** Hooks and required snapshots were the way to back up a running cluster before it had a driver, and keep that meaning. */
+/** Hooks and required snapshots select a copy of the claims, as they did before clustered databases had backup drivers. */
 function asksForClaims({ set, profile }: Workload, { preHook, snapshots }: SaveOptions): boolean {
   if (profile?.clusterBackup === undefined || fileCopyRuleFor(set, profile)?.needs === 'never') return false;
   const pod = { ...set.spec.template, metadata: set.spec.template.metadata ?? {} } as Pod;

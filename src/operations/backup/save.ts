@@ -39,7 +39,10 @@ export interface SaveOrder {
   readonly leaderRecords?: readonly KubeObject[];
   /** Saves these instead of the claims and objects in service. `claims` maps their present names to those that they had. */
   readonly kept?: { readonly claims: ReadonlyMap<string, string>; readonly objects: readonly KubeObject[] } | undefined;
-  /** Claims that another part of the same backup has: null if it has all files, else why the rest is missing. */
+  /**
+   * The claims that another part of the same backup holds. The value is null if that part has all files, and otherwise
+   * the reason why some are missing.
+   */
   readonly savedClaims?: ReadonlyMap<string, string | null>;
 }
 
@@ -68,7 +71,7 @@ export async function readManifests(
   return { ...found, manifests: [...manifests, ...records], withSecrets };
 }
 
-/** For the inventory, by the name of a volume: why some of its claims are missing, or null. */
+/** For the inventory, maps each volume name to the reason why some of its claims are missing, or to null. */
 export function copiedVolumes(saved: readonly Pick<SavedVolume, 'volume'>[], omitted: readonly Omission[]) {
   const reasons = (volume: string): string[] =>
     omitted.filter(({ name }) => name === volume).map(({ reason }) => reason);
@@ -78,7 +81,7 @@ export function copiedVolumes(saved: readonly Pick<SavedVolume, 'volume'>[], omi
   ]);
 }
 
-/** For the inventory: those of these volumes whose claim is in another part, and why files are missing, or null. */
+/** For the inventory, maps each volume whose claim is in another part to the reason why files are missing, or to null. */
 export const savedElsewhere = (volumes: readonly Volume[], { savedClaims }: SaveOrder) =>
   volumes.flatMap(({ name, persistentVolumeClaim: claim }) => {
     const reason = savedClaims?.get(claim?.claimName ?? '');

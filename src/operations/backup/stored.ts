@@ -18,7 +18,7 @@ import { type Backup, type StoredFile, type TestStatus, withoutObjects } from '.
 import { Digest } from './stores/digest.ts';
 import { type BackupStore, DESCRIPTION } from './stores/store.ts';
 
-/** The store returned other bytes than were written. */
+/** The bytes that the store returned differ from those that were written. */
 export class CorruptBackup extends OperationError {
   readonly address: string;
 
@@ -55,9 +55,9 @@ export interface StoredBackup {
   readonly isEdited: boolean;
   /** A file as it is stored, by default `data`. Fails at the end if its checksum is wrong. */
   stored(file?: Omit<StoredFile, 'source'>): AsyncIterable<Buffer>;
-  /** The same, decrypted. */
+  /** Like `stored`, but decrypted. */
   decrypted(file?: Omit<StoredFile, 'source'>): AsyncIterable<Buffer>;
-  /** The same, decrypted and decompressed. */
+  /** Like `stored`, but decrypted and decompressed. */
   data(file?: Omit<StoredFile, 'source'>): AsyncIterable<Buffer>;
   /** Changes these fields of `backup.yaml`; undefined removes one. */
   recordTest(status: { readonly [Field in keyof TestStatus]: TestStatus[Field] | undefined }): Promise<void>;

@@ -6,7 +6,7 @@ const GROUP = { group: 'perdure.dev', version: 'v1alpha1' };
 export const BACKUP_SCHEDULES: ResourceId = { ...GROUP, resource: 'backupschedules' };
 export const BACKUPS: ResourceId = { ...GROUP, resource: 'backups' };
 
-/** On a BackupSchedule: each new value starts a backup, and then its restore test. */
+/** An annotation for BackupSchedules. Each new value starts a backup, and then its restore test. */
 export const RUN_NOW_ANNOTATION = 'perdure.dev/run-now';
 
 export const TASKS = ['backup', 'log', 'test'] as const;

@@ -17,10 +17,10 @@ export const ACCEPT_DATA = 'acceptData';
 /** The override that stops waiting for the member that holds the permit. */
 export const END_PERMIT = 'endPermit';
 
-/** On a StatefulSet: the partition that its DataPolicy last wrote. */
+/** A StatefulSet annotation that records the partition that its DataPolicy last wrote. */
 export const PARTITION_ANNOTATION = 'perdure.dev/partition';
 
-/** On a StatefulSet: its DataPolicy, if that has another name. Used only in messages. */
+/** A StatefulSet annotation that names the set's DataPolicy, if their names differ. Used only in messages. */
 export const POLICY_ANNOTATION = 'perdure.dev/data-policy';
 
 /**

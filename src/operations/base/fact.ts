@@ -13,7 +13,7 @@ export interface Known<T> {
   readonly at: number;
 }
 
-/** Code must test `known` before it can read the value, so a failed query cannot pass for 0, false or an empty list. */
+/** Code must test `known` before it can read the value, so a failed query cannot be mistaken for 0, false or an empty list. */
 export type Fact<T> = Known<T> | Unknown;
 
 export const unknown = (why: string): Unknown => ({ known: false, why });

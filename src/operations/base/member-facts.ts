@@ -98,7 +98,7 @@ type SafetyFacts = { readonly [Name in SafetyFact]?: Fact<SafetyValues[Name]> };
 /** The data that a DataPolicy last saw on a leader. */
 export interface KnownData {
   readonly shard?: string;
-  /** The UID of the StatefulSet. One that is created again, as by a restore, starts without a history. */
+  /** The UID of the StatefulSet. A recreated set, such as a restored one, starts without a history. */
   readonly setUid: string;
   readonly member: string;
   readonly identity: string;
@@ -134,7 +134,7 @@ export interface MemberFacts extends SafetyFacts {
   readonly persistent?: boolean | null;
   /** For Redis: it keeps an append-only file. */
   readonly appends?: boolean;
-  /** For Redis, in bytes. A limit of 0 is none. `configured` is the limit in its configuration file, as written there. */
+  /** For Redis, in bytes. A limit of 0 means no limit. `configured` is the limit in its configuration file, as written there. */
   readonly memory?: { readonly used: number; readonly limit: number; readonly configured?: string };
   /** Where it writes its data, as a path in its container. */
   readonly directory?: string;

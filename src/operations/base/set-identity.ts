@@ -2,12 +2,13 @@
 import type { KubeObject } from '../../schema/object.ts';
 
 /**
- * On a StatefulSet that was recreated around its running pods: `FIRST/OWN`, the UIDs of the first such object and of this one. `OWN`
- * is empty until it is known. After that, a copy of the manifest does not inherit the identity.
+ * An annotation on a StatefulSet that was recreated around its running pods. The value is `FIRST/OWN`: the UIDs of the
+ * original object and of this object. `OWN` is empty until it is known. Once set, it keeps a copy of the manifest from
+ * inheriting the identity.
  */
 export const ORIGINAL_UID_ANNOTATION = 'perdure.dev/original-uid';
 
-/** On a claim that was recreated to swap its volume: the UIDs that it had before. */
+/** Records the former UIDs of a claim that was recreated to swap its volume. */
 export const FORMER_UIDS_ANNOTATION = 'perdure.dev/former-uids';
 
 /** Keeps a stopped pod from being replaced while its volumes are exchanged. */

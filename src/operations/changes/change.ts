@@ -38,7 +38,7 @@ export interface ChangePlan {
    * while a member is down. `all`: reads and writes stop.
    */
   readonly downtime: 'none' | 'member' | 'switchover' | 'writes' | 'all';
-  /** The profile that decides whether a member may stop. Null: only readiness and disruption budgets do. */
+  /** The profile that decides whether a member may stop. If null, only readiness and disruption budgets decide. */
   readonly profile: string | null;
   readonly risks: readonly string[];
 }

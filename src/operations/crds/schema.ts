@@ -41,7 +41,10 @@ export const listOf = (
 ): Schema =>
   typed('array')(description, { items: { type: 'object', properties, ...(required.length > 0 && { required }) } });
 
-/** kstatus takes an object without a status for finished, so the API server supplies one until the controller has written its own. */
+/**
+ * kstatus treats an object without a status as ready, so the API server supplies a default status until the controller
+ * writes its own.
+ */
 export const observedStatus = (description: string, properties: Readonly<Record<string, Schema>>): Schema =>
   object(
     description,

@@ -21,8 +21,9 @@ function withSize(template: KubeObject, storage: string): KubeObject {
 }
 
 /**
- * Lets an update with other sizes pass validation: it puts the stored sizes back, and records the larger ones for the controller.
- * Any other change to the templates is still rejected. It depends on the update alone, so a dry run has no effect.
+ * Lets an update that changes claim sizes pass validation, by restoring the stored sizes and recording the larger
+ * requests for the controller. Any other change to the templates is still rejected. The result depends only on the
+ * update, so a dry run has no side effects.
  */
 export function amendSizes({ old, next, subresource, fieldManager = '' }: Omit<SetUpdate, 'now'>): Amendment | null {
   if (subresource !== '' || !followsManifest(next)) return null;

@@ -34,7 +34,7 @@ export interface GrowthFacts {
   readonly set: KubeObject;
   /** All claims in the StatefulSet's namespace. */
   readonly claims: readonly KubeObject[];
-  /** By claim, for those that a running pod mounts. `usage` is absent unless it is current. */
+  /** The claims that a running pod mounts, keyed by name. `usage` is absent unless it is current. */
   readonly mounted: ReadonlyMap<string, { readonly usage?: VolumeUsage | undefined; readonly error?: string }>;
   readonly now: number;
 }

@@ -11,7 +11,7 @@ export const THRESHOLD_ANNOTATION = 'perdure.dev/grow-at';
 /** The ConfigMap, in the controller's own namespace, that lists the StatefulSets that it is recreating. */
 export const RECREATING = 'perdure-recreating';
 
-/** By the name of the volumeClaimTemplate. */
+/** Keyed by volumeClaimTemplate name. */
 export type Sizes = ReadonlyMap<string, string>;
 
 export const claimTemplates = (set: KubeObject): readonly KubeObject[] => set.spec?.volumeClaimTemplates ?? [];

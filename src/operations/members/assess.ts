@@ -52,7 +52,8 @@ const problem = (severity: DataProblem['severity'], why: Reason | null, member?:
     : [{ severity, why, ...(member !== undefined && { member }) }];
 
 function leaderless({ members, verdicts, votes, absent = [] }: SetDataFacts): readonly DataProblem[] {
-  // With verdicts, the leader may run elsewhere or not exist, so the followers themselves must object.
+  // If the database gives its own verdicts, its leader may run elsewhere or not exist, so a missing leader counts only
+  // if the followers report a problem.
   const followers = members.filter(({ role }) => role === 'follower');
   const needsLeader =
     verdicts !== true || (votes && followers.length > 0 && followers.every(({ healthy }) => healthy?.value === false));

@@ -65,7 +65,7 @@ interface Observed extends Responses {
   readonly silent: string | undefined;
 }
 
-/** The safety facts of a DataProfile. One whose value could not be extracted is left out, and so is unknown. */
+/** The safety facts of a DataProfile. A fact whose value could not be extracted is left out, and so is unknown. */
 function safetyOf({ found }: Observed, all: readonly Observed[], profile: DataProfile): Report {
   const { identity: id, source, writableReason } = found;
   const [position, needed, count] = [

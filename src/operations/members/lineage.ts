@@ -11,7 +11,7 @@ export const newestTerm = (members: readonly MemberFacts[]): number =>
 export const factUnknown = ({ name: member }: MemberFacts, fact: SafetyFact, { why }: Unknown): Reason =>
   trouble.FactUnknown({ member, fact, error: shortened(why) });
 
-/** The leaders of a shard. Where members vote, one of an older term has been deposed and cannot commit. */
+/** The leaders of a shard. In a quorum-based database, a leader of an older term has been deposed and cannot commit. */
 export function leadersIn({ members, votes, verdicts }: SetDataFacts, shard?: string): readonly MemberFacts[] {
   const leaders = members.filter((each) => each.role === 'leader' && (verdicts !== true || each.shard === shard));
   const term = newestTerm(leaders);
@@ -62,8 +62,9 @@ interface Lags {
 const NO_LAGS: Lags = { received: null, applied: null };
 
 /**
- * The lag behind the leader or, without one, behind the longest log of the latest term. Null if unknown. Members are not queried at
- * the same instant: a follower queried after its leader may seem to be ahead, and is no yardstick for the others.
+ * The lag behind the leader or, without one, behind the longest log of the latest term. Null if unknown. Members are
+ * not queried at the same instant: a follower queried after its leader may seem to be ahead, and cannot serve as the
+ * reference for the others.
  */
 export function lagsOf(member: MemberFacts, data: SetDataFacts): Lags {
   const { members, verdicts } = data;

@@ -1,4 +1,4 @@
-// Tells a server that is not listening from one that merely cannot be queried.
+// Distinguishes a server that is not listening from one that merely cannot be queried.
 import type { Peer, Session } from '../databases/driver.ts';
 
 /** Errors with which database clients and `pods/proxy` report a closed port, or a Unix socket without a server. */

@@ -146,7 +146,10 @@ function isCurrent(member: MemberFacts, data: SetDataFacts, maxLag: number): boo
   return (member.term ?? term) === term && received <= maxLag;
 }
 
-/** Why the other voters with current data are no quorum once this member stops; null if they are one. Learners do not count. */
+/**
+ * Why the other voters with current data would not form a quorum once this member stops; null if they would. Learners
+ * do not count.
+ */
 export function withoutQuorum(data: SetDataFacts, stopping: string, maxLag: number): Reason | null {
   const members = data.members.filter(({ learner }) => learner !== true);
   const voters = Math.max(members.length, ...members.map(({ voters: count }) => count ?? 0));
@@ -181,7 +184,7 @@ function onlyCopies(data: SetDataFacts, maxLag: number): readonly Needed[] {
     const others = members.filter((other) => other !== member);
     // Writes that only a member of an older term has were already discarded by the failover.
     if (received === null || isEmpty(member) || (member.term ?? 0) < newestTerm(others)) return [];
-    // Logs of different terms diverge at an unknown point, so an older one is no copy.
+    // Logs of different terms diverge at an unknown point, so a log of an older term does not count as a copy.
     const isCopy = (other: MemberFacts): boolean =>
       other.received !== null &&
       (other.term ?? 0) >= (member.term ?? 0) &&

@@ -91,8 +91,9 @@ function withoutOwnership({ next }: SetUpdate): Amendment {
 }
 
 /**
- * Clients take a partitioned rollout for complete as soon as the controller has observed it. Those that use kstatus (Helm 4, Flux)
- * keep waiting while a `Reconciling` condition is true, so the condition has to arrive in the same write as `observedGeneration`.
+ * Clients consider a partitioned rollout complete as soon as the controller has observed it. Those that use kstatus
+ * (Helm 4, Flux) keep waiting while a `Reconciling` condition is true, so the condition has to arrive in the same write
+ * as `observedGeneration`.
  */
 function withRolloutCondition({ old, next, now }: SetUpdate): Amendment {
   const isOurs = ({ type, reason }: Condition): boolean => type === RECONCILING.type && reason === RECONCILING.reason;

@@ -36,8 +36,8 @@ import { OutdatedCrd, storeStatus } from './store.ts';
 
 const WORKERS = 8;
 /**
- * A dead node leaves many policies waiting for a member's timeout, and they must not occupy all workers. The limit is for an API server
- * that is slow itself: the Lease is renewed over the same pool of connections.
+ * A dead node leaves many policies waiting for a member's timeout, and they must not occupy all workers. The limit
+ * matters when the API server itself is slow, because the Lease is renewed over the same pool of connections.
  */
 const SLOW_POLICIES = { afterMs: 500, limit: 24 };
 const MAX_BACKOFF_MS = 30_000;

@@ -93,7 +93,7 @@ export class Executor {
     }
   }
 
-  /** The other StatefulSets are fenced before this one is released. */
+  /** Raises the partitions of the other StatefulSets before lowering this set's partition. */
   async #writePartitions({ snapshot }: Observation, partition: number | undefined): Promise<void> {
     const [active, ...waiting] = governedSets(snapshot);
     const isManaged = (facts: SetFacts): boolean => !snapshot.spec.paused && !facts.onDelete && isObserved(facts);

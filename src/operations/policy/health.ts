@@ -54,7 +54,7 @@ export function healthAfter(snapshot: ObjectSnapshot, data: SetDataFacts): Healt
   );
 }
 
-/** Without a new query, "healthy" stands only while every member is available. */
+/** Without a new query, "healthy" remains valid only while every member is available. */
 export function healthWithoutQuery(snapshot: ObjectSnapshot): HealthStatus | undefined {
   const { profile, status } = snapshot;
   const unknown = (why: Reason): HealthStatus =>

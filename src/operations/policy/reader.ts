@@ -29,7 +29,7 @@ import type { ObjectSnapshot } from './snapshot.ts';
 export interface ReaderOptions {
   readonly client: Client;
   readonly clock: Clock;
-  /** For a command: its user need not be allowed to list DataProfiles. */
+  /** Set for CLI commands, whose user may lack permission to list DataProfiles. */
   readonly asUser?: boolean;
 }
 

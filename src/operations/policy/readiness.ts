@@ -9,7 +9,7 @@ import type { progress } from './reasons.ts';
  */
 const STALLED_AFTER_MS = 5 * 60_000;
 
-/** Holds that only a change of the configuration ends. */
+/** The hold reasons that only a configuration change can resolve. */
 const MISCONFIGURED: ReadonlySet<string> = new Set([
   'OnDeleteStrategy',
   'OutdatedCRD',

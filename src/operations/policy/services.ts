@@ -51,8 +51,8 @@ function selectorOf({ snapshot }: PolicyTarget): Readonly<Record<string, string>
 }
 
 /**
- * Creates and updates the Services that a policy names, and deletes its others. The policy owns them, because without it the role
- * labels go stale. Returns a message for each Service that cannot be created.
+ * Creates and updates the Services that a policy names, and deletes those that it no longer names. The policy owns
+ * them, because without it the role labels go stale. Returns a message for each Service that cannot be created.
  */
 export async function reconcileServices(client: Client, found: PolicyTarget): Promise<readonly string[]> {
   const { apiVersion, kind, metadata } = found.policy;

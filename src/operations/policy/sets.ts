@@ -48,7 +48,10 @@ const isRolling = (facts: SetFacts): boolean =>
 
 export const hasWork = (facts: SetFacts): boolean => isShrinking(facts) || isRolling(facts);
 
-/** The StatefulSet whose turn it is: that of a disrupted member, then scale-downs, then rollouts, each in the policy's order. */
+/**
+ * The StatefulSet to work on next. A set with a disrupted member comes first, then sets that are scaling down, then
+ * sets with a rollout, each in the policy's order.
+ */
 export function activeSet(sets: readonly SetFacts[], { permit, action, revision }: PolicyStatus): SetFacts {
   return (
     sets.find((facts) => owns(facts, permit?.member ?? action?.member)) ??

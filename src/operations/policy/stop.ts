@@ -179,7 +179,7 @@ export function judgeStop(pod: Pod, snapshot: PolicySnapshot, request: StopReque
   if (isBroken(pod, snapshot)) return verdictOf(unreadyGate(pod, snapshot), pod, snapshot);
   if (request.force) {
     if (responds(report)) return refused(gate.StillResponding({}));
-    // No response does not prove that it has stopped: our own connection may be what failed.
+    // A missing response does not prove that the member has stopped, because our own connection may have failed.
     return isTerminating(pod) ? allow(pod, snapshot) : refused(gate.ReadyButStateUnknown({}));
   }
   const purpose = permitOf(pod, snapshot)?.reason;

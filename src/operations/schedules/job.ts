@@ -7,7 +7,7 @@ import type { StatefulSet } from '../base/observed.ts';
 import { containerCommand } from './loaded-package.ts';
 import type { Subject } from './subject.ts';
 
-/** On a Job: the UID of its schedule, and its task. */
+/** The labels on a Job that hold its schedule's UID and its task. */
 export const SCHEDULE_LABEL = 'perdure.dev/backup-schedule';
 const TASK_LABEL = 'perdure.dev/task';
 const KEY_DIRECTORY = '/key';

@@ -4,7 +4,7 @@ import LOADER from './load-package.cjs?raw' with { type: 'text' };
 /** `NAMESPACE/SHA256/PARTS`: where the ConfigMaps are, the checksum of their joined data, and how many there are. */
 export const PACKAGE_REFERENCE = /^([a-z0-9-]+)\/([0-9a-f]{64})\/([1-9]\d?)$/;
 
-/** The names of the ConfigMaps, in order. The loader derives the same. */
+/** The names of the ConfigMaps, in order. The loader derives the same names. */
 export function partNames(reference: string): readonly string[] {
   const [, , sha256 = '', count = 0] = PACKAGE_REFERENCE.exec(reference) ?? [];
   return Array.from({ length: Number(count) }, (_, index) => `perdure-package-${sha256.slice(0, 12)}-${index}`);

@@ -34,7 +34,10 @@ const survivesRestart = (pod: Pod, world: World): boolean =>
 export const canRecreate = (set: StatefulSet, world: World): boolean =>
   isIdle(set, world) && !controllerOf(set) && !set.metadata.finalizers?.length;
 
-/** Changes immutable fields, and restarts no pod. Where `perdure recreate` would refuse or restart pods, kubectl does it. */
+/**
+ * Changes immutable fields, and restarts no pod. Where `perdure recreate` would refuse or restart pods, kubectl
+ * commands are suggested instead.
+ */
 export function recreateSet(set: StatefulSet, spec: object, world: World): readonly string[] {
   const { namespace = '', name = '' } = set.metadata;
   const patched = kubectl('', 'patch', '--local', '-f', '-', '-p', JSON.stringify({ spec }), '-o', 'yaml');
@@ -85,7 +88,7 @@ function canSwapVolumes(set: StatefulSet, member: string, world: World): boolean
   const pod = facts.members.find(({ name }) => name === member)?.pod;
   const claims = claimsOfMember(facts, member, world);
   const data = reportsOf(set, world);
-  // Otherwise the command may need --trust-roles.
+  // Unless the members keep their roles across a restart, the command may need --trust-roles.
   const keepsRoles =
     data?.votes ||
     !data?.members.some(

@@ -21,7 +21,7 @@ interface UiOptions {
   readonly history: HistoryStore | undefined;
 }
 
-/** Whether the user is refused the StatefulSets of all namespaces. Any other error is for the page to show. */
+/** Whether the user is forbidden to list StatefulSets across all namespaces. The page shows any other error. */
 export const isConfined = (client: UiOptions['client']): Promise<boolean> =>
   client.list(STATEFUL_SETS, { limit: 1 }).then(
     () => false,

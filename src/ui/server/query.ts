@@ -25,7 +25,7 @@ const REQUIRED: Readonly<Record<ViewName, readonly string[]>> = {
   frame: [],
 };
 
-/** A name becomes part of API paths, so anything else is refused. */
+/** A name becomes part of API paths, so invalid names are refused. */
 export function nameIn(parameters: URLSearchParams, key: string): string | undefined {
   const name = parameters.get(key) || undefined;
   if (name === undefined || /^[a-z0-9][-a-z0-9.]{0,252}$/i.test(name)) return name;

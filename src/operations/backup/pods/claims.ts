@@ -4,7 +4,7 @@ import type { Context } from '../../base/context.ts';
 import type { Pod } from '../../base/observed.ts';
 import { nullIfMissing } from '../manifests.ts';
 
-/** On a mover pod: the token of its operation. */
+/** The label that marks a mover pod. Its value is the operation's token. */
 export const MOVER_LABEL = 'perdure.dev/mover';
 
 export const claimIn = ({ client }: Context, namespace: string, name = ''): Promise<KubeObject | null> =>

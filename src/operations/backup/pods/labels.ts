@@ -1,4 +1,4 @@
-// Labels that satisfy an admission policy without making a helper pod pass for a member.
+// Labels that satisfy an admission policy without making a helper pod look like a member.
 import type { Client } from '../../../client/client.ts';
 import { NETWORK_POLICIES, POD_DISRUPTION_BUDGETS, SERVICES } from '../../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';

@@ -20,7 +20,7 @@ export interface PodEvent {
   readonly about: 'pod' | 'claim' | 'clone';
 }
 
-/** The gRPC codes with which a CSI driver reports that it is still working, and those that no retry changes. */
+/** The gRPC codes with which a CSI driver reports that it is still working, and the codes of permanent errors. */
 const UNFINISHED = /code = (Aborted|DeadlineExceeded)\b/;
 const FINAL =
   /code = (InvalidArgument|NotFound|OutOfRange|PermissionDenied|ResourceExhausted|Unauthenticated|Unimplemented)\b/;

@@ -5,7 +5,7 @@ import type { Contents, Counted, Reading } from '../format.ts';
 export interface Outcome {
   readonly result: 'passed' | 'failed' | 'skipped' | 'unknown';
   readonly detail: string;
-  /** Of a comparison with the source that passed. `counted`: for some or all objects, only counts or sizes were compared. */
+  /** Set if a comparison with the source passed. `counted`: for some or all objects, only counts or sizes were compared. */
   readonly compared?: 'values' | 'counted';
   /** Some of the data could not be looked at, so no other check can verify the whole. */
   readonly incomplete?: true;
@@ -16,7 +16,7 @@ const MAX_OBJECTS = 5000;
 
 const numberOf = (text: string | undefined): number | null => (/^\d+$/.test(text ?? '') ? Number(text) : null);
 
-/** Rows of `NAME [COUNT [AT-LEAST [exact|unread [CHECKSUM]]]]`; of two with one name the later counts. */
+/** Rows of `NAME [COUNT [AT-LEAST [exact|unread [CHECKSUM]]]]`. If two rows have the same name, the later row wins. */
 export function countedIn(rows: readonly (readonly string[])[]): readonly Counted[] {
   const entries = rows.map(([name = '', count, atLeast = count ?? '0', exact, checksum]): [string, Counted] => [
     name,
@@ -128,7 +128,10 @@ export function compareContents(
   return ofSource.result === 'passed' ? compareValues(recorded, restored, ofSource.detail, hasClients) : ofSource;
 }
 
-/** For a profile that cannot count: its `read` on the restored database, against the same before and after the copy. */
+/**
+ * For a profile that cannot count, compares the output of `read` on the restored database with its output on the source
+ * before and after the copy.
+ */
 export function compareReadings(source: readonly Reading[], restored: Reading): Outcome {
   if (source.some(({ sha256 }) => sha256 === restored.sha256))
     return {

@@ -13,7 +13,7 @@ interface Source {
   readonly container?: Container;
   /** Null if the profile has no `survey` command. */
   readonly survey: Survey | null;
-  /** By the name of a volume whose claims were to be copied: why some were not, or null. */
+  /** Maps each volume that was to be copied to the reason why some of its claims were not, or to null if all were. */
   readonly copied?: ReadonlyMap<string, string | null>;
   readonly withSecrets: boolean;
   readonly manifests: readonly KubeObject[];

@@ -20,7 +20,7 @@ export interface Survey {
   /** Other files on the volumes that hold its data. */
   readonly others: readonly Placed[];
   readonly missing: readonly Omission[];
-  /** Those of `missing` that make the restored data differ from the source's. */
+  /** The entries of `missing` that make the restored data differ from the source's. */
   readonly altered: readonly string[];
   /** False: `save` reads some data while it can change. */
   readonly isConsistent: boolean;

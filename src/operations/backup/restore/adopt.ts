@@ -26,8 +26,8 @@ export async function joinStatefulSet({ context, target }: DatabaseRun): Promise
 }
 
 /**
- * Before the Deployment is created: a ReplicaSet with its template adopts the pod, and the Deployment then adopts that ReplicaSet.
- * A ReplicaSet of the Deployment's own making would start a second, empty pod.
+ * Creates a ReplicaSet that adopts the loaded pod. The Deployment is created afterwards, and adopts that ReplicaSet. If
+ * the Deployment created its own ReplicaSet, that would start a second, empty pod.
  */
 export async function joinReplicaSet(run: DatabaseRun): Promise<void> {
   const { context, target } = run;

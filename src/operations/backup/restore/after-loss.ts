@@ -4,7 +4,10 @@ import type { Backup } from '../format.ts';
 import { byAge } from '../retention.ts';
 import { ACCEPTED } from '../stores/store.ts';
 
-/** The first of `earlier`, which are newest first, with more than twice the data of `backup`, unless the user has accepted that change. */
+/**
+ * The newest backup in `earlier` (sorted newest first) that has more than twice the data of `backup`, unless the user
+ * has accepted that change.
+ */
 export function lastBeforeLoss(backup: Backup, earlier: readonly Backup[], all: readonly Listed[]): Backup | undefined {
   const now = backup.status.contents?.total;
   if (now === undefined) return undefined;

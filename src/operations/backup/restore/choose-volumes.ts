@@ -74,7 +74,7 @@ export function chooseVolumes(
     set = withMembers(whole, 1);
   } else if (member !== undefined) {
     const wanted = ordinalIn(backup, member);
-    // In place, the claims that all members share stay as they are.
+    // In an in-place restore, the claims that all members share stay as they are.
     volumes = volumes.filter(({ ordinal }) => ordinal === wanted || (ordinal === undefined && !inPlace));
     if (!inPlace) set = withMembers(whole, 1, wanted);
   }

@@ -38,7 +38,7 @@ export class Execution {
   /** The names of the steps that have begun. */
   readonly #begun = new Set<string>();
   #sweep: (() => Promise<void>) | undefined;
-  /** A step has failed that the backup may be to blame for. */
+  /** True if a step has failed, and the backup may be the cause. */
   hasJudged = false;
 
   constructor(plan: Plan) {
@@ -68,7 +68,7 @@ export class Execution {
     await journal.save({});
   }
 
-  /** Runs the remaining steps, or those before the one with this name. After an error, call `abort`. */
+  /** Runs the remaining steps, stopping at the step named `before` if given. After an error, call `abort`. */
   async advance(before?: string): Promise<void> {
     const { context, journal, found } = this.#run;
     if (!this.#hasBegun) await this.#begin();
@@ -104,7 +104,7 @@ export class Execution {
     const { target, journal, ownsNamespace } = this.#run;
     const context = uncancellable(this.#run.context);
     if (journal.state.created.length > 0) this.#announce(CLEAN_UP);
-    // In place, the Services and configuration are needed by whatever is restored next.
+    // An in-place restore keeps the Services and configuration, because the next restore needs them.
     const created = journal.state.created.filter(({ target: where }) => !target.inPlace || where.resource === 'pods');
     await rollBack(context, target, { ...journal.state, created });
     // Keep the journal if there is a safety copy, so that the next run can find the replaced data.

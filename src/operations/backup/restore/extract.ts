@@ -12,7 +12,7 @@ import { type BackupChoice, findBackup } from './find.ts';
 export interface ExtractOptions extends BackupChoice {
   /** A file or directory: absolute as in the container, or `VOLUME/PATH`. */
   readonly path: string;
-  /** A local directory that is empty or does not exist. The path is restored there under its last name. */
+  /** A local directory that is empty or does not exist. The path is restored there under its base name. */
   readonly to: string;
   /** Needed if several members have that path. */
   readonly member?: string | undefined;

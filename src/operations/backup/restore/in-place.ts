@@ -28,7 +28,7 @@ export async function currentOf({ client }: Context, target: Target): Promise<St
 export const databaseVolumes = ({ set }: Target, { status }: Backup): readonly Volume[] =>
   volumesOf(set, '').filter(({ name }) => status.inventory?.locations?.some(({ volume }) => volume === name));
 
-/** The existing claims whose content is replaced: those that were saved, and a database's on every member. */
+/** The existing claims whose content is replaced: the claims in the backup, and every member's database claims. */
 export async function replacedClaims(context: Context, target: Target, backup: Backup): Promise<readonly KubeObject[]> {
   const claims = await claimsIn(context, target.namespace);
   const ofDatabase = databaseVolumes(target, backup).flatMap((volume) => claimsFor(target.set, volume, claims));

@@ -97,7 +97,7 @@ export async function loadData(run: DatabaseRun, members = membersOf(run)): Prom
   await loader.run(commands.load, values, input).catch(failed);
 }
 
-/** Loads the members after the first, one at a time, since their loaders have one name. */
+/** Loads the members after the first, one at a time, because their loader pods share a name. */
 export async function loadOthers(run: DatabaseRun): Promise<void> {
   const { target } = run;
   const members = membersOf(run);

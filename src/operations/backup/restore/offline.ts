@@ -42,7 +42,7 @@ export function offline(
   profile: DataProfile,
   sourceNamespace: string,
 ): Offline {
-  // `queue.shop` is certain to be a host only before a port, or after a word that asks for one.
+  // A name like `queue.shop` is treated as a host only before a port, or after a keyword that introduces a host.
   const shortName = new RegExp(
     String.raw`(?<=(?://|@|-h |host[=: ] ?)[\w.-]+\.)${sourceNamespace}(?![\w.-])|(?<=\w\.)${sourceNamespace}(?=:\d)`,
     'g',

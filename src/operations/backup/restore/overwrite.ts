@@ -35,7 +35,10 @@ export async function inheritedFrom(
   return {};
 }
 
-/** Records the workload before it is stopped. What an interrupted run recorded stands, unless that workload has been started again. */
+/**
+ * Records the workload before it is stopped. The record of an interrupted run is kept, unless that workload has been
+ * started again.
+ */
 async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
   const { context, journal, undoes } = run;
   const { replaced } = journal.state;

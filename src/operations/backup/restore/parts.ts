@@ -14,7 +14,7 @@ const keyOf = ({ kind, metadata }: KubeObject): string => `${kind}/${metadata.na
 const belongsToSource = (object: KubeObject): boolean =>
   ['Ingress', 'CronJob', 'DaemonSet', 'HorizontalPodAutoscaler'].includes(object.kind ?? '') || isReleaseRecord(object);
 
-/** Each object goes to the first part that has it. Those that no part has go to the first. */
+/** Assigns each object to the first part that contains it. Objects that are in no part go to the first part. */
 function distribute(parts: readonly (readonly KubeObject[])[], others: readonly KubeObject[]): KubeObject[][] {
   const seen = new Set<string>();
   const isNew = (object: KubeObject): boolean => !seen.has(keyOf(object)) && seen.add(keyOf(object)) !== null;

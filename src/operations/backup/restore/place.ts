@@ -19,7 +19,7 @@ import type { Run } from './run.ts';
 import { firstMember } from './storage.ts';
 import { type Target, TEST_LABEL } from './target.ts';
 
-/** On the namespace that a test creates: the name of its StatefulSet. */
+/** The label on a namespace that a restore test creates. Its value is the name of the tested StatefulSet. */
 export const TEST_OF_LABEL = 'perdure.dev/restore-test-of';
 /** Other workloads may depend on these. Like cluster-scoped objects, they are left as they are if they exist. */
 const SHARED = ['ServiceAccount', 'Role', 'RoleBinding', 'NetworkPolicy'];
@@ -41,8 +41,9 @@ const isLeftAlone = ({ test }: Target, { target, object: { kind = '' } }: Placed
   target.namespace === undefined || (SHARED.includes(kind) && !(test && kind === 'NetworkPolicy'));
 
 /**
- * Refuses to overwrite: a StatefulSet, a claim that would be taken for restored data, or a pod that would be taken for a member.
- * `isLeftOver`: what an abandoned restore left, and this one removes first.
+ * Refuses the restore if it finds an existing StatefulSet, a claim that would be mistaken for restored data, or a pod
+ * that would be mistaken for a member. `isLeftOver` identifies the objects of an abandoned restore, which are removed
+ * first.
  */
 export async function checkPlace(
   context: Context,
@@ -127,7 +128,10 @@ export async function checkAccepted(context: Context, target: Target): Promise<v
   });
 }
 
-/** Creates the namespace, the journal, and all objects that the pods need. `missing`: a workload is running, so only what a loader lacks. */
+/**
+ * Creates the namespace, the journal, and all objects that the pods need. With the scope `missing`, a workload is still
+ * running, so only the objects that the loader lacks are created.
+ */
 export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promise<void> {
   const { context, target, journal } = run;
   const { client, warn } = context;

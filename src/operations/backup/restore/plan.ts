@@ -44,14 +44,14 @@ export interface RestoreOptions extends BackupChoice, TargetOptions, MoverOption
   readonly verify?: boolean | undefined;
   /** With `inPlace`: saves the existing volumes to the store and overwrites them, instead of filling new ones. */
   readonly overwrite?: boolean | undefined;
-  /** False: the volumes that `inPlace` keeps are not also saved to the store. Volumes that are overwritten always are. */
+  /** If false, the volumes that `inPlace` keeps are not also saved to the store. Overwritten volumes are always saved. */
   readonly safetyCopy?: boolean | undefined;
 }
 
 /** The backup that was asked for, and where it goes. */
 export interface Request extends FoundBackup {
   readonly options: RestoreOptions;
-  /** Of a part of an application: the objects of all parts, and whether it creates the namespace. */
+  /** Set for one part of an application. `peers` has the objects of all parts, and the first part creates the namespace. */
   readonly part?: { readonly peers: readonly KubeObject[]; readonly isFirst: boolean };
   readonly namespace: string;
   readonly test: boolean;

@@ -136,7 +136,7 @@ export function renamed(
     if (!RENAMED.test(object.kind ?? '')) return object;
     const { metadata, spec, ...rest } = withTexts(object, edit);
     const name = nameOf(object.kind, metadata.name);
-    // A policy for several sets governs the copy alone, and a node port can be taken only once.
+    // The copy's policy must not govern other StatefulSets, and the copy cannot reuse the source's node ports.
     const { sets: _, healthCheckNodePort: __, ports, ...own } = spec ?? {};
     const free = ports && { ports: (ports as object[]).map((port) => ({ ...port, nodePort: undefined })) };
     const named = object.kind === 'DataPolicy' ? to : name;

@@ -42,7 +42,7 @@ export const withLayout = (objects: readonly KubeObject[], layout: VolumeLayout)
     metadata: { ...metadata, annotations: { ...metadata.annotations, [VOLUME_LAYOUT]: layout } },
   }));
 
-/** By the name of a volume; `*` is for all others. */
+/** Sizes keyed by volume name. The key `*` applies to all other volumes. */
 export type Sizes = Readonly<Record<string, string>>;
 
 export const sizeFor = (sizes: Sizes, volume: string): string | undefined => sizes[volume] ?? sizes['*'];

@@ -14,7 +14,7 @@ import type { PlannedStep } from './steps.ts';
 export interface RestorePlan {
   readonly path: string;
   readonly namespace: string;
-  /** It goes on from where an interrupted restore stopped. */
+  /** True if the restore continues an interrupted restore. */
   readonly resumes: boolean;
   readonly steps: readonly PlannedStep[];
   readonly notRestored: readonly Omission[];

@@ -29,11 +29,11 @@ export interface RestoreResult {
   readonly checks: readonly Check[];
   /** What the backup did not hold. */
   readonly notRestored: readonly Omission[];
-  /** Of a restore in place: the backup of what it replaced. */
+  /** For an in-place restore, the backup of the data that was replaced. */
   readonly safetyCopy?: string;
-  /** Of a restore in place: the name of the volumes that it replaced, for `useVolumes` and `releaseVolumes`. */
+  /** For an in-place restore, the name of the replaced volumes. Pass it to `useVolumes` or `releaseVolumes`. */
   readonly keptVolumes?: string;
-  /** One line for people. */
+  /** A human-readable, one-line summary. */
   readonly text: string;
   readonly warnings: readonly string[];
 }
@@ -139,7 +139,7 @@ export function resultOf(run: Run): RestoreResult {
   };
 }
 
-/** An application is verified if each workload that has data is. */
+/** An application is verified if all its workloads that have data are verified. */
 export function applicationResult(
   { stored: { backup, address }, namespace, test, at, startedAt }: Request,
   parts: readonly { readonly run: Pick<Run, 'target'>; readonly result: RestoreResult }[],

@@ -76,8 +76,8 @@ export async function rollBack(context: Context, target: Target, { token, create
 }
 
 /**
- * Notes the namespaces that earlier tests of this StatefulSet created. The function that it returns deletes those whose test has been
- * silent since: it was killed.
+ * Notes the namespaces that earlier tests of this StatefulSet created. The returned function deletes the namespaces
+ * whose test has shown no activity since then, and so must have been killed.
  */
 export async function watchAbandonedTests(context: Context, target: Target): Promise<() => Promise<void>> {
   const { client, clock } = context;

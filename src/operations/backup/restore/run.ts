@@ -30,7 +30,10 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
   readonly patienceMs: number;
   readonly moverImage: string | undefined;
   readonly keyFile: string | undefined;
-  /** It undoes a failed restore in place. `unused`: no client has seen that restore's data, so it is not saved. */
+  /**
+   * Set if this run undoes a failed in-place restore. `unused` means that no client has seen that restore's data, so
+   * the data is not saved.
+   */
   readonly undoes?: 'used' | 'unused' | undefined;
   /** Set during an in-place restore, until the new volumes are filled. */
   readonly staging?: Staging | undefined;

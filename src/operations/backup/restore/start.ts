@@ -22,7 +22,7 @@ import { releaseFields } from './release-fields.ts';
 import type { DatabaseRun, Run } from './run.ts';
 import { firstMember } from './storage.ts';
 
-/** The recovery of a large database takes its time. */
+/** Recovering a large database can take a long time. */
 const READY_MS = 60 * 60_000;
 /** A member that is Ready and does not answer for this long probably rejects the login. */
 const ANSWER_MS = 45_000;
@@ -32,7 +32,7 @@ const STARTING = /starting up|not yet accepting|LOADING|recovery/;
 export const restoredMember = ({ context, target, found }: DatabaseRun): Member =>
   memberOf(context, target.set, target.profile, found.member ?? firstMember(target.set));
 
-/** The restored pod. A Deployment's has a generated name, unless the data was loaded in it. */
+/** The restored pod. A Deployment's pod has a generated name, unless the data was loaded in it. */
 async function currentMember({ context, target }: DatabaseRun): Promise<string> {
   const { namespace, set } = target;
   if (!isDeployment(set)) return firstMember(set);

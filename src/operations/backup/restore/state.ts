@@ -27,7 +27,7 @@ export interface RestoreState extends JournalState {
   readonly checks?: readonly Check[];
   readonly expected?: Readonly<Record<string, number>>;
   readonly rtoSeconds?: number;
-  /** Of a restore in place: the backup of what it replaced. */
+  /** For an in-place restore, the backup of the data that was replaced. */
   readonly safetyCopy?: string | undefined;
   readonly replaced?: Replaced | undefined;
   readonly swap?: SwapState | undefined;

@@ -25,7 +25,7 @@ export interface Storage {
   readonly loadsInMember: boolean;
   /** Claims that the backup does not describe. */
   readonly guessed: readonly string[];
-  /** By volumeClaimTemplate: the least size of its claims. */
+  /** The minimum claim size, keyed by volumeClaimTemplate. */
   readonly claimSizes: Readonly<Record<string, string>>;
   readonly claimMetadata: ClaimMetadata;
 }
@@ -62,7 +62,10 @@ export const memberClaims = (
   recorded: ClaimMetadata = {},
 ): readonly KubeObject[] => claimsOf(set, ordinal, sizes, recorded).map(({ claim }) => claim);
 
-/** The pods that a restore loads: the first member, or all of them if they cannot copy it. A test needs all only for a driver. */
+/**
+ * The pods that a restore loads: the first member, or all members if they cannot copy from the first. A restore test
+ * loads all members only if the backup uses a driver.
+ */
 export function loadedMembers(set: StatefulSet, commands: OwnBackup | undefined, test: boolean): readonly string[] {
   const needsAll = isClusterBackup(commands) || (commands?.loadsEveryMember && !test);
   const length = needsAll ? Math.max(1, set.spec.replicas ?? 1) : 1;

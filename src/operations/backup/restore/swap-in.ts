@@ -120,7 +120,7 @@ export async function discardStaged(
   const sets = (await setsIn(context, namespace)).filter((each) => nameOf(each.workload) === workload);
   for (const set of sets.filter(({ isUnused }) => isUnused)) await releaseSet(context, set);
   const id = state.swap?.kept;
-  // A record's Secret is created before it, and deleted after it.
+  // The Secret is created before its record and deleted after it, so it can exist without a record.
   if (id && !sets.some((each) => each.id === id))
     await context.client
       .delete({ ...SECRETS, namespace }, recordName({ id, workload: { metadata: { name: workload } } as KubeObject }))

@@ -53,7 +53,7 @@ interface Choices extends TargetOptions {
   readonly namespace: string;
   readonly test: boolean;
   readonly withLog?: boolean;
-  /** Of a part of an application: the objects of all parts. */
+  /** When restoring one part of an application, this holds the objects of all parts. */
   readonly peers?: readonly KubeObject[] | undefined;
 }
 
@@ -101,7 +101,7 @@ async function profileIn(
   return named && { ...named, connection: policySpec(saved.find(({ kind }) => kind === 'DataPolicy')).connection };
 }
 
-/** The kind of the database's own backup that this one was taken with. */
+/** The profile's backup method with which this backup was taken. */
 function commandsFor({ spec, status }: Backup, profile: DataProfile | undefined): OwnBackup | undefined {
   if (spec.method !== undefined) return undefined;
   if (status.files !== undefined) return profile?.clusterBackup;

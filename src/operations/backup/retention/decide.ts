@@ -62,7 +62,7 @@ export type RetentionReason =
 export interface RetentionVerdict {
   readonly name: string;
   readonly reason: RetentionReason;
-  /** On the last backup before a change, which is the one to name when accepting it. */
+  /** Set on the last backup before a change. The user names this backup to accept the change. */
   readonly change?: Change;
 }
 
@@ -79,7 +79,7 @@ export interface RetentionPlan {
   readonly backups: readonly RetentionVerdict[];
   /** The backups that `acceptChanges` newly lets age out. */
   readonly accepted: readonly string[];
-  /** To delete, because no remaining backup needs them. */
+  /** The log pieces to delete, because no remaining backup needs them. */
   readonly logPieces: readonly string[];
   /** To delete: the parts of outdated backups, and what killed commands have left. */
   readonly leftovers: readonly string[];
@@ -115,7 +115,7 @@ export function suspensionOf(facts: RetentionFacts): Suspension | undefined {
   );
 }
 
-/** The good backups that stay, the newest first, each with those of them that replace it. */
+/** Maps each good backup that is kept, newest first, to the kept backups that replace it. */
 type Survivors = Map<Candidate, ReadonlySet<Candidate>>;
 
 /** Includes the successors of each successor, so that data may shrink gradually. */

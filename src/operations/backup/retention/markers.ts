@@ -24,7 +24,7 @@ export async function whileReading<T>(
   work: () => Promise<T>,
 ): Promise<T> {
   const subject = ENTRY.exec(backup.metadata.name)?.[1] ?? backup.spec.statefulSet;
-  // A marker is a draft that is never finished, so no release takes it for a backup.
+  // A marker is a draft that is never finished, so no version of Perdure mistakes it for a backup.
   const drafts: Draft[] = [];
   const mark = async (): Promise<void> => {
     const until = Math.ceil((clock.now() + LIFETIME_MS) / 1000);

@@ -37,8 +37,8 @@ function sectionsOf(text: string): ReadonlyMap<string, Section> {
 }
 
 /**
- * The settings that the SDK does not read, or that the store must know too, from where the AWS CLI reads them.
- * An empty variable counts as unset.
+ * Reads the settings that the SDK ignores or that the store also needs, from the same places as the AWS CLI. An empty
+ * variable counts as unset.
  */
 export function awsSettings(env: Environment, home: string, readIfThere: (path: string) => string | null): AwsSettings {
   const profile = env.AWS_PROFILE || 'default';

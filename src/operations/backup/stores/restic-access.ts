@@ -46,7 +46,7 @@ export function checkSettings(repository: string, env: Environment): void {
     );
 }
 
-/** For S3, the keys that Perdure's own S3 store would use: restic's search ends at the EC2 metadata service. */
+/** For S3, resolves the keys as Perdure's own S3 store does, because restic would fall back to the EC2 metadata service. */
 export async function credentialsFor(repository: string, env: Environment): Promise<Variables> {
   if (backendOf(repository) !== 's3') return {};
   const [{ awsCredentials }, { awsSettings }] = await Promise.all([

@@ -15,6 +15,9 @@ export function resticErrors(stderr: string): string {
 /** The pattern that matches only this path. */
 export const resticPattern = (path: string): string => path.replace(/[\\*?[]/g, '\\$&');
 
-/** A line with which restic starts to retry a write to a full store, which it would do for 15 minutes. An extended regular expression. */
+/**
+ * An extended regular expression for the line that restic prints when it retries a write to a full store. restic would
+ * keep retrying for 15 minutes.
+ */
 export const RETRIES_FULL_STORE =
   'retrying.*(no space left|quota|insufficient storage|storage.?full|free drive threshold)';

@@ -17,8 +17,8 @@ export function partSizes(expectedBytes = 0): (index: number) => number {
 }
 
 /**
- * Cuts a stream into parts. Two buffers take turns, so a part is valid only until the one after the next is asked for.
- * Only the last part may be shorter; it is empty if the stream was.
+ * Cuts a stream into parts. Two buffers alternate, so part N is overwritten when part N + 2 is requested. Only the last
+ * part may be shorter; it is empty if the stream was.
  */
 export async function* partsOf(
   content: AsyncIterable<Buffer>,

@@ -1,4 +1,4 @@
-/** A backup is a few files under one name, and is complete once this one exists. */
+/** A backup is a few files under one name, and is complete once this file exists. */
 export const DESCRIPTION = 'backup.yaml';
 /** Exists in a backup once the user has accepted that the data changed after it. */
 export const ACCEPTED = 'accepted';

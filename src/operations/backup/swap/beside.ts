@@ -13,11 +13,11 @@ export interface Site {
 
 export interface Surroundings {
   readonly set: StatefulSet;
-  /** By `KIND/NAME`: the claims, ConfigMaps and Secrets that stand in for those in service. */
+  /** The temporary claims, ConfigMaps and Secrets to use instead of the live objects, keyed by `KIND/NAME`. */
   readonly standIns: ReadonlyMap<string, string>;
   /** Claims that stay in service, and that only one node can mount. */
   readonly unavailable: readonly string[];
-  /** By the claim's name in service. */
+  /** Keyed by the name that the claim has when in service. */
   readonly sites: ReadonlyMap<string, Site>;
   /** The DNS names of the running members. */
   readonly hostnames: readonly string[];

@@ -9,7 +9,7 @@ import { isClaimOf, RESTORE_ANNOTATION, uidsOf } from '../claims.ts';
 import { detached, nameOf } from './objects.ts';
 import { type Binding, parkedName, type Swap, VOLUME_SET_LABEL, type VolumeSet } from './volume-set.ts';
 
-/** On a volume that is retained for the duration of a swap: its own reclaim policy. */
+/** Records a volume's original reclaim policy while a swap has set it to Retain. */
 export const POLICY_ANNOTATION = 'perdure.dev/reclaim-policy';
 const MAX_FORMER_UIDS = 100;
 const OF_BINDING = /^(pv|volume)\.(beta\.)?kubernetes\.io\/(?!storage-class$)/;
@@ -43,7 +43,8 @@ const withoutSource = ({ spec: { dataSource: _, dataSourceRef: __, ...spec }, ..
   ({ ...claim, spec }) as KubeObject;
 
 /**
- * The claim as it is kept while out of service: renamed, and without marks that a deployment tool would prune it by.
+ * The claim as it is kept while out of service: renamed, and without the labels and annotations that would make a
+ * deployment tool prune it.
  */
 export function parkedClaim(claim: KubeObject, id: string): KubeObject {
   const name = parkedName(nameOf(claim), id);

@@ -111,8 +111,9 @@ async function bind(context: Context, namespace: string, { claim, volume }: Bind
 }
 
 /**
- * Gives each claim its volume. It deletes only claims that have no volume, or one of these, which it retains first.
- * `keepStopped` is called while claims are being deleted: a pod would hold them.
+ * Binds each claim to its volume. A claim is deleted only if it has no volume, or if its volume is in `bindings` and
+ * has been set to Retain. `keepStopped` is called while claims are being deleted, because a pod would block their
+ * deletion.
  */
 export async function rebind(
   context: Context,

@@ -78,7 +78,7 @@ export async function checkWhole(context: Context, set: VolumeSet): Promise<void
   }
 }
 
-/** The outgoing set as it is now. A volume that it has lost must not block the way to the other set. */
+/** The outgoing set as it is now. A volume that it has lost must not block the swap to the other set. */
 async function refreshed(context: Context, { outgoing, incoming }: Swap): Promise<VolumeSet> {
   const remaining: Binding[] = [];
   for (const each of outgoing.bindings)
@@ -171,8 +171,8 @@ async function scaleBack(context: Context, { outgoing, incoming }: Swap): Promis
 }
 
 /**
- * Puts a set into service, with the workload and configuration that it ran with, and returns the set that is kept in its place.
- * `reason` is recorded with that one. The caller holds the workload's lock.
+ * Puts a set into service, with the workload and configuration that it ran with, and returns the set that is kept in
+ * its place. `reason` is recorded with the kept set. The caller holds the workload's lock.
  */
 export async function useSet(context: Context, incoming: VolumeSet, reason: string): Promise<VolumeSet | undefined> {
   const { namespace, workload } = incoming;

@@ -6,7 +6,7 @@ import { type Context, OperationError } from '../../base/context.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { nameOf } from './objects.ts';
 
-/** On the record, and on the claims, of a volume set: its `id`. */
+/** The label on a volume set's record and claims. Its value is the set's `id`. */
 export const VOLUME_SET_LABEL = 'perdure.dev/volume-set';
 const FORMAT = 1;
 
@@ -36,7 +36,7 @@ export interface VolumeSet {
   readonly workloadUid?: string | undefined;
   /** No workload has run on it, so it holds nothing of the user's. */
   readonly isUnused?: boolean;
-  /** With the names that the claims have in service. */
+  /** The claims here have the names that they use when in service. */
   readonly bindings: readonly Binding[];
   /** The volumeClaimTemplates that hold a replicated database. No member may keep such a claim from another set. */
   readonly templates: readonly string[];

@@ -36,7 +36,7 @@ export interface MoverSpec {
 
 type PodRules = NonNullable<Pod['spec']['affinity']>['podAffinity'];
 
-/** The rules that keep members apart, applied to the movers of one operation instead. */
+/** Applies the rules that keep members apart to the movers of one operation. */
 function spreadLike({ spec: { template } }: StatefulSet, token: string): object {
   const { affinity = {}, topologySpreadConstraints = [] } = template.spec;
   const labelSelector = { matchLabels: { [MOVER_LABEL]: token } };

@@ -26,7 +26,10 @@ function rejected(error: unknown): never {
   throw isRejection(error) ? new SnapshotRejected(error.message) : error;
 }
 
-/** Finds the VolumeSnapshotClass of a claim. One that retains snapshots would leave a copy behind each backup. */
+/**
+ * Finds the VolumeSnapshotClass of a claim. A class that retains snapshots is not used, because each backup would leave
+ * a copy behind.
+ */
 export async function snapshotClassFinder({ client, warn }: Context) {
   const unreadable = (error: unknown): null => {
     if (isStatus(error, 'Forbidden')) warn(`no snapshots are used: ${(error as Error).message}`);

@@ -140,7 +140,10 @@ function createdBefore({ set, namespace, name }: SetFacts, claim: PersistentVolu
   return times > 1;
 }
 
-/** Created with data: from a snapshot, from another claim, or for an existing volume; or on purpose, by a swap. */
+/**
+ * Whether a claim was created with data (from a snapshot, another claim or an existing volume), or was recreated on
+ * purpose by a volume swap.
+ */
 function isRestored(claim: PersistentVolumeClaim, world: World): boolean {
   const { dataSource, dataSourceRef, volumeName } = claim.spec;
   const volume = world.volume(volumeName);

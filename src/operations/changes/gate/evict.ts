@@ -1,4 +1,4 @@
-// Stops a member by eviction, so that disruption budgets and a DataPolicy have their say too.
+// Stops a member by eviction, so that disruption budgets and a DataPolicy also apply.
 
 import { PODS } from '../../../client/resources.ts';
 import { StatusError } from '../../../schema/status.ts';

@@ -124,7 +124,7 @@ function whyNotRebuild(
   return whyNeededNow(member, snapshot, data);
 }
 
-/** A healthy member also has to pass the gate of any restart. A broken one does not wait for other broken ones. */
+/** A healthy member must also pass the normal restart gate. A broken member does not wait for other broken members. */
 export const judgeRebuild =
   (evidence: RebuildEvidence): Judge =>
   (member, snapshot) => {

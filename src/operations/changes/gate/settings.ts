@@ -42,7 +42,7 @@ const redis: SettingsCheck = {
   }),
 };
 
-/** By profile. */
+/** Keyed by profile name. */
 export const SETTINGS_CHECKS: Readonly<Record<string, SettingsCheck>> = {
   postgresql,
   patroni: postgresql,

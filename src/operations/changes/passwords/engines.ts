@@ -16,7 +16,7 @@ interface Convention {
   readonly passwords: readonly string[];
   readonly users?: readonly string[];
   readonly defaultUser?: string;
-  /** The profile logs in as the first such account. */
+  /** The profile logs in as the first account that has this flag. */
   readonly mayAdminister?: boolean;
 }
 
@@ -106,7 +106,7 @@ const mongodb: Engine = {
   overlap: 'none',
 };
 
-/** By the name of the profile. */
+/** Keyed by profile name. */
 export const ENGINES: ReadonlyMap<string, Engine> = new Map([
   ['postgresql', postgresql],
   ['mysql', mysqlOf('mysql', MYSQL)],

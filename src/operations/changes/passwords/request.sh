@@ -5,7 +5,7 @@ verb=$1 account=$2 pod_address=$3 is_admin=$4
 IFS= read -r old && IFS= read -r new && IFS= read -r hashes || exit 1
 fail() { printf '%s\n' "$1" >&2; exit 1; }
 
-# The administrator has either password, whatever the container's environment holds.
+# The administrator may have the old or the new password, regardless of the container's environment.
 as_admin() {
   if [ "$is_admin" = true ]; then
     unset PERDURE_PASSWORD_VARIABLE
@@ -15,7 +15,8 @@ as_admin() {
   sign_in
 }
 
-# routes ROUTE...: prints "login OLD NEW" for each that checks passwords. `try ROUTE PASSWORD` prints accepted, rejected or unknown.
+# routes ROUTE...: prints "login OLD NEW" for each route that checks passwords. `try ROUTE PASSWORD` prints accepted,
+# rejected or unknown.
 routes() {
   for route; do
     outcome="$(try "$route" "$old") $(try "$route" "$new")"

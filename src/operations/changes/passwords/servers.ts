@@ -24,7 +24,7 @@ export class ServerError extends OperationError {}
 
 export interface Server extends Peer {
   call(verb: 'inspect' | 'add' | 'follow' | 'revoke'): Promise<string>;
-  /** Those of the container's variables and files that lack the new password, one to a line. */
+  /** Lists the container's variables and files that lack the new password, one per line. */
   outdatedAmong(holders: readonly string[]): Promise<string>;
 }
 

@@ -20,7 +20,7 @@ export interface Value {
   readonly isLive?: boolean;
 }
 
-/** By the name of a variable, or the path of a file. */
+/** Keyed by variable name or file path. */
 export type Values = ReadonlyMap<string, Value>;
 /** The entries of Secrets and ConfigMaps as text, by `KIND/NAME`. */
 export type Sources = ReadonlyMap<string, Readonly<Record<string, string>>>;

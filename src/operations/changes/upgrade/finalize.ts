@@ -22,7 +22,7 @@ interface Finalizer {
 const PATIENT = { timeoutMs: 3_600_000, maxBytes: 64 * 2 ** 20 };
 const MARIADB_UPGRADE = 'connect "$(command -v mariadb-upgrade || command -v mysql_upgrade)" --skip-write-binlog >&2';
 
-/** By profile. */
+/** Keyed by profile name. */
 export const FINALIZERS: Readonly<Record<string, Finalizer>> = {
   mongodb: {
     description: 'raise featureCompatibilityVersion',

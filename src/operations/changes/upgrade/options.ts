@@ -9,7 +9,7 @@ export interface UpgradeOptions extends ChangeOptions, CopyOptions {
   readonly toVersion?: string | undefined;
   /** Where the backup goes. False: no backup, and so no rehearsal. */
   readonly store: string | BackupStore | false;
-  /** Encrypts the backup for the age keys in this file. The rehearsal needs a private one. */
+  /** Encrypts the backup for the age keys in this file. The rehearsal needs a private key. */
   readonly keyFile?: string | undefined;
   /** False: does not try the upgrade on a restored copy first. */
   readonly rehearsal?: boolean | undefined;

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { withPod } from '../../backup/restore/isolation.ts';
 import type { Container, StatefulSet } from '../../base/observed.ts';
 
-/** On a StatefulSet whose members are being upgraded: a `Rollout`. */
+/** Marks a StatefulSet whose members are being upgraded. The value is a `Rollout`. */
 export const UPGRADE_ANNOTATION = 'perdure.dev/upgrade';
 
 /** Stored in users' clusters: later releases have to read it. */

@@ -11,7 +11,7 @@ export interface ReleaseRules {
   readonly defersFormat?: boolean;
   /** The previous upgrade must be finalized before the next can start. */
   readonly needsOwnFormat?: boolean;
-  /** Whether not even a patch release can be undone. */
+  /** Whether even a patch upgrade is irreversible. */
   readonly isOneWay?: (version: string) => boolean;
 }
 
@@ -20,7 +20,7 @@ const range = (from: number, to: number, name: (number: number) => string): read
 
 const always = (): boolean => true;
 
-/** By the first word of a profile's name. */
+/** Keyed by the first word of a profile's name. */
 const RULES: Readonly<Record<string, ReleaseRules>> = {
   postgresql: { parts: 1 },
   patroni: { parts: 1 },
@@ -47,7 +47,7 @@ const dotted = (version: string): string => version.replace(/^([1-9]\d)00(\d\d)$
 const numbersIn = (version: string): readonly number[] =>
   /^v?(\d+(?:\.\d+)*)(?![\da-f]{3})/.exec(dotted(version))?.[1]?.split('.').map(Number) ?? [];
 
-/** Negative if the first is older. Only the numbers that both have count. */
+/** Negative if the first version is older. Only the components that both versions have are compared. */
 export function compare(one: string, other: string): number {
   const [a, b] = [numbersIn(one), numbersIn(other)];
   return a.map((number, index) => number - (b[index] ?? number)).find((difference) => difference !== 0) ?? 0;

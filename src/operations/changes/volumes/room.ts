@@ -7,7 +7,7 @@ import { memberTransport } from '../../members/index.ts';
 import { bytesText } from '../../why/messages.ts';
 import { type Run, refuse } from '../change.ts';
 
-/** A database does not start on a volume that is all but full. */
+/** A database does not start on a volume that is nearly full. */
 const MAX_PERCENT = 95;
 const MEASURE_MS = 30_000;
 

@@ -56,7 +56,7 @@ export async function checkSwap(run: Run, { name, pod }: Member, claims: readonl
   await checkClaims(run, name, claims);
 }
 
-/** Puts these bindings into service, and returns the set that is kept. `id`: of the set that they come from. */
+/** Puts these bindings into service, and returns the set that is kept. `id` identifies the set that the bindings come from. */
 export async function swapMember(
   run: Run,
   workload: KubeObject,

@@ -70,7 +70,7 @@ properties() {
   case $protocol in SASL_*) sasl ;; esac
   case $protocol in *SSL) tls ;; esac
   [ "$1" = add-controller ] || return 0
-  # That command reads the controller's identity and endpoint from the same file.
+  # `add-controller` reads the controller's identity and endpoint from the same file.
   listener=$(setting controller.listener.names | cut -d, -f1)
   # shellcheck disable=SC2046
   endpoint=$(address $(split advertised.listeners) $listeners)

@@ -50,7 +50,7 @@ function describe(admin, hello, answer) {
       featureCompatibilityVersion: 1,
     }).featureCompatibilityVersion;
   } catch (error) {
-    // A member has none before its initial sync.
+    // A member has no feature compatibility version before its initial sync.
     if (error.code === UNAUTHORIZED && hello.setName) throw error;
   }
   if (hello.isreplicaset) return { state: 'REMOVED' };

@@ -39,7 +39,7 @@ export interface Scene {
   readonly override?: string;
 }
 
-/** All are about web-2. `remove` keeps its claim, and `destroy` deletes it. */
+/** Every action targets web-2. `remove` keeps its claim, and `destroy` deletes it. */
 export const ACTIONS = {
   evict: {},
   update: { status: { updateRevision: NEW } },

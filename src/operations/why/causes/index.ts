@@ -121,7 +121,7 @@ import { volumeMount } from './volume-mount.ts';
 import { workloadCreationRefused } from './workload-creation-refused.ts';
 import { workloadPods } from './workload-pods.ts';
 
-/** The causes that are evaluated anywhere in a chain, in this order. Findings of equal severity keep it. */
+/** The causes that are evaluated anywhere in a chain, in this order. Findings of equal severity keep this order. */
 export const CAUSES: readonly Cause[] = [
   setTerminating,
   evictedRepeatedly,

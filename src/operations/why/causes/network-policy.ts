@@ -21,7 +21,7 @@ const endpointOf = (pod: Pod): Endpoint => ({
   ip: pod.status.podIP,
 });
 
-/** What the pod is configured with and what it last reported, split into words. Host names fall apart at their dots. */
+/** What the pod is configured with and what it last reported, split into words. Host names are split at their dots. */
 function mentionsOf(pod: Pod, world: World): ReadonlySet<string> {
   const texts = containersOf(pod).flatMap((view) => [
     ...wordsOf(view.spec),

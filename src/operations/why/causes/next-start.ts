@@ -58,7 +58,7 @@ export const nextStartFails = causeForKinds([...SERVING_KINDS, 'Pod'], {
   },
 });
 
-/** A pod that restarts gets other settings or credentials than those that still run. */
+/** A restarted pod would get different settings or credentials from the pods that are still running. */
 export const configChanged = causeForKinds(['StatefulSet', 'Pod'], {
   id: 'config-changed',
   applies(_, world, subject) {

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Stands in for a program of the old version, which serve.sh runs.
+# A proxy for a program of the old version. serve.sh runs the real program.
 cd /perdure-upgrade || exit 1
 rm -f status
 printf '%s\n' "$PERDURE_OLD_DATA" "${0##*/}" "$@" >request.new

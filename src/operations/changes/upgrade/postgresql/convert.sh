@@ -24,7 +24,7 @@ mkdir bin
 for program in postgres pg_ctl pg_controldata pg_resetwal; do printf '%s\n' "$CALL" >"bin/$program"; done
 chmod 755 bin/*
 
-# attempt WHAT COMMAND: ends with the command's explanation, and that in the files which it leaves.
+# attempt WHAT COMMAND: if the command fails, exits with its output and the details from the files that it left.
 attempt() {
   what=$1
   shift
