@@ -38,9 +38,10 @@ export async function reachFromPod(): Promise<Reached | null> {
 }
 
 /**
- * The cluster that the options or `$KUBECONFIG` name; else the local Perdure; else, in a pod, that pod's cluster. A command that only
- * `reads` goes on to kubectl's current context if there is no local cluster, and says so. One that writes never does.
- * @throws UserError with what to name instead
+ * Connects to the cluster that the options or `$KUBECONFIG` name, else to the local Perdure, else to the cluster of
+ * the pod that we run in. If there is no local cluster, a read-only command falls back to the current context of
+ * kubectl, and says so. A command that writes never falls back.
+ * @throws UserError that explains how to select a cluster
  */
 export async function reach(options: ReachOptions, { reads = false } = {}): Promise<Reached> {
   const isUndecided = !isNamed(options) && dataDirectory(options).running() === null;
