@@ -62,7 +62,7 @@ const UNIT = {
 /** Files that take more than about ten seconds. CI runs them, and a plain `npm test` does not. */
 const SLOW = [
   'src/operations/policy/unknown.test.ts',
-  'src/simulator/{model/model,what-if/data/play}.test.ts',
+  'src/simulator/{model/model,what-if/data/simulation}.test.ts',
   'tests/api/bad-input.test.ts',
   'tests/controllers/self-fencing-seeds.test.ts',
   'tests/data/monitor.test.ts',

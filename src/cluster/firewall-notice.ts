@@ -24,7 +24,7 @@ export function warnAboutFirewall(
     checked = true;
     clock.setTimer(CHECK_DELAY_MS, async () => {
       const reached = await network.reaches(metadata.uid, api.address, api.port);
-      // The pod is gone, so the next one tries.
+      // This pod is gone, so repeat the check from the next pod.
       if (reached === null) checked = false;
       if (reached !== false) return;
       // The cause may be a NetworkPolicy rather than the firewall.

@@ -82,8 +82,9 @@ export class LoopVolumes {
   }
 
   /**
-   * Mounts a volume again after `crash` has shut its file system down and ended its users. Nothing else touches the volume
-   * meanwhile. If the old mount cannot be released, this rejects, and so does `stage` until it can.
+   * Remounts a volume after `crash` has shut down its file system and killed the processes that use it. No other operation
+   * runs on the volume meanwhile. If the old mount cannot be released, this call rejects, and `stage` rejects until the
+   * mount is released.
    */
   remountAfter(path: string, crash: () => Promise<unknown>): Promise<void> {
     return this.#withLock(path, async () => {

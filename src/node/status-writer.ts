@@ -167,7 +167,7 @@ export class StatusWriter {
     try {
       if (status !== null) {
         const result = await this.#client.update(target, { ...worker.pod, status }, 'status');
-        // If equal, keep the server's copy, which is in memory anyway.
+        // If the statuses are equal, keep the server's copy, which is in memory anyway.
         entry.written = deepEqual(status, result.status) ? (result.status ?? null) : status;
         entry.revision = result.metadata.resourceVersion ?? '';
         // Another client wrote after us, and its event arrived before the response to our write.

@@ -65,7 +65,7 @@ async function main(): Promise<number> {
   if (!options.single) Error.stackTraceLimit = 0;
   let seed = options.first;
   process.on('unhandledRejection', (error) => {
-    out(`FAIL seed ${seed}: an error that nobody caught: ${error instanceof Error ? error.stack : String(error)}`);
+    out(`FAIL seed ${seed}: uncaught error: ${error instanceof Error ? error.stack : String(error)}`);
     process.exit(1);
   });
   // Unhandled rejections are reported only on an event loop turn, so yield once after each run.

@@ -39,7 +39,7 @@ async function powerOff(application: Application): Promise<void> {
   if (shared[0] !== undefined)
     throw new Refusal('Conflict', `volume ${shared[0].name} is also in use on another node. Include that node.`);
   attempt.requireFree(volumes.map(({ resource }) => resource));
-  // The nodes are off even if the cut fails, and only removing the annotation boots them, so always set it.
+  // Always set the annotation: the nodes are off even if the power cut fails, and only removing it boots them.
   await cutPower(host, network, { nodes, volumes }, attempt).finally(() =>
     failNodes(host, application.failures, { nodes, failure: 'power-off' }, attempt),
   );

@@ -23,8 +23,9 @@ const byDirection = (direction: Direction, rules: (near: string, far: string, po
 ];
 
 /**
- * `host`: the host's addresses and the ports of DNS and the API, if the partition covers them. Other traffic with the host
- * passes, since probes come from there. So does the proxy's, except for the `flows` that cross the partition.
+ * `host` has the host's addresses and the DNS and API ports, if the partition covers them. Other traffic with the host is
+ * allowed, because probes come from there. Service proxy traffic is allowed too, except for the `flows` that cross the
+ * partition.
  */
 export function partitionRules(
   direction: Direction,

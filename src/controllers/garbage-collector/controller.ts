@@ -286,7 +286,10 @@ class GarbageCollector implements Controller {
     await this.#removeFinalizer(monitor, object, ORPHAN);
   }
 
-  /** Lists from the server where a cache is older than the owner's deletion. Dependents that it misses would be deleted, not orphaned. */
+  /**
+   * Lists from the server if a cache is older than the owner's deletion. Otherwise a dependent that is missing from the
+   * cache would be deleted instead of orphaned.
+   */
   async #orphanUncached({ entry }: Monitor, { metadata }: KubeObject): Promise<void> {
     const { uid, namespace, resourceVersion } = metadata;
     for (const monitor of [...this.#monitors.values()]) {

@@ -39,7 +39,7 @@ export function shortcomings(context: CheckerContext, set: KubeObject): string[]
     const pod = members.get(name);
     if (pod === undefined) {
       const other = context.history.now(podKey(namespace, name));
-      found.push(other === null ? `${name} is missing` : `${name} is another's`);
+      found.push(other === null ? `${name} is missing` : `${name} is not owned by the set`);
       return;
     }
     if (!isWell(set, pod, context.clock.now())) found.push(`${name} is ${pod.status?.phase} and not available`);

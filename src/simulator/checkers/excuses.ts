@@ -55,9 +55,9 @@ export class Excuses {
     const uid = pod.metadata.uid ?? '';
     if (this.#confirmed.has(uid)) return;
     const why = this.#forced.has(uid)
-      ? 'a user deleted it by force'
+      ? 'a user force-deleted it'
       : pod.spec.terminationGracePeriodSeconds === 0
-        ? 'it asks for no grace'
+        ? 'its grace period is zero'
         : this.nodeGivenUp(pod);
     if (why !== undefined) this.#excused.set(uid, why);
   }

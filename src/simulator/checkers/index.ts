@@ -5,7 +5,7 @@ import { J2 } from './j02-pods-of-jobs.ts';
 import { J3 } from './j03-one-at-a-time.ts';
 import { J4 } from './j04-jobs-at-rest.ts';
 import { L1 } from './l1-converged.ts';
-import { L2 } from './l2-mended.ts';
+import { L2 } from './l2-recovered.ts';
 import { L3 } from './l3-drained.ts';
 import { L4 } from './l4-owners.ts';
 import { L5 } from './l5-fresh.ts';

@@ -63,7 +63,7 @@ class CountedOnce implements Checker {
       if (known.has(uid)) continue;
       known.add(uid);
       if (!this.#fates.of(job).some((fate) => fate.uid === uid && fate[end]))
-        violated(`${described(job)} notes that pod ${uid} ${end}, which it has not`);
+        violated(`${described(job)} wrongly records that pod ${uid} ${end}`);
     }
     const reported = (job.status[end] ?? 0) + noted.length;
     if (reported !== known.size)

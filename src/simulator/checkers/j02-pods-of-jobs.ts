@@ -32,8 +32,8 @@ class PodsOfJobs implements Checker {
     const job = history.at(jobKey(call.target.namespace ?? '', owner.name), pass.seen.jobs ?? 0);
     if (job === null || job.metadata.uid !== owner.uid) return;
     evaluated();
-    if (isDecided(job)) violated(`a pod is made for ${described(job)}, of which it is certain how it ends`);
-    if (job.spec.suspend === true) violated(`a pod is made for ${described(job)}, which is suspended`);
+    if (isDecided(job)) violated(`a pod was created for ${described(job)}, whose outcome is already decided`);
+    if (job.spec.suspend === true) violated(`a pod was created for ${described(job)}, which is suspended`);
     const known = this.#fates
       .of(job)
       .map(({ key }) => history.at(key, pass.seen.pods ?? 0))
@@ -44,7 +44,9 @@ class PodsOfJobs implements Checker {
     this.#created.set(pass, created);
     const active = [...known, ...created];
     if (active.length >= job.spec.parallelism)
-      violated(`${described(job)} gets a pod beside ${active.length}, with parallelism ${job.spec.parallelism}`);
+      violated(
+        `${described(job)} got a new pod with ${active.length} already active, with parallelism ${job.spec.parallelism}`,
+      );
     const index = indexOfPod(pod);
     if (index !== undefined && active.some((one) => indexOfPod(one!) === index))
       violated(`${described(job)} gets a second pod for index ${index}`);

@@ -31,7 +31,7 @@ class OneAtATime implements Checker {
     for (const key of this.#jobs.get(owner.uid) ?? []) {
       const job = history.at(key, pass.seen.jobs ?? 0);
       if (job !== null && controllerRef(job)?.uid === owner.uid && !isOver(job))
-        violated(`${described(cron)} starts ${call.name || 'a Job'} beside ${described(job)}`);
+        violated(`${described(cron)} started ${call.name || 'a Job'} concurrently with ${described(job)}`);
     }
   }
 }

@@ -17,7 +17,7 @@ class JobsAtRest implements Checker {
     for (const pod of pods) {
       // No finished or orphaned pod may still have the tracking finalizer.
       if (pod.metadata.finalizers?.includes(TRACKING) && (isFinished(pod) || controllerRef(pod) === undefined))
-        violated(`${described(pod)} is over and still not counted`);
+        violated(`${described(pod)} has finished but is still not counted`);
     }
     for (const job of history.all('batch/jobs').values()) {
       evaluated();
@@ -26,14 +26,14 @@ class JobsAtRest implements Checker {
         (pod) => controllerRef(pod)?.uid === job.metadata.uid && !isFinished(pod) && !isTerminating(pod),
       ).length;
       if (isOver(job)) {
-        if (active > 0) violated(`${described(job)} is over and has ${active} pods that run`);
+        if (active > 0) violated(`${described(job)} has finished but has ${active} running pods`);
         const enough = spec.successPolicy !== undefined || (status.succeeded ?? 0) >= (spec.completions ?? 1);
         if (holds(job, 'Complete') && !enough)
           violated(`${described(job)} is complete with ${status.succeeded ?? 0} of ${spec.completions}`);
       } else if (active === 0 && spec.suspend !== true)
-        violated(`${described(job)} is not over, and nothing runs for it`);
+        violated(`${described(job)} has not finished, but it has no running pods`);
       if ((status.active ?? 0) !== active)
-        violated(`${described(job)} says that ${status.active ?? 0} pods are active, there are ${active}`);
+        violated(`${described(job)} reports that ${status.active ?? 0} pods are active, there are ${active}`);
     }
   }
 }

@@ -34,23 +34,23 @@ test('each pod is noted as it ended, and counted once', () => {
   put(b, 0, 'Succeeded', { uid: 'a' });
   put(b, 1, 'Failed', { uid: 'b' });
   put(b, 2, 'Running', { uid: 'c' });
-  const say = (status: object): string[] => {
+  const violationsFor = (status: object): string[] => {
     const before = b.violations.length;
     b.change(JOB, { status });
     return b.violations.slice(before);
   };
-  expect(say({ uncountedTerminatedPods: { succeeded: ['a'], failed: ['b'] } })).toEqual([]);
-  expect(say({ succeeded: 1, uncountedTerminatedPods: { failed: ['b'] } })).toEqual([]);
+  expect(violationsFor({ uncountedTerminatedPods: { succeeded: ['a'], failed: ['b'] } })).toEqual([]);
+  expect(violationsFor({ succeeded: 1, uncountedTerminatedPods: { failed: ['b'] } })).toEqual([]);
   // Counted again although there is another failure that could be meant.
   put(b, 2, 'Failed', { uid: 'c' });
-  expect(say({ succeeded: 1, failed: 1, uncountedTerminatedPods: { failed: ['b'] } })).toEqual([
+  expect(violationsFor({ succeeded: 1, failed: 1, uncountedTerminatedPods: { failed: ['b'] } })).toEqual([
     expect.stringContaining('counts 2 pods that failed, there were 1'),
   ]);
-  expect(say({ failed: 0, uncountedTerminatedPods: {} })).toEqual([
+  expect(violationsFor({ failed: 0, uncountedTerminatedPods: {} })).toEqual([
     expect.stringContaining('counts 0 pods that failed, there were 1'),
   ]);
-  expect(say({ succeeded: 1, failed: 1, uncountedTerminatedPods: { succeeded: ['c'] } })).toEqual([
-    expect.stringContaining('notes that pod c succeeded, which it has not'),
+  expect(violationsFor({ succeeded: 1, failed: 1, uncountedTerminatedPods: { succeeded: ['c'] } })).toEqual([
+    expect.stringContaining('wrongly records that pod c succeeded'),
   ]);
 });
 
@@ -75,12 +75,12 @@ test('a Job gets pods while it has use for them', () => {
   expect(b.violations).toEqual([]);
   make(1);
   expect(b.violations).toHaveLength(2);
-  expect(b.violations[0]).toContain('gets a pod beside 2, with parallelism 2');
+  expect(b.violations[0]).toContain('got a new pod with 2 already active, with parallelism 2');
   expect(b.violations[1]).toContain('a second pod for index 1');
   b.change(JOB, { status: { conditions: [condition('FailureTarget')] } });
   b.pass('default/work', 'job');
   make(3);
-  expect(b.violations[2]).toContain('of which it is certain how it ends');
+  expect(b.violations[2]).toContain('whose outcome is already decided');
   b.change(JOB, { spec: { suspend: true }, status: { conditions: [] } });
   b.pass('default/work', 'job');
   make(4);
@@ -100,7 +100,7 @@ test('a CronJob that forbids it starts no Job beside another', () => {
   expect([b.violations, b.evaluations]).toEqual([[], 1]);
   b.change('batch/jobs/default/tick-1', { status: { conditions: [] } });
   start();
-  expect(b.violations[0]).toContain('beside');
+  expect(b.violations[0]).toContain('concurrently with');
 });
 
 test('at rest a Job is over, or works on', () => {
@@ -113,6 +113,6 @@ test('at rest a Job is over, or works on', () => {
   b.settled();
   expect(b.violations).toHaveLength(3);
   expect(b.violations[0]).toContain('still not counted');
-  expect(b.violations[1]).toContain('nothing runs for it');
-  expect(b.violations[2]).toContain('says that 1 pods are active, there are 0');
+  expect(b.violations[1]).toContain('it has no running pods');
+  expect(b.violations[2]).toContain('reports that 1 pods are active, there are 0');
 });

@@ -38,7 +38,7 @@ test('members that are missing, not available, another’s or surplus fire', () 
   const unready = { status: { conditions: [{ type: 'Ready', status: 'False' }] } };
   expect(rest((b) => void b.change(pod(1), unready))[0]).toContain('web-1 is Running and not available');
   expect(rest((b) => void b.put(pod(1), webPod(b, { metadata: { ownerReferences: [] } })))[0]).toContain(
-    'web-1 is another',
+    'web-1 is not owned by the set',
   );
   expect(rest((b) => void b.put(pod(2), webPod(b)))[0]).toContain('surplus web-2');
 });

@@ -11,7 +11,7 @@ export const L1: CheckerDefinition = {
         for (const set of livingSets(context)) {
           context.evaluated();
           const found = shortcomings(context, set);
-          if (found.length > 0) context.violated(`${described(set)} has come to rest, and ${found.join('; ')}`);
+          if (found.length > 0) context.violated(`${described(set)} has settled, but ${found.join('; ')}`);
         }
       },
     };

@@ -42,7 +42,7 @@ test('an eviction that a budget does not allow is refused rightly', () => {
 test('an eviction that is refused although its budget allows it fires', () => {
   const b = bench(1);
   refuse(b);
-  expect(b.violations[0]).toContain('was refused, and its budget allows 1');
+  expect(b.violations[0]).toContain('was refused, but its budget allows 1');
 });
 
 test('what is left on a drained node was refused', () => {

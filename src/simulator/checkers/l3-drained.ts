@@ -55,7 +55,7 @@ class Drained implements Checker {
     evaluated();
     this.#refused.add(call.name);
     const [then, now] = [this.#allowed.get(call) ?? 0, this.#allowedFor(call)];
-    if (then > 0 && now > 0) violated(`the eviction of ${call.name} was refused, and its budget allows ${now}`);
+    if (then > 0 && now > 0) violated(`the eviction of ${call.name} was refused, but its budget allows ${now}`);
   }
 
   /** After a drain has run for minutes, only pods whose eviction was refused may remain on the node. */
@@ -67,7 +67,7 @@ class Drained implements Checker {
       // Drains cover only StatefulSet pods. DaemonSet pods stay on a drained node.
       if (pod.metadata.namespace !== NAMESPACE) continue;
       if (pod.spec.nodeName !== node || isTerminating(pod) || this.#refused.has(pod.metadata.name ?? '')) continue;
-      violated(`node ${node} was drained, and ${described(pod)}, whose eviction nobody refused, is still there`);
+      violated(`node ${node} was drained, but ${described(pod)} remains although its eviction was never refused`);
     }
   }
 
@@ -75,10 +75,11 @@ class Drained implements Checker {
     const { history, evaluated, violated } = this.#context;
     for (const pod of history.all('core/pods').values()) {
       evaluated();
-      if (isTerminating(pod)) violated(`at rest, ${described(pod)} is still terminating on ${pod.spec.nodeName}`);
+      if (isTerminating(pod))
+        violated(`in the steady state, ${described(pod)} is still terminating on ${pod.spec.nodeName}`);
       const node: string | undefined = pod.spec.nodeName;
       if (node !== undefined && history.now(`core/nodes/${node}`) === null) {
-        violated(`at rest, ${described(pod)} is on node ${node}, which is gone`);
+        violated(`in the steady state, ${described(pod)} is on node ${node}, which is gone`);
       }
     }
     for (const budget of history.all('policy/poddisruptionbudgets').values()) this.#atRest(budget);
@@ -102,7 +103,7 @@ class Drained implements Checker {
     const allowed: number = budget.status?.disruptionsAllowed ?? 0;
     if (allowed !== wanted) {
       violated(
-        `at rest, ${described(budget)} allows ${allowed}, not ${wanted}: ${healthy} healthy, ${desired} wanted of ${expected}`,
+        `in the steady state, ${described(budget)} allows ${allowed}, not ${wanted}: ${healthy} healthy, ${desired} wanted of ${expected}`,
       );
     }
   }

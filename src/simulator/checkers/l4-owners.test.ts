@@ -19,7 +19,7 @@ test('what has its owner may stay, what has none must go', () => {
   expect(b.violations).toEqual([]);
   b.remove(WEB);
   b.settled();
-  expect(b.violations[0]).toContain('is there and its owner web is gone');
+  expect(b.violations[0]).toContain('still exists although its owner web is gone');
 });
 
 test('another set of that name is not the owner', () => {
@@ -41,7 +41,7 @@ test('what an owner is told to leave is not collected', () => {
   const b = bench();
   orphan(b);
   collect(b);
-  expect(b.violations[0]).toContain('was collected although StatefulSet web was to leave it');
+  expect(b.violations[0]).toContain('was collected although StatefulSet web was deleted with orphan propagation');
   const plain = bench();
   plain.remove(WEB);
   collect(plain);

@@ -88,7 +88,10 @@ class Owners implements Checker {
         state.metadata.uid === object.metadata.uid &&
         refsOf(state).some(({ uid }) => uid === kept.uid),
     );
-    if (always) violated(`${described(object)} was collected although ${kept.kind} ${kept.name} was to leave it`);
+    if (always)
+      violated(
+        `${described(object)} was collected although ${kept.kind} ${kept.name} was deleted with orphan propagation`,
+      );
   }
 
   settled(): void {
@@ -100,12 +103,14 @@ class Owners implements Checker {
         const owned = refsOf(object).some((ref) => ownerOf(history, object, ref) !== null);
         // A terminating PVC that is in use waits for its pod.
         if (!owned && !isTerminating(object)) {
-          violated(`at rest, ${described(object)} is there and its owner ${refsOf(object)[0]!.name} is gone`);
+          violated(
+            `in the steady state, ${described(object)} still exists although its owner ${refsOf(object)[0]!.name} is gone`,
+          );
         }
       }
     }
     for (const set of history.all('apps/statefulsets').values()) {
-      if (isTerminating(set)) violated(`at rest, ${described(set)} is still being deleted`);
+      if (isTerminating(set)) violated(`in the steady state, ${described(set)} is still being deleted`);
     }
   }
 }

@@ -52,5 +52,5 @@ test('a member at a revision that never was fires, at one that a user deleted it
   const gone = (b: CheckerBench): void => b.remove('apps/controllerrevisions/default/web-a');
   expect(member({}, gone)).toEqual([]);
   const metadata = { labels: { app: 'web', 'controller-revision-hash': 'web-z' } };
-  expect(member({ metadata })[0]).toContain('which never was');
+  expect(member({ metadata })[0]).toContain('which never existed');
 });

@@ -88,11 +88,12 @@ class Fresh implements Checker {
         const template = (last?.object ?? last?.last)?.data?.spec?.template;
         evaluated();
         if (template === undefined) {
-          violated(`${described(pod)} is at revision ${revisionOf(pod)}, which never was`);
+          violated(`${described(pod)} is at revision ${revisionOf(pod)}, which never existed`);
           continue;
         }
         const what = unlike(set, template, pod, this.#touched.has(pod.metadata.uid ?? ''));
-        if (what !== null) violated(`${described(pod)} is not what ${revisionOf(pod)} gives today: ${what} differs`);
+        if (what !== null)
+          violated(`${described(pod)} does not match a new pod of revision ${revisionOf(pod)}: ${what} differs`);
       }
     }
   }

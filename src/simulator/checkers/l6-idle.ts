@@ -13,7 +13,7 @@ export const L6: CheckerDefinition = {
         if (!idle) return;
         if (entry.kind === 'pass') evaluated();
         if (entry.kind === 'write' && isMaterial(entry.event)) {
-          violated(`controllers that started again on a world at rest wrote: ${line(entry)}`);
+          violated(`controllers that restarted in a settled cluster wrote: ${line(entry)}`);
         }
       },
     };

@@ -5,7 +5,7 @@ const WINDOW_MS = 1_000;
 /** A backoff that starts at 5 ms and doubles makes eight attempts in a second. Events for the object may add more. */
 const MOST_IN_A_WINDOW = 60;
 
-/** Checks that no component retries in a tight loop. Not an invariant of the reference, but the purpose of its backoffs. */
+/** Checks that no component retries in a tight loop. Upstream states no such invariant, but its backoffs exist to ensure it. */
 export const R1: CheckerDefinition = {
   id: 'R1',
   title: 'no component repeats a request or a failure without backoff',

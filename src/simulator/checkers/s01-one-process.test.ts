@@ -93,10 +93,10 @@ test('a pod that asks for no grace has none', () => {
 test('an agent that confirms what still runs fires, and so does one that reports its end', () => {
   const { bench, old } = running();
   bench.call(pod(0), confirmed(old));
-  expect(bench.violations[0]).toContain('confirmed the end of');
+  expect(bench.violations[0]).toContain('confirmed the termination of');
   const failed = { ...old, status: { phase: 'Failed' } };
   bench.call(pod(0), { verb: 'update', subresource: 'status', program: KUBELET, body: failed });
-  expect(bench.violations[1]).toContain('reported the end of');
+  expect(bench.violations[1]).toContain('reported the termination of');
 });
 
 test('a pod collector that removes what runs on a node that is there fires', () => {

@@ -31,7 +31,7 @@ class OneProcess implements Checker {
         this.#context.evaluated();
         const pod = this.#context.history.now(podKey(fact.namespace, fact.pod));
         if (pod?.metadata.uid === fact.podUid && pod.spec.nodeName === fact.node) continue;
-        this.#context.violated(`${describe(fact)} runs on, and the API knows no such pod there`);
+        this.#context.violated(`${describe(fact)} is still running, but the API has no such pod on that node`);
       }
     }
   }
@@ -46,7 +46,7 @@ class OneProcess implements Checker {
     if (this.#excuses.nodeGivenUp(pod) !== undefined) return;
     for (const fact of this.#running.get(`${namespace}/${entry.call.name}`)?.values() ?? []) {
       if (fact.podUid === pod.metadata.uid)
-        violated(`the pod collector removed ${describe(fact)}, which runs on a node that is there`);
+        violated(`the pod collector removed ${describe(fact)}, which is running on an existing node`);
     }
   }
 
@@ -79,18 +79,18 @@ class OneProcess implements Checker {
     const { call } = entry;
     if (call.target.resource !== 'pods') return;
     const [uid, what] = isForcedDelete(entry)
-      ? [call.options?.preconditions?.uid, 'confirmed the end of']
+      ? [call.options?.preconditions?.uid, 'confirmed the termination of']
       : // biome-ignore lint/suspicious/noExplicitAny: a pod as sent
         call.subresource === 'status' && isFinished(call.body as any)
         ? // biome-ignore lint/suspicious/noExplicitAny: a pod as sent
-          [(call.body as any).metadata.uid, 'reported the end of']
+          [(call.body as any).metadata.uid, 'reported the termination of']
         : [undefined, ''];
     if (uid === undefined || memberName(call.name) === null) return;
     this.#context.evaluated();
     const node = call.program.slice('kubelet/'.length).replace(/#.*$/, '');
     for (const fact of this.#running.get(`${call.target.namespace}/${call.name}`)?.values() ?? []) {
       if (fact.podUid === uid && fact.node === node)
-        this.#context.violated(`${call.program} ${what} ${describe(fact)}, which runs`);
+        this.#context.violated(`${call.program} ${what} ${describe(fact)}, which is still running`);
     }
   }
 }

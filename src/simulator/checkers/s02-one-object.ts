@@ -15,7 +15,7 @@ export const S2: CheckerDefinition = {
         const before = history.versions(key).at(-2)?.object ?? null;
         evaluated();
         if (type === 'delete') {
-          if (before === null) violated(`${described(written.value)} was removed, and was not there`);
+          if (before === null) violated(`${described(written.value)} was removed but did not exist`);
           else if (before.metadata.uid !== uid) violated(`${described(before)} was removed as if its uid were ${uid}`);
           gone.add(uid);
         } else if (before !== null && before.metadata.uid !== uid) {

@@ -90,7 +90,7 @@ test('a pod made before its claim fires', () => {
   b.call(pod(0), { verb: 'create', body: webPod(b) });
   expect(b.violations).toEqual([]);
   b.call(pod(1), { verb: 'create', body: webPod(b) });
-  expect(b.violations[0]).toContain('is made before its claim data-web-1');
+  expect(b.violations[0]).toContain('was created before its claim data-web-1');
 });
 
 test('a pod that gets its node while its claim was never bound fires', () => {
@@ -107,12 +107,12 @@ test('a pod that gets its node while its claim was never bound fires', () => {
   b.call(pod(1), { ...binding, body: { metadata: { uid: 'earlier' } } });
   expect(b.violations).toEqual([]);
   b.call(pod(1), binding);
-  expect(b.violations[0]).toContain('while its claim data-web-1 never was bound');
+  expect(b.violations[0]).toContain('while its claim data-web-1 was never bound');
 });
 
 test('a claim bound to the volume of an earlier claim of its name fires', () => {
   const { bench: b } = bench();
   b.remove(CLAIM);
   b.put(CLAIM, { ...boundClaim(), metadata: { uid: 'claim-0-again' } });
-  expect(b.violations[0]).toContain('which never was given to it');
+  expect(b.violations[0]).toContain('which was never reserved for it');
 });

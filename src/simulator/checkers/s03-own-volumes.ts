@@ -31,7 +31,7 @@ interface Term {
   }[];
 }
 
-/** What the scheduler waits for. The Bound phase follows in a separate write. */
+/** The binding state that the scheduler waits for. The PVC's phase becomes Bound in a later write. */
 function isFullyBound(claim: KubeObject | null): boolean {
   return (
     claim?.spec.volumeName !== undefined &&
@@ -74,7 +74,7 @@ class OwnVolumes implements Checker {
         const key = claimKey(namespace, claim);
         const known = [history.now(key), ...decision.states('persistentvolumeclaims', key)];
         if (known.every((state) => state === null))
-          violated(`pod ${namespace}/${name} is made before its claim ${claim}`);
+          violated(`pod ${namespace}/${name} was created before its claim ${claim}`);
       }
     } else if (subresource === 'binding') {
       const pod = history.now(podKey(namespace, name));
@@ -83,7 +83,7 @@ class OwnVolumes implements Checker {
       for (const claim of pod === null || meant !== pod.metadata.uid ? [] : claimsOf(pod)) {
         evaluated();
         const bound = history.versions(claimKey(namespace, claim)).some(({ object }) => isFullyBound(object));
-        if (!bound) violated(`pod ${namespace}/${name} gets its node while its claim ${claim} never was bound`);
+        if (!bound) violated(`pod ${namespace}/${name} was scheduled while its claim ${claim} was never bound`);
       }
     }
   }
@@ -97,7 +97,7 @@ class OwnVolumes implements Checker {
     evaluated();
     const volumes = history.versions(`core/persistentvolumes/${claim.spec.volumeName}`);
     if (!volumes.some(({ object }) => object?.spec.claimRef?.uid === claim.metadata.uid)) {
-      violated(`${described(claim)} is bound to volume ${claim.spec.volumeName}, which never was given to it`);
+      violated(`${described(claim)} is bound to volume ${claim.spec.volumeName}, which was never reserved for it`);
     }
   }
 
@@ -148,7 +148,7 @@ class OwnVolumes implements Checker {
         ({ key, operator, values = [] }) => operator !== 'In' || values.includes(labels[key] ?? ''),
       ),
     );
-    return fits ? null : `where ${JSON.stringify(terms)} does not let it be`;
+    return fits ? null : `which does not match its node affinity ${JSON.stringify(terms)}`;
   }
 
   /** Checks only pods that the controller created. An adopted pod keeps the volumes that it had. */

@@ -41,7 +41,7 @@ test('a claim goes when a user says so, and not when nobody does', () => {
   expect(asked.violations).toEqual([]);
   const unasked = bench({});
   unasked.change(CLAIM, deleted);
-  expect(unasked.violations[0]).toContain('nobody asked');
+  expect(unasked.violations[0]).toContain('without a delete request');
 });
 
 test('a claim is collected once its set is gone and had whenDeleted: Delete', () => {
@@ -86,7 +86,7 @@ test('a new member on a claim that goes with the one before fires', () => {
   const b = bench({ whenScaled: 'Delete' }, 3, [{ apiVersion: 'v1', kind: 'Pod', name: 'web-2', uid: 'gone' }]);
   b.pass('default/web');
   b.call(pod(2), { verb: 'create', body: webPod(b) });
-  expect(b.violations[0]).toContain('which goes with a pod that is gone');
+  expect(b.violations[0]).toContain('which is owned by a deleted pod');
 });
 
 test('storage is given back only of volumes whose claim is gone and whose policy says so', () => {

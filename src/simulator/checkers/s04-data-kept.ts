@@ -50,7 +50,7 @@ class DataKept implements Checker {
     evaluated();
     const deletion = this.#lastDelete.get(event.key);
     if (deletion === undefined) {
-      violated(`${described(before)} is deleted, and nobody asked for it`);
+      violated(`${described(before)} was deleted without a delete request`);
       return;
     }
     const { program, part } = deletion.call;
@@ -63,7 +63,7 @@ class DataKept implements Checker {
   #namespaceGoes(claim: KubeObject): void {
     const namespace = this.#context.history.now(`core/namespaces/${claim.metadata.namespace}`);
     if (namespace !== null && !isTerminating(namespace)) {
-      this.#context.violated(`${described(claim)} was deleted with its namespace, which stays`);
+      this.#context.violated(`${described(claim)} was deleted with its namespace, which is not being deleted`);
     }
   }
 
@@ -82,7 +82,7 @@ class DataKept implements Checker {
       const owner = history.now(key);
       const lives = owner !== null && owner.metadata.uid === ref.uid;
       if (lives && !(isTerminating(owner) && owner.metadata.finalizers?.includes(FOREGROUND))) {
-        violated(`${described(claim)} was collected while its owner ${described(owner)} lives`);
+        violated(`${described(claim)} was collected while its owner ${described(owner)} exists`);
       }
       const set = ref.kind === 'StatefulSet' ? ref.name : memberName(ref.name)?.set;
       const when = ref.kind === 'StatefulSet' ? 'whenDeleted' : 'whenScaled';
@@ -133,7 +133,7 @@ class DataKept implements Checker {
           ),
         );
       if (doomed)
-        violated(`${namespace}/${entry.call.name} is made on claim ${name}, which goes with a pod that is gone`);
+        violated(`${namespace}/${entry.call.name} was created with claim ${name}, which is owned by a deleted pod`);
     }
   }
 
@@ -165,7 +165,7 @@ class DataKept implements Checker {
     const ref = volume.spec.claimRef;
     const claim = ref === undefined ? null : history.now(claimKey(ref.namespace, ref.name));
     if (claim !== null && claim.metadata.uid === ref.uid && claim.spec.volumeName === call.name) {
-      violated(`the storage of volume ${call.name} is given back while ${described(claim)} is bound to it`);
+      violated(`the storage of volume ${call.name} was deleted while ${described(claim)} is bound to it`);
     }
     if (call.verb === 'delete' && volume.spec.persistentVolumeReclaimPolicy !== 'Delete') {
       violated(

@@ -32,9 +32,9 @@ test('a claim with the owner of an earlier life is touched', () => {
   expect(change([{ ...POD_REF, uid: 'earlier' }], [WEB_REF])[0]).toContain('has the stale owner Pod web-0 (earlier)');
 });
 
-test('owners of others are struck off or made up', () => {
+test('other owner references are removed or invented', () => {
   expect(change([FOREIGN], [WEB_REF])[0]).toContain('loses its owner ConfigMap other');
-  expect(change([], [FOREIGN])[0]).toContain('gets the strange owner');
+  expect(change([], [FOREIGN])[0]).toContain('gets the unexpected owner');
 });
 
 test('anything but owners is changed', () => {

@@ -46,7 +46,7 @@ export const S5: CheckerDefinition = {
         }
         for (const ref of refsOf(claim)) {
           const had = refsOf(before).some((other) => deepEqual(other, ref));
-          if (!had && !isSets(ref) && !isPods(ref)) violated(`${what} gets the strange owner ${describe(ref)}`);
+          if (!had && !isSets(ref) && !isPods(ref)) violated(`${what} gets the unexpected owner ${describe(ref)}`);
         }
         const grows = annotationOf(set, OPT_IN_GROWTH) !== undefined;
         if (!deepEqual(rest(before, grows), rest(claim, grows))) violated(`${what} is changed in more than its owners`);

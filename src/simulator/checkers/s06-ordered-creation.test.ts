@@ -26,7 +26,7 @@ test('a member is made after all lower ones', () => {
   create(b, 1);
   expect(b.violations).toEqual([]);
   create(b, 2);
-  expect(b.violations[0]).toContain('made web-2 while');
+  expect(b.violations[0]).toContain('created web-2 while');
   expect(b.evaluations).toBe(2);
 });
 
@@ -104,7 +104,7 @@ test('a start ordinal counts', () => {
   create(b, 2);
   expect(b.violations).toEqual([]);
   create(b, 0);
-  expect(b.violations[0]).toContain('none of its ordinals');
+  expect(b.violations[0]).toContain('not one of its ordinals');
 });
 
 test('an agent that calls a pod ready while a container is down fires', () => {

@@ -24,7 +24,9 @@ export const S6: CheckerDefinition = {
           const down = downThoughReady(entry.call.body as KubeObject);
           evaluated();
           if (down !== null)
-            violated(`${entry.call.program} says that ${entry.call.name} is ready, and its container ${down} is not`);
+            violated(
+              `${entry.call.program} reports that ${entry.call.name} is ready, and its container ${down} is not`,
+            );
         }
         if (entry.call.verb !== 'create') return;
         const decision = decisions.ofPod(entry);
@@ -34,7 +36,9 @@ export const S6: CheckerDefinition = {
         if (controllerRef(pod)?.uid !== set.metadata.uid) return;
         const index = indexOf(set, ordinalOf(pod));
         if (index < 0) {
-          violated(`${set.metadata.name} made ${pod.metadata.name}, which is none of its ordinals ${ordinalsOf(set)}`);
+          violated(
+            `${set.metadata.name} created ${pod.metadata.name}, which is not one of its ordinals ${ordinalsOf(set)}`,
+          );
           return;
         }
         evaluated();
@@ -47,7 +51,7 @@ export const S6: CheckerDefinition = {
         if (decision.sometime((pods) => waiting(pods) === undefined)) return;
         const [low, high] = decision.window('pods');
         violated(
-          `${set.metadata.name} made ${pod.metadata.name} while, in its cache from @${low} to @${high}, a lower member was not available`,
+          `${set.metadata.name} created ${pod.metadata.name} while, in its cache from @${low} to @${high}, a lower member was not available`,
         );
       },
     };

@@ -28,7 +28,7 @@ test('the highest goes first, and alone', () => {
 });
 
 test('those that stay have to be available', () => {
-  expect(remove(3, { 0: UNREADY })[0]).toContain('ordinal 0, which stays, is not available');
+  expect(remove(3, { 0: UNREADY })[0]).toContain('ordinal 0, which is not surplus, is not available');
   expect(remove(3, { 0: null })).toHaveLength(1);
 });
 

@@ -16,12 +16,12 @@ import {
 /** Why the surplus pod must not be deleted given these pods, or null if it may be. */
 function whyNotDeletable({ set, nowMs }: Decision, pods: ReadonlyMap<string, KubeObject>, name: string): string | null {
   const victim = pods.get(name);
-  if (victim === undefined) return 'it is not there';
+  if (victim === undefined) return 'it does not exist';
   if (isTerminating(victim)) return 'it is terminating already';
   for (const ordinal of ordinalsOf(set)) {
     const one = pods.get(`${set.metadata.name}-${ordinal}`);
     if (one === undefined || !mayBeMember(set, one) || !isWell(set, one, nowMs)) {
-      return `ordinal ${ordinal}, which stays, is not available`;
+      return `ordinal ${ordinal}, which is not surplus, is not available`;
     }
   }
   const surplus = [...pods.values()].filter((one) => isMember(set, one) && indexOf(set, ordinalOf(one)) < 0);
@@ -29,7 +29,7 @@ function whyNotDeletable({ set, nowMs }: Decision, pods: ReadonlyMap<string, Kub
   if (higher !== undefined) return `${higher.metadata.name} above it is not gone`;
   if (isWell(set, victim, nowMs)) return null;
   const lower = surplus.find((one) => ordinalOf(one) < ordinalOf(victim) && isUnavailable(set, one, nowMs));
-  return lower === undefined ? null : `it is not well, and neither is ${lower.metadata.name} below it`;
+  return lower === undefined ? null : `it is not healthy, and neither is ${lower.metadata.name} below it`;
 }
 
 export const S7: CheckerDefinition = {

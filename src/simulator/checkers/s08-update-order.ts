@@ -103,7 +103,7 @@ class UpdateOrder implements Checker {
     const [names, whose] = this.#wanted(decision, index);
     if (names.has(revisionOf(pod))) return;
     violated(
-      `${set.metadata.name} made ${pod.metadata.name} (index ${index}, partition ${partitionOf(set)}) at revision ` +
+      `${set.metadata.name} created ${pod.metadata.name} (index ${index}, partition ${partitionOf(set)}) at revision ` +
         `${revisionOf(pod)} instead of the ${whose} one, ${[...names].join(' or ')}`,
     );
   }

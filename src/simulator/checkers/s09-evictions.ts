@@ -70,7 +70,7 @@ export class Evictions implements Checker {
       if (recent.some((version) => atMs - version.atMs < NEW_MS)) continue;
       evaluated();
       if (disruptedOf(budget)[name] === undefined) {
-        violated(`healthy pod ${namespace}/${name} was evicted without taking from ${describe(budget)}`);
+        violated(`healthy pod ${namespace}/${name} was evicted without decrementing ${describe(budget)}`);
       }
     }
   }
@@ -102,7 +102,7 @@ export class Evictions implements Checker {
       .map((pods) => pods.filter((pod) => selects(known, pod) && isSpared(pod, known, nowMs)).length);
     if (Math.max(...counts) < currentHealthy) {
       violated(
-        `${describe(budget)} says ${currentHealthy} are healthy and allows ${disruptionsAllowed}; from @${low} to @${high} there were ` +
+        `${describe(budget)} reports ${currentHealthy} healthy pods and allows ${disruptionsAllowed}; from @${low} to @${high} there were ` +
           `at most ${Math.max(...counts)}`,
       );
     }

@@ -21,7 +21,7 @@ test('one at a time, when all above are available', () => {
   b.call(pod(1), del);
   expect(b.violations).toEqual([]);
   b.call(pod(0), del);
-  expect(b.violations[0]).toContain('its 2. for an update in one pass');
+  expect(b.violations[0]).toContain('update deletion number 2 in one pass');
   const waiting = rolling(false, [2]);
   waiting.call(pod(1), del);
   expect(waiting.violations[0]).toContain('while one above it was unavailable');
@@ -67,7 +67,7 @@ test('an eviction takes one from its budget', () => {
   expect(b.violations).toEqual([]);
   expect(b.evaluations).toBe(2);
   evicted(b, 1);
-  expect(b.violations[0]).toContain('was evicted without taking from budget default/web');
+  expect(b.violations[0]).toContain('was evicted without decrementing budget default/web');
 });
 
 test('an eviction that takes nothing, or from nothing, fires', () => {
@@ -81,7 +81,7 @@ test('an eviction that takes nothing, or from nothing, fires', () => {
 });
 
 test('a budget may not count what it saw leaving, unready or granted', () => {
-  const say = (prepare: (b: CheckerBench) => void): readonly string[] => {
+  const violationsFor = (prepare: (b: CheckerBench) => void): readonly string[] => {
     const b = budgeted();
     prepare(b);
     b.pass('default/web', 'disruption');
@@ -94,10 +94,10 @@ test('a budget may not count what it saw leaving, unready or granted', () => {
     });
     return b.violations;
   };
-  expect(say(() => {})).toEqual([]);
-  expect(say((b) => b.change(pod(0), { status: UNREADY }))).toHaveLength(1);
-  expect(say((b) => b.change(pod(0), { metadata: { deletionTimestamp: b.time() } }))).toHaveLength(1);
-  expect(say((b) => b.put(PDB, budget({ disruptionsAllowed: 1, disruptedPods: { 'web-0': b.time() } })))).not.toEqual(
-    [],
-  );
+  expect(violationsFor(() => {})).toEqual([]);
+  expect(violationsFor((b) => b.change(pod(0), { status: UNREADY }))).toHaveLength(1);
+  expect(violationsFor((b) => b.change(pod(0), { metadata: { deletionTimestamp: b.time() } }))).toHaveLength(1);
+  expect(
+    violationsFor((b) => b.put(PDB, budget({ disruptionsAllowed: 1, disruptedPods: { 'web-0': b.time() } }))),
+  ).not.toEqual([]);
 });

@@ -60,7 +60,7 @@ class UpdateBudget implements Checker {
   #oneByOne({ decision, name, index }: UpdateDelete, count: number): void {
     const { set, nowMs } = decision;
     const { violated } = this.#context;
-    if (count > 1) violated(`${set.metadata.name} deleted ${name}, its ${count}. for an update in one pass`);
+    if (count > 1) violated(`${set.metadata.name} deleted ${name}, update deletion number ${count} in one pass`);
     const above = ordinalsOf(set).slice(index + 1);
     const allAvailable = decision.sometime((pods) =>
       above.every((ordinal) => {
@@ -94,7 +94,7 @@ class UpdateBudget implements Checker {
     });
     if (least.value + count <= allowed) return;
     this.#context.violated(
-      `${set.metadata.name} deleted ${name}, its ${count}. for an update in one pass, with ${least.value} unavailable and ${allowed} allowed`,
+      `${set.metadata.name} deleted ${name}, update deletion number ${count} in one pass, with ${least.value} unavailable and ${allowed} allowed`,
     );
   }
 }

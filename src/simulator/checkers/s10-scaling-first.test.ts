@@ -34,7 +34,7 @@ test('an update while surplus members are there fires, unless a parallel set has
   expect(parallel.violations).toEqual([]);
   const hasty = bench({ podManagementPolicy: 'Parallel' }, [0, 1, 2, 3]);
   hasty.call(pod(2), del);
-  expect(hasty.violations[0]).toContain('surplus web-3 was left alone');
+  expect(hasty.violations[0]).toContain('surplus web-3 was not deleted');
 });
 
 test('a parallel set that has just made what was missing may update', () => {

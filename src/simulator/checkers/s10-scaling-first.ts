@@ -85,7 +85,7 @@ function unscaled(
   for (const [name, pod] of pods) {
     if (!isMember(set, pod) || indexOf(set, ordinalOf(pod)) >= 0) continue;
     if (isOrdered(set)) return `surplus ${name} is not gone`;
-    if (!isTerminating(pod) && !deleted.has(name)) return `surplus ${name} was left alone`;
+    if (!isTerminating(pod) && !deleted.has(name)) return `surplus ${name} was not deleted`;
   }
   return null;
 }

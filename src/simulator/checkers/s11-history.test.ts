@@ -36,18 +36,18 @@ const remove = (hash: string): readonly string[] => {
 
 test('a revision of the past may go, one in use may not', () => {
   expect(remove('x')).toEqual([]);
-  expect(remove('a')[0]).toContain('at which it has a member');
+  expect(remove('a')[0]).toContain('which a member still uses');
   expect(remove('b')[0]).toContain('the current one');
 });
 
 test('a revision that goes unasked, or is collected while its set lives, fires', () => {
   const b = bench();
   b.remove(REVISION('x'));
-  expect(b.violations[0]).toContain('nobody asked');
+  expect(b.violations[0]).toContain('without a delete request');
   const collected = bench();
   collected.call(REVISION('x'), { verb: 'delete', part: 'garbage-collector' });
   collected.remove(REVISION('x'));
-  expect(collected.violations[0]).toContain('collected while its set lives');
+  expect(collected.violations[0]).toContain('collected while its set exists');
 });
 
 test('data that changes fires, a number that changes does not', () => {
@@ -79,5 +79,5 @@ test('a past that is too long at rest fires', () => {
   expect(b.violations).toEqual([]);
   const short = bench(0);
   short.settled();
-  expect(short.violations[0]).toContain('keeps 1 revisions of its past, not 0');
+  expect(short.violations[0]).toContain('keeps 1 old revisions, not 0');
 });

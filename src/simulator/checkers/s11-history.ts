@@ -42,7 +42,7 @@ class RevisionHistory implements Checker {
     if (previous === null) return;
     evaluated();
     if (type === 'delete') {
-      if (!this.#deletedBy.has(key)) violated(`${described(revision)} is gone, and nobody asked for it`);
+      if (!this.#deletedBy.has(key)) violated(`${described(revision)} was removed without a delete request`);
       else if (this.#deletedBy.get(key) === 'garbage-collector') this.#collected(previous.value);
       this.#deletedBy.delete(key);
     } else if (!deepEqual(previous.value.data, revision.data)) violated(`the data of ${described(revision)} changed`);
@@ -54,7 +54,7 @@ class RevisionHistory implements Checker {
     const owner =
       ref === undefined ? null : this.#context.history.now(setKey(revision.metadata.namespace ?? '', ref.name));
     if (ref === undefined || (owner?.metadata.uid === ref.uid && !isTerminating(owner))) {
-      this.#context.violated(`${described(revision)} was collected while its set lives`);
+      this.#context.violated(`${described(revision)} was collected while its set exists`);
     }
   }
 
@@ -92,7 +92,7 @@ class RevisionHistory implements Checker {
     const unused = decision.sometime(
       (pods) => ![...pods.values()].some((pod) => isMember(set, pod) && labelOf(pod) === name),
     );
-    if (!unused) violated(`${what}, at which it has a member`);
+    if (!unused) violated(`${what}, which a member still uses`);
   }
 
   /** A new or renumbered revision must be numbered after all revisions that the controller can have seen. */
@@ -135,7 +135,7 @@ class RevisionHistory implements Checker {
       const past = [...history.all('apps/controllerrevisions').values()].filter(
         (revision) => controllerRef(revision)?.uid === set.metadata.uid && !live.has(revision.metadata.name),
       );
-      if (past.length > limit) violated(`${described(set)} keeps ${past.length} revisions of its past, not ${limit}`);
+      if (past.length > limit) violated(`${described(set)} keeps ${past.length} old revisions, not ${limit}`);
     }
   }
 }

@@ -14,7 +14,7 @@ const RIGHT = {
 };
 
 /** A set with two members; what is said of a status the controller sends. */
-function said(changes: object, prepare: (b: CheckerBench) => void = () => {}): readonly string[] {
+function violationsFor(changes: object, prepare: (b: CheckerBench) => void = () => {}): readonly string[] {
   const b = new CheckerBench(S12);
   const set = b.put(WEB, { ...webSet(), status: RIGHT });
   b.put('apps/controllerrevisions/default/web-a', revisionOf(set, 1));
@@ -27,20 +27,20 @@ function said(changes: object, prepare: (b: CheckerBench) => void = () => {}): r
 }
 
 test('what was seen is right', () => {
-  expect(said({})).toEqual([]);
+  expect(violationsFor({})).toEqual([]);
 });
 
 test('wrong counters fire', () => {
   for (const counter of ['replicas', 'readyReplicas', 'availableReplicas', 'currentReplicas', 'updatedReplicas']) {
-    expect(said({ [counter]: 1 })).toHaveLength(1);
+    expect(violationsFor({ [counter]: 1 })).toHaveLength(1);
   }
 });
 
 test('terminating members are ready, and at no revision', () => {
   const going = (b: CheckerBench) => void b.change(pod(1), { metadata: { ...meta(b), deletionTimestamp: b.time() } });
   const meta = (b: CheckerBench) => b.history.now(pod(1))!.metadata;
-  expect(said({ currentReplicas: 1, updatedReplicas: 1 }, going)).toEqual([]);
-  expect(said({}, going)).toHaveLength(1);
+  expect(violationsFor({ currentReplicas: 1, updatedReplicas: 1 }, going)).toEqual([]);
+  expect(violationsFor({}, going)).toHaveLength(1);
 });
 
 test('a member deleted for an update in this pass is taken off the current ones', () => {
@@ -55,8 +55,8 @@ test('a member deleted for an update in this pass is taken off the current ones'
 });
 
 test('another generation or revision than was looked at fires', () => {
-  expect(said({ observedGeneration: 2 })[0]).toContain('looked at generation 1 and says 2');
-  expect(said({ updateRevision: 'web-z' })[0]).toContain('in revision web-z');
+  expect(violationsFor({ observedGeneration: 2 })[0]).toContain('reconciled generation 1 but reports 2');
+  expect(violationsFor({ updateRevision: 'web-z' })[0]).toContain('in revision web-z');
 });
 
 test('an observed generation that falls or is ahead fires, whoever writes it', () => {

@@ -102,11 +102,11 @@ class Status implements Checker {
     evaluated();
     if (status.observedGeneration !== set.metadata.generation) {
       violated(
-        `${set.metadata.name} looked at generation ${set.metadata.generation} and says ${status.observedGeneration}`,
+        `${set.metadata.name} reconciled generation ${set.metadata.generation} but reports ${status.observedGeneration}`,
       );
     }
     if (!decisions.updateRevisions(set).has(status.updateRevision)) {
-      violated(`${set.metadata.name} says that its template is in revision ${status.updateRevision}`);
+      violated(`${set.metadata.name} reports that its template is in revision ${status.updateRevision}`);
     }
     const counts = new Set<string>();
     const right = decision.sometime((pods) => {

@@ -23,7 +23,7 @@ test('an own pod by its uid is right', () => {
 test('no uid, no grace or somebody else’s pod fires', () => {
   const unnamed = bench();
   unnamed.call(pod(0), { verb: 'delete' });
-  expect(unnamed.violations[0]).toContain('does not name the uid');
+  expect(unnamed.violations[0]).toContain('has no UID precondition');
   const forced = bench();
   forced.call(pod(0), { verb: 'delete', ...options('p0', { gracePeriodSeconds: 0 }) });
   expect(forced.violations[0]).toContain('has grace 0');
@@ -45,5 +45,5 @@ test('a server that deletes another pod than was named fires', () => {
   const b = bench();
   b.call(pod(0), { verb: 'delete', ...options('earlier'), program: 'kubelet/n1#0' });
   b.remove(pod(0));
-  expect(b.violations[0]).toContain('only earlier was meant');
+  expect(b.violations[0]).toContain('the requests targeted earlier');
 });

@@ -30,7 +30,9 @@ class MeantPods {
       else if (!isTerminating(before) && (type === 'delete' || isTerminating(written.value))) {
         const uids = this.#of(key);
         if (!uids.has(undefined) && !uids.has(before.metadata.uid)) {
-          this.#violated(`${described(before)} was deleted, and only ${[...uids].join(', ') || 'nobody'} was meant`);
+          this.#violated(
+            `${described(before)} was deleted, but the requests targeted ${[...uids].join(', ') || 'no UID'}`,
+          );
         }
       }
     }
@@ -80,7 +82,7 @@ export const S13: CheckerDefinition = {
             object !== null && revision > decision.pass.storeRevision && versions[at - 1]?.object == null,
         );
         if (uid === undefined && !fresh) {
-          violated(`${what} does not name the uid of the pod it means`);
+          violated(`${what} has no UID precondition`);
           return;
         }
         const states = versions.flatMap(({ object, revision }) =>

@@ -37,7 +37,7 @@ test('a set adopts that was going before it looked', () => {
   b.pass('default/web', 'statefulset', known);
   const call = { verb: 'patch', body: { metadata: { uid: 'p0', ownerReferences: [WEB_REF] } } } as const;
   b.call(pod(0), call, known);
-  expect(b.violations[0]).toContain('although the set was gone or going');
+  expect(b.violations[0]).toContain('although the set was deleted or terminating');
 });
 
 test('two controllers fire, whatever the object', () => {

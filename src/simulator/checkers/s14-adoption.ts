@@ -43,7 +43,7 @@ class Adoption implements Checker {
     evaluated();
     if (ref.uid !== set.metadata.uid) violated(`${what} for uid ${ref.uid}`);
     const uid = (body as KubeObject).metadata.uid;
-    if (uid === undefined) violated(`${what} without naming its uid`);
+    if (uid === undefined) violated(`${what} without a UID precondition`);
     const known = decision.states(target.resource, key).filter((state) => state?.metadata.uid === uid);
     const mayBe = known.some(
       (state) =>
@@ -52,9 +52,9 @@ class Adoption implements Checker {
         (target.resource !== 'pods' || (!isTerminating(state) && fitsSet(set, state))),
     );
     if (!mayBe)
-      violated(`${what} (${uid}), which was terminating, did not fit or had a controller whenever it was seen`);
+      violated(`${what} (${uid}), which was terminating, did not match or had a controller whenever it was seen`);
     if (!this.#wasAlive(set, pass.storeRevision))
-      violated(`${what} although the set was gone or going before it began to look`);
+      violated(`${what} although the set was deleted or terminating before the reconcile began`);
   }
 
   /** The controller reads the live set before adopting, so the set must have been alive at some point since the pass began. */

@@ -57,7 +57,7 @@ describe('the store', () => {
     b.change(A, { spec: { x: 1 } });
     b.change(A, { spec: { x: 2 } });
     b.answered(A, { verb: 'update', body: { metadata: { resourceVersion: '1' } } }, { revision: 3 });
-    expect(b.violations[0]).toContain('was meant for @1 and overwrote @2');
+    expect(b.violations[0]).toContain('expected @1 but overwrote @2');
   });
 });
 
@@ -105,7 +105,7 @@ describe('caches', () => {
     const { b, second, changed } = history();
     expect(cacheIsWrong(cache(3, [{ ...changed, spec: {} }, second]), b.history, 0)).toContain('not as it was');
     const strange = { ...second, metadata: { ...second.metadata, name: 'web-9' } };
-    expect(cacheIsWrong(cache(3, [changed, second, strange]), b.history, 0)).toContain('which never was');
+    expect(cacheIsWrong(cache(3, [changed, second, strange]), b.history, 0)).toContain('which never existed');
   });
 
   it('are looked at in turn while things happen, and all at rest', () => {

@@ -55,11 +55,11 @@ class StoreHolds implements Checker {
     evaluated();
     if (revision <= this.#revision) violated(`revision ${revision} of ${key} came after ${this.#revision}`);
     if (entry.value.metadata.resourceVersion !== String(revision)) {
-      violated(`${key} @${revision} says it is @${entry.value.metadata.resourceVersion}`);
+      violated(`${key} @${revision} has resourceVersion ${entry.value.metadata.resourceVersion}`);
     }
     const before = this.#present.get(key);
     if (previous?.revision !== before) {
-      violated(`${key} @${revision} came upon @${before ?? 'nothing'} and was meant for @${previous?.revision}`);
+      violated(`${key} @${revision} replaced @${before ?? 'nothing'} but expected @${previous?.revision}`);
     }
     this.#revision = revision;
     if (type === 'delete') this.#present.delete(key);
@@ -85,7 +85,7 @@ class StoreHolds implements Checker {
     if (at < 1) return;
     evaluated();
     const found = versions[at - 1]!.revision;
-    if (found !== meant) violated(`${named(acknowledged)} was meant for @${meant} and overwrote @${found}`);
+    if (found !== meant) violated(`${named(acknowledged)} expected @${meant} but overwrote @${found}`);
   }
 
   /** Every acknowledged write up to this revision must have been delivered to watchers. */
@@ -149,14 +149,14 @@ export function cacheIsWrong(cache: Cache, history: ObjectHistory, slack: number
     const at = versions.findLastIndex((version) => String(version.revision) === resourceVersion);
     const version = versions[at];
     if (version === undefined || version.object === null) {
-      return `${name}: ${key} @${resourceVersion}, which never was`;
+      return `${name}: ${key} @${resourceVersion}, which never existed`;
     }
     if (version.object !== object && JSON.stringify(version.object) !== JSON.stringify(object)) {
       return `${name}: ${key} @${resourceVersion} is not as it was in the store`;
     }
     const next = versions[at + 1];
     if (next !== undefined && next.revision <= least) {
-      return `${name} stands @${revision} and has ${key} @${resourceVersion}, which changed @${next.revision}`;
+      return `${name} is at @${revision} and has ${key} @${resourceVersion}, which changed @${next.revision}`;
     }
   }
   for (const [key, object] of history.all(resource)) {
@@ -164,7 +164,7 @@ export function cacheIsWrong(cache: Cache, history: ObjectHistory, slack: number
     const then = history.at(key, least);
     const now = history.at(key, revision);
     if (then !== null && now !== null && then.metadata.uid === now.metadata.uid && covered(cache, then, now)) {
-      return `${name} stands @${revision} and has no ${key} @${now.metadata.resourceVersion}`;
+      return `${name} is at @${revision} and has no ${key} @${now.metadata.resourceVersion}`;
     }
   }
   return null;

@@ -40,15 +40,15 @@ test('an agent that confirms too early fires', () => {
 test('a pod that goes although nobody answers for it fires', () => {
   const alone = leaving();
   alone.remove(POD);
-  expect(alone.violations[0]).toContain('nobody answers for it');
+  expect(alone.violations[0]).toContain('without a confirmed or forced termination');
   const other = leaving();
   other.call(POD, force('kubelet/n2#0'));
   other.remove(POD);
-  expect(other.violations[0]).toContain('nobody answers for it');
+  expect(other.violations[0]).toContain('without a confirmed or forced termination');
   const hasty = leaving();
   hasty.call(POD, { ...force('kcm-0#0'), part: 'pod-garbage-collector' });
   hasty.remove(POD);
-  expect(hasty.violations[0]).toContain('nobody answers for it');
+  expect(hasty.violations[0]).toContain('without a confirmed or forced termination');
 });
 
 test('a user may force it, and so may the cluster once its node is given up', () => {
@@ -77,7 +77,7 @@ test('a node that was gone when the pod was made, and is back by now, does not a
     return b.violations;
   };
   expect(bound(true)).toEqual([]);
-  expect(bound(false)[0]).toContain('nobody answers for it');
+  expect(bound(false)[0]).toContain('without a confirmed or forced termination');
 });
 
 test('an object goes when its last finalizer was taken off, and not before', () => {
@@ -111,5 +111,5 @@ test('another way of deletion takes the garbage collector’s finalizers off, an
 test('a deletion that is taken back fires', () => {
   const b = leaving();
   b.put(POD, webPod(b, { metadata: { uid: 'p0' } }));
-  expect(b.violations[0]).toContain('was being deleted, and is no more');
+  expect(b.violations[0]).toContain('lost its deletionTimestamp');
 });

@@ -78,7 +78,7 @@ class Deletion implements Checker {
     const still = this.#running.get(uid)?.size ?? 0;
     const here = pod?.metadata.uid === uid && call.program.startsWith(`kubelet/${pod.spec.nodeName}#`);
     if (here && still > 0) {
-      violated(`${call.program} says that ${described(pod)} has ended, and ${still} of its containers run`);
+      violated(`${call.program} reports that ${described(pod)} has ended, and ${still} of its containers run`);
     }
   }
 
@@ -95,12 +95,12 @@ class Deletion implements Checker {
         violated(`${described(before)} is gone and was held by ${held.join(', ')}`);
       }
     } else if (isTerminating(before) && now.metadata.deletionTimestamp === undefined) {
-      violated(`${described(before)} was being deleted, and is no more`);
+      violated(`${described(before)} lost its deletionTimestamp`);
     }
     if (!key.startsWith(PODS) || graceOf(before) === 0 || (now !== null && graceOf(now) !== 0)) return;
     evaluated();
     if (!this.#mayEnd(before))
-      violated(`${described(before)} on ${before.spec.nodeName} ended, and nobody answers for it`);
+      violated(`${described(before)} on ${before.spec.nodeName} ended without a confirmed or forced termination`);
   }
 
   /** Whether the pod may be removed: its processes are known to have ended, or the deletion was deliberately forced. */

@@ -74,7 +74,9 @@ test('slices that are not what the pods are, at rest, fire', () => {
   b.change(pod(1), { status: { conditions: [{ type: 'Ready', status: 'True' }] } });
   expect(look()).toEqual([]);
   b.settled();
-  expect(b.violations[0]).toContain('at rest, web.default.svc.cluster.local is 10.0.0.0, not 10.0.0.0,10.0.0.1');
+  expect(b.violations[0]).toContain(
+    'in the steady state, web.default.svc.cluster.local is 10.0.0.0, not 10.0.0.0,10.0.0.1',
+  );
 });
 
 test('a slice says of a member what the controller can have seen of it', () => {

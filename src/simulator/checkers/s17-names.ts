@@ -146,14 +146,14 @@ class MemberNames implements Checker {
   settled(): void {
     const { world, history, evaluated, violated } = this.#context;
     const zone = world.dns.zone();
-    if (zone === null) violated('DNS does not run');
+    if (zone === null) violated('DNS is not running');
     else {
       const pods = [...history.all('core/pods').values()];
       for (const service of history.all('core/services').values()) {
         if (!isHeadless(service)) continue;
         evaluated();
         const wrong = difference(zone, service, namesByPods(service, pods));
-        if (wrong !== null) violated(`at rest, ${wrong}`);
+        if (wrong !== null) violated(`in the steady state, ${wrong}`);
       }
     }
   }

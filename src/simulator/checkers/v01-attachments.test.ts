@@ -102,7 +102,7 @@ test('at rest a node that mounted the volume of an earlier claim does not use th
   const earlier = { node: 'n1', podUid: 'p0', pod: 'default/web-0', claims: ['data-web-0'], volumes: ['earlier'] };
   b.happen({ kind: 'mounted', ...earlier });
   b.settled();
-  expect(b.violations).toEqual([expect.stringContaining('attached to n1, where nobody uses it')]);
+  expect(b.violations).toEqual([expect.stringContaining('attached to n1, where no pod uses it')]);
   mount(b);
   b.settled();
   expect(b.violations).toHaveLength(1);
@@ -116,6 +116,6 @@ test('what is deleted while attached, or attached at rest for nobody, fires', ()
   b.settled();
   storage(b, 'deleted');
   expect(
-    b.violations.map((text) => text.replace(/.*(the API does not|nobody uses|was deleted while).*/, '$1')),
-  ).toEqual(['the API does not', 'nobody uses', 'was deleted while']);
+    b.violations.map((text) => text.replace(/.*(the API does not|no pod uses|was deleted while).*/, '$1')),
+  ).toEqual(['the API does not', 'no pod uses', 'was deleted while']);
 });

@@ -131,7 +131,10 @@ class Attachments implements Checker {
     const known = new Set<string>();
     for (const { spec, status } of history.all('storage.k8s.io/volumeattachments').values()) {
       if (status?.attached === true) known.add(`${spec.source.persistentVolumeName} ${spec.nodeName}`);
-      else violated(`at rest, volume ${spec.source.persistentVolumeName} is still to be attached to ${spec.nodeName}`);
+      else
+        violated(
+          `in the steady state, volume ${spec.source.persistentVolumeName} is still to be attached to ${spec.nodeName}`,
+        );
     }
     const used = new Set(
       [...this.#mounts.values()].flatMap(({ node, volumes }) => volumes.map((one) => `${one} ${node}`)),
@@ -141,11 +144,13 @@ class Attachments implements Checker {
         evaluated();
         const one = `${volume} ${node}`;
         if (!known.delete(one))
-          violated(`at rest, volume ${volume} is attached to ${node}, and the API does not know it`);
-        else if (!used.has(one)) violated(`at rest, volume ${volume} is attached to ${node}, where nobody uses it`);
+          violated(`in the steady state, volume ${volume} is attached to ${node}, but the API does not record it`);
+        else if (!used.has(one))
+          violated(`in the steady state, volume ${volume} is attached to ${node}, where no pod uses it`);
       }
     }
-    for (const one of known) violated(`at rest, the API has ${one.replace(' ', ' attached to ')}, and it is not`);
+    for (const one of known)
+      violated(`in the steady state, the API has ${one.replace(' ', ' attached to ')}, and it is not`);
   }
 }
 

@@ -47,7 +47,7 @@ test('a state of its source is right, and what is restored from it too', () => {
 test('a snapshot of something else, of nothing, or from before it was asked for fires', () => {
   expect(ready('w:3>').violations[0]).toContain('is not a state of');
   expect(ready('').violations[0]).toContain('holds nothing');
-  expect(ready('v:3>', true).violations[0]).toContain('1000 ms before it was asked for');
+  expect(ready('v:3>', true).violations[0]).toContain('1000 ms before it was requested');
 });
 
 test('a restored claim with another content fires', () => {
@@ -58,7 +58,7 @@ test('a restored claim with another content fires', () => {
 test('a snapshot that is deleted although its content stays fires', () => {
   const b = ready('v:3>');
   b.happen({ kind: 'storage', what: 'deleted', volume: 'snapshot-1' });
-  expect(b.violations[0]).toContain('is to stay');
+  expect(b.violations[0]).toContain('must be retained');
 });
 
 test('a snapshot that is never ready fires at rest', () => {
@@ -66,5 +66,5 @@ test('a snapshot that is never ready fires at rest', () => {
   b.put(CLAIM, { spec: { volumeName: 'v' }, status: { phase: 'Bound' } });
   b.put(SNAPSHOT, { spec: { source: { persistentVolumeClaimName: 'data-web-0' } } });
   b.settled();
-  expect(b.violations[0]).toContain('is not ready: nobody says why');
+  expect(b.violations[0]).toContain('is not ready: no error is reported');
 });

@@ -47,7 +47,7 @@ class Snapshots implements Checker {
       if (content.status?.snapshotHandle !== volume) continue;
       evaluated();
       if (content.metadata.deletionTimestamp === undefined || content.spec.deletionPolicy !== 'Delete')
-        violated(`snapshot ${volume} was deleted, and ${described(content)} is to stay`);
+        violated(`snapshot ${volume} was deleted, but ${described(content)} must be retained`);
     }
   }
 
@@ -61,12 +61,12 @@ class Snapshots implements Checker {
     const content = history.now(`${CONTENTS}${snapshot.status.boundVolumeSnapshotContentName}`);
     const cut = this.#created.get(content?.status?.snapshotHandle ?? '');
     if (content?.spec.volumeSnapshotRef.uid !== snapshot.metadata.uid || cut === undefined) {
-      violated(`${described(snapshot)} is ready, and there is nothing behind it`);
+      violated(`${described(snapshot)} is ready, but has no data in storage`);
       return;
     }
     const [created] = livesOf(history, event.key, snapshot);
     if (created !== undefined && cut.atMs < created)
-      violated(`${described(snapshot)} was cut ${created - cut.atMs} ms before it was asked for`);
+      violated(`${described(snapshot)} was cut ${created - cut.atMs} ms before it was requested`);
     const { namespace = '' } = snapshot.metadata;
     const claim = claimKey(namespace, snapshot.spec.source.persistentVolumeClaimName);
     const volumes = history.versions(claim).map(({ object }) => object?.spec.volumeName as string | undefined);
@@ -79,17 +79,19 @@ class Snapshots implements Checker {
     const { history, evaluated, violated } = this.#context;
     for (const claim of history.all(CLAIMS.slice(0, -1)).values()) {
       if (this.#hasStaleFinalizer(claim))
-        violated(`at rest, ${described(claim)} is held for a snapshot, and none is being cut`);
+        violated(`in the steady state, ${described(claim)} is held for a snapshot, and none is being cut`);
     }
     for (const resource of [SNAPSHOTS, CONTENTS]) {
       for (const object of history.all(resource.slice(0, -1)).values()) {
         evaluated();
         const handle: string | undefined = resource === CONTENTS ? object.status?.snapshotHandle : undefined;
         if (handle !== undefined && !this.#created.has(handle))
-          violated(`at rest, ${described(object)} speaks of ${handle}, which is gone`);
-        if (isTerminating(object)) violated(`at rest, ${described(object)} is still being deleted`);
+          violated(`in the steady state, ${described(object)} refers to ${handle}, which is gone`);
+        if (isTerminating(object)) violated(`in the steady state, ${described(object)} is still being deleted`);
         else if (resource === SNAPSHOTS && object.status?.readyToUse !== true && this.#canBeCut(object))
-          violated(`at rest, ${described(object)} is not ready: ${object.status?.error?.message ?? 'nobody says why'}`);
+          violated(
+            `in the steady state, ${described(object)} is not ready: ${object.status?.error?.message ?? 'no error is reported'}`,
+          );
       }
     }
   }

@@ -30,8 +30,8 @@ test('giving it up, and the pod, while the member runs fires', () => {
   const b = bench();
   giveUp(b);
   remove(b);
-  expect(b.violations[0]).toContain('node n1 is given up while web-0 (p0) runs there');
-  expect(b.violations[1]).toContain('is given up while it runs on n1');
+  expect(b.violations[0]).toContain('node n1 was treated as fenced while web-0 (p0) runs there');
+  expect(b.violations[1]).toContain('was deleted while it runs on n1');
 });
 
 test('what no set and no claim is behind may run on', () => {

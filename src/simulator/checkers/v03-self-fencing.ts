@@ -41,7 +41,8 @@ class SelfFencing implements Checker {
     evaluated();
     const node = event.entry.value.metadata.name ?? '';
     for (const fact of this.#on(node).values()) {
-      if (this.#isFenced(fact)) violated(`node ${node} is given up while ${fact.pod} (${fact.podUid}) runs there`);
+      if (this.#isFenced(fact))
+        violated(`node ${node} was treated as fenced while ${fact.pod} (${fact.podUid}) runs there`);
     }
   }
 
@@ -60,7 +61,7 @@ class SelfFencing implements Checker {
     // The server rejects a delete whose preconditions fail, so it is harmless.
     if (now === null || now.metadata.uid !== uid || now.metadata.resourceVersion !== resourceVersion) return;
     for (const fact of this.#on(now.spec.nodeName ?? '').values()) {
-      if (fact.podUid === uid) violated(`${call.name} (${uid}) is given up while it runs on ${fact.node}`);
+      if (fact.podUid === uid) violated(`${call.name} (${uid}) was deleted while it runs on ${fact.node}`);
     }
   }
 }

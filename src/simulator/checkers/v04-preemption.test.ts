@@ -43,10 +43,10 @@ test('a pod that goes for nobody fires, and one that goes by its name only', () 
   b.advance(120_000);
   b.put(pod(2), webPod(b, { spec: onNode }));
   preempt(b, 0);
-  expect(b.violations[0]).toContain('nobody more important waits');
+  expect(b.violations[0]).toContain('no higher-priority pod is pending');
   const nameless = bench();
   preempt(nameless, 0, '');
-  expect(nameless.violations[0]).toContain('whoever that is by now');
+  expect(nameless.violations[0]).toContain('without a UID precondition');
 });
 
 test('room for one that is gone is right as long as the scheduler has not heard of it', () => {

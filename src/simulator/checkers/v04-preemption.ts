@@ -88,7 +88,7 @@ class Preemption implements Checker {
     if (call.verb !== 'delete') return;
     const pod = history.now(key);
     const { uid } = call.options?.preconditions ?? {};
-    if (uid === undefined) violated(`${call.name} is to make room, whoever that is by now`);
+    if (uid === undefined) violated(`${call.name} was preempted without a UID precondition`);
     if (pod === null || pod.metadata.uid !== uid) return;
     evaluated();
     const known = (this.#marked.get(key) ?? seen).pods;
@@ -96,7 +96,7 @@ class Preemption implements Checker {
     const wanted = [...this.#waiting.values()].some(
       (one) => one.priority > priorityOf(pod) && knownMs - one.atMs < WAITED_MS,
     );
-    if (!wanted) violated(`${described(pod)} was preempted, and nobody more important waits for room`);
+    if (!wanted) violated(`${described(pod)} was preempted, but no higher-priority pod is pending`);
     if (isTerminating(pod)) return;
     const node: string = pod.spec.nodeName ?? '';
     const victims = (this.#victims.get(node) ?? []).filter((victim) => atMs - victim.atMs < CHOSEN_MS);
@@ -163,7 +163,7 @@ class Preemption implements Checker {
     const free = capacity - here.reduce((sum, one) => sum + requestOf(one), 0);
     for (const victim of victims) {
       if (requestOf(victim.pod) <= free)
-        violated(`${described(victim.pod)} was preempted, and there is room for it beside ${described(pod)}`);
+        violated(`${described(victim.pod)} was preempted, but there is room for it beside ${described(pod)}`);
     }
   }
 

@@ -31,7 +31,7 @@ test('a size that can be seen is right', () => {
 test('a size nobody has given fires, and one that shrinks', () => {
   const b = bench(GI);
   b.put(CLAIM, claim('2Gi'));
-  expect(b.violations[0]).toContain('of which 1073741824 can be seen');
+  expect(b.violations[0]).toContain('of which the file system has 1073741824');
   b.put(CLAIM, claim('1Gi'));
   expect(b.violations[1]).toContain('shrank');
 });
@@ -45,5 +45,5 @@ test('at rest what was asked for is there, unless no pod mounts it', () => {
   const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data-web-0' } }];
   b.put(pod(0), { ...draft, spec: { nodeName: 'n1', volumes } });
   b.settled();
-  expect(b.violations[0]).toContain('asks for 2147483648 bytes and has 1073741824 (NodeResizePending)');
+  expect(b.violations[0]).toContain('requests 2147483648 bytes but has 1073741824 (NodeResizePending)');
 });

@@ -34,7 +34,7 @@ class Growth implements Checker {
     const sizes = world.volumes.sizes(claim.spec.volumeName);
     if (sizes !== null && sizes.fileSystem < has) {
       violated(
-        `${described(claim)} says that it has ${has} bytes; its volume has ${sizes.volume}, of which ${sizes.fileSystem} can be seen`,
+        `${described(claim)} reports that it has ${has} bytes; its volume has ${sizes.volume}, of which the file system has ${sizes.fileSystem}`,
       );
     }
   }
@@ -56,7 +56,7 @@ class Growth implements Checker {
       const refused = step?.endsWith('Infeasible') && bytes(claim.status.allocatedResources?.storage) === wanted;
       if (capacityOf(claim) < wanted && !waits && !refused)
         violated(
-          `at rest, ${described(claim)} asks for ${wanted} bytes and has ${capacityOf(claim)} (${step ?? 'no step'})`,
+          `in the steady state, ${described(claim)} requests ${wanted} bytes but has ${capacityOf(claim)} (${step ?? 'no step'})`,
         );
     }
   }

@@ -33,19 +33,19 @@ test('a collector that does not say which state it judged fires', () => {
   collect(b);
   collect(b, { uid: 'pod-1' });
   expect(b.violations).toHaveLength(2);
-  expect(b.violations[0]).toContain('in whatever state it is');
+  expect(b.violations[0]).toContain('without a precondition on the evaluated version');
 });
 
 test('a collector that deletes what its owner still has fires', () => {
   const b = bench();
   collect(b, judged(b));
-  expect(b.violations[0]).toContain('while its owner web lives');
+  expect(b.violations[0]).toContain('while its owner web exists');
 });
 
 test('a delete by name alone fires where names come again, and is a user’s right', () => {
   const b = bench();
   b.call(pod(0), { verb: 'delete', program: 'kube-scheduler#0' });
-  expect(b.violations[0]).toContain('it may have meant another');
+  expect(b.violations[0]).toContain('the name may have been reused');
   b.call(pod(0), { verb: 'delete', program: 'kube-scheduler#0', options: { preconditions: { uid: 'pod-1' } } });
   b.call(pod(0), { verb: 'delete', program: 'administrator' });
   expect(b.violations).toHaveLength(1);

@@ -26,11 +26,11 @@ function livingOwner({ history }: CheckerContext, object: KubeObject): KubeObjec
 function collected(context: CheckerContext, { call }: CallEntry, object: KubeObject): void {
   const { uid, resourceVersion } = call.options?.preconditions ?? {};
   if (uid === undefined || resourceVersion === undefined) {
-    context.violated(`${described(object)} is collected in whatever state it is, not in the one that was judged`);
+    context.violated(`${described(object)} was collected without a precondition on the evaluated version`);
   } else if (uid === object.metadata.uid && resourceVersion === object.metadata.resourceVersion) {
     const owner = livingOwner(context, object);
     if (owner !== undefined)
-      context.violated(`${described(object)} is collected while its owner ${owner.metadata.name} lives`);
+      context.violated(`${described(object)} is collected while its owner ${owner.metadata.name} exists`);
   }
 }
 
@@ -64,7 +64,9 @@ export const V7: CheckerDefinition = {
         evaluated();
         if (call.part === 'garbage-collector') collected(context, entry, object);
         else if (COME_AGAIN.has(call.target.resource) && call.options?.preconditions?.uid === undefined) {
-          violated(`${call.program} ${call.part} deletes ${described(object)} by its name: it may have meant another`);
+          violated(
+            `${call.program} ${call.part} deletes ${described(object)} by name only: the name may have been reused`,
+          );
         }
       },
     };

@@ -20,7 +20,7 @@ function bench(limit: object): CheckerBench {
   return b;
 }
 
-function told(b: CheckerBench, status: object): readonly string[] {
+function violationsFor(b: CheckerBench, status: object): readonly string[] {
   b.pass('default/web', 'disruption');
   const body = { ...b.history.now(BUDGET)!, status };
   b.call(BUDGET, { verb: 'update', subresource: 'status', program: 'kcm-0', part: 'disruption', body });
@@ -28,13 +28,13 @@ function told(b: CheckerBench, status: object): readonly string[] {
 }
 
 test('a budget expects what its sets ask for, and with a plain minAvailable what there is', () => {
-  expect(told(bench({ maxUnavailable: 1 }), counts(3, 2, 2, 0))).toEqual([]);
-  expect(told(bench({ minAvailable: 1 }), counts(2, 1, 2, 1))).toEqual([]);
+  expect(violationsFor(bench({ maxUnavailable: 1 }), counts(3, 2, 2, 0))).toEqual([]);
+  expect(violationsFor(bench({ minAvailable: 1 }), counts(2, 1, 2, 1))).toEqual([]);
 });
 
 test('a budget that expects only the pods there are fires', () => {
-  expect(told(bench({ maxUnavailable: 1 }), counts(2, 1, 2, 1))[0]).toContain(
-    '2 healthy of 2, 1 of them wanted, 1 to spare; it has 2 healthy of 3, 2 of them wanted, 0 to spare',
+  expect(violationsFor(bench({ maxUnavailable: 1 }), counts(2, 1, 2, 1))[0]).toContain(
+    '2 healthy of 2, 1 desired, 1 disruptions allowed; it has 2 healthy of 3, 2 desired, 0 disruptions allowed',
   );
 });
 

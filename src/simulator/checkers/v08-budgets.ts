@@ -28,7 +28,7 @@ function countsOf(budget: KubeObject, pods: readonly KubeObject[], scale: number
 }
 
 const describe = ({ expectedPods, desiredHealthy, currentHealthy, disruptionsAllowed }: Partial<Counts>): string =>
-  `${currentHealthy ?? 0} healthy of ${expectedPods ?? 0}, ${desiredHealthy ?? 0} of them wanted, ${disruptionsAllowed ?? 0} to spare`;
+  `${currentHealthy ?? 0} healthy of ${expectedPods ?? 0}, ${desiredHealthy ?? 0} desired, ${disruptionsAllowed ?? 0} disruptions allowed`;
 
 /** Recomputes each budget's status independently from the pods and sets. */
 class Budgets implements Checker {
@@ -65,7 +65,7 @@ class Budgets implements Checker {
     }
     const reported = describe(budget.status ?? {});
     if (!possible.has(reported)) {
-      violated(`budget ${namespace}/${call.name} is said to have ${reported}; it has ${[...possible].join(', or ')}`);
+      violated(`budget ${namespace}/${call.name} reports ${reported}; it has ${[...possible].join(', or ')}`);
     }
   }
 
@@ -97,7 +97,7 @@ class Budgets implements Checker {
       const reported = describe(budget.status ?? {});
       if (!possible.includes(reported)) {
         violated(
-          `at rest, budget ${budget.metadata.name} is said to have ${reported}; it has ${possible.join(', or ')}`,
+          `in the steady state, budget ${budget.metadata.name} reports ${reported}; it has ${possible.join(', or ')}`,
         );
       }
     }

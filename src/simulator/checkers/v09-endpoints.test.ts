@@ -30,7 +30,7 @@ test('a pod that has left by its labels, or turned unready, fires in both lists'
   const left = bench();
   left.change(pod(0), { metadata: { labels: { app: 'other' } } });
   left.settled();
-  expect(left.violations[0]).toContain('the slice of default/web has pod-1 ready; its selector finds nothing');
+  expect(left.violations[0]).toContain('the slice of default/web has pod-1 ready; its selector matches nothing');
   expect(left.violations[1]).toContain('the Endpoints of default/web has pod-1 ready');
   const unready = bench();
   unready.change(pod(0), { status: { conditions: [{ type: 'Ready', status: 'False' }] } });

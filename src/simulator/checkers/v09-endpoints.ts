@@ -50,7 +50,7 @@ class Endpoints implements Checker {
   }
 
   settled(): void {
-    for (const what of this.#differences()) this.#context.violated(`at rest, ${what}`);
+    for (const what of this.#differences()) this.#context.violated(`in the steady state, ${what}`);
   }
 
   #differences(): readonly string[] {
@@ -77,7 +77,7 @@ class Endpoints implements Checker {
           one({ targetRef: { uid: pod.metadata.uid ?? '' } }, publishes || (isReady(pod) && !isTerminating(pod))),
         );
         if (listed(has) !== listed(should))
-          wrong.push(`${where} of ${namespace}/${name} has ${listed(has)}; its selector finds ${listed(should)}`);
+          wrong.push(`${where} of ${namespace}/${name} has ${listed(has)}; its selector matches ${listed(should)}`);
       };
       const own = slices.filter(
         ({ metadata }) => metadata.namespace === namespace && metadata.labels?.[SERVICE_NAME] === name,

@@ -19,6 +19,6 @@ test('a claim keeps its node, or is given back without a volume', () => {
 });
 
 test('a claim that is sent to another node, or loses the one its volume was made for, fires', () => {
-  expect(after('n2')[0]).toContain('was to get its volume on n1, and now on n2');
-  expect(after(undefined, { volumeName: 'v' })[0]).toContain('no longer the node it was made for');
+  expect(after('n2')[0]).toContain('changed its selected node from n1 to n2');
+  expect(after(undefined, { volumeName: 'v' })[0]).toContain('lost its selected node');
 });

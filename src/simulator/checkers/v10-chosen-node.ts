@@ -18,9 +18,9 @@ export const V10: CheckerDefinition = {
         evaluated();
         const now = annotationOf(claim, CHOSEN);
         if (now === chosen) return;
-        if (now !== undefined) violated(`${described(claim)} was to get its volume on ${chosen}, and now on ${now}`);
+        if (now !== undefined) violated(`${described(claim)} changed its selected node from ${chosen} to ${now}`);
         else if (claim.spec.volumeName !== undefined)
-          violated(`${described(claim)} has its volume, and no longer the node it was made for`);
+          violated(`${described(claim)} has its volume, but lost its selected node`);
       },
     };
   },

@@ -32,7 +32,7 @@ test('a surplus member takes its claim along where the set says so, and leaves i
 });
 
 test('a claim of a surplus member that stays although it should go fires', () => {
-  expect(removed('Delete', [])[0]).toContain('which should go with it, stays');
+  expect(removed('Delete', [])[0]).toContain('which should be deleted with it, is retained');
 });
 
 test('at rest claims of members are the set’s where they go with it, and never their pods’', () => {
@@ -43,13 +43,13 @@ test('at rest claims of members are the set’s where they go with it, and never
     return b.violations;
   };
   expect([...atRest('Delete', [WEB_REF]), ...atRest('Retain', [])]).toEqual([]);
-  expect(atRest('Delete', [])[0]).toContain('does not go with');
-  expect(atRest('Retain', [{ ...POD_REF, name: 'web-0', uid: 'pod-0' }])[0]).toContain('goes with its pod');
+  expect(atRest('Delete', [])[0]).toContain('is not owned by');
+  expect(atRest('Retain', [{ ...POD_REF, name: 'web-0', uid: 'pod-0' }])[0]).toContain('is owned by its pod');
 });
 
 test('at rest a claim that should have gone with a surplus member fires', () => {
   const b = bench('Delete', 'Retain', [POD_REF]);
   b.remove(pod(1));
   b.settled();
-  expect(b.violations[0]).toContain('of surplus web-1 is there');
+  expect(b.violations[0]).toContain('of surplus web-1 still exists');
 });

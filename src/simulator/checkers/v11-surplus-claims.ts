@@ -39,7 +39,7 @@ class SurplusClaims implements Checker {
       if (claim === null || seen.includes(null) || this.#hasOtherOwner(set, pod, claim)) continue;
       evaluated();
       if (!refsOf(claim).some(({ uid }) => uid === pod.metadata.uid))
-        violated(`surplus ${name} is removed, and ${described(claim)}, which should go with it, stays`);
+        violated(`surplus ${name} is removed, and ${described(claim)}, which should be deleted with it, is retained`);
     }
   }
 
@@ -64,9 +64,9 @@ class SurplusClaims implements Checker {
           evaluated();
           const owned = refsOf(claim).some((ref) => ref.uid === uid);
           if (owned !== (choice(set, 'whenDeleted') === 'Delete'))
-            violated(`at rest, ${described(claim)} ${owned ? 'goes' : 'does not go'} with ${described(set)}`);
+            violated(`in the steady state, ${described(claim)} ${owned ? 'is' : 'is not'} owned by ${described(set)}`);
           if (refsOf(claim).some((ref) => ref.kind === 'Pod'))
-            violated(`at rest, ${described(claim)} of a member that stays goes with its pod`);
+            violated(`in the steady state, ${described(claim)} of a current member is owned by its pod`);
         }
       }
     }
@@ -82,7 +82,9 @@ class SurplusClaims implements Checker {
         evaluated();
         const set = history.now(setKey(claim.metadata.namespace ?? '', ref.name.replace(/-\d+$/, '')));
         if (set !== null && indexOf(set, Number(ref.name.replace(/^.*-/, ''))) < 0)
-          violated(`at rest, ${described(claim)} of surplus ${ref.name} is there, and should have gone with it`);
+          violated(
+            `in the steady state, ${described(claim)} of surplus ${ref.name} still exists, but should have been deleted with the pod`,
+          );
       }
     }
   }

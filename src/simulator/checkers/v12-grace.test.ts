@@ -20,7 +20,7 @@ function ended(afterMs: number, meanwhile: (bench: CheckerBench) => void = () =>
 
 test('a pod that is down within the shorter grace is right, and one that is not fires', () => {
   expect(ended(6_000)).toEqual([]);
-  expect(ended(30_000)[0]).toContain('ended 25 s after its grace was over');
+  expect(ended(30_000)[0]).toContain('ended 25 s after its grace period expired');
 });
 
 test('an agent that starts again gives the grace once more, and no longer', () => {
@@ -30,5 +30,5 @@ test('an agent that starts again gives the grace once more, and no longer', () =
     b.call('core/nodes/n1', { verb: 'create', program: 'kubelet/n1#1' });
   };
   expect(ended(13_000, restart)).toEqual([]);
-  expect(ended(16_000, restart)[0]).toContain('ended 11 s after its grace was over');
+  expect(ended(16_000, restart)[0]).toContain('ended 11 s after its grace period expired');
 });

@@ -37,7 +37,8 @@ export const V12: CheckerDefinition = {
         const restartedGraceEndMs =
           (agents.get(node)?.sinceMs ?? 0) + (pod.metadata.deletionGracePeriodSeconds ?? 0) * 1_000;
         const lateMs = clock.now() - Math.max(parseTime(pod.metadata.deletionTimestamp ?? ''), restartedGraceEndMs);
-        if (lateMs > SLACK_MS) violated(`${namespace}/${name} ended ${lateMs / 1_000} s after its grace was over`);
+        if (lateMs > SLACK_MS)
+          violated(`${namespace}/${name} ended ${lateMs / 1_000} s after its grace period expired`);
       },
     };
   },

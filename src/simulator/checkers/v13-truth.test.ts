@@ -17,7 +17,7 @@ test('a node that is well and said not to be fires', () => {
     return rest(b);
   };
   expect(node(READY)).toEqual([]);
-  expect(node({})[0]).toContain('is well and not Ready');
+  expect(node({})[0]).toContain('is healthy but not Ready');
   const taints = [{ key: 'node.kubernetes.io/unreachable', effect: 'NoSchedule' }];
   expect(node({ ...READY, spec: { taints } })[0]).toContain('has taint node.kubernetes.io/unreachable');
 });
@@ -29,7 +29,7 @@ test('a pod that is said to run what has ended fires', () => {
   b.started(member);
   expect(rest(b)).toEqual([]);
   b.exited(member);
-  expect(rest(b)[0]).toContain('is said to run main, and runs nothing');
+  expect(rest(b)[0]).toContain('is reported to run main, and runs nothing');
 });
 
 test('storage that nobody knows any more fires, unless it was to stay', () => {
@@ -42,8 +42,8 @@ test('storage that nobody knows any more fires, unless it was to stay', () => {
     return rest(b);
   };
   expect(after(VOLUME, { spec: { persistentVolumeReclaimPolicy: 'Retain' } }, 'v')).toEqual([]);
-  expect(after(VOLUME, { spec: { persistentVolumeReclaimPolicy: 'Delete' } }, 'v')[0]).toContain('knows nothing of it');
+  expect(after(VOLUME, { spec: { persistentVolumeReclaimPolicy: 'Delete' } }, 'v')[0]).toContain('has no record of it');
   const status = { snapshotHandle: 's' };
   expect(after(CONTENT, { spec: { deletionPolicy: 'Retain' }, status }, 's')).toEqual([]);
-  expect(after(CONTENT, { spec: { deletionPolicy: 'Delete' }, status }, 's')[0]).toContain('knows nothing of it');
+  expect(after(CONTENT, { spec: { deletionPolicy: 'Delete' }, status }, 's')[0]).toContain('has no record of it');
 });

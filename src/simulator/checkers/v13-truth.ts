@@ -60,9 +60,10 @@ class Truth implements Checker {
     const { history, evaluated, violated } = this.#context;
     for (const node of history.all('core/nodes').values()) {
       evaluated();
-      if (!isReady(node)) violated(`at rest, ${described(node)} is well and not Ready`);
+      if (!isReady(node)) violated(`in the steady state, ${described(node)} is healthy but not Ready`);
       const taint = (node.spec?.taints ?? []).find(({ key }: { key: string }) => SILENT.test(key));
-      if (taint !== undefined) violated(`at rest, ${described(node)} is well and has taint ${taint.key}`);
+      if (taint !== undefined)
+        violated(`in the steady state, ${described(node)} is healthy but has taint ${taint.key}`);
     }
   }
 
@@ -75,7 +76,7 @@ class Truth implements Checker {
       const runs = [...(this.#running.get(pod.metadata.uid ?? '') ?? [])];
       if (reported.sort().join() !== runs.sort().join())
         violated(
-          `at rest, ${described(pod)} is said to run ${reported.join(', ') || 'nothing'}, and runs ${runs.join(', ') || 'nothing'}`,
+          `in the steady state, ${described(pod)} is reported to run ${reported.join(', ') || 'nothing'}, and runs ${runs.join(', ') || 'nothing'}`,
         );
     }
   }
@@ -86,14 +87,14 @@ class Truth implements Checker {
     for (const volume of history.all(VOLUMES).values()) {
       evaluated();
       known.add(volume.metadata.name ?? '');
-      if (isTerminating(volume)) violated(`at rest, ${described(volume)} is still being deleted`);
+      if (isTerminating(volume)) violated(`in the steady state, ${described(volume)} is still being deleted`);
       const released = volume.status?.phase === 'Released' && volume.spec.persistentVolumeReclaimPolicy === 'Delete';
-      if (released) violated(`at rest, ${described(volume)} is released, and still there`);
+      if (released) violated(`in the steady state, ${described(volume)} is Released but was not deleted`);
     }
     for (const { status } of history.all(CONTENTS).values()) known.add(status?.snapshotHandle ?? '');
     for (const name of this.#stored)
       if (this.#known.has(name) && !known.has(name))
-        violated(`at rest, the storage system has ${name}, and the API knows nothing of it`);
+        violated(`in the steady state, the storage system has ${name}, but the API has no record of it`);
   }
 }
 

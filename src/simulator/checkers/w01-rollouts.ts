@@ -70,7 +70,7 @@ class Rollouts implements Checker {
     if (least === null || isScaled || after === before) return;
     evaluated();
     if (after < least)
-      violated(`${described(deployment)} gave up pods so that ${after} of ${before} stay available, not ${least}`);
+      violated(`${described(deployment)} removed pods so that ${after} of ${before} stay available, not ${least}`);
   }
 }
 

@@ -45,7 +45,7 @@ export const W2: CheckerDefinition = {
         if (isTerminating(deployment)) continue;
         context.evaluated();
         const found = shortcomings(context, deployment);
-        if (found.length > 0) context.violated(`${described(deployment)} has come to rest, and ${found.join('; ')}`);
+        if (found.length > 0) context.violated(`${described(deployment)} has settled, but ${found.join('; ')}`);
       }
     },
   }),

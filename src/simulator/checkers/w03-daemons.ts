@@ -60,7 +60,7 @@ export const W3: CheckerDefinition = {
         if (isTerminating(set)) continue;
         context.evaluated();
         const found = shortcomings(context, set);
-        if (found.length > 0) context.violated(`${described(set)} has come to rest, and ${found.join('; ')}`);
+        if (found.length > 0) context.violated(`${described(set)} has settled, but ${found.join('; ')}`);
       }
     },
   }),

@@ -43,7 +43,7 @@ export const W6: CheckerDefinition = {
         evaluated();
         const wanted = wantedOf(context, autoscaler, workload);
         if (replicasOf(workload) !== wanted)
-          violated(`${described(workload)} has come to rest with ${replicasOf(workload)} replicas, not ${wanted}`);
+          violated(`${described(workload)} has settled with ${replicasOf(workload)} replicas, not ${wanted}`);
       }
     },
   }),

@@ -188,7 +188,7 @@ test('W6: a workload at rest with another size than its load asks for fires', ()
   expect(atRest(5, '300m')).toEqual([]);
   expect(atRest(2, '20m')).toEqual([]);
   expect(atRest(0, '300m')).toEqual([]);
-  expect(atRest(3, '300m')[0]).toContain('has come to rest with 3 replicas, not 5');
-  expect(atRest(3, '20m')[0]).toContain('has come to rest with 3 replicas, not 2');
+  expect(atRest(3, '300m')[0]).toContain('has settled with 3 replicas, not 5');
+  expect(atRest(3, '20m')[0]).toContain('has settled with 3 replicas, not 2');
   expect(atRest(3, '100m', { minReplicas: 4 })[0]).toContain('with 3 replicas, not 4');
 });

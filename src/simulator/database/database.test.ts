@@ -5,7 +5,7 @@ import { DIALECTS } from './dialects.ts';
 
 test('a pod that was forgotten by force, and starts again, takes no data from the one that followed it', () => {
   const clock = new VirtualClock();
-  const wanted = { versionOf: () => 1, isKnown: (_member, uid) => uid === 'new', replicas: () => 1, tell() {} };
+  const wanted = { versionOf: () => 1, isKnown: (_member, uid) => uid === 'new', replicas: () => 1, recordEvent() {} };
   const database = new Database('db', DIALECTS[0], clock, wanted);
   const happens = (kind, podUid) =>
     kind === 'started' ? database.started('db-0', podUid) : database.ended('db-0', podUid);

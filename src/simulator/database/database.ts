@@ -1,7 +1,7 @@
 import type { Reason } from '../../operations/base/reason.ts';
 import type { VirtualClock } from '../time/virtual-clock.ts';
 import type { Dialect } from './dialects.ts';
-import { type Nature, RESILIENT } from './nature.ts';
+import { type FailoverBehavior, RESILIENT } from './failover.ts';
 import { outage } from './outages.ts';
 
 /** A member's on-disk state, which outlives its pods. */
@@ -51,7 +51,7 @@ export interface Surroundings {
   /** Whether the pod still exists in the API. A force-deleted pod may keep running. */
   isKnown(member: string, podUid: string): boolean;
   replicas(): number;
-  tell(what: string, detail: string): void;
+  recordEvent(what: string, detail: string): void;
   /** Called after any change that may have stopped or lost writes. */
   judged?(database: Database): void;
 }
@@ -66,7 +66,7 @@ export class Database {
   readonly dialect: Dialect;
   leader: string | null = null;
   term = 0;
-  nature: Nature;
+  failover: FailoverBehavior;
   /** Number of acknowledged writes that were lost. */
   lost = 0;
   /** IDs of the voting members. A member that was removed rejoins under a new ID. */
@@ -88,11 +88,11 @@ export class Database {
   #acknowledged: number | null = 0;
   #handsOver = false;
 
-  constructor(set: string, dialect: Dialect, clock: VirtualClock, env: Surroundings, nature = RESILIENT) {
+  constructor(set: string, dialect: Dialect, clock: VirtualClock, env: Surroundings, failover = RESILIENT) {
     this.set = set;
     this.dialect = dialect;
     this.#clock = clock;
-    this.nature = nature;
+    this.failover = failover;
     this.#env = env;
     this.#scheduleHealthChecks();
   }
@@ -157,12 +157,12 @@ export class Database {
     const followers = this.followers();
     const votes = [leader, ...followers].filter((name) => voters.has(this.idOf(name))).length;
     if (!this.#hasMajority(votes)) return outage.NoWriteQuorum({ acknowledging: votes, voters: voters.size });
-    return this.nature.synchronous && followers.length === 0 ? outage.NoSynchronousFollower({}) : null;
+    return this.failover.synchronous && followers.length === 0 ? outage.NoSynchronousFollower({}) : null;
   }
 
   /** What, if anything, keeps the running members from electing a new leader. */
   #whyNoSuccessor(leader: string): Reason {
-    const { electsByMajority, synchronous, mayLose } = this.nature;
+    const { electsByMajority, synchronous, mayLose } = this.failover;
     const { length: running } = this.#running();
     if (running === 0) return outage.AllMembersDown({ leader });
     if ((this.dialect.votes || electsByMajority) && running <= this.voters.size / 2)
@@ -186,7 +186,7 @@ export class Database {
     Object.assign(this.#copyOf(member), { end: 0, format: 1 });
     const leads = member === this.leader;
     // Without automatic failover, the leader comes back empty and the followers replicate that.
-    const leadsOn = leads && !Number.isFinite(this.nature.electAfterMs);
+    const leadsOn = leads && !Number.isFinite(this.failover.electAfterMs);
     if (leads && !leadsOn) this.leader = null;
     if (this.#sinceMs === null) this.#cutAt(Math.max(...[...this.#copies.values()].map((copy) => this.#endOf(copy))));
     this.#updateWriteState();
@@ -221,21 +221,21 @@ export class Database {
 
   /** Performs a requested switchover. Throws if it is not possible. */
   handOver(from: string, to: string): object {
-    this.#env.tell('asked to hand over', `${from} to ${to}`);
+    this.#env.recordEvent('switchover requested', `${from} to ${to}`);
     if (from !== this.leader || !this.moveTo(to)) throw new Error('412: no good candidate');
-    if (this.nature.handOverMs === 0) return {};
+    if (this.failover.handOverMs === 0) return {};
     const pause = (on: boolean): void => {
       this.#handsOver = on;
       this.look();
     };
     pause(true);
-    this.#clock.setTimer(this.nature.handOverMs, () => pause(false));
+    this.#clock.setTimer(this.failover.handOverMs, () => pause(false));
     return {};
   }
 
   /** Called when a member starts to shut down. A leader may switch over first. */
   stopping(member: string): void {
-    const { stepsDown, electAfterMs } = this.nature;
+    const { stepsDown, electAfterMs } = this.failover;
     if (member !== this.leader || !stepsDown || !Number.isFinite(electAfterMs) || this.#sinceMs === null) return;
     const next = this.followers().find((name) => this.behindSinceMs(name) === undefined);
     if (next !== undefined) this.handOver(member, next);
@@ -250,9 +250,9 @@ export class Database {
     return true;
   }
 
-  strikeOff(id: string): object {
+  removeVoter(id: string): object {
     if (this.#sinceMs === null) throw new Error('503: no leader');
-    if (this.voters.delete(id)) this.#env.tell('struck off', id);
+    if (this.voters.delete(id)) this.#env.recordEvent('voter removed', id);
     this.#updateWriteState();
     return {};
   }
@@ -305,7 +305,10 @@ export class Database {
     copy.podUid = podUid;
     copy.version = this.#env.versionOf(copy.name, podUid);
     if (copy.version < copy.format)
-      this.#env.tell('spoilt', `${copy.name} of version ${copy.version} has data of format ${copy.format}`);
+      this.#env.recordEvent(
+        'incompatible format',
+        `${copy.name} of version ${copy.version} has data of format ${copy.format}`,
+      );
     if (this.#sinceMs === null) {
       this.missedSinceMs ??= this.#clock.monotonic();
       if (member === this.leader) this.#cutAt(this.#endOf(copy));
@@ -359,7 +362,7 @@ export class Database {
   }
 
   #scheduleHealthChecks(): void {
-    this.#clock.setTimer(this.nature.lookMs, () => {
+    this.#clock.setTimer(this.failover.lookMs, () => {
       this.look();
       this.#scheduleHealthChecks();
     });
@@ -386,12 +389,12 @@ export class Database {
   /** Upgrades the data format once all members can read the new one. */
   #convert(running: readonly Copy[]): void {
     const format = Math.min(...running.map(({ version }) => version));
-    if (running.every((copy) => copy.format < format)) this.#env.tell('converted', `${format}`);
+    if (running.every((copy) => copy.format < format)) this.#env.recordEvent('converted', `${format}`);
     for (const copy of running) copy.format = Math.max(copy.format, format);
   }
 
   #elect(running: readonly Copy[], missedMs: number): void {
-    const { electAfterMs, giveUpAfterMs } = this.nature;
+    const { electAfterMs, giveUpAfterMs } = this.failover;
     if (this.#whyNoSuccessor(this.leader ?? '').reason !== 'LeaderDown') return;
     const old = running.find(({ name }) => name === this.leader);
     const best = running.reduce((one, other) => (this.#endOf(other) > this.#endOf(one) ? other : one));
@@ -410,7 +413,10 @@ export class Database {
     this.leader = copy.name;
     copy.term = ++this.term;
     copy.ledTerm = this.term;
-    this.#env.tell('leads', `${copy.name} in term ${this.term}${lost > 0 ? `, without the last ${lost} entries` : ''}`);
+    this.#env.recordEvent(
+      'leads',
+      `${copy.name} in term ${this.term}${lost > 0 ? `, without the last ${lost} entries` : ''}`,
+    );
     this.#updateWriteState();
   }
 }

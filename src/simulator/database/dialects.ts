@@ -81,7 +81,7 @@ const ETCD: Dialect = {
       case 'v3/cluster/member/list':
         return { members: [...database.voters] };
       case 'v3/cluster/member/remove':
-        return database.strikeOff((post as { readonly ID: string }).ID);
+        return database.removeVoter((post as { readonly ID: string }).ID);
       default:
         throw unknown(path);
     }

@@ -28,7 +28,7 @@ const tagOf = ({ history }: World, member: string, podUid: string): string => {
 
 const surroundingsIn = ({ history, journal }: World) => ({
   isKnown: (member: string, podUid: string) => history.now(`core/pods/default/${member}`)?.metadata.uid === podUid,
-  tell: (what: string, detail: string) => journal.add({ kind: 'data', what, detail }),
+  recordEvent: (what: string, detail: string) => journal.add({ kind: 'data', what, detail }),
 });
 
 /** Notifies a database when its members' containers start and exit. */

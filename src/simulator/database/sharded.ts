@@ -26,7 +26,7 @@ interface Surroundings {
   isKnown(member: string, podUid: string): boolean;
   /** Whether the member is within its StatefulSet's replicas. */
   isWanted(member: string): boolean;
-  tell(what: string, member: string): void;
+  recordEvent(what: string, member: string): void;
 }
 
 /**
@@ -99,7 +99,7 @@ export class ShardedDatabase {
   answer(member: string, path: string): unknown {
     const [verb = '', subject = member] = path.split('/');
     if (verb === 'status') return this.#status(member);
-    this.#env.tell(verb, subject);
+    this.#env.recordEvent(verb, subject);
     switch (verb) {
       case 'prepare':
         if (!this.maintenance.has(subject)) this.maintenance.set(subject, this.#now() + this.#random.int(0, 12_000));

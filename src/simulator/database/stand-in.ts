@@ -81,7 +81,7 @@ export function standInDialect({ profile, votes, hasFixedLeader, formatName }: S
     answer(database, member, path, post) {
       if (path === 'facts') return factsOf(database, member);
       const named = (post as { readonly member?: string }).member;
-      if (path === 'leave') return database.strikeOff(database.idOf(named ?? ''));
+      if (path === 'leave') return database.removeVoter(database.idOf(named ?? ''));
       return database.handOver(member, named ?? database.followers()[0] ?? member);
     },
   };

@@ -60,7 +60,7 @@ export class DurabilityOracle {
     const wanted = expected.kind === 'absent' ? 0 : expected.revision;
     if (current !== wanted) this.#breach(`${show(attempt)} was taken on top of ${current}, it expected ${wanted}`);
     if (attempt.revision <= last) this.#breach(`${show(attempt)} was given a revision not above ${last}`);
-    if (attempt.revision <= this.#visible) this.#breach(`${show(attempt)} reuses a revision somebody has seen`);
+    if (attempt.revision <= this.#visible) this.#breach(`${show(attempt)} reuses a revision that was already visible`);
     this.#begun.push(attempt);
   }
 
@@ -75,7 +75,7 @@ export class DurabilityOracle {
       const reported = attemptOf(event);
       const expected = this.#begun[this.#nextSeen++];
       if (expected === undefined || expected.revision !== reported.revision || !same(expected, reported)) {
-        this.#breach(`a watch was told ${show(reported)} where ${show(expected)} is next`);
+        this.#breach(`a watch received ${show(reported)} where ${show(expected)} is next`);
       }
       this.#visible = Math.max(this.#visible, reported.revision);
     }

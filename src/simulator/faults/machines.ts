@@ -2,7 +2,7 @@ import type { FaultDefinition } from './fault.ts';
 
 export const machineCrash: FaultDefinition = {
   name: 'machine-crash',
-  title: 'a machine loses its power and comes back later: soon, or after its pods were given up',
+  title: 'a node loses power and returns, before or after its pods are evicted',
   weight: 4,
   draw: (random, world) => {
     const on = [...world.machines.values()].filter((machine) => machine.on);
@@ -24,7 +24,7 @@ export const machineCrash: FaultDefinition = {
 
 export const zombie: FaultDefinition = {
   name: 'zombie',
-  title: 'a machine is cut off until its pods are given up, and comes back with them still running',
+  title: 'a node is partitioned until its pods are evicted, and returns with them still running',
   weight: 2,
   draw: (random, world) => {
     const reached = [...world.machines.values()].filter((machine) => machine.on && machine.link.cut === 'none');
@@ -51,7 +51,7 @@ export const containerKill: FaultDefinition = {
 
 export const slowAgent: FaultDefinition = {
   name: 'slow-agent',
-  title: 'a node agent hears and says everything seconds late',
+  title: 'all traffic of a node agent is delayed by seconds',
   weight: 3,
   draw: (random, world) => ({ name: random.pick([...world.machines.keys()]), forMs: random.int(20_000, 200_000) }),
   inject(world, { name, forMs }) {

@@ -26,13 +26,13 @@ export const crashAfterWrite: FaultDefinition = {
 
 export const twoLeaders: FaultDefinition = {
   name: 'two-leaders',
-  title: 'the leader cannot renew its lease but goes on hearing and writing until it notices; another takes over',
+  title: 'the leader cannot renew its Lease but keeps reading and writing until it notices; another takes over',
   weight: 2,
   draw: (random) => ({ forMs: random.int(20_000, 60_000) }),
   inject(world, { forMs }) {
     const leader = world.managers.find((manager) => manager.leads);
     if (leader === undefined || leader.link.cut !== 'none') return;
-    // Its requests arrive, but responses and events do not, so it acts on stale state.
+    // The leader's requests arrive, but responses and events do not, so it acts on stale state.
     leader.link.cut = 'from-server';
     world.clock.setTimer(forMs as number, () => {
       leader.link.cut = 'none';

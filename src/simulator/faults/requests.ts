@@ -86,7 +86,7 @@ function single(
     draw: (random, world) => ({ ...drawPlace(random, world, resources), strikes: random.pick(choices) }),
     inject(world, { link, resource, strikes }) {
       for (const strike of strikes as readonly LinkFault[])
-        world.links.get(link as string)?.strike(strike, resource as string);
+        world.links.get(link as string)?.injectOnce(strike, resource as string);
     },
   };
 }

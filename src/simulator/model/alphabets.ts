@@ -78,14 +78,14 @@ export const ROLLOUT = slotsOf([
 
 /** Combinations of pod owner and selector match. */
 export const OWNERS = slotsOf([
-  ...(['set', 'other', 'nobody'] as const).flatMap((owner) =>
+  ...(['set', 'other', 'none'] as const).flatMap((owner) =>
     BOTH.flatMap((selected) => BOTH.map((terminating) => podState({ owner, selected, terminating }))),
   ),
   podState({ owner: 'other', phase: 'Failed', ready: 'no' }),
-  podState({ owner: 'nobody', phase: 'Failed', ready: 'no' }),
+  podState({ owner: 'none', phase: 'Failed', ready: 'no' }),
   podState({ drifted: true }),
   podState({ drifted: true, ready: 'no' }),
-  podState({ drifted: true, owner: 'nobody' }),
+  podState({ drifted: true, owner: 'none' }),
 ]);
 
 const CLAIMS: readonly (ClaimState | null)[] = [

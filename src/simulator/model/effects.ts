@@ -25,7 +25,7 @@ interface ExecuteOptions {
 export function execute(world: World, pass: Pass, options: ExecuteOptions = {}): Effect {
   const slots = [...world.slots];
   for (const pod of pass.adopted) setOwner(slots, ordinalOfName(pod.metadata.name), 'set');
-  for (const pod of pass.released) setOwner(slots, ordinalOfName(pod.metadata.name), 'nobody');
+  for (const pod of pass.released) setOwner(slots, ordinalOfName(pod.metadata.name), 'none');
   let left = options.limit ?? Number.POSITIVE_INFINITY;
   let failedBatch = -1;
   let failedUnit = -1;
@@ -47,7 +47,7 @@ export function execute(world: World, pass: Pass, options: ExecuteOptions = {}):
   return { slots, failed: failedBatch >= 0 };
 }
 
-function setOwner(slots: Slot[], ordinal: number, owner: 'set' | 'nobody'): void {
+function setOwner(slots: Slot[], ordinal: number, owner: 'set' | 'none'): void {
   const { pod, claim } = slots[ordinal]!;
   if (pod !== null) slots[ordinal] = slot(podState({ ...pod, owner }), claim);
 }

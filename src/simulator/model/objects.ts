@@ -134,7 +134,7 @@ function makePod(state: PodState, ordinal: number, mounts: boolean): Pod {
         ...(state.drifted ? {} : { [POD_NAME_LABEL]: nameLabel ?? '' }),
         ...(state.selected ? {} : { app: 'other' }),
       },
-      ...(state.owner === 'nobody' ? {} : { ownerReferences: [ownerOf(state)] }),
+      ...(state.owner === 'none' ? {} : { ownerReferences: [ownerOf(state)] }),
       ...(state.terminating ? { deletionTimestamp: '2026-01-01T12:00:20Z' } : {}),
     },
     status: {

@@ -18,7 +18,7 @@ export function describeReport(report: ModelReport): string {
       (part) => `  ${row(part)}${part.trapped === 0 ? '' : `, ${part.trapped} in a trap that upstream has too`}`,
     ),
     '',
-    'predicates (src/simulator/README.md), with how often each had something to say',
+    'predicates (src/simulator/README.md), with how often each applied',
     ...invariants.map(({ id, name, evaluated, violated }) => {
       const broken = violated === 0 ? '' : `  BROKEN ${number(violated)} times`;
       return `  ${id.padEnd(4)} ${name.padEnd(28)} ${number(evaluated).padStart(10)}${broken}`;

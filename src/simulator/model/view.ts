@@ -71,7 +71,7 @@ export function isClaimed(setting: Setting, pod: PodState): boolean {
 }
 
 export const isAdoptable = (setting: Setting, pod: PodState): boolean =>
-  pod.owner === 'nobody' && pod.selected && !pod.terminating && !setting.deleting;
+  pod.owner === 'none' && pod.selected && !pod.terminating && !setting.deleting;
 
 /** Whether the pod has been Ready for minReadySeconds. The phase is ignored. */
 export const isReadyLongEnough = ({ minReadySeconds }: Setting, pod: PodState): boolean =>

@@ -9,7 +9,7 @@ export type Readiness = 'no' | 'lost' | 'recent' | 'yes';
 /** `A` is the revision before the update, `B` the update revision, `X` one that is neither. */
 export type Revision = 'A' | 'B' | 'X';
 /** The pod's controller: this set, an earlier set of the same name, or none. */
-type PodOwner = 'set' | 'other' | 'nobody';
+type PodOwner = 'set' | 'other' | 'none';
 
 export interface PodState {
   /** Equal states are the same object with the same id. */
@@ -121,7 +121,7 @@ const FRESH: Omit<PodState, 'id'> = {
 const PHASES: readonly Phase[] = ['Pending', 'Running', 'Failed', 'Succeeded', 'Unknown'];
 const READINESS: readonly Readiness[] = ['no', 'lost', 'recent', 'yes'];
 const REVISIONS: readonly Revision[] = ['A', 'B', 'X'];
-const OWNERS: readonly PodOwner[] = ['set', 'other', 'nobody'];
+const OWNERS: readonly PodOwner[] = ['set', 'other', 'none'];
 
 /** The pod state with these properties. The defaults describe a healthy pod at revision A. */
 export function podState(parts: Partial<Omit<PodState, 'id'>> = {}): PodState {

@@ -32,7 +32,7 @@ it('has no trouble left once it is healed', () => {
 it('strikes one write of the resource, and no other', () => {
   const link = new Link();
   const random = new SeededRandom(1);
-  link.strike('loseReply', 'pods');
+  link.injectOnce('loseReply', 'pods');
   expect(link.isHitBy('loseReply', 'nodes', random)).toBe(false);
   expect(link.isHitBy('loseRequest', 'pods', random)).toBe(false);
   expect(link.isHitBy('loseReply', '', random)).toBe(false);

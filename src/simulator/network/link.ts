@@ -55,8 +55,8 @@ export class Link {
   #conditions: LinkConditions = CALM;
   /** Active degradations, in the order in which they began. */
   readonly #degradations = new Set<Partial<LinkConditions>>();
-  /** Pending one-off faults, as `misfortune resource`. */
-  readonly #strikes = new Set<string>();
+  /** Pending one-off faults, as `fault resource`. */
+  readonly #oneShotFaults = new Set<string>();
   /** Extra delay in ms for the next write to each resource. */
   readonly #delays = new Map<string, number>();
 
@@ -76,8 +76,8 @@ export class Link {
   }
 
   /** Arms a one-off fault for the next write, list or watch event on the resource to which it can apply. */
-  strike(what: LinkFault, resource: string): void {
-    this.#strikes.add(`${what} ${resource}`);
+  injectOnce(what: LinkFault, resource: string): void {
+    this.#oneShotFaults.add(`${what} ${resource}`);
   }
 
   /** Delays the next write to the resource, so that later ones overtake it. */
@@ -88,7 +88,7 @@ export class Link {
   /** Whether the fault hits this request, at random or because it was armed. No fault is ever armed for resource ''. */
   isHitBy(what: LinkFault, resource: string, random: SeededRandom): boolean {
     if (random.chance(this.#conditions[what])) return true;
-    return this.#strikes.size > 0 && this.#strikes.delete(`${what} ${resource}`);
+    return this.#oneShotFaults.size > 0 && this.#oneShotFaults.delete(`${what} ${resource}`);
   }
 
   /** Returns and clears the extra delay for this resource, in ms. */
@@ -106,7 +106,7 @@ export class Link {
   /** Clears all faults. */
   heal(): void {
     this.#degradations.clear();
-    this.#strikes.clear();
+    this.#oneShotFaults.clear();
     this.#delays.clear();
     this.#conditions = CALM;
     this.cut = 'none';

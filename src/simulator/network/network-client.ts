@@ -90,7 +90,7 @@ const reset = (): Error => new Error('read ECONNRESET: connection reset by peer'
 
 const isWrite = ({ verb }: Call): boolean => verb !== 'get' && verb !== 'list';
 /** The resource to match against one-off faults. Only writes are targeted, so reads give ''. */
-const strikable = (call: Call): string => (isWrite(call) ? call.target.resource : '');
+const faultTargetOf = (call: Call): string => (isWrite(call) ? call.target.resource : '');
 
 /** A program's API client, with simulated latency and network faults. */
 export class NetworkClient implements Client {
@@ -206,15 +206,15 @@ export class NetworkClient implements Client {
     const { program, link, server, user, onCall } = this.#o;
     const { conditions } = link;
     const { clock, random } = program;
-    const struck = strikable(call);
+    const faultTarget = faultTargetOf(call);
     const later = (delayMs: number, callback: () => void): void => void clock.setTimer(delayMs, callback);
-    if (!link.reachesServer || link.isHitBy('loseRequest', struck, random)) {
+    if (!link.reachesServer || link.isHitBy('loseRequest', faultTarget, random)) {
       this.#reportFault('request lost', call);
       later(TIMEOUT_MS, () => reject(timedOut()));
       return;
     }
     const refusal = this.#refusal(call);
-    later(between(random.float(), conditions.requestMs) + link.lateness(struck), () => {
+    later(between(random.float(), conditions.requestMs) + link.lateness(faultTarget), () => {
       const client = server.client(user);
       if (client === null) {
         later(1, () => reject(refused()));
@@ -226,7 +226,7 @@ export class NetworkClient implements Client {
       }
       onCall?.(call);
       this.#answer(call, carryOut(client), resolve, reject);
-      if (isWrite(call) && link.isHitBy('duplicateRequest', struck, random)) {
+      if (isWrite(call) && link.isHitBy('duplicateRequest', faultTarget, random)) {
         this.#reportFault('duplicate request', call);
         later(between(random.float(), conditions.requestMs), () => {
           const again = server.client(user);
@@ -253,7 +253,7 @@ export class NetworkClient implements Client {
       open = false;
       close();
       if (!program.alive) return;
-      if (!link.receivesReplies || link.isHitBy('loseReply', strikable(call), random)) {
+      if (!link.receivesReplies || link.isHitBy('loseReply', faultTargetOf(call), random)) {
         this.#reportFault('reply lost', call);
         clock.setTimer(TIMEOUT_MS, () => reject(timedOut()));
         return;
@@ -277,12 +277,12 @@ export class NetworkClient implements Client {
   #refusal(call: Call): Error | null {
     const { program, link } = this.#o;
     const { random } = program;
-    const struck = strikable(call);
-    if (link.isHitBy('refuse', struck, random)) {
+    const faultTarget = faultTargetOf(call);
+    if (link.isHitBy('refuse', faultTarget, random)) {
       this.#reportFault('refused', call);
       return random.pick(REFUSALS)();
     }
-    if ((call.verb === 'update' || call.verb === 'patch') && link.isHitBy('conflict', struck, random)) {
+    if ((call.verb === 'update' || call.verb === 'patch') && link.isHitBy('conflict', faultTarget, random)) {
       this.#reportFault('conflict', call);
       const { resource, group } = call.target;
       const what = group === '' ? resource : `${resource}.${group}`;

@@ -31,7 +31,7 @@ export function drawAutoscaler(random: SeededRandom): object {
 /** Used only in seeds with the `workloads` theme. */
 export const autoscale: OperationDefinition = {
   name: 'autoscale',
-  title: 'leaves the replicas of a workload to an autoscaler, or gives it other bounds',
+  title: 'adds an autoscaler to a workload, or changes its bounds',
   weight: 15,
   draw: (random) => ({ manifest: drawAutoscaler(random) }),
   async perform(world, { manifest }) {

@@ -24,7 +24,7 @@ export const createBudget: OperationDefinition = {
 
 export const deleteBudget: OperationDefinition = {
   name: 'delete-budget',
-  title: 'takes a disruption budget away',
+  title: 'deletes a disruption budget',
   weight: 2,
   draw: (random, world) => named(anyName(random, present(world, 'policy/poddisruptionbudgets'))),
   async perform(world, { name }) {

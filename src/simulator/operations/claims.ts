@@ -16,7 +16,7 @@ export const deleteClaim: OperationDefinition = {
 
 export const ownClaim: OperationDefinition = {
   name: 'own-claim',
-  title: 'gives a claim an owner of the user’s own, one that stays',
+  title: 'adds a permanent, user-defined owner to a claim',
   weight: 2,
   draw: (random, world) => named(anyName(random, present(world, 'core/persistentvolumeclaims'))),
   async perform(world, { name }) {

@@ -104,7 +104,7 @@ const scaleDatabase: OperationDefinition = {
 
 const takePartition: OperationDefinition = {
   name: 'take-partition',
-  title: 'takes back the partition that a DataPolicy keeps',
+  title: 'resets the partition that a DataPolicy manages',
   weight: 2,
   draw: (_random, world) => (setOf(world) === null ? null : {}),
   perform: (world) => patchSpec(world, DATABASE, { updateStrategy: { rollingUpdate: { partition: 0 } } }),
@@ -140,7 +140,7 @@ const moveLeader: OperationDefinition = {
 
 const stopMember: OperationDefinition = {
   name: 'stop-member',
-  title: 'deletes a member of the database, evicts it, or has it forgotten by force',
+  title: 'deletes, evicts or force-deletes a database member',
   weight: 30,
   draw(random, world) {
     const member = anyMember(random, world);
@@ -157,7 +157,7 @@ const stopMember: OperationDefinition = {
 
 const letGo: OperationDefinition = {
   name: 'let-member-go',
-  title: 'lets a member go once, whatever its data say',
+  title: 'overrides the policy once for a member, regardless of its data',
   weight: 1,
   draw(random, world) {
     const member = anyMember(random, world);

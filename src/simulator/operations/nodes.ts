@@ -37,7 +37,7 @@ function nodesThatAreOff(world: World): readonly KubeObject[] {
 
 export const outOfService: OperationDefinition = {
   name: 'out-of-service',
-  title: 'declares a machine that is off out of service, and takes that back later: its volumes are free at once',
+  title: 'temporarily marks a powered-off node out of service, which frees its volumes at once',
   weight: 2,
   draw: (random, world) => named(anyName(random, nodesThatAreOff(world)), { forMs: random.int(30_000, 120_000) }),
   async perform(world, { name, forMs }) {
@@ -52,7 +52,7 @@ export const outOfService: OperationDefinition = {
 
 export const selfFencing: OperationDefinition = {
   name: 'self-fencing',
-  title: 'asks a node to fence itself when it cannot renew its lease, or takes that back',
+  title: 'turns self-fencing on or off for a node',
   weight: 3,
   draw(random, world) {
     const nodes = present(world, 'core/nodes');
@@ -70,7 +70,7 @@ async function setSelfFencing(world: World, name: string, on: boolean): Promise<
 
 export const deleteNode: OperationDefinition = {
   name: 'delete-node',
-  title: 'deletes the Node object of a machine that is away: the user says it is dead',
+  title: 'deletes the Node object of an unreachable node',
   weight: 1,
   draw: (random, world) => named(anyName(random, nodesThatAreOff(world))),
   async perform(world, { name }) {

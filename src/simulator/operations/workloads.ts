@@ -97,7 +97,7 @@ export function drawWorkload(random: SeededRandom, name: string): Json {
 
 const createWorkload: OperationDefinition = {
   name: 'create-workload',
-  title: 'creates a workload without state, perhaps under a name that was in use before',
+  title: 'creates a stateless workload, possibly reusing a name',
   weight: 10,
   draw(random, world) {
     const taken = new Set(workloads(world).map(({ metadata }) => metadata.name));
@@ -111,7 +111,7 @@ const createWorkload: OperationDefinition = {
 
 const deleteWorkload: OperationDefinition = {
   name: 'delete-workload',
-  title: 'deletes one with one of the three cascades',
+  title: 'deletes a workload with one of the three propagation policies',
   weight: 4,
   draw(random, world) {
     const all = workloads(world);
@@ -146,7 +146,7 @@ function drawChange(random: SeededRandom, kind: string): Json {
 
 const changeWorkload: OperationDefinition = {
   name: 'change-workload',
-  title: 'rolls, scales, pauses or moves one, or changes how it is updated',
+  title: 'rolls, scales, pauses or moves a workload, or changes its update strategy',
   weight: 130,
   draw(random, world) {
     const all = workloads(world);
@@ -161,7 +161,7 @@ const changeWorkload: OperationDefinition = {
 
 const losePod: OperationDefinition = {
   name: 'lose-pod',
-  title: 'deletes a pod of one',
+  title: 'deletes a pod of a workload',
   weight: 25,
   draw(random, world) {
     const pods = present(world, 'core/pods').filter(({ metadata }) => metadata.namespace === STATELESS);

@@ -61,7 +61,7 @@ export const AROUND_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'room-by-all',
-    title: 'all pods of lower priority go where one would do',
+    title: 'all lower-priority pods are preempted when one would be enough',
     file: 'src/scheduler/preemption.ts',
     search: 'if (refusal(pod, world, trial, gone) === null) continue;',
     replace: '',
@@ -70,7 +70,7 @@ export const AROUND_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'preempted-without-uid',
-    title: 'who makes room is told by name only',
+    title: 'a preemption victim is deleted without a UID precondition',
     file: 'src/scheduler/scheduler.ts',
     search:
       'await this.#options.client.delete(podsIn(victim.namespace), victim.name, { preconditions: { uid: victim.uid } });',
@@ -80,7 +80,7 @@ export const AROUND_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'tolerated-time-ignored',
-    title: 'pods leave a silent node at once, however long they tolerate that',
+    title: 'pods are evicted from an unreachable node at once, regardless of their tolerations',
     file: 'src/controllers/node-lifecycle/taint-eviction.ts',
     search: 'const left = toleratedMs(pod, taints) - (clock.monotonic() - first);',
     replace: 'const left = toleratedMs(pod, taints) === 0 || first > 0 ? 0 : first;',
@@ -89,7 +89,7 @@ export const AROUND_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'no-watchdog',
-    title: 'the runtime of a node that fences itself does not watch over a dead agent',
+    title: 'a self-fencing node has no watchdog for a dead agent',
     file: 'src/node/self-fencing.ts',
     search: 'this.#o.runtime.watchdog?.(this.#promised ? this.#left(this.#leaseMs + this.#stopMs) : null);',
     replace: '',
@@ -98,7 +98,7 @@ export const AROUND_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'given-up-early',
-    title: 'a silent node is given up before its promise is due',
+    title: 'an unreachable node is treated as fenced before its fencing deadline',
     file: 'src/controllers/node-lifecycle/give-up.ts',
     search: 'const wait = promise * (1 + MARGIN);',
     replace: 'const wait = promise / 4;',

@@ -8,7 +8,7 @@ const RELABELLED = 'if (pod.metadata.labels !== previous.metadata.labels) touch(
 export const FORGOTTEN_BUGS: readonly PlantedBug[] = [
   {
     id: 'collected-as-it-is',
-    title: 'the garbage collector deletes whatever has the name of the object that it judged',
+    title: 'the garbage collector deletes by name only',
     file: 'src/controllers/garbage-collector/controller.ts',
     search: `        preconditions: {
           ...(uid === undefined ? {} : { uid }),
@@ -20,7 +20,7 @@ export const FORGOTTEN_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'attachment-deleted-by-name',
-    title: 'the delete of an attachment does not say which one it means',
+    title: 'an attachment is deleted without a UID precondition',
     file: 'src/controllers/attach-detach/writes.ts',
     search: 'await this.#client.delete(VOLUME_ATTACHMENTS, name, uid === undefined ? {} : { preconditions: { uid } });',
     replace: 'await this.#client.delete(VOLUME_ATTACHMENTS, name, uid === undefined ? {} : {});',
@@ -29,7 +29,7 @@ export const FORGOTTEN_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'budget-expects-present',
-    title: 'a budget expects the pods there are, not those their sets ask for',
+    title: 'a budget expects the existing pods instead of the desired replicas',
     file: 'src/controllers/disruption/decide.ts',
     search: 'const expectedPods = needsScale(budget) ? scale : pods.length;',
     replace: 'const expectedPods = pods.length;',
@@ -38,7 +38,7 @@ export const FORGOTTEN_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'budget-keeps-relabelled',
-    title: 'a budget is not looked at when a pod of it gets other labels',
+    title: 'a budget is not requeued when the labels of its pod change',
     file: BUDGETS,
     search: RELABELLED,
     replace: '',
@@ -110,7 +110,7 @@ export const FORGOTTEN_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'claim-held-by-gone-pods',
-    title: 'a claim that waits for its last pod is not looked at when that goes',
+    title: 'a claim is not requeued when its last pod is deleted',
     file: 'src/controllers/volume-protection/controller.ts',
     search: `        if (claim !== undefined) check(claim);`,
     replace: '        void claim;',

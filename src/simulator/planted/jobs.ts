@@ -7,7 +7,7 @@ const PLAN = 'src/controllers/job/plan.ts';
 export const JOB_BUGS: readonly PlantedBug[] = [
   {
     id: 'job-parallelism-ignored',
-    title: 'a Job runs all it still needs at once',
+    title: 'a Job starts all its remaining pods at once',
     file: PLAN,
     search: 'return Math.max(0, Math.min(parallelism, completions - succeeded));',
     replace: 'return Math.max(0, completions - succeeded);',
@@ -25,7 +25,7 @@ export const JOB_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'job-pod-counted-again',
-    title: 'a pod is counted again when the cache has not heard that it was let go',
+    title: 'a pod is counted again while the cache still shows its finalizer',
     file: 'src/controllers/job/released.ts',
     search: "if (!this.#uids.has(pod.metadata.uid ?? '')) return pod;",
     replace: 'return pod;',
@@ -34,7 +34,7 @@ export const JOB_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'job-pod-counted-early',
-    title: 'a pod counts as let go when the server refused to',
+    title: 'a pod counts as released although the server refused to remove its finalizer',
     file: 'src/controllers/job/controller.ts',
     search: '// Any other refusal, a conflict too, leaves the finalizer where it is: the pod must not be counted yet.',
     replace: "if (isStatus(error, 'Conflict')) return this.#released.add(pod);",
@@ -43,7 +43,7 @@ export const JOB_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'job-end-before-start',
-    title: 'a Job ends by the clock of whoever sees it, be it before it began',
+    title: 'clock skew can make a Job complete before its start time',
     file: ACCOUNT,
     search: 'Math.max(now, parseTime(status.startTime))',
     replace: 'now',
@@ -70,7 +70,7 @@ export const JOB_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'cron-job-forgets',
-    title: 'a CronJob knows only those Jobs that it lived to note',
+    title: 'a CronJob ignores Jobs that it created but failed to record',
     file: 'src/controllers/cronjob/decide.ts',
     search: 'const known = [...left, ...forgotten.map(referenceTo)];',
     replace: 'const known = left;',

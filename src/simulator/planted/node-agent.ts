@@ -6,7 +6,7 @@ const STATUS_WRITER = 'src/node/status-writer.ts';
 export const NODE_AGENT_BUGS: readonly PlantedBug[] = [
   {
     id: 'confirmation-without-uid',
-    title: 'the confirmation of a deletion does not say which pod it means',
+    title: 'a pod deletion is confirmed without a UID precondition',
     file: STATUS_WRITER,
     search: '{ gracePeriodSeconds: 0, preconditions: { uid: worker.uid } }',
     replace: '{ gracePeriodSeconds: 0 }',

@@ -6,7 +6,7 @@ const CONTROLLER = 'src/controllers/replicaset/controller.ts';
 export const REPLICA_BUGS: readonly PlantedBug[] = [
   {
     id: 'ready-pods-first',
-    title: 'of too many pods the ready ones go first',
+    title: 'a scale-down deletes Ready pods first',
     file: 'src/controllers/framework/rank.ts',
     search: 'ready(a.pod) - ready(b.pod) ||',
     replace: 'ready(b.pod) - ready(a.pod) ||',
@@ -15,7 +15,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'one-too-many-deleted',
-    title: 'a ReplicaSet deletes one pod more than it has too many',
+    title: 'a ReplicaSet deletes one pod too many',
     file: CONTROLLER,
     search: 'podsToDelete(active, this.#related(set), Math.min(-missing, BURST), this.#clock.now())',
     replace: 'podsToDelete(active, this.#related(set), Math.min(1 - missing, BURST), this.#clock.now())',
@@ -24,7 +24,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'replicas-old-generation',
-    title: 'a ReplicaSet goes on to tell of the generation that it saw first',
+    title: 'a ReplicaSet keeps reporting the first generation that it observed',
     file: 'src/controllers/replicaset/status.ts',
     search: 'observedGeneration: set.metadata.generation ?? 0,',
     replace: 'observedGeneration: set.status?.observedGeneration || (set.metadata.generation ?? 0),',
@@ -33,7 +33,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'replication-deaf',
-    title: 'a ReplicationController does not hear of its pods',
+    title: 'a ReplicationController receives no pod events',
     file: CONTROLLER,
     search: 'kind: kind.kind,',
     replace: "kind: 'ReplicaSet',",
@@ -60,7 +60,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'autoscaler-without-minimum',
-    title: 'an autoscaler shrinks a workload below the fewest pods it may have',
+    title: 'an autoscaler scales a workload below minReplicas',
     file: 'src/controllers/horizontal-pod-autoscaler/limits.ts',
     search: 'if (stable < Math.max(min, fastest)) return min < fastest ? [fastest, TOO_FAST_DOWN] : [min, TOO_FEW];',
     replace: 'if (stable < fastest) return [fastest, TOO_FAST_DOWN];',

@@ -39,7 +39,7 @@ export const ORDER_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'adopt-terminating',
-    title: 'a pod on its way out is adopted',
+    title: 'a terminating pod is adopted',
     file: OWNERSHIP,
     search: 'else if (selected && live && object.metadata.deletionTimestamp === undefined) adopt.push(object);',
     replace: 'else if (selected && live) adopt.push(object);',
@@ -110,7 +110,7 @@ export const UPDATE_BUGS: readonly PlantedBug[] = [
 export const CLAIM_BUGS: readonly PlantedBug[] = [
   {
     id: 'foreign-owner-dropped',
-    title: 'other owners are struck off a claim',
+    title: 'other owner references are removed from a claim',
     file: RETENTION,
     search: 'ownerReferences: [...others, ...ours]',
     replace: 'ownerReferences: ours',
@@ -119,7 +119,7 @@ export const CLAIM_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'stale-owner-overwritten',
-    title: 'a claim that an earlier life of the set or pod owns is taken over',
+    title: 'a claim owned by an earlier set or pod of the same name is taken over',
     file: RETENTION,
     search: 'if (hasStaleRef(claim, set, STATEFUL_SET) || hasStaleRef(claim, pod, POD)) return true;',
     replace: '',

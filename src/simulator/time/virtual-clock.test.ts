@@ -4,14 +4,14 @@ import { VirtualClock } from './virtual-clock.ts';
 it('runs events in the order of their moments, ties as they were scheduled, promises in between', async () => {
   const clock = new VirtualClock();
   const seen: string[] = [];
-  const say = (what: string) => () => {
+  const recorder = (what: string) => () => {
     seen.push(`${what}@${clock.monotonic()}`);
     void Promise.resolve().then(() => seen.push(`after ${what}`));
   };
-  clock.setTimer(5, say('b'));
-  clock.setTimer(1, say('a'));
-  clock.setTimer(5, say('c'));
-  clock.defer(say('now'));
+  clock.setTimer(5, recorder('b'));
+  clock.setTimer(1, recorder('a'));
+  clock.setTimer(5, recorder('c'));
+  clock.defer(recorder('now'));
   await clock.run(clock.now() + 5);
   expect(seen).toEqual(['now@0', 'after now', 'a@1', 'after a', 'b@5', 'after b', 'c@5', 'after c']);
 });

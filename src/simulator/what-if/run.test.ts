@@ -7,16 +7,16 @@ import { DEFAULTS, whatIf } from './run.ts';
 import { scenarioOfWords } from './scenario.ts';
 import { budget, set } from './testing.ts';
 
-interface Play {
+interface SimulateOptions {
   readonly nodes?: number;
   readonly zones?: readonly string[];
   readonly limitMs?: number;
 }
 
-async function play(
+async function simulate(
   objects: readonly KubeObject[],
   words: string,
-  { nodes = 3, zones = ['a', 'b', 'c'], limitMs }: Play = {},
+  { nodes = 3, zones = ['a', 'b', 'c'], limitMs }: SimulateOptions = {},
 ) {
   const manifests = objects.map((object) => ({ source: 'test.yaml', object }));
   const stage = stageOfManifests(manifests, { count: nodes, zones });
@@ -44,7 +44,7 @@ const states = ({ members }: Report, ordinal: number, fromMs = 0): string[] =>
 
 describe('a rollout stuck at ordinal 2', () => {
   it('stays stuck after an undo, until the broken pod is deleted by hand', async () => {
-    const report = await play([set('web')], 'roll web:2 never-ready=2 then undo then delete-pod web-2');
+    const report = await simulate([set('web')], 'roll web:2 never-ready=2 then undo then delete-pod web-2');
     expect(well(report)).toEqual([true, false, false, true]);
     expect(why(report, 1)).toContain('is stuck: web-2 was updated and has not been Ready');
     expect(why(report, 2)).toContain('the rollout was undone, but web-2 is still at revision 2');
@@ -57,7 +57,7 @@ describe('a rollout stuck at ordinal 2', () => {
 
   it('recovers by the undo alone with replace-never-ready', async () => {
     const annotations = { 'perdure.dev/stuck-rollout': 'replace-never-ready' };
-    const report = await play([set('web', { annotations })], 'roll web:2 never-ready=2 then undo');
+    const report = await simulate([set('web', { annotations })], 'roll web:2 never-ready=2 then undo');
     expect(well(report)).toEqual([true, false, true]);
     const undo = report.steps[2]!;
     // A start of two and a readiness of five seconds.
@@ -69,7 +69,7 @@ describe('a rollout stuck at ordinal 2', () => {
 describe('the loss of a zone', () => {
   it('takes a member with an Immediate class away for ever: its volume is there', async () => {
     const objects = [storageClass('Immediate'), set('db', { claims: 'disks' })];
-    const report = await play(objects, 'lose-zone b nodes=deleted then wait 30m');
+    const report = await simulate(objects, 'lose-zone b nodes=deleted then wait 30m');
     const lost = report.members.findIndex(({ intervals }) => intervals.at(-1)?.state === 'pending');
     expect(well(report)).toEqual([true, false, false]);
     expect(why(report, -1)).toContain(`Pod db-${lost}: cannot be scheduled: all 2 nodes have no access to its volume`);
@@ -89,7 +89,7 @@ describe('the loss of a zone', () => {
       ],
     };
     const objects = [storageClass('WaitForFirstConsumer'), set('db', { claims: 'disks', podSpec })];
-    const report = await play(objects, `lose-zone ${zone} then restore-zone ${zone}`);
+    const report = await simulate(objects, `lose-zone ${zone} then restore-zone ${zone}`);
     expect(report.quorumLosses).toEqual([]);
     expect(well(report)).toEqual([true, false, true]);
     const lost = report.members.filter(({ intervals }) => intervals.some(({ state }) => state === 'lost'));
@@ -97,14 +97,14 @@ describe('the loss of a zone', () => {
   });
 
   it('loses the quorum where two of three members are in it', async () => {
-    const report = await play([set('db')], 'lose-zone a', { zones: ['a', 'b'], nodes: 3 });
+    const report = await simulate([set('db')], 'lose-zone a', { zones: ['a', 'b'], nodes: 3 });
     const step = report.steps[1]!;
     expect(report.quorumLosses).toMatchObject([{ set: 'default/db', fromMs: step.fromMs, toMs: step.toMs, ready: 1 }]);
   });
 });
 
 it('waits through the silence before the pods of a lost node are evicted', async () => {
-  const report = await play([set('web')], 'roll web:2 then lose-node node-1 then restore-node node-1');
+  const report = await simulate([set('web')], 'roll web:2 then lose-node node-1 then restore-node node-1');
   const [, , lose, restore] = report.steps;
   const line = report.members.findIndex(({ intervals }) => intervals.some(({ state }) => state === 'lost'));
   const inStep = report.members[line]!.intervals.filter(
@@ -119,7 +119,7 @@ it('waits through the silence before the pods of a lost node are evicted', async
 
 describe('a drain', () => {
   it('is stopped by a budget, which is named, with what it says', async () => {
-    const report = await play([set('web'), budget('web', { minAvailable: 3 })], 'drain node-2');
+    const report = await simulate([set('web'), budget('web', { minAvailable: 3 })], 'drain node-2');
     const step = report.steps[1]!;
     expect(step.failed).toBe(true);
     expect(step.notes.join()).toMatch(
@@ -132,7 +132,10 @@ describe('a drain', () => {
   });
 
   it('goes through where the budget has room; the node stays empty until it is uncordoned', async () => {
-    const report = await play([set('web'), budget('web', { maxUnavailable: 1 })], 'drain node-2 then uncordon node-2');
+    const report = await simulate(
+      [set('web'), budget('web', { maxUnavailable: 1 })],
+      'drain node-2 then uncordon node-2',
+    );
     expect(well(report)).toEqual([true, true, true]);
     expect(report.steps[1]?.notes.join()).toMatch(/^evicted: default\/web-\d$/);
     expect(report.members.flatMap(({ intervals }) => intervals.at(-1)?.node)).not.toContain('node-2');
@@ -141,7 +144,7 @@ describe('a drain', () => {
 
 describe('followers that need their leader', () => {
   it('crash in a Parallel start until it is ready, and come up later by their back-off', async () => {
-    const report = await play([set('kv', { parallel: true })], 'followers-need-leader');
+    const report = await simulate([set('kv', { parallel: true })], 'followers-need-leader');
     expect(well(report)).toEqual([true]);
     expect(report.steps[0]?.step).toBe('start, followers need their leader');
     expect(report.steps[0]?.notes.join()).toMatch(/^crashed: default\/kv-1 .*, default\/kv-2/);
@@ -150,14 +153,14 @@ describe('followers that need their leader', () => {
   });
 
   it('do not crash in an ordered start', async () => {
-    const report = await play([set('kv')], 'followers-need-leader');
+    const report = await simulate([set('kv')], 'followers-need-leader');
     expect(report.steps[0]?.notes).toEqual([]);
     expect(states(report, 1)).not.toContain('crashing');
   });
 
   it('crash again, for ever, when the leader does not come back', async () => {
     const words = 'followers-need-leader then roll kv:2 never-ready=0';
-    const report = await play([set('kv', { parallel: true })], words, { limitMs: 300_000 });
+    const report = await simulate([set('kv', { parallel: true })], words, { limitMs: 300_000 });
     expect(report.steps[1]).toMatchObject({ ended: 'limit', failed: false });
     expect(why(report, 1)).toContain('kv-0');
     expect(report.quorumLosses).toHaveLength(1);
@@ -166,15 +169,15 @@ describe('followers that need their leader', () => {
 
 it('counts no loss of quorum where the set is deleted, or scaled to nothing', async () => {
   for (const words of ['delete cascade=foreground', 'delete', 'scale 0']) {
-    const report = await play([set('web')], words);
+    const report = await simulate([set('web')], words);
     expect(report).toMatchObject({ outcome: 'as wanted', quorumLosses: [] });
     expect(report.members.map(({ intervals }) => intervals.at(-1)?.state)).toEqual(['absent', 'absent', 'absent']);
   }
 });
 
 it('is the same for the same seed', async () => {
-  const once = await play([set('web')], 'roll web:2 crash=1 then lose-node node-1', { limitMs: 120_000 });
-  const again = await play([set('web')], 'roll web:2 crash=1 then lose-node node-1', { limitMs: 120_000 });
+  const once = await simulate([set('web')], 'roll web:2 crash=1 then lose-node node-1', { limitMs: 120_000 });
+  const again = await simulate([set('web')], 'roll web:2 crash=1 then lose-node node-1', { limitMs: 120_000 });
   expect(JSON.stringify(again)).toBe(JSON.stringify(once));
 });
 
@@ -186,7 +189,7 @@ it('takes nodes, zones and sizes from the manifests', async () => {
     spec: { taints: [{ key: 'only', value: 'db', effect: 'NoSchedule' }] },
     status: { capacity: { cpu: '2', memory: '4Gi', pods: '10' } },
   } as KubeObject;
-  const report = await play([node, set('web')], 'start');
+  const report = await simulate([node, set('web')], 'start');
   expect(report.nodes).toEqual([{ name: 'big', zone: 'x' }]);
   expect(why(report, 0)).toContain('only=db');
 });
@@ -200,17 +203,17 @@ it.each([
   ['lose-zone z', 'no node is in zone "z". Available zones: a, b, c.'],
   ['delete-pod web-7', 'delete-pod: pod "web-7" does not exist at this point.'],
 ])('says what is wrong with %s', async (words, message) => {
-  await expect(play([set('web')], words)).rejects.toThrow(message);
+  await expect(simulate([set('web')], words)).rejects.toThrow(message);
 });
 
 it('says which manifest is refused, and which is left out', async () => {
   const broken = { ...set('web'), spec: { ...set('web').spec, replicas: -1 } } as KubeObject;
-  await expect(play([broken], 'start')).rejects.toThrow(
+  await expect(simulate([broken], 'start')).rejects.toThrow(
     'test.yaml: StatefulSet web was rejected: StatefulSet.apps "web"',
   );
-  await expect(play([budget('web', {})], 'start')).rejects.toThrow('the manifests contain no StatefulSet');
+  await expect(simulate([budget('web', {})], 'start')).rejects.toThrow('the manifests contain no StatefulSet');
   const monitor = { apiVersion: 'monitoring.coreos.com/v1', kind: 'ServiceMonitor', metadata: { name: 'web' } };
-  const report = await play([set('web'), monitor as KubeObject], 'start');
+  const report = await simulate([set('web'), monitor as KubeObject], 'start');
   expect(report.notes).toEqual([
     'test.yaml: ServiceMonitor web was skipped: monitoring.coreos.com/v1 is not a built-in API',
   ]);
@@ -218,14 +221,14 @@ it('says which manifest is refused, and which is left out', async () => {
 
 describe('manifests as they lie about', () => {
   it('refuses API versions that are gone instead of playing nothing', async () => {
-    await expect(play([{ ...set('web'), apiVersion: 'apps/v1beta1' }], 'start')).rejects.toThrow(
+    await expect(simulate([{ ...set('web'), apiVersion: 'apps/v1beta1' }], 'start')).rejects.toThrow(
       'test.yaml: StatefulSet in apps/v1beta1 was removed in Kubernetes 1.16; use apps/v1 instead.',
     );
   });
 
   it('takes what a set refers to for granted, and says so', async () => {
     const podSpec = { containers: [{ name: 'db', image: 'db:1', envFrom: [{ configMapRef: { name: 'settings' } }] }] };
-    const report = await play([set('db', { claims: 'premium', podSpec })], 'start');
+    const report = await simulate([set('db', { claims: 'premium', podSpec })], 'start');
     expect(report).toMatchObject({ outcome: 'as wanted', neverQuorate: [] });
     expect(report.notes).toEqual([
       'not in the manifests, and assumed to exist: ConfigMap settings',
@@ -235,6 +238,6 @@ describe('manifests as they lie about', () => {
 
   it('has no good word for a quorum that never was', async () => {
     const nowhere = set('web', { podSpec: { nodeSelector: { disk: 'none' } } });
-    expect(await play([nowhere], 'start')).toMatchObject({ outcome: 'stuck', neverQuorate: ['default/web'] });
+    expect(await simulate([nowhere], 'start')).toMatchObject({ outcome: 'stuck', neverQuorate: ['default/web'] });
   });
 });

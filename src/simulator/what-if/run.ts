@@ -3,9 +3,9 @@ import { StatusError } from '../../schema/status.ts';
 import { present } from '../operations/lookup.ts';
 import { isMaterial } from '../run/quiet.ts';
 import { World } from '../world/world.ts';
-import { Conduct, type ConductOptions, readyMs } from './conduct.ts';
-import { type DataOptions, DataSimulation, simulatesData } from './data/play.ts';
+import { type DataOptions, DataSimulation, simulatesData } from './data/simulation.ts';
 import { MemberLines } from './members.ts';
+import { PodBehavior, type PodBehaviorOptions, readyMs } from './pod-behavior.ts';
 import { quorumsOf, type Wanted } from './quorum.ts';
 import { isWrong, type Report, type StepReport } from './report.ts';
 import { describeStep, type ScenarioStep } from './scenario.ts';
@@ -13,7 +13,7 @@ import { POLICIES, setKey, setsOf, stuckIn } from './sets.ts';
 import { DONE, type Done, perform } from './steps.ts';
 import { WhatIfError } from './what-if-error.ts';
 
-export interface WhatIfOptions extends ConductOptions, DataOptions {
+export interface WhatIfOptions extends PodBehaviorOptions, DataOptions {
   readonly seed: number;
   /** Maximum virtual time for a step that does not settle. */
   readonly limitMs: number;
@@ -45,7 +45,7 @@ const NON_CRASH_EXIT_CODES: ReadonlySet<number> = new Set([0, 137, 143, 255]);
 /** Runs a scenario in virtual time and reports the result. Throws WhatIfError for problems that the user must fix. */
 export async function whatIf(options: WhatIfOptions): Promise<Report> {
   const { stage, seed } = options;
-  const conduct = new Conduct(options);
+  const podBehavior = new PodBehavior(options);
   const data = simulatesData(options) ? new DataSimulation(options) : undefined;
   const world = await World.start(
     {
@@ -54,15 +54,15 @@ export async function whatIf(options: WhatIfOptions): Promise<Report> {
       controllerManagers: 1,
       events: true,
       everyKind: true,
-      temper: conduct,
+      podOverrides: podBehavior,
       ...(data && { members: data.databaseOf }),
       provisionerAliases: stage.provisionerAliases,
       ...(stage.startMs === undefined ? {} : { startMs: stage.startMs }),
     },
-    (unstarted) => (data ?? stage).prepare(unstarted, conduct),
+    (unstarted) => (data ?? stage).prepare(unstarted, podBehavior),
   );
   try {
-    return await new WhatIf(options, world, conduct, data).go();
+    return await new WhatIf(options, world, podBehavior, data).go();
   } finally {
     world.stop();
   }
@@ -77,7 +77,7 @@ function refused(title: string, error: unknown): never {
 class WhatIf {
   readonly #o: WhatIfOptions;
   readonly #world: World;
-  readonly #conduct: Conduct;
+  readonly #podBehavior: PodBehavior;
   readonly #data: DataSimulation | undefined;
   readonly #lines = new MemberLines();
   readonly #wanted = new Map<string, Wanted[]>();
@@ -86,11 +86,11 @@ class WhatIf {
   #originMs = 0;
   #changedMs = 0;
 
-  constructor(options: WhatIfOptions, world: World, conduct: Conduct, data: DataSimulation | undefined) {
+  constructor(options: WhatIfOptions, world: World, podBehavior: PodBehavior, data: DataSimulation | undefined) {
     this.#data = data;
     this.#o = options;
     this.#world = world;
-    this.#conduct = conduct;
+    this.#podBehavior = podBehavior;
   }
 
   async go(): Promise<Report> {
@@ -140,7 +140,8 @@ class WhatIf {
       if (isMaterial(entry.event) && !entry.event.key.startsWith(POLICIES)) this.#changedMs = entry.atMs;
       const { key, type, entry: stored } = entry.event;
       const { namespace = '', name = '' } = stored.value.metadata;
-      if (key.startsWith('core/pods/')) this.#conduct.seen(namespace, name, type === 'delete' ? null : stored.value);
+      if (key.startsWith('core/pods/'))
+        this.#podBehavior.seen(namespace, name, type === 'delete' ? null : stored.value);
     });
     const usable = (): boolean =>
       [...this.#world.machines.values()].every(({ name, on }) => {
@@ -192,7 +193,10 @@ class WhatIf {
 
   #perform(step: ScenarioStep, stopped: () => boolean): Promise<Done> {
     const data = this.#data;
-    const done = perform({ world: this.#world, conduct: this.#conduct, lines: this.#lines, data, stopped }, step);
+    const done = perform(
+      { world: this.#world, podBehavior: this.#podBehavior, lines: this.#lines, data, stopped },
+      step,
+    );
     // Cutting or restoring a link creates no journal entry, so refresh explicitly.
     for (const set of data?.sets.values() ?? []) set.refresh();
     return done;

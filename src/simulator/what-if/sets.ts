@@ -4,8 +4,8 @@ import type { Chain, Subject } from '../../operations/why/index.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { present } from '../operations/lookup.ts';
 import type { World } from '../world/world.ts';
-import { REVISION } from './conduct.ts';
 import { observedIn } from './observed.ts';
+import { REVISION } from './pod-behavior.ts';
 import { WhatIfError } from './what-if-error.ts';
 
 export const setKey = ({ metadata }: KubeObject): string => `${metadata.namespace}/${metadata.name}`;

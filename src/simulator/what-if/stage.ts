@@ -2,7 +2,7 @@ import type { Manifest } from '../../client/manifests/index.ts';
 import type { PolicyStatus } from '../../operations/policy/index.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { World, WorldNode } from '../world/world.ts';
-import type { Conduct } from './conduct.ts';
+import type { PodBehavior } from './pod-behavior.ts';
 
 /** The starting point of a scenario: the nodes and the initial objects. */
 export interface Stage {
@@ -21,7 +21,7 @@ export interface Stage {
     readonly live?: { readonly pods: readonly KubeObject[]; readonly found: ReadonlyMap<string, PolicyStatus> };
   };
   /** Creates the initial objects, before any controller or kubelet starts. */
-  prepare(world: World, conduct: Conduct): Promise<void>;
+  prepare(world: World, podBehavior: PodBehavior): Promise<void>;
   /** The first step of the report. Null if everything already exists; time then starts once the cluster has settled. */
   readonly bringUp: ((world: World) => Promise<void>) | null;
 }

@@ -7,11 +7,11 @@ import type { KubeObject } from '../../schema/object.ts';
 import { present } from '../operations/lookup.ts';
 import type { Machine } from '../world/machine.ts';
 import type { World } from '../world/world.ts';
-import { type Conduct, CRASHING, NEVER_READY } from './conduct.ts';
-import type { DataSimulation } from './data/play.ts';
+import type { DataSimulation } from './data/simulation.ts';
 import { performOnData } from './data/steps.ts';
 import { drain } from './drain.ts';
 import type { MemberLines } from './members.ts';
+import { CRASHING, NEVER_READY, type PodBehavior } from './pod-behavior.ts';
 import type { LostNodes, ScenarioStep } from './scenario.ts';
 import { podsOf, resolvePod, resolveSet, setKey, setOfMember } from './sets.ts';
 import { WhatIfError } from './what-if-error.ts';
@@ -19,7 +19,7 @@ import { WhatIfError } from './what-if-error.ts';
 /** The context in which a step runs. */
 export interface Scene {
   readonly world: World;
-  readonly conduct: Conduct;
+  readonly podBehavior: PodBehavior;
   readonly lines: MemberLines;
   /** Undefined if no database is simulated. */
   readonly data?: DataSimulation | undefined;
@@ -122,7 +122,7 @@ async function patchSet({ world, data }: Scene, set: KubeObject, patch: object):
 }
 
 async function roll(scene: Scene, step: Extract<ScenarioStep, { do: 'roll' }>): Promise<Done> {
-  const { world, conduct, data } = scene;
+  const { world, podBehavior, data } = scene;
   const set = resolveSet(world, step.set);
   const simulated = data?.sets.get(setKey(set));
   const containers: readonly { name: string; image: string }[] = set.spec.template.spec.containers;
@@ -130,8 +130,8 @@ async function roll(scene: Scene, step: Extract<ScenarioStep, { do: 'roll' }>): 
   const { image, neverReady, crash: crashing } = step;
   for (const ordinal of [neverReady, crashing]) if (ordinal !== undefined) requireMember(set, ordinal);
   const who = { set: setKey(set), of: { image, container: containers.indexOf(container) } };
-  if (neverReady !== undefined) conduct.misbehave({ ...who, ordinal: neverReady, annotations: NEVER_READY });
-  if (crashing !== undefined) conduct.misbehave({ ...who, ordinal: crashing, annotations: CRASHING });
+  if (neverReady !== undefined) podBehavior.misbehave({ ...who, ordinal: neverReady, annotations: NEVER_READY });
+  if (crashing !== undefined) podBehavior.misbehave({ ...who, ordinal: crashing, annotations: CRASHING });
   const same = container.image === image;
   simulated?.formats.introduce(image, step.format, container.image);
   const done = await patchSet(scene, set, {
@@ -178,10 +178,10 @@ async function deletePod({ world, data }: Scene, step: Extract<ScenarioStep, { d
   }
 }
 
-async function needLeader({ world, conduct }: Scene, set: KubeObject): Promise<Done> {
+async function needLeader({ world, podBehavior }: Scene, set: KubeObject): Promise<Done> {
   const first = Number(set.spec?.ordinals?.start ?? 0);
   const leader = podsOf(world, set).find(({ metadata }) => metadata.name === `${set.metadata.name}-${first}`);
-  conduct.needsLeader(setKey(set), first, leader !== undefined && isReady(leader));
+  podBehavior.needsLeader(setKey(set), first, leader !== undefined && isReady(leader));
   return DONE;
 }
 

@@ -17,8 +17,8 @@ import { ContainerWatch } from '../observe/container-watch.ts';
 import type { Journal } from '../observe/journal.ts';
 import { observedVolumes } from '../observe/observed-volumes.ts';
 import type { SeededRandom } from '../time/seeded-random.ts';
+import { type PodOverrides, withPodOverrides } from './pod-overrides.ts';
 import { Program } from './program.ts';
-import { type Temper, tempered } from './temper.ts';
 
 interface MachineOptions {
   readonly name: string;
@@ -35,7 +35,7 @@ interface MachineOptions {
   /** Whether the kubelet writes Event objects. */
   readonly events: boolean;
   /** Pod behavior in addition to the pods' own annotations. */
-  readonly temper: Temper;
+  readonly podOverrides: PodOverrides;
   /** The registry to which the kubelet's informer caches are added. */
   readonly caches: Caches;
   readonly growFileSystem: GrowFileSystem;
@@ -86,10 +86,10 @@ export class Machine {
   }
 
   #powerOn(): [Program, Runtime, ContainerWatch] {
-    const { clock, random, addresses, names, journal, temper } = this.#o;
+    const { clock, random, addresses, names, journal, podOverrides } = this.#o;
     const program = new Program(`${this.name}/boot${this.#boots++}`, clock, random.fork(`boot${this.#boots}`));
     program.skewMs = this.#skewMs;
-    const runtime = tempered(createSimulatedRuntime({ clock: program.clock, addresses, names }), temper);
+    const runtime = withPodOverrides(createSimulatedRuntime({ clock: program.clock, addresses, names }), podOverrides);
     const containers = new ContainerWatch(this.name, runtime, journal, program.clock);
     return [program, program.guard(containers.runtime), containers];
   }

@@ -29,11 +29,11 @@ import { VirtualClock } from '../time/virtual-clock.ts';
 import { ControllerManager } from './controller-manager.ts';
 import { Machine } from './machine.ts';
 import type { Outside } from './outside.ts';
+import { NO_POD_OVERRIDES, type PodOverrides } from './pod-overrides.ts';
 import { Program } from './program.ts';
 import { SimulatedServer } from './server.ts';
 import { SIGNS_OF_LIFE, type SignsOfLife } from './signs-of-life.ts';
 import { type Service, Supervisor } from './supervisor.ts';
-import { NO_TEMPER, type Temper } from './temper.ts';
 import { SimulatedVolumes } from './volumes.ts';
 
 export interface WorldNode {
@@ -51,7 +51,7 @@ interface WorldOptions {
   /** Number of instances that compete for leadership. Default: 2. */
   readonly controllerManagers?: number;
   readonly gates?: FeatureGates;
-  readonly temper?: Temper;
+  readonly podOverrides?: PodOverrides;
   /** Third-party provisioner names that the built-in provisioner also handles. */
   readonly provisionerAliases?: readonly string[];
   /** For a user's cluster: supports all kinds, not only the simulator's workload, and pre-existing volumes. Default: false. */
@@ -174,7 +174,7 @@ export class World {
         hostAddress,
         names,
         labels: { ...(zone === '' ? {} : { 'topology.kubernetes.io/zone': zone }), ...own },
-        temper: options.temper ?? NO_TEMPER,
+        podOverrides: options.podOverrides ?? NO_POD_OVERRIDES,
         events: this.#events,
         caches: this.caches,
         growFileSystem: this.volumes.backend.growFileSystem,

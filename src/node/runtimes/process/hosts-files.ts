@@ -74,7 +74,7 @@ export class HostsFiles {
 }
 
 /**
- * Writes in place, because the file is bind-mounted into containers, which would not see a replacement. It is never
+ * Writes in place, because the file is bind-mounted into containers, which would not see a replacement. The file is never
  * empty during the write.
  */
 function writeInPlace(path: string, text: string): void {

@@ -17,8 +17,9 @@ export interface WritableLayer {
 }
 
 /**
- * The mount options with which a directory can hold upper layers; null if it cannot, as on NFS or on another overlay.
- * A layer ends with its container, so `volatile` (Linux 5.10) loses nothing. Without it, each exit syncs the whole file system.
+ * Returns the mount options with which a directory can hold upper layers, or null if it cannot, as on NFS or another
+ * overlay. `volatile` (Linux 5.10) avoids syncing the whole file system at each container exit. It is safe because a layer
+ * is discarded with its container.
  */
 export function overlayOptionsIn(directory: string, support: Support): string | null {
   const works = (options: string): boolean => {

@@ -20,7 +20,7 @@ const whenStopped = (
     if (!sharded) return {};
     return new Stops(context, sharded, (stop) => {
       const why = stop.forgotten ? null : judge(stop, sharded, context);
-      if (why !== null) context.violated(`${stop.name} was stopped, and ${why}`);
+      if (why !== null) context.violated(`${stop.name} was stopped, but ${why}`);
     });
   },
 });
@@ -67,7 +67,7 @@ export const A3: CheckerDefinition = {
         const [, set, ordinal] = /^(.*)-(\d+)$/.exec(member) ?? [];
         const stays = Number(ordinal) < history.now(`apps/statefulsets/default/${set}`)?.spec.replicas;
         const forMs = clock.monotonic() - (surplusAtMs.get(member) ?? Number.NEGATIVE_INFINITY);
-        if (what !== 'prepare' && stays && forMs > STEP_WITHIN_MS) violated(`${what} ${member}, which is to stay`);
+        if (what !== 'prepare' && stays && forMs > STEP_WITHIN_MS) violated(`${what} ${member}, which is not surplus`);
       },
     };
   },
@@ -90,7 +90,7 @@ export const A4: CheckerDefinition = {
         evaluated();
         const { phase, message, action, permit } = history.now(POLICY_KEY)?.status ?? {};
         if (phase !== 'Settled' || action !== undefined || permit !== undefined)
-          violated(`the policy says: ${message}`);
+          violated(`the policy reports: ${message}`);
         for (const name of sharded.maintenance.keys()) violated(`${name} is still in maintenance`);
         for (const name of sharded.excluded) violated(`${name} is still excluded`);
         if (isUpgradeDue) violated('afterRollout has not run since the last update');

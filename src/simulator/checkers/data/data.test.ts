@@ -51,7 +51,7 @@ test('D1: the only copy is stopped', () => {
   stop(bench, 1);
   expect(bench.violations).toEqual([]);
   stop(bench, 0);
-  expect(bench.violations).toEqual(['database-0 was stopped, and it could not be spared for 60 s']);
+  expect(bench.violations).toEqual(['database-0 was stopped, but it had been unsafe to stop for 60 s']);
   const insists = benchOf('D1', needed, { metadata: { annotations: { 'perdure.dev/let-go': 'database-0' } } });
   insists.change(POLICY_KEY, { metadata: { annotations: {} } });
   stop(insists, 0);
@@ -83,7 +83,7 @@ test('D2: a second member is stopped, or one without a permit', () => {
   stop(bench, 1);
   expect(bench.violations).toEqual([]);
   stop(bench, 0);
-  expect(bench.violations).toEqual(['database-0 was stopped, and database-1 is not back']);
+  expect(bench.violations).toEqual(['database-0 was stopped, but database-1 has not recovered']);
   const fewer = benchOf('D2');
   stop(fewer, 2);
   fewer.change(SET_KEY, { spec: { replicas: 2 } });
@@ -95,7 +95,7 @@ test('D2: a second member is stopped, or one without a permit', () => {
   expect(fewer.violations, 'it left, and is added anew').toEqual([]);
   const silent = benchOf('D2');
   stop(silent, 0, false);
-  expect(silent.violations).toEqual(['database-0 was stopped, and no permit for it was stored']);
+  expect(silent.violations).toEqual(['database-0 was stopped, but no permit for it was stored']);
 });
 
 test('D3: a leader leaves for good, or a voter with its vote', () => {
@@ -107,9 +107,9 @@ test('D3: a leader leaves for good, or a voter with its vote', () => {
     return bench.violations;
   };
   expect(leave({})).toEqual([]);
-  expect(leave({ ledForMs: () => MINUTE_MS })).toEqual(['database-2 was stopped, and it leads']);
+  expect(leave({ ledForMs: () => MINUTE_MS })).toEqual(['database-2 was stopped, but it is the leader']);
   expect(leave({ dialect: etcd! })).toEqual([]);
-  expect(leave({ dialect: etcd!, voters: new Set(['database-2']) })[0]).toContain('counts for the majority for ever');
+  expect(leave({ dialect: etcd!, voters: new Set(['database-2']) })[0]).toContain('is still a voting member');
   const rejoined = (ms: number) => leave({ dialect: etcd!, voters: new Set(['database-2']), rejoinedMs: () => ms });
   expect([rejoined(MINUTE_MS).length, rejoined(2 * MINUTE_MS).length]).toEqual([1, 0]);
 });
@@ -117,11 +117,11 @@ test('D3: a leader leaves for good, or a voter with its vote', () => {
 test('D4: a member that lacks data is to lead, or anybody after a failure', () => {
   const ask = (truth: Partial<Database>): readonly string[] => {
     const bench = benchOf('D4', truth);
-    bench.happen({ kind: 'data', what: 'asked to hand over', detail: 'database-0 to database-1' });
+    bench.happen({ kind: 'data', what: 'switchover requested', detail: 'database-0 to database-1' });
     return bench.violations;
   };
   expect(ask({})).toEqual([]);
-  expect(ask({ behindSinceMs: () => 0 })[0]).toContain('which lacks data');
+  expect(ask({ behindSinceMs: () => 0 })[0]).toContain('which is lagging');
   expect(ask({ missedSinceMs: 0 })[0]).toContain('after a failure');
 });
 
@@ -140,7 +140,7 @@ test('D5: two are labelled as the leader, or one of an older term', () => {
 
 test('D6: an old program is started on new data', () => {
   const bench = benchOf('D6', { dialect: ledger! });
-  bench.happen({ kind: 'data', what: 'spoilt', detail: 'database-0 of version 1 has data of format 2' });
+  bench.happen({ kind: 'data', what: 'incompatible format', detail: 'database-0 of version 1 has data of format 2' });
   expect(bench.violations).toEqual(['database-0 of version 1 has data of format 2']);
 });
 
@@ -158,7 +158,7 @@ test('D7: a broken member may not be replaced', () => {
   expect(bench.violations, 'the next could not read the data').toEqual([]);
   format = 1;
   bench.answered(member(0), call, { code: 403 });
-  expect(bench.violations).toEqual(['database-0 is broken, and may not be replaced']);
+  expect(bench.violations).toEqual(['database-0 is broken, but its replacement was refused']);
 });
 
 test('D8: a step is held, and nothing says how to go on', () => {
@@ -183,11 +183,13 @@ test('D9: members stay out of date, or a policy leaves its partition', () => {
   };
   expect(rest(() => {})).toEqual([]);
   expect(rest((bench) => bench.change(SET_KEY, { status: { updateRevision: 'b' } }))[0]).toContain('0 of 3 members');
-  expect(rest((bench) => bench.change(POLICY_KEY, { status: { phase: 'Held' } }))[0]).toContain('all is well, and');
+  expect(rest((bench) => bench.change(POLICY_KEY, { status: { phase: 'Held' } }))[0]).toContain(
+    'all members are up to date, but',
+  );
   const partition = { updateStrategy: { rollingUpdate: { partition: 1_000_000 } } };
   const left = rest((bench) => {
     bench.change(SET_KEY, { spec: partition });
     bench.remove(POLICY_KEY);
   });
-  expect(left).toEqual(['the policy is gone, and the partition is still 1000000']);
+  expect(left).toEqual(['the policy was deleted, but the partition is still 1000000']);
 });

@@ -12,13 +12,13 @@ export const D4: CheckerDefinition = {
     if (!database) return {};
     return {
       on(entry) {
-        if (entry.kind !== 'data' || entry.what !== 'asked to hand over') return;
+        if (entry.kind !== 'data' || entry.what !== 'switchover requested') return;
         evaluated();
         const [from = '', to = ''] = entry.detail.split(' to ');
         const behindMs = clock.monotonic() - (database.behindSinceMs(to) ?? Number.POSITIVE_INFINITY);
-        if (behindMs > JUDGED_WITHIN_MS) violated(`${from} was asked to hand over to ${to}, which lacks data`);
+        if (behindMs > JUDGED_WITHIN_MS) violated(`${from} was asked to switch over to ${to}, which is lagging`);
         if (clock.monotonic() - (database.missedSinceMs ?? Number.POSITIVE_INFINITY) > JUDGED_WITHIN_MS)
-          violated(`${to} was to be made the leader after a failure`);
+          violated(`${to} was chosen for promotion after a failure`);
       },
     };
   },

@@ -15,7 +15,7 @@ export const D6: CheckerDefinition = {
     return {
       on(entry) {
         stops.on(entry);
-        if (entry.kind !== 'data' || entry.what !== 'spoilt') return;
+        if (entry.kind !== 'data' || entry.what !== 'incompatible format') return;
         if (!stops.wasLetGo(entry.detail.split(' ')[0]!, 10 * MINUTE_MS)) context.violated(entry.detail);
       },
     };
@@ -51,7 +51,7 @@ export const D7: CheckerDefinition = {
         if (database.dialect.reportsFormat && version < database.facts(database.leader ?? call.name).format) return;
         const isRefused = answer.code === 403 || answer.code === 429;
         if (isRefused && Number(call.name.split('-').at(-1)) < replicas && entry.atMs - since > 2 * MINUTE_MS)
-          context.violated(`${call.name} is broken, and may not be replaced`);
+          context.violated(`${call.name} is broken, but its replacement was refused`);
       },
     };
   },
@@ -88,13 +88,13 @@ export const D9: CheckerDefinition = {
         const { status, spec } = set;
         const members = [...history.all('core/pods').values()].filter((pod) => isMember(set, pod));
         const left = members.filter((pod) => revisionOf(pod) !== status.updateRevision);
-        const policyMessage = policy === null ? 'there is no policy' : `its policy says: ${policy.status?.message}`;
+        const policyMessage = policy === null ? 'there is no policy' : `its policy reports: ${policy.status?.message}`;
         if (left.length > 0 || members.length !== spec.replicas)
           violated(`${members.length - left.length} of ${spec.replicas} members are up to date, and ${policyMessage}`);
         if (policy !== null && (policy.status?.phase !== 'Settled' || policy.status.permit !== undefined))
-          violated(`all is well, and ${policyMessage}`);
+          violated(`all members are up to date, but ${policyMessage}`);
         if (policy === null && partitionOf(set) !== 0)
-          violated(`the policy is gone, and the partition is still ${partitionOf(set)}`);
+          violated(`the policy was deleted, but the partition is still ${partitionOf(set)}`);
       },
     };
   },

@@ -17,7 +17,7 @@ const whenStopped = (
     const wrong = judge(context);
     const stops: Stops = new Stops(context, database, (stop) => {
       const why = wrong(stop, stops);
-      if (why !== null) context.violated(`${stop.name} was stopped, and ${why}`);
+      if (why !== null) context.violated(`${stop.name} was stopped, but ${why}`);
     });
     return stops;
   },
@@ -33,7 +33,7 @@ export const D1 = whenStopped(
       const isAllowed = leaves || policy?.spec?.rollout?.allowDowntime === true;
       if (since === undefined || (isAllowed && database.dialect.votes)) return null;
       const forMs = clock.monotonic() - since;
-      return forMs <= JUDGED_WITHIN_MS ? null : `it could not be spared for ${Math.round(forMs / 1000)} s`;
+      return forMs <= JUDGED_WITHIN_MS ? null : `it had been unsafe to stop for ${Math.round(forMs / 1000)} s`;
     },
 );
 
@@ -50,9 +50,9 @@ export const D2: CheckerDefinition = {
       away.delete(name);
       const others = [...away.keys()];
       away.set(name, context.clock.monotonic());
-      if (others.length > 0) context.violated(`${name} was stopped, and ${others.join(', ')} is not back`);
+      if (others.length > 0) context.violated(`${name} was stopped, but ${others.join(', ')} has not recovered`);
       else if (stops.policy?.status?.permit?.uid !== pod.metadata.uid)
-        context.violated(`${name} was stopped, and no permit for it was stored`);
+        context.violated(`${name} was stopped, but no permit for it was stored`);
     });
     return stops;
   },
@@ -67,7 +67,7 @@ export const D3 = whenStopped(
       // The member rejoined after the last probe.
       if (clock.monotonic() - (database.rejoinedMs(name) ?? Number.NEGATIVE_INFINITY) <= JUDGED_WITHIN_MS) return null;
       if (database.dialect.votes)
-        return database.voters.has(database.idOf(name)) ? 'it counts for the majority for ever' : null;
-      return database.ledForMs(name) > JUDGED_WITHIN_MS ? 'it leads' : null;
+        return database.voters.has(database.idOf(name)) ? 'it is still a voting member' : null;
+      return database.ledForMs(name) > JUDGED_WITHIN_MS ? 'it is the leader' : null;
     },
 );

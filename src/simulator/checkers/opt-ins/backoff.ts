@@ -51,7 +51,9 @@ export const BACKOFF: CheckerDefinition = {
         if (early > 2 * delay) return;
         evaluated();
         if (early > 0)
-          violated(`${set.metadata.name} took ${pod.metadata.name} away ${early} ms before its ${delay} ms were over`);
+          violated(
+            `${set.metadata.name} deleted ${pod.metadata.name} ${early} ms before its ${delay} ms backoff ended`,
+          );
       },
     };
   },

@@ -46,7 +46,7 @@ class ConditionsHold implements Checker {
   #timeFollowsStatus(set: KubeObject, now: Condition | undefined, before: Condition | undefined): void {
     if (now === undefined || before === undefined || now.status !== before.status) return;
     if (now.lastTransitionTime === before.lastTransitionTime) return;
-    this.#context.violated(`${described(set)}: ${now.type} stayed ${now.status}, and its time changed`);
+    this.#context.violated(`${described(set)}: ${now.type} stayed ${now.status}, but its lastTransitionTime changed`);
   }
 
   settled(): void {
@@ -66,7 +66,7 @@ class ConditionsHold implements Checker {
         // A write that the server keeps rejecting can block a set whose pods are all healthy.
         else if (healthy && found.status !== status && found.reason !== 'FailedWrite') {
           violated(
-            `${described(set)} is at rest with all members well, and ${type} is ${found.status} (${found.reason})`,
+            `${described(set)} has settled with all members healthy, but ${type} is ${found.status} (${found.reason})`,
           );
         }
       }

@@ -40,7 +40,7 @@ export const NEVER_READY: CheckerDefinition = {
         if (asSeen !== undefined && asSeen !== victim?.metadata.resourceVersion) return;
         const lives = history.versions(key).flatMap(({ object }) => object ?? []);
         if (lives.some((state) => state.metadata.uid === victim?.metadata.uid && isReady(state))) {
-          violated(`${set.metadata.name} replaced ${name} out of turn, which has been Ready before`);
+          violated(`${set.metadata.name} replaced ${name} out of order, which has been Ready before`);
         }
         const alone = decision.sometime((pods) =>
           names.every((one) => {
@@ -48,7 +48,7 @@ export const NEVER_READY: CheckerDefinition = {
             return one === name || pod === undefined || !isMember(set, pod) || !isTerminating(pod);
           }),
         );
-        if (!alone) violated(`${set.metadata.name} replaced ${name} out of turn while another member was terminating`);
+        if (!alone) violated(`${set.metadata.name} replaced ${name} out of order while another member was terminating`);
       },
     };
   },

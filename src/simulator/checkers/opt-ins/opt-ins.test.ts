@@ -50,14 +50,14 @@ describe('O1: members that were never ready', () => {
     bench.change(pod(2), { status: ready(bench, 'True') });
     bench.change(pod(2), { status: ready(bench, 'False') });
     deletes(bench, 2);
-    expect(bench.violations).toEqual(['web replaced web-2 out of turn, which has been Ready before']);
+    expect(bench.violations).toEqual(['web replaced web-2 out of order, which has been Ready before']);
   });
 
   it('may not while another one is terminating', () => {
     const bench = stuck();
     bench.change(pod(1), { metadata: { deletionTimestamp: bench.time(30_000) } });
     deletes(bench, 2);
-    expect(bench.violations).toEqual(['web replaced web-2 out of turn while another member was terminating']);
+    expect(bench.violations).toEqual(['web replaced web-2 out of order while another member was terminating']);
   });
 });
 
@@ -84,7 +84,7 @@ describe('O2: conditions', () => {
     const bench = benchFor(CONDITIONS, on);
     bench.change(WEB, counted(0, [condition('Blocked', 'True', bench.time())]));
     bench.change(WEB, counted(1, [condition('Blocked', 'True', bench.time(5_000))]));
-    expect(bench.violations[0]).toMatch(/Blocked stayed True, and its time changed/);
+    expect(bench.violations[0]).toMatch(/Blocked stayed True, but its lastTransitionTime changed/);
   });
 
   it('are there at rest, and say so', () => {
@@ -96,7 +96,7 @@ describe('O2: conditions', () => {
     bench.change(WEB, counted(3, [...rest.slice(0, 1), condition('Blocked', 'True', bench.time())]));
     bench.settled();
     expect(bench.violations.map((line) => line.replace(/.*\) /, ''))).toEqual([
-      'is at rest with all members well, and Blocked is True (undefined)',
+      'has settled with all members healthy, but Blocked is True (undefined)',
       'has no condition Progressing',
     ]);
   });
@@ -119,7 +119,7 @@ describe('O3: backoff', () => {
     const bench = failed(2);
     bench.advance(19_000);
     deletes(bench, 0);
-    expect(bench.violations).toEqual(['web took web-0 away 1000 ms before its 20000 ms were over']);
+    expect(bench.violations).toEqual(['web deleted web-0 1000 ms before its 20000 ms backoff ended']);
   });
 
   it('is over after its time, and none at the first failure', () => {
@@ -141,7 +141,7 @@ describe('O4: reserved ordinals', () => {
     bench.settled();
     expect(bench.violations).toEqual([]);
     bench.call(pod(1), { verb: 'create', body: {} });
-    expect(bench.violations).toEqual(['web made web-1, which is none of its ordinals']);
+    expect(bench.violations).toEqual(['web created web-1, which is not one of its ordinals']);
     bench.put(pod(1), webPod(bench));
     bench.change(WEB, { status: { availableReplicas: 3 } });
     bench.settled();

@@ -26,7 +26,7 @@ export const RESERVED: CheckerDefinition = {
         if (member === null || decision === null || annotationOf(decision.set, OPT_IN_RESERVED) === undefined) return;
         evaluated();
         if (indexOf(decision.set, member.ordinal) < 0)
-          violated(`${member.set} made ${name}, which is none of its ordinals`);
+          violated(`${member.set} created ${name}, which is not one of its ordinals`);
       },
       settled() {
         for (const set of history.all('apps/statefulsets').values()) {

@@ -61,7 +61,7 @@ const TRAPS: Readonly<Record<string, (view: View) => boolean>> = {
     ordered && condemned.filter(({ pod }) => isFinished(pod!)).length > 1,
 };
 
-/** The name of the trap that an idle set is in, or null. */
+/** The name of the stuck state that an idle set is in, or null. */
 export function trapOf(view: View): string | null {
   return Object.keys(TRAPS).find((name) => TRAPS[name]!(view)) ?? null;
 }

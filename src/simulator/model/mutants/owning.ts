@@ -8,7 +8,7 @@ import { type Mutant, saying, seeing, staying, withPods } from './mutant.ts';
 export const OWNING: readonly Mutant[] = [
   {
     name: 'foreign-pods-claimed',
-    mistake: 'takes every pod of the right name for a member, whoever controls it',
+    mistake: 'treats every pod with a matching name as a member, regardless of its controller',
     caughtBy: 'own-pods-only',
     decisions: {
       ...DECISIONS,
@@ -38,7 +38,7 @@ export const OWNING: readonly Mutant[] = [
   },
   {
     name: 'stale-claim-used',
-    mistake: 'makes a pod on the claim that its predecessor takes along',
+    mistake: 'creates a pod with a claim that will be deleted with the previous pod',
     caughtBy: 'held-back',
     decisions: seeing((observed) => ({ ...observed, claim: () => undefined })),
   },

@@ -53,7 +53,7 @@ export const SCALING: readonly Mutant[] = [
   },
   {
     name: 'created-while-going',
-    mistake: 'takes a terminating pod for one that is gone',
+    mistake: 'treats a terminating pod as deleted',
     caughtBy: 'one-pod-per-name',
     decisions: saying((plan, observed, now) => {
       const pods = observed.pods.filter((pod) => !isTerminating(pod));
@@ -78,7 +78,7 @@ export const SCALING: readonly Mutant[] = [
   },
   {
     name: 'terminating-ignored',
-    mistake: 'takes a terminating pod for one that stays',
+    mistake: 'ignores that a pod is terminating',
     caughtBy: 'no-second-delete',
     decisions: saying((plan, observed, now) => {
       const { batches } = decide(withPods(observed, staying), now);

@@ -4,8 +4,8 @@ import type { Scene } from './scene.ts';
 
 export const growth: Scene = {
   name: 'growth',
-  title: 'a claim asks for more than its storage has, and is then content with less',
-  async play(stage) {
+  title: 'a claim requests more than the storage can provide, then lowers its request',
+  async run(stage) {
     const size = (storage: string): object => ({ resources: { requests: { storage } } });
     await stage.make(PERSISTENT_VOLUME_CLAIMS, 'v1', 'PersistentVolumeClaim', 'growing', {
       spec: { accessModes: ['ReadWriteOnce'], storageClassName: ANYWHERE, ...size('1Gi') },

@@ -7,7 +7,7 @@ export const hurry: Scene = {
   name: 'hurry',
   title:
     'a claim is deleted, then the pod that uses it and does not heed SIGTERM: with a long grace, and with a short one',
-  async play(stage) {
+  async run(stage) {
     await stage.make(PERSISTENT_VOLUME_CLAIMS, 'v1', 'PersistentVolumeClaim', 'used', {
       spec: {
         accessModes: ['ReadWriteOnce'],

@@ -30,5 +30,5 @@ export async function runScene(world: World, seed: number): Promise<void> {
   const stage = new Stage(world, random);
   await stage.wait(START_DELAY_S);
   world.journal.add({ kind: 'operation', what: 'scene', detail: scene.name });
-  await scene.play(stage);
+  await scene.run(stage);
 }

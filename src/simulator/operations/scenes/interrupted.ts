@@ -10,9 +10,9 @@ const LATE_MS = 2_000;
 
 export const interrupted: Scene = {
   name: 'interrupted',
-  title: 'while news are late, the pods of a Job that waits for their end are deleted, and fail',
+  title: 'while watches lag, the pods of a Job that waits for their termination are deleted and fail',
   fits: ({ jobs }) => jobs,
-  async play(stage) {
+  async run(stage) {
     const template = jobTemplate(40, 0, { 'ignore-sigterm': 'true' });
     const spec = { completions: COUNT, parallelism: COUNT, podReplacementPolicy: 'Failed', template };
     await stage.make(JOBS, 'batch/v1', 'Job', 'interrupted', { spec });

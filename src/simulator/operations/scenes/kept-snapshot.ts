@@ -10,7 +10,7 @@ export const keptSnapshot: Scene = {
   name: 'kept-snapshot',
   title: 'two snapshots are deleted, and perhaps the content of the one whose class says Retain: its data stay',
   fits: ({ snapshots }) => snapshots,
-  async play(stage) {
+  async run(stage) {
     await stage.make(PERSISTENT_VOLUME_CLAIMS, 'v1', 'PersistentVolumeClaim', 'source', {
       spec: {
         accessModes: ['ReadWriteOnce'],

@@ -13,7 +13,7 @@ export interface Scene {
   readonly title: string;
   /** Whether the seed's themes support the scene. Default: always. */
   readonly fits?: (themes: Themes) => boolean;
-  play(stage: Stage): Promise<void>;
+  run(stage: Stage): Promise<void>;
 }
 
 /** Label on objects that belong to a scene. The repair step leaves them alone. */

@@ -9,7 +9,7 @@ const CHOSEN = 'volume.kubernetes.io/selected-node';
 export const slowVolume: Scene = {
   name: 'slow-volume',
   title: 'while a volume is being made on the node of a pod, the node is cordoned and the pod made again',
-  async play(stage) {
+  async run(stage) {
     const { world } = stage;
     const make = (): Promise<void> =>
       stage.make(PODS, 'v1', 'Pod', 'patient', {

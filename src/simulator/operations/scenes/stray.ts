@@ -7,7 +7,7 @@ const AGENT_DOWN_S = 10;
 export const stray: Scene = {
   name: 'stray',
   title: 'while the agent of a node is away, a pod there is removed by force and made again',
-  async play(stage) {
+  async run(stage) {
     const { world, random } = stage;
     // Skip the node that is being drained, which would evict the pod.
     const nodes = present(world, 'core/nodes').filter(({ spec }) => spec?.unschedulable !== true);

@@ -19,7 +19,7 @@ async function chargeBudgetOnly({ world }: Stage): Promise<void> {
 export const surplus: Scene = {
   name: 'surplus',
   title: 'an ordered set shrinks while two of its surplus members are not ready, and grows again',
-  async play(stage) {
+  async run(stage) {
     const pick = (): string => stage.random.pick(['Retain', 'Delete']);
     const labels = { ...MARK, app: 'shrinking' };
     // The budget is created before the pods, and must expect all replicas.

@@ -6,8 +6,8 @@ const BETWEEN_S = 24;
 /** Nothing happens to the pod after these changes, so a controller that misses one of them stays wrong. */
 export const visitor: Scene = {
   name: 'visitor',
-  title: 'a pod leaves a Service and a budget by its labels, and another Service by the selector of that',
-  async play(stage) {
+  title: 'a pod leaves a Service and a budget through a label change, and another Service through a selector change',
+  async run(stage) {
     const service = (name: string, selector: object): Promise<void> =>
       stage.make(SERVICES, 'v1', 'Service', name, { spec: { clusterIP: 'None', selector, ports: [{ port: 80 }] } });
     await service('visited', { visits: 'a' });

@@ -4,7 +4,7 @@ import { databaseOf } from '../../../operations/databases/identify.ts';
 import { DATABASES } from '../../../operations/databases/index.ts';
 import type { DataProfile } from '../../../operations/members/index.ts';
 import type { Dialect } from '../../database/dialects.ts';
-import type { Nature } from '../../database/nature.ts';
+import type { FailoverBehavior } from '../../database/failover.ts';
 import { durationText } from '../print/panels.ts';
 
 export const NEVER = Number.POSITIVE_INFINITY;
@@ -28,7 +28,7 @@ export function assumptionsFor(set: StatefulSet, profile: DataProfile | undefine
     leader === undefined ? (enabledBy?.test(JSON.stringify(set.spec.template)) ?? true) : leader.term !== undefined;
   const hasFixedLeader = !votes && !hasTerms;
   const unelectedMs = profile?.handOver === undefined || hasFixedLeader ? NEVER : failoverMs;
-  const nature: Nature = {
+  const failover: FailoverBehavior = {
     ...failingOverAfter(votes ? ELECTION_MS : unelectedMs),
     lookMs: 250,
     handOverMs: votes ? 100 : 1_000,
@@ -37,19 +37,23 @@ export function assumptionsFor(set: StatefulSet, profile: DataProfile | undefine
     electsByMajority: profile?.forget !== undefined && !hasFixedLeader,
     synchronous: false,
   };
-  return { votes, hasFixedLeader, nature };
+  return { votes, hasFixedLeader, failover };
 }
 
-export function assumedText(profile: DataProfile | undefined, { votes, handsOver }: Dialect, nature: Nature): string {
-  const alone = nature.synchronous ? 'the leader and one follower' : 'the leader alone';
-  const bound = nature.mayLose === NEVER ? '' : ` to a member at most ${nature.mayLose} writes behind`;
+export function assumedText(
+  profile: DataProfile | undefined,
+  { votes, handsOver }: Dialect,
+  failover: FailoverBehavior,
+): string {
+  const alone = failover.synchronous ? 'the leader and one follower' : 'the leader alone';
+  const bound = failover.mayLose === NEVER ? '' : ` to a member at most ${failover.mayLose} writes behind`;
   return [
     profile === undefined ? 'no profile' : `profile ${profile.name}`,
     `100 writes per second, acknowledged by ${votes ? 'a majority' : alone}`,
-    nature.electAfterMs === NEVER
+    failover.electAfterMs === NEVER
       ? 'no failover'
-      : `failover after ${durationText(nature.electAfterMs)}${nature.synchronous ? '' : bound}`,
-    handsOver ? `a switchover takes ${durationText(nature.handOverMs)}` : 'no switchover',
-    ...(nature.stepsDown && nature.electAfterMs !== NEVER ? ['the leader switches over on SIGTERM'] : []),
+      : `failover after ${durationText(failover.electAfterMs)}${failover.synchronous ? '' : bound}`,
+    handsOver ? `a switchover takes ${durationText(failover.handOverMs)}` : 'no switchover',
+    ...(failover.stepsDown && failover.electAfterMs !== NEVER ? ['the leader switches over on SIGTERM'] : []),
   ].join('; ');
 }

@@ -7,7 +7,7 @@ import type { DataStep, Scenario, ScenarioStep } from '../scenario.ts';
 import { hasPolicy, resolvePod, resolveSet, setKey, setOfMember, setsOf } from '../sets.ts';
 import { WhatIfError } from '../what-if-error.ts';
 import { failingOverAfter, NEVER } from './assumptions.ts';
-import type { SimulatedSet } from './played-set.ts';
+import type { SimulatedSet } from './simulated-set.ts';
 
 /** The sets whose data a step refers to, as named in the step. Undefined means the only set. */
 function setsNamedBy(step: ScenarioStep): readonly (string | undefined)[] {
@@ -40,8 +40,8 @@ export async function performOnData(world: World, sets: SimulatedSets, step: Dat
       throw new WhatIfError(
         `database: the members of ${database.set} use a quorum, so replication is always synchronous.`,
       );
-    database.nature = {
-      ...database.nature,
+    database.failover = {
+      ...database.failover,
       ...(step.failoverMs !== undefined && failingOverAfter(step.failoverMs)),
       ...(step.replication !== undefined && { synchronous: step.replication === 'sync' }),
     };

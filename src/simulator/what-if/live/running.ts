@@ -5,7 +5,7 @@ import { behaviourOf, SIMULATE } from '../../../node/runtimes/simulated.ts';
 import { isCrashing } from '../../../operations/base/facts/member-state.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { World } from '../../world/world.ts';
-import { type Conduct, CRASHING, NEVER_READY, pullFails, REVISION } from '../conduct.ts';
+import { CRASHING, NEVER_READY, type PodBehavior, pullFails, REVISION } from '../pod-behavior.ts';
 
 /** A pod that is not ready within this time of its start may simply still be starting. */
 const STARTING_MS = 120_000;
@@ -31,20 +31,20 @@ function misconductOf(pod: KubeObject, nowMs: number): Readonly<Record<string, s
 }
 
 /** Makes a failing pod keep failing in the simulation until it is recreated at another revision. */
-export function learn(conduct: Conduct, pod: KubeObject, nowMs: number): void {
+export function learn(podBehavior: PodBehavior, pod: KubeObject, nowMs: number): void {
   const match = /^(.+)-(\d+)$/.exec(pod.metadata.name ?? '');
   const annotations = misconductOf(pod, nowMs);
   if (annotations === null || match === null) return;
   const set = `${pod.metadata.namespace}/${match[1]}`;
   const revision = pod.metadata.labels?.[REVISION] ?? '';
-  conduct.misbehave({ set, ordinal: Number(match[2]), of: { revision }, annotations });
+  podBehavior.misbehave({ set, ordinal: Number(match[2]), of: { revision }, annotations });
 }
 
 /** Whether the pod's containers are running, in which case the simulated kubelet must find them running. */
 export const runs = (pod: KubeObject): boolean => pod.status?.phase === 'Running' && !isCrashing(pod);
 
 /** Starts the containers of an imported running pod. Resolves after their readiness delay. */
-export async function start(world: World, conduct: Conduct, pod: KubeObject): Promise<void> {
+export async function start(world: World, podBehavior: PodBehavior, pod: KubeObject): Promise<void> {
   const machine = world.machines.get(pod.spec?.nodeName ?? '');
   const { uid = '', name = '', namespace = '' } = pod.metadata;
   if (machine === undefined || !machine.on) return;
@@ -87,14 +87,14 @@ export async function start(world: World, conduct: Conduct, pod: KubeObject): Pr
       terminationMessagePath: '',
     });
   }
-  await new Promise<void>((resolve) => void world.clock.setTimer(readyAfterMs(conduct, view), resolve));
+  await new Promise<void>((resolve) => void world.clock.setTimer(readyAfterMs(podBehavior, view), resolve));
 }
 
-function readyAfterMs(conduct: Conduct, pod: PodView): number {
-  const annotations = { ...pod.metadata.annotations, ...conduct.annotations(pod) };
-  const inConduct = { ...pod, metadata: { ...pod.metadata, annotations } };
+function readyAfterMs(podBehavior: PodBehavior, pod: PodView): number {
+  const annotations = { ...pod.metadata.annotations, ...podBehavior.annotations(pod) };
+  const withBehavior = { ...pod, metadata: { ...pod.metadata, annotations } };
   const containers: readonly { name: string }[] = pod.spec?.containers ?? [];
-  return Math.max(0, ...containers.map(({ name }) => behaviourOf(inConduct, name, false).readyAfter));
+  return Math.max(0, ...containers.map(({ name }) => behaviourOf(withBehavior, name, false).readyAfter));
 }
 
 /** Makes init containers finish immediately: they already completed in the source cluster. */

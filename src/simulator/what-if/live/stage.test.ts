@@ -6,9 +6,9 @@ import { forbidden } from '../../../schema/status.ts';
 import { present } from '../../operations/lookup.ts';
 import { isMaterial } from '../../run/quiet.ts';
 import { World } from '../../world/world.ts';
-import { Conduct } from '../conduct.ts';
 import { stageOfManifests } from '../manifests.ts';
 import { MemberLines } from '../members.ts';
+import { PodBehavior } from '../pod-behavior.ts';
 import { DEFAULTS, whatIf } from '../run.ts';
 import { scenarioOfWords } from '../scenario.ts';
 import { perform } from '../steps.ts';
@@ -35,7 +35,7 @@ async function snapshotThrough(view: (client: Client) => Client, objects: KubeOb
   await clock.run(clock.now() + MINUTE_MS, () => false);
   await clock.settle(stage.bringUp!(world));
   await clock.run(clock.now() + MINUTE_MS, () => false);
-  const scene = { world, conduct: new Conduct(DEFAULTS), lines: new MemberLines(), stopped: () => false };
+  const scene = { world, podBehavior: new PodBehavior(DEFAULTS), lines: new MemberLines(), stopped: () => false };
   await clock.settle(perform(scene, scenarioOfWords('roll web:2')!.steps[0]!));
   await clock.run(clock.now() + MINUTE_MS, () => false);
   const snapshot = await clock.settle(readSnapshot(view(world.client), 'default', clock.now()));
@@ -58,18 +58,18 @@ it('takes a cluster over as it is: nothing is made anew', async () => {
   expect(snapshot.pods).toHaveLength(3);
   expect(snapshot.revisions).toHaveLength(2);
   const stage = stageOfSnapshot(snapshot);
-  const conduct = new Conduct(DEFAULTS);
+  const podBehavior = new PodBehavior(DEFAULTS);
   const world = await World.start(
     {
       seed: 1,
       nodes: stage.nodes,
       controllerManagers: 1,
       everyKind: true,
-      temper: conduct,
+      podOverrides: podBehavior,
       startMs: stage.startMs!,
       provisionerAliases: stage.provisionerAliases,
     },
-    (unstarted) => stage.prepare(unstarted, conduct),
+    (unstarted) => stage.prepare(unstarted, podBehavior),
   );
   const pods = present(world, 'core/pods');
   expect(places(pods)).toEqual(places(snapshot.pods));

@@ -6,8 +6,8 @@ import type { PodTemplate } from '../../../controllers/statefulset/types.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
 import type { World } from '../../world/world.ts';
-import type { Conduct } from '../conduct.ts';
 import { createNode, ensureNamespace, foreignProvisioners } from '../manifests.ts';
+import type { PodBehavior } from '../pod-behavior.ts';
 import type { Stage } from '../stage.ts';
 import { settingsFor } from '../stand-ins.ts';
 import { WhatIfError } from '../what-if-error.ts';
@@ -29,7 +29,7 @@ export function stageOfSnapshot(snapshot: Snapshot): Stage {
       profiles: snapshot.profiles.map((object) => ({ source: 'the cluster', object: fresh(object) })),
       live: snapshot,
     },
-    prepare: (world, conduct) => new Restoration(snapshot, world, conduct).go(),
+    prepare: (world, podBehavior) => new Restoration(snapshot, world, podBehavior).go(),
     bringUp: null,
   };
 }
@@ -37,15 +37,15 @@ export function stageOfSnapshot(snapshot: Snapshot): Stage {
 class Restoration {
   readonly #o: Snapshot;
   readonly #world: World;
-  readonly #conduct: Conduct;
+  readonly #podBehavior: PodBehavior;
   readonly #uids: Uids = new Map();
   /** For each set's update revision, by `namespace/name`: the set's template as stored in the simulated cluster. */
   readonly #templates = new Map<string, PodTemplate>();
 
-  constructor(snapshot: Snapshot, world: World, conduct: Conduct) {
+  constructor(snapshot: Snapshot, world: World, podBehavior: PodBehavior) {
     this.#o = snapshot;
     this.#world = world;
-    this.#conduct = conduct;
+    this.#podBehavior = podBehavior;
   }
 
   async go(): Promise<void> {
@@ -64,7 +64,7 @@ class Restoration {
     const pods = await this.#pods();
     for (const claim of claims) await this.#withStatus(claim, fresh(claim, this.#uids));
     for (const volume of volumes) await this.#withStatus(volume, volumeOf(volume, this.#uids));
-    await Promise.all(pods.map((pod) => start(this.#world, this.#conduct, pod)));
+    await Promise.all(pods.map((pod) => start(this.#world, this.#podBehavior, pod)));
   }
 
   /** Creates the object, and maps its old UID to the new one. */
@@ -154,7 +154,7 @@ class Restoration {
     const { client } = this.#world;
     const running: KubeObject[] = [];
     for (const pod of this.#o.pods) {
-      learn(this.#conduct, pod, this.#o.takenMs);
+      learn(this.#podBehavior, pod, this.#o.takenMs);
       const created = await this.#withStatus(pod, podOf(pod, this.#uids));
       const { namespace = '', name = '', deletionTimestamp } = pod.metadata;
       if (deletionTimestamp !== undefined) await client.delete({ ...PODS, namespace }, name);

@@ -11,7 +11,7 @@ import { htmlReportOf } from './html-report.ts';
 import { durationText, endText, panelsOf } from './panels.ts';
 import { printReport } from './text.ts';
 
-async function play(objects: readonly KubeObject[], words: string): Promise<Report> {
+async function simulate(objects: readonly KubeObject[], words: string): Promise<Report> {
   const manifests = objects.map((object) => ({ source: 'test', object }));
   const stage = stageOfManifests(manifests, { count: 2, zones: [] });
   return whatIf({ ...DEFAULTS, stage, scenario: scenarioOfWords(words)! });
@@ -20,7 +20,7 @@ const text = (report: Report, width = 100): string => printReport(report, { widt
 
 describe('the text', () => {
   it('has a row of signs for each member, below the times of each step', async () => {
-    const lines = text(await play([set('web', { replicas: 2 })], 'roll web:2 never-ready=1')).split('\n');
+    const lines = text(await simulate([set('web', { replicas: 2 })], 'roll web:2 never-ready=1')).split('\n');
     const head = lines.findIndex((line) => line.includes('1: 0s ─'));
     expect(lines[head]).toMatch(/^ {7}1: 0s ─+ 1[0-9]s {2}2: 2m\d\ds ─+ 2m\d\ds$/);
     const [first, second] = [lines[head + 1]!, lines[head + 2]!];
@@ -34,7 +34,7 @@ describe('the text', () => {
   it('fits the screen: many steps are broken into bands, nothing but commands is wider', async () => {
     const objects = [set('a-rather-long-name', { replicas: 2 }), set('b', { replicas: 1 })];
     const step = 'scale 1 set=b';
-    const report = await play(objects, ['roll x:2 crash=0 set=b', ...Array(7).fill(step)].join(' then '));
+    const report = await simulate(objects, ['roll x:2 crash=0 set=b', ...Array(7).fill(step)].join(' then '));
     for (const width of [60, 100]) {
       const lines = text(report, width).split('\n');
       expect(lines.filter((line) => line.length > width && !/^ +\$ kubectl/.test(line))).toEqual([]);
@@ -45,7 +45,7 @@ describe('the text', () => {
 });
 
 it('lists of large sets only who is not ready at the end', async () => {
-  const report = await play([set('web', { replicas: 14, parallel: true })], 'roll web:2 never-ready=13');
+  const report = await simulate([set('web', { replicas: 14, parallel: true })], 'roll web:2 never-ready=13');
   const [, end = ''] = text(report).split('At the end');
   expect(end.split('\n').slice(1, -1)).toEqual([
     expect.stringMatching(/^ {2}web-13 {2}not ready on node-\d, web:2$/),
@@ -55,7 +55,7 @@ it('lists of large sets only who is not ready at the end', async () => {
 
 describe('the page', () => {
   it('escapes every text of the user', async () => {
-    const report = await play([set('web', { replicas: 1 })], 'roll web:2');
+    const report = await simulate([set('web', { replicas: 1 })], 'roll web:2');
     const nasty = '<script>alert("&")</script>';
     const step: StepReport = { ...report.steps[0]!, step: nasty, notes: [nasty] };
     const members = report.members.map((line) => ({
@@ -70,7 +70,7 @@ describe('the page', () => {
   });
 
   it('draws a lane for each member and a panel for each step, and names the images', async () => {
-    const report = htmlReportOf(await play([set('web')], 'roll web:2 never-ready=2 then undo'));
+    const report = htmlReportOf(await simulate([set('web')], 'roll web:2 never-ready=2 then undo'));
     const [timeline] = report.sections[0]!.blocks.flatMap((block) => (block.kind === 'timeline' ? block.timeline : []));
     expect(timeline?.panels).toHaveLength(3);
     const images = timeline?.lanes.map(({ intervals }) => [

@@ -1,7 +1,7 @@
 /*
- * Pods that share the network of the machine have an address of 127.0.0.0/8 each. Programs that listen on every address
- * would take their port from all other pods: here they listen on that of their pod, and 127.0.0.1 leads there too.
- * The kernel stops bind(2) and connect(2) of the container until somebody outside has answered (seccomp_unotify(2)).
+ * Each pod that shares the host's network has an address in 127.0.0.0/8. A wildcard bind would take the port from all
+ * other pods, so it is redirected to the pod's address, as are connections to that port on 127.0.0.1. The kernel blocks
+ * the container's bind(2) and connect(2) calls until a process outside it responds (seccomp_unotify(2)).
  */
 #include "shim.h"
 
@@ -43,7 +43,7 @@ union address {
   struct sockaddr_in6 six;
 };
 
-/* Only from 5.9 on does the kernel say that nobody is left to answer. */
+/* Before Linux 5.9, the listener is not notified when the last filtered process exits. */
 static int kernel_can(void) {
   struct utsname system;
   int major = 0, minor = 0;
@@ -63,12 +63,12 @@ int hold_addresses(void) {
   struct sock_fprog filter = {sizeof steps / sizeof *steps, steps};
   unsigned long flags = SECCOMP_FILTER_FLAG_NEW_LISTENER;
   if (!kernel_can()) return -1;
-  /* A signal must not repeat what was done already; the kernel can prevent it from 5.19 on. */
+  /* A signal must not restart a call that was already handled. Linux 5.19 and later can prevent that. */
   int fd = (int)syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags | SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, &filter);
   return fd >= 0 ? fd : (int)syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags, &filter);
 }
 
-/* The same socket as a file of ours; -1: it can't be had. */
+/* Duplicates a thread's socket into this process. Returns -1 on failure. */
 static int socket_of(uint32_t thread, int fd) {
   char path[32], line[128];
   int process = 0;
@@ -89,7 +89,7 @@ static int option(int fd, int level, int name) {
   return getsockopt(fd, level, name, &value, &length) < 0 ? -1 : value;
 }
 
-/* Where an IPv4 address stands in one of either family; NULL: it is none. */
+/* Points to the IPv4 part of an IPv4 or IPv4-mapped address. Returns NULL for any other address. */
 static uint32_t *four_in(union address *asked) {
   if (asked->family == AF_INET) return &asked->four.sin_addr.s_addr;
   return asked->family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&asked->six.sin6_addr) ? &asked->six.sin6_addr.s6_addr32[3] : NULL;
@@ -103,17 +103,17 @@ static int is_taken(int kind, in_addr_t address, in_port_t port) {
   return taken;
 }
 
-/* Whether somebody has a port of the pod's address, and not of every one: that is a program of the machine. */
+/* Whether the port is bound on the pod's address specifically. A wildcard listener belongs to the host. */
 static int is_served(int kind, struct in_addr own, in_port_t port) {
   return is_taken(kind, own.s_addr, port) && !is_taken(kind, inet_addr("127.255.255.254"), port);
 }
 
-/* Puts the pod's address where every one was asked for. False: it is as it was. */
+/* Replaces a wildcard address with the pod's address. Returns false if the address is unchanged. */
 static int narrow(union address *asked, int fd, struct in_addr own) {
   uint32_t *four = four_in(asked);
   if (four == NULL && IN6_IS_ADDR_UNSPECIFIED(&asked->six.sin6_addr)) {
     if (option(fd, IPPROTO_IPV6, IPV6_V6ONLY) == 1) {
-      /* Pods have no IPv6 address: it listens where nobody looks, and takes no port from others. */
+      /* Pods have no IPv6 address. Bind an ephemeral loopback port, which leaves the requested port free for other pods. */
       asked->six.sin6_addr = (struct in6_addr)IN6ADDR_LOOPBACK_INIT;
       asked->six.sin6_port = 0;
       return 1;
@@ -157,7 +157,7 @@ static void look_at(int listener, const struct seccomp_notif *asked, struct in_a
   if (!changed) answer(listener, asked, 0, 1);
   else if (binds) answer(listener, asked, bind(fd, &address.any, (socklen_t)length) < 0 ? errno : 0, 0);
   else if (fork() == 0) {
-    /* It may have to wait, and others must not wait for it. */
+    /* Connect in a child process, so that a blocking connect does not delay other calls. */
     answer(listener, asked, connect(fd, &address.any, (socklen_t)length) < 0 ? errno : 0, 0);
     _exit(0);
   }
@@ -167,7 +167,7 @@ static void look_at(int listener, const struct seccomp_notif *asked, struct in_a
 void keep_addresses(int listener, const char *own) {
   struct in_addr address;
   if (inet_pton(AF_INET, own, &address) != 1 || fork() != 0) return;
-  /* Nothing of the container's or of Perdure's is held open by who outlives them. */
+  /* This process can outlive the container and Perdure, so it must not keep their files open. */
   if (dup2(listener, 0) < 0) _exit(70);
   for (int fd = 1; fd < 1024; fd++) close(fd);
   signal(SIGCHLD, SIG_IGN);

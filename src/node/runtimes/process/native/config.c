@@ -12,7 +12,7 @@ static const struct {
   int words;
   int has_list;
 } STEPS[] = {
-    /* The shim's own. */
+    /* Steps that the shim runs itself. */
     {"log", 3, 0},
     {"pipes", 3, 0},
     {"listen", 0, 0},
@@ -20,7 +20,7 @@ static const struct {
     {"control", 0, 0},
     {"cgroup", 1, 0},
     {"fork", 0, 0},
-    /* Of the process that builds the container, outside of its PID namespace. */
+    /* Steps for the process that builds the container, outside the container's PID namespace. */
     {"label", 1, 0},
     {"grouped", 0, 0},
     {"join", 1, 0},
@@ -42,7 +42,7 @@ static const struct {
     {"seal", 0, 0},
     {"pivot", 0, 0},
     {"init", 0, 0},
-    /* Of the first process of the container. */
+    /* Steps for the container's first process. */
     {"unmount", 1, 0},
     {"hostname", 1, 0},
     {"sysctl", 2, 0},
@@ -57,9 +57,9 @@ static const struct {
     {"exec", 0, 1},
     {"wait", 0, 0},
     {"done", 0, 0},
-    /* For pods: on the machine itself. */
+    /* Pod steps, which run on the host. */
     {"keep", 2, 0},
-    /* For images: folders on the machine itself. */
+    /* Image steps, which act on host directories. */
     {"unpack", 2, 0},
     {"sync", 1, 0},
     {"delete", 1, 0},
@@ -100,7 +100,7 @@ int read_config(int fd, struct words *into) {
   }
   size_t count = 0;
   for (size_t i = 0; i < length; i++) count += text[i] == 0;
-  /* One more: lists of arguments end with NULL, which is put where the next word stood. */
+  /* Allocate one extra slot: an argument list is terminated by writing NULL after its last word. */
   char **word = calloc(count + 1, sizeof *word);
   if (word == NULL) return -1;
   char *next = text;

@@ -65,11 +65,11 @@ static int open_volume(const char *directory, const char *image) {
   return fd;
 }
 
-/* A file without a name: the workload never sees it, and it goes with this process. */
+/* Opens an unnamed file, which the workload never sees and which is deleted when this process exits. */
 static int scratch_file(int volume) { return openat(volume, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600); }
 
 static int freeze(int volume) {
-  /* Only SIGKILL keeps it from thawing. */
+  /* Freezes the volume until the fault ends. Only SIGKILL prevents this process from thawing it. */
   sigset_t all;
   sigfillset(&all);
   sigprocmask(SIG_SETMASK, &all, NULL);
@@ -78,7 +78,7 @@ static int freeze(int volume) {
   return ioctl(volume, FITHAW, 0) < 0 ? complain("thaw") : 0;
 }
 
-/* Allocates without writing, so the host's disk gives up no space. */
+/* Allocates blocks without writing them, so that no space is used on the host's disk. */
 static int fill(int volume) {
   struct statfs space;
   int ballast = scratch_file(volume);
@@ -101,7 +101,7 @@ static int fill(int volume) {
 static int write_synced(int volume) {
   static char block[64 * 1024];
   int count = 0;
-  say("ready");
+  print_line("ready");
   if (scanf("%d", &count) != 1) return 64;
   int64_t began = monotonic_us();
   int file = scratch_file(volume), error = file < 0 ? errno : 0;
@@ -119,7 +119,7 @@ int disk_fault(const char *action, const char *directory, const char *image) {
   uint32_t flags = NO_LOG_FLUSH;
   if (strcmp(action, "shutdown") == 0) return ioctl(volume, SHUTDOWN, &flags) < 0 ? complain("shutdown") : 0;
   if (strcmp(action, "freeze") == 0) return freeze(volume);
-  /* EINVAL: it is not frozen. */
+  /* EINVAL means that the volume is not frozen. */
   if (strcmp(action, "thaw") == 0) return ioctl(volume, FITHAW, 0) < 0 && errno != EINVAL ? complain("thaw") : 0;
   if (strcmp(action, "fill") == 0) return fill(volume);
   if (strcmp(action, "write") == 0) return write_synced(volume);

@@ -26,7 +26,7 @@
 #define KEEP_ALIVE_SECONDS 60
 
 static int host, hub;
-/* The name that the links to clusters on this host begin with. */
+/* The name prefix of the host's links to its clusters. */
 static const char *cluster_links;
 
 static void set(int fd, int level, int option, int value) { setsockopt(fd, level, option, &value, sizeof value); }
@@ -45,8 +45,8 @@ static int transparent_socket(int type, const struct sockaddr_in *at) {
 }
 
 /*
- * Whether the host routes an address to another machine. Its own addresses and the pods of any cluster on it trust a
- * connection that comes from the host, so none is relayed to them. Routes change, which is why each flow asks.
+ * Whether the host routes an address to another host. Nothing is relayed to the host's own addresses or to the pods of any
+ * cluster on it, because they trust connections from the host. Routes change, so this is checked for each flow.
  */
 static int is_outside(struct in_addr address) {
   struct {
@@ -243,13 +243,13 @@ int relay_egress(const char *namespace, int port, const char *links) {
   signal(SIGCHLD, wake);
   /* Ctrl-C reaches the whole process group, and pods that are stopping may still need the network. */
   signal(SIGINT, SIG_IGN);
-  say("ready");
+  print_line("ready");
   for (;;) {
     int ready = poll(watched, (nfds_t)(FIRST_FLOW + flow_count), flow_count == 0 ? -1 : FLOW_IDLE_US / 1000);
     if (ready < 0 && errno != EINTR) return complain("wait for traffic");
     if (ready < 0 || watched[STREAMS].revents != 0) accept_connection();
     if (ready < 0) continue;
-    /* Standard input ends with Perdure, however that exits. */
+    /* Standard input closes when Perdure exits, even if it crashes. */
     if (watched[INPUT].revents != 0) return 0;
     relay_replies();
     if (watched[DATAGRAMS].revents != 0) relay_request();

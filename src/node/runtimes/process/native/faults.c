@@ -14,14 +14,14 @@ int complain(const char *action) {
   return 1;
 }
 
-void say(const char *line) {
+void print_line(const char *line) {
   puts(line);
   fflush(stdout);
 }
 
 void hold_until_input_ends(void) {
   char byte;
-  say("ready");
+  print_line("ready");
   while (read(STDIN_FILENO, &byte, 1) > 0) continue;
 }
 

@@ -1,6 +1,6 @@
 /*
- * A container that shares its PID namespace leaves processes behind: those in its mount namespace. The kernel gives the
- * number of a namespace to the next one as soon as it is gone, so the number counts only while the namespace is held open.
+ * A container that shares a PID namespace can leave processes behind. They are identified by their mount namespace. The
+ * kernel reuses the ID of a destroyed namespace at once, so the ID is valid only while the namespace is held open.
  */
 #include "shim.h"
 
@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* New processes can appear while the others are being killed, and one that waits for a disk ends later. */
+/* Processes can fork while the others are being killed, and one that is blocked on disk I/O exits late. */
 #define LOOKS 100
 #define PAUSE_MS 2
 
@@ -25,7 +25,7 @@ const char *hold_mounts(int fd) {
   return held;
 }
 
-/* False: there was none. */
+/* Returns false if no process was found. */
 static int kill_all(void) {
   int found = 0;
   DIR *processes = opendir("/proc");

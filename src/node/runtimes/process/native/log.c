@@ -18,7 +18,7 @@ static off_t most_bytes;
 static int most_files;
 static char line[2][LONGEST_LINE];
 static size_t line_length[2];
-/* Lines of one reading, written with one call. */
+/* The lines from one read, batched into one write. */
 static char batch[65536];
 static size_t batched;
 
@@ -35,7 +35,7 @@ void open_log(const char *path, off_t bytes, int files) {
   reopen();
 }
 
-/* `x.log` becomes `x.log.1`, that `x.log.2`, and so on; nothing is copied, so nothing can be missed. */
+/* Renames `x.log` to `x.log.1`, `x.log.1` to `x.log.2`, and so on. Unlike copying, renaming cannot lose output. */
 static void rotate(void) {
   char from[4096 + 16], to[4096 + 16];
   for (int i = most_files - 1; i >= 1; i--) {
@@ -58,7 +58,7 @@ static void flush(void) {
     if (count <= 0) break;
     done += (size_t)count;
   }
-  /* A full disk must not hold the container up: these lines are lost, but no line is torn. */
+  /* A full disk must not block the container. These lines are dropped, and no partial line is left. */
   if (log_file >= 0 && done < batched && ftruncate(log_file, log_size) == 0) done = 0;
   log_size += (off_t)done;
   batched = 0;
@@ -103,7 +103,7 @@ void log_output(int stream, const char *bytes, size_t length) {
     bytes += part;
     length -= part;
     if (end == NULL) break;
-    /* As containerd reads lines. */
+    /* Matches how containerd reads lines. */
     if (line_length[stream] > 0 && line[stream][line_length[stream] - 1] == '\r') line_length[stream]--;
     write_line(stream, 'F', time_stamp);
     bytes++;

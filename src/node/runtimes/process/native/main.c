@@ -21,8 +21,8 @@
 #endif
 
 /*
- * Goes on as a copy of this program that nobody can change. A process in a container can open the program of another
- * one beside it by /proc/PID/exe: that must not be the file Perdure starts next time (CVE-2019-5736).
+ * Re-executes this binary from an immutable copy. A process in a container can open another process's binary through
+ * /proc/PID/exe, so that must not be the file that Perdure runs next time (CVE-2019-5736).
  */
 static void become_copy(char **argv) {
   char self[32] = "";
@@ -31,7 +31,7 @@ static void become_copy(char **argv) {
   int from = open("/proc/self/exe", O_RDONLY | O_CLOEXEC);
   struct stat info;
   if (from < 0 || fstat(from, &info) < 0) _exit(70);
-  /* Earlier kernels do not know the flag; it is what they do anyway. */
+  /* Older kernels reject the flag, but behave as if it were set. */
   int copy = (int)syscall(SYS_memfd_create, "perdure-shim", MFD_CLOEXEC | MFD_ALLOW_SEALING | MFD_EXEC);
   if (copy < 0) copy = (int)syscall(SYS_memfd_create, "perdure-shim", MFD_CLOEXEC | MFD_ALLOW_SEALING);
   if (copy < 0) _exit(70);
@@ -42,7 +42,7 @@ static void become_copy(char **argv) {
   _exit(70);
 }
 
-/* What Perdure has open is no container's: LMDB, for one, lets programs inherit the file of the store. */
+/* Containers must not inherit Perdure's descriptors. LMDB, for example, opens the store without close-on-exec. */
 static void close_inherited(int last_wanted) {
   DIR *open_files = opendir("/proc/self/fd");
   if (open_files == NULL) _exit(70);
@@ -53,7 +53,7 @@ static void close_inherited(int last_wanted) {
   closedir(open_files);
 }
 
-/* Answers for each configuration that comes in whether it is one: what tests of the parser use. */
+/* Prints whether each configuration on standard input is valid. Used by the parser's tests. */
 static int check(void) {
   struct words steps;
   int found;
@@ -75,7 +75,7 @@ int main(int argc, char **argv) {
     }
     return run_fault(argc - 1, argv + 1);
   }
-  /* `try` has its steps from standard input, and says there what went wrong. */
+  /* `try` reads its steps from standard input and prints any error. */
   int trial = argc == 2 && strcmp(argv[1], "try") == 0;
   if (argc != 2 || (!trial && strcmp(argv[1], "run") != 0)) return 64;
   become_copy(argv);

@@ -47,14 +47,17 @@ struct frame {
   char bytes[];
 };
 
-/* All frames wait equally long, so one queue keeps both directions in order. The taps go when standard input ends. */
+/*
+ * All frames have the same delay, so one queue keeps both directions in order. The taps are removed when standard input
+ * closes.
+ */
 int delay_link(const char *namespace, const char *one, const char *other, int delay_ms) {
   static char buffer[65536];
   enter(namespace);
   struct pollfd files[] = {{open_tap(one), POLLIN, 0}, {open_tap(other), POLLIN, 0}, {STDIN_FILENO, POLLIN, 0}};
   struct frame *first = NULL, *last = NULL;
   size_t queued = 0;
-  say("ready");
+  print_line("ready");
   for (;;) {
     while (first != NULL && first->due_us <= monotonic_us()) {
       struct frame *frame = first;

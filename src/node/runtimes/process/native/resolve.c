@@ -11,7 +11,7 @@
 #define MOST_LINKS 40
 #define DEEPEST 256
 
-/* Directories on the way, the root first: `..` goes back to what was passed, whatever was moved since. */
+/* The directories traversed so far, root first. `..` returns to the previous one, even if a directory has been moved since. */
 struct way {
   int fd[DEEPEST];
   int depth;
@@ -29,7 +29,7 @@ static int make_one(int parent, const char *name, int directory, mode_t mode) {
   return 0;
 }
 
-/* Puts what a link says before what is left of the path. */
+/* Prepends a symlink's target to the rest of the path. */
 static int follow(int link, char *rest, int *links) {
   char target[PATH_MAX];
   if (++*links > MOST_LINKS) {

@@ -1,6 +1,6 @@
 /*
- * The program beside every container. It decides nothing but the address of a socket (address.c): Perdure sends it a list
- * of steps, and it carries them out in their order. What the steps are, and who runs which, stands in ../steps.ts.
+ * The shim sets up and supervises a container. Perdure sends it a list of steps, which it runs in order. Its only decision
+ * is which address a socket uses (address.c). See ../steps.ts for the steps and the processes that run them.
  */
 #pragma once
 #define _GNU_SOURCE
@@ -8,10 +8,10 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Where Perdure sends the configuration. */
+/* The descriptor on which Perdure sends the configuration. */
 #define CONFIG 3
 
-/* One word of the configuration after another, each ended by a NUL; `at` is the next to read. */
+/* The configuration as NUL-terminated words. `at` is the index of the next word to read. */
 struct words {
   char **word;
   size_t count;
@@ -19,19 +19,20 @@ struct words {
 };
 
 /* config.c */
-/* Reads one configuration; 0 at the end of input, -1 when it is none. The words stay until the process ends. */
+/* Reads one configuration. Returns 0 at the end of input, or -1 if it is malformed. The words are never freed. */
 int read_config(int fd, struct words *into);
-/* Whether all steps are known and have all their words. */
+/* Whether all steps are known and have all their arguments. */
 int is_valid(const struct words *steps);
-/* Number of words of a step without its list; a list follows as its length, then its words. -1: no such step. */
+/* Returns a step's number of fixed arguments, or -1 for an unknown step. A list may follow: its length, then its words. */
 int arity(const char *step, int *has_list);
 int read_fully(int fd, void *into, size_t length);
 
 /* resolve.c */
 enum { MAKE_NOTHING = 0, MAKE_DIRECTORY = 'd', MAKE_FILE = 'f' };
 /*
- * Opens (O_PATH) what `path` names below the directory `root`, links taken as a process would take them whose root that
- * is; with `beneath`, a link or `..` that leads out is EXDEV. What is missing is made. -1 and errno on failure.
+ * Opens `path` (O_PATH) under the directory `root`, resolving symlinks as if chrooted there. With `beneath`, a symlink or
+ * `..` that escapes fails with EXDEV. Missing entries are created according to `make`. Returns -1 and sets errno on
+ * failure.
  */
 int resolve(int root, const char *path, int make, mode_t mode, int beneath);
 
@@ -40,63 +41,63 @@ int resolve(int root, const char *path, int make, mode_t mode, int beneath);
 void run_steps(struct words *steps) __attribute__((noreturn));
 
 /* unpack.c */
-/* Fills a folder with the layer that standard input tells of; its files have owners, or all are ours. */
+/* Unpacks the layer on standard input into a directory. Without `with_owners`, the current user owns all files. */
 void unpack(const char *folder, int with_owners);
-/* Returns once the file system of a folder is on its disk. */
+/* Flushes the file system that contains a directory to disk. */
 void sync_folder(const char *folder);
-/* A folder with all that is in it. */
+/* Deletes a directory recursively. */
 void delete_tree(const char *folder);
-/* Copies files of a folder into another one, each to its owner there: user, group and path of each, folders before what is in them. */
+/* Copies files between directories and sets their owners. `list` has each file's UID, GID and path, parents first. */
 void give(const char *from, const char *to, char **list, size_t count);
-/* A folder and what is in it: what one user has gets another, and the same with a group. */
+/* Recursively changes the owner users[0] to users[1], and the group groups[0] to groups[1]. */
 void pass(const char *folder, const uint32_t users[2], const uint32_t groups[2]);
 
 /* supervise.c: what the shim itself does for as long as the container runs. */
 struct supervisor {
-  /* The shim's ends of standard output and error, and of standard input; -1: none. */
+  /* The shim's ends of the stdout, stderr and stdin pipes, or -1 if absent. */
   int output[2];
   int input;
-  /* Standard input ends with the first client that had it. */
+  /* Whether stdin closes when the first client attached to it disconnects. */
   int input_once;
-  /* The container's ends. */
+  /* The container's ends of the pipes. */
   int inner[3];
-  /* Both sides of the container's terminal; its own stays open, so that the terminal does. */
+  /* Both sides of the container's terminal. The shim holds the container's side too, to keep the terminal open. */
   int terminal;
   int terminal_inner;
-  /* Between the shim and what it starts; each has its own end. */
+  /* This process's end of the socket pair between the shim and its child. */
   int sync;
   int listener;
-  /* The one client of a command in a container, whose end ends the command; -1: none. */
+  /* The connection to an exec command's only client, or -1. The command ends when the client disconnects. */
   int control;
-  /* Files in the working directory tell how it goes: from start to end, with its mount namespace, or the start alone. */
+  /* What the state files in the working directory record: the whole lifecycle, also the mount namespace, or only the start. */
   enum { NO_FILES, WHOLE_LIFE, WITH_MOUNTS, START_ONLY } files;
 };
 extern struct supervisor supervisor;
 void supervise(void) __attribute__((noreturn));
-/* One message to or from the other end of `sync`, with up to two files. */
-void tell(char kind, const void *bytes, size_t length, const int *files, int count);
-ssize_t hear(char *into, size_t most, int *files);
-/* Says why it can't go on, and ends this process. */
+/* Sends or receives one message on `sync`, with up to two descriptors. */
+void send_sync(char kind, const void *bytes, size_t length, const int *files, int count);
+ssize_t receive_sync(char *into, size_t most, int *files);
+/* Reports a fatal error and exits. */
 void fail(const char *format, ...) __attribute__((noreturn, format(printf, 1, 2)));
 
 /* address.c */
-/* From here on this process and those it starts wait with bind(2) and connect(2) until somebody answers; -1: they can't. */
+/* Intercepts bind(2) and connect(2) in this process and its descendants. Returns the seccomp listener, or -1 on failure. */
 int hold_addresses(void);
-/* Starts who answers them, for as long as there is such a process. */
+/* Forks a process that handles the intercepted calls until the last filtered process exits. */
 void keep_addresses(int listener, const char *own);
 
 /* leftovers.c */
-/* Takes the open mount namespace of a container without a PID namespace of its own; answers with the name of it. */
+/* Holds the mount namespace of a container that has no private PID namespace. Returns the mount namespace's ID. */
 const char *hold_mounts(int fd);
-/* Kills all processes in that namespace, and waits a moment for their end. */
+/* Kills all processes in the held namespace, and waits briefly for them to exit. */
 void end_leftovers(void);
 
 /* log.c */
 enum { STDOUT = 0, STDERR = 1 };
 void open_log(const char *path, off_t most_bytes, int files);
-/* Lines of what a container wrote, in the format of the Container Runtime Interface. */
+/* Logs a container's output in the CRI format. */
 void log_output(int stream, const char *bytes, size_t length);
-/* The last line may lack its end. */
+/* Flushes the last line, which may have no newline. */
 void end_log(void);
 
 /* faults.c */
@@ -104,13 +105,16 @@ void end_log(void);
 int run_fault(int count, char **words);
 /* Prints errno with the action that failed, and returns 1. */
 int complain(const char *action);
-void say(const char *line);
-/* Prints "ready" and waits. Standard input also ends when Perdure is killed, and so does the fault. */
+void print_line(const char *line);
+/* Prints "ready" and waits for standard input to close. It closes if Perdure is killed, so the fault ends then too. */
 void hold_until_input_ends(void);
 int64_t monotonic_us(void);
 
 /* egress.c */
-/* Relays what the hub in `namespace` delivers to `port`, until standard input ends; never to a link whose name begins with `links`. */
+/*
+ * Relays the traffic that the hub in `namespace` delivers to `port`, until standard input closes. Never relays to a link
+ * whose name begins with `links`.
+ */
 int relay_egress(const char *namespace, int port, const char *links);
 
 /* disk-faults.c */

@@ -16,16 +16,16 @@
 #include <unistd.h>
 
 #define MOST_CLIENTS 16
-/* A client that takes nothing for so long holds the container up no longer. */
+/* A client that reads nothing for this long is dropped, so that it stops blocking the container. */
 #define PATIENCE_MS 10000
 #define EXIT_NOT_STARTED 128
 
 struct supervisor supervisor = {{-1, -1}, -1, 0, {-1, -1, -1}, -1, -1, -1, -1, -1, 0};
 
 /*
- * Whoever attaches speaks frames: a letter, four bytes of length (little-endian), the bytes.
- * From the shim: o, e (output), p (process id and start time), x (exit code).
- * To it: i (input), z (its end), a (this client has the input), w (columns and rows of the window, two bytes each).
+ * Attached clients exchange frames: a type letter, a four-byte little-endian length, and the payload. The shim sends o
+ * (stdout), e (stderr), p (PID and start time) and x (exit code). Clients send i (input), z (end of input), a (attach to
+ * stdin) and w (window columns and rows, two bytes each).
  */
 struct client {
   int fd;
@@ -46,7 +46,7 @@ static int about_to_run;
 static int has_run;
 static char trouble[2048];
 
-void tell(char kind, const void *bytes, size_t length, const int *files, int count) {
+void send_sync(char kind, const void *bytes, size_t length, const int *files, int count) {
   char room[CMSG_SPACE(2 * sizeof(int))] = {0};
   struct iovec parts[2] = {{&kind, 1}, {(void *)bytes, length}};
   struct msghdr message = {.msg_iov = parts, .msg_iovlen = 2};
@@ -62,7 +62,7 @@ void tell(char kind, const void *bytes, size_t length, const int *files, int cou
   while (sendmsg(supervisor.sync, &message, MSG_NOSIGNAL) < 0 && errno == EINTR) continue;
 }
 
-ssize_t hear(char *into, size_t most, int *files) {
+ssize_t receive_sync(char *into, size_t most, int *files) {
   char room[CMSG_SPACE(2 * sizeof(int))];
   struct iovec part = {into, most - 1};
   struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1, .msg_control = room, .msg_controllen = sizeof room};
@@ -82,7 +82,7 @@ ssize_t hear(char *into, size_t most, int *files) {
   return length;
 }
 
-/* Whole or not at all. */
+/* Writes a file atomically. */
 static void write_file(const char *name, const char *text) {
   char partial[32];
   snprintf(partial, sizeof partial, "%s.tmp", name);
@@ -146,14 +146,14 @@ static void add_client(int fd) {
 
 static int input_of_container(void) { return supervisor.terminal >= 0 ? supervisor.terminal : supervisor.input; }
 
-/* Gives the container what a client sent, as far as it takes it. */
+/* Forwards as much of a client's input as the container accepts. */
 static void pass_input(struct client *from) {
   int fd = input_of_container();
   while (from->done < from->length) {
     ssize_t count = fd < 0 ? -1 : write(fd, from->waiting + from->done, from->length - from->done);
     if (count < 0 && errno == EINTR) continue;
     if (count < 0 && fd >= 0 && errno == EAGAIN) return;
-    /* Nobody will read it. */
+    /* The container will never read this input. */
     if (count < 0) break;
     from->done += (size_t)count;
   }
@@ -177,7 +177,7 @@ static void obey(struct client *from) {
   from->length = from->done = 0;
 }
 
-/* False: the client is gone. */
+/* Returns false if the client has disconnected. */
 static int listen_to(struct client *from) {
   if (from->head_length < sizeof from->head) {
     ssize_t count = recv(from->fd, from->head + from->head_length, sizeof from->head - from->head_length, MSG_DONTWAIT);
@@ -198,7 +198,7 @@ static int listen_to(struct client *from) {
   return 1;
 }
 
-/* False: the client is gone or too slow. The input of a command keeps flowing while its output waits. */
+/* Returns false if the client has disconnected or is too slow. A command's input keeps flowing while its output is blocked. */
 static int wait_for_room(struct client *to) {
   struct pollfd set[2] = {{to->fd, POLLOUT, 0}, {-1, POLLOUT, 0}};
   if (to->fd != supervisor.control) return poll(set, 1, PATIENCE_MS) > 0;
@@ -210,7 +210,7 @@ static int wait_for_room(struct client *to) {
   return !(set[0].revents & POLLIN) || listen_to(to);
 }
 
-/* Carries what the container wrote; 0 when there is no more for now, -1 when there never will be. */
+/* Forwards the container's output. Returns 0 if none is available now, or -1 at the end of the stream. */
 static int carry(int stream) {
   static char chunk[32768];
   int fd = supervisor.terminal >= 0 ? supervisor.terminal : supervisor.output[stream];
@@ -231,8 +231,8 @@ static void carry_rest(void) {
 }
 
 /*
- * A socket closed with something unread takes from its other end what that had not read yet: each client closes first,
- * and what it still sends is dropped.
+ * Closing a socket that has unread input makes the peer lose its own unread data. So wait for each client to close first,
+ * and discard anything that it still sends.
  */
 static void part(void) {
   static char unread[32768];
@@ -265,7 +265,7 @@ static void leave(int code) {
   exit(0);
 }
 
-/* Field 22 of /proc/PID/stat: with it a process can't be mistaken for a later one of its number. */
+/* Reads field 22 of /proc/PID/stat, which distinguishes a process from a later one with the same PID. */
 static void read_start_time(void) {
   char path[64], text[1024];
   snprintf(path, sizeof path, "/proc/%d/stat", container);
@@ -279,7 +279,7 @@ static void read_start_time(void) {
   if (at != NULL) sscanf(at, " %31[0-9]", start_time);
 }
 
-/* The container's first process waits to be told to go on: by then it stands on disk who it is. */
+/* Records the identity of the container's first process on disk, then lets that process continue. */
 static void begin(pid_t pid, int mounts) {
   char text[64];
   container = pid;
@@ -288,21 +288,21 @@ static void begin(pid_t pid, int mounts) {
   if (mounts >= 0) write_file("mnt", hold_mounts(mounts));
   if (supervisor.files) {
     write_file("pid", text);
-    /* Whoever makes it first decides: a later Perdure that has given this start up makes it too. */
+    /* A restarted Perdure cancels this start by creating the same directory. Only one mkdir can succeed. */
     if (mkdir("go", 0700) < 0) {
       kill(pid, SIGKILL);
       exit(71);
     }
   }
   send_frame('p', text, strlen(text));
-  tell('g', "", 0, NULL, 0);
+  send_sync('g', "", 0, NULL, 0);
 }
 
-static void hear_container(void) {
+static void read_container_message(void) {
   char text[sizeof trouble];
   int files[2] = {-1, -1};
-  ssize_t length = hear(text, sizeof text, files);
-  /* It ended with something of ours unread: the kernel says so first, and then gives what it said last. */
+  ssize_t length = receive_sync(text, sizeof text, files);
+  /* If the child exits with a message unread, the kernel reports ECONNRESET first, then delivers the child's last message. */
   if (length < 0 && (errno == EINTR || errno == ECONNRESET)) return;
   if (length <= 0) {
     close(supervisor.sync);
@@ -310,7 +310,7 @@ static void hear_container(void) {
     has_run = about_to_run && trouble[0] == 0;
     if (has_run && supervisor.files) write_file("started", "");
     if (container == 0) {
-      if (supervisor.files) write_file("error", trouble[0] == 0 ? "the set-up of the container ended early" : trouble);
+      if (supervisor.files) write_file("error", trouble[0] == 0 ? "container setup ended unexpectedly" : trouble);
       leave(EXIT_NOT_STARTED);
     }
     return;
@@ -334,13 +334,13 @@ static void hear_container(void) {
   }
 }
 
-static void bury(void) {
+static void reap_children(void) {
   int status;
   for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
     if (pid != container) continue;
     end_leftovers();
-    /* What it said last may not have been heard yet. */
-    while (supervisor.sync >= 0) hear_container();
+    /* The container's last messages may still be unread. */
+    while (supervisor.sync >= 0) read_container_message();
     int code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
     leave(has_run ? code : trouble[0] != 0 && supervisor.files ? EXIT_NOT_STARTED : code);
   }
@@ -363,7 +363,7 @@ void supervise(void) {
       blocked |= waits;
       set[6 + i] = (struct pollfd){clients[i].fd, waits ? 0 : POLLIN, 0};
     }
-    /* The first process can be killed before it is known which that is: its end is kept until then. */
+    /* The first process can be killed before its PID is known, so do not reap children until then. */
     set[0] = (struct pollfd){container > 0 ? children : -1, POLLIN, 0};
     set[1] = (struct pollfd){supervisor.sync, POLLIN, 0};
     set[2] = (struct pollfd){supervisor.terminal >= 0 ? supervisor.terminal : supervisor.output[STDOUT], POLLIN, 0};
@@ -376,7 +376,7 @@ void supervise(void) {
       close(supervisor.output[stream]);
       supervisor.output[stream] = -1;
     }
-    /* From the last: one that goes moves those after it. */
+    /* Iterate backwards, because dropping a client moves the later ones. */
     for (int i = count - 1; i >= 0; i--) {
       if (i >= client_count || clients[i].fd != set[6 + i].fd) continue;
       if (clients[i].length > 0 && clients[i].head[0] == 'i') pass_input(&clients[i]);
@@ -389,11 +389,11 @@ void supervise(void) {
       int fd = accept4(supervisor.listener, NULL, NULL, SOCK_CLOEXEC);
       if (fd >= 0) add_client(fd);
     }
-    if (set[1].revents != 0 && supervisor.sync >= 0) hear_container();
+    if (set[1].revents != 0 && supervisor.sync >= 0) read_container_message();
     if (set[0].revents != 0) {
       struct signalfd_siginfo info;
       while (read(children, &info, sizeof info) > 0) continue;
-      bury();
+      reap_children();
     }
   }
 }
@@ -404,7 +404,7 @@ void fail(const char *format, ...) {
   va_start(values, format);
   vsnprintf(text, sizeof text, format, values);
   va_end(values);
-  if (supervisor.sync >= 0) tell('f', text, strlen(text), NULL, 0);
+  if (supervisor.sync >= 0) send_sync('f', text, strlen(text), NULL, 0);
   else if (supervisor.files) write_file("error", text);
   else dprintf(STDERR_FILENO, "%s\n", text);
   _exit(127);

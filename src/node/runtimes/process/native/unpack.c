@@ -16,8 +16,8 @@
 #define MOST_DEPTH 256
 
 /*
- * A layer of an image as Perdure reads it from an archive: records on standard input, in the byte order of all processors we
- * build for. Whatever a path says, it leads nowhere but below the layer's folder: links are taken as if that were the root.
+ * Perdure parses an image layer's archive and sends it as records on standard input. They are little-endian, like all
+ * supported architectures. No path can escape the layer's directory: symlinks are resolved as if it were the root.
  */
 struct record {
   uint32_t kind;
@@ -25,7 +25,7 @@ struct record {
   uint32_t uid;
   uint32_t gid;
   uint32_t nanoseconds;
-  /* Bytes that follow: a path, then what goes with it. */
+  /* The lengths of the path and the value that follow. */
   uint32_t path;
   uint32_t value;
   uint32_t unused;
@@ -37,7 +37,7 @@ static char buffer[1 << 20];
 static size_t filled, taken;
 static char path[PATH_MAX], value[1 << 16];
 static int layer = -1;
-/* Most entries stand beside the one before. */
+/* The parent directory is cached, because most entries share it with the previous entry. */
 static char parent_path[PATH_MAX];
 static int parent = -1;
 static int file = -1;
@@ -48,12 +48,12 @@ static const char *opaque;
 static void __attribute__((noreturn)) refuse(const char *what) { fail("%s: %s", path, what); }
 static void __attribute__((noreturn)) broken(void) { refuse(strerror(errno)); }
 
-/* Bytes that are there, at most `most`. */
+/* Consumes up to `most` bytes of the available input. */
 static size_t some(char **at, size_t most) {
   if (taken == filled) {
     ssize_t got;
     while ((got = read(0, buffer, sizeof buffer)) < 0 && errno == EINTR) continue;
-    if (got <= 0) fail("the archive was not read to its end");
+    if (got <= 0) fail("unexpected end of archive");
     filled = (size_t)got;
     taken = 0;
   }
@@ -72,12 +72,12 @@ static void take(void *into, size_t length) {
   }
 }
 
-/* The folder a path stands in, made if need be, and its last name. */
+/* Opens a path's parent directory, creating it if requested, and returns the base name. */
 static const char *place_of(const char *whole, int make) {
   const char *slash = strrchr(whole, '/');
   const char *name = slash == NULL ? whole : slash + 1;
   size_t length = slash == NULL ? 0 : (size_t)(slash - whole);
-  if (*name == 0 || strcmp(name, ".") == 0 || strcmp(name, "..") == 0) refuse("no name of a file");
+  if (*name == 0 || strcmp(name, ".") == 0 || strcmp(name, "..") == 0) refuse("invalid file name");
   if (parent >= 0 && strlen(parent_path) == length && memcmp(parent_path, whole, length) == 0) return name;
   if (parent >= 0) close(parent);
   memcpy(parent_path, whole, length);
@@ -95,10 +95,10 @@ static int is_whiteout(const struct stat *info) { return S_ISCHR(info->st_mode) 
 static void remove_tree(int folder, const char *name, int depth);
 
 static void empty(int folder, int depth) {
-  if (depth > MOST_DEPTH) refuse("too many folders in each other");
+  if (depth > MOST_DEPTH) refuse("directories are nested too deeply");
   DIR *list = fdopendir(dup(folder));
   if (list == NULL) broken();
-  /* What is deleted while a folder is read may hide the rest: until nothing is found. */
+  /* Deleting entries while reading a directory can skip others, so repeat until it is empty. */
   for (int removed = 1; removed > 0; rewinddir(list)) {
     removed = 0;
     for (struct dirent *one; (one = readdir(list)) != NULL;) {
@@ -131,7 +131,7 @@ static void own(int folder, const char *name, const struct record *is) {
 
 static void date(int folder, const char *name, const struct record *is) {
   struct timespec times[2] = {{is->number, is->nanoseconds}, {is->number, is->nanoseconds}};
-  /* A file system may not know so early or late a time. */
+  /* The timestamp may be outside the file system's range. */
   utimensat(folder, name, times, AT_SYMLINK_NOFOLLOW);
 }
 
@@ -149,7 +149,7 @@ static void make_folder(const struct record *is) {
     }
     if (!there && mkdirat(parent, name, 0700) < 0) broken();
     made = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    /* What the layer took away and made anew shows nothing of those below. */
+    /* A directory that this layer deleted and recreated is opaque: it hides the lower layers' contents. */
     if (made >= 0 && hides) hide_below(made);
   }
   if (made < 0) broken();
@@ -193,7 +193,7 @@ static void write_file_part(const struct record *is) {
   }
 }
 
-/* `number` of the last record is the size: the end of a file may be a hole. */
+/* The last record's `number` is the file size, which is needed because a file may end in a hole. */
 static void end_file(const struct record *is) {
   struct stat info;
   if (fstat(file, &info) < 0 || (info.st_size != is->number && ftruncate(file, is->number) < 0)) broken();
@@ -219,10 +219,10 @@ static void make_hard_link(void) {
   int folder = resolve(layer, slash == NULL ? "" : value, MAKE_NOTHING, 0, 0);
   const char *name = place_of(path, MAKE_DIRECTORY);
   struct stat from, to;
-  if (folder < 0 || fstatat(folder, source, &from, AT_SYMLINK_NOFOLLOW) < 0) refuse("a link to a file that the layer does not have");
-  if (S_ISDIR(from.st_mode) || is_whiteout(&from)) refuse("a link to what is no file");
+  if (folder < 0 || fstatat(folder, source, &from, AT_SYMLINK_NOFOLLOW) < 0) refuse("hard link target is not in the layer");
+  if (S_ISDIR(from.st_mode) || is_whiteout(&from)) refuse("hard link target is not a file");
   if (fstatat(parent, name, &to, AT_SYMLINK_NOFOLLOW) == 0) {
-    /* A file that is linked to itself stays. */
+    /* A hard link from a file to itself leaves the file unchanged. */
     if (to.st_ino == from.st_ino) {
       close(folder);
       return;
@@ -240,7 +240,7 @@ static void make_pipe(const struct record *is) {
   date(parent, name, is);
 }
 
-/* Something of the layers below that this one does not show. */
+/* A whiteout hides an entry of the lower layers. */
 static void hide(void) {
   const char *name = place_of(path, MAKE_DIRECTORY);
   struct stat info;
@@ -263,15 +263,15 @@ static void hide_all(void) {
   close(found);
 }
 
-/* Path, then the name of the attribute, a NUL and what it is. */
+/* Sets an extended attribute. The record's value holds the attribute's name, a NUL and its content. */
 static void set_attribute(size_t length) {
   char by_number[32];
   const char *name = place_of(path, MAKE_NOTHING);
   size_t used = strlen(value) + 1;
   int one = openat(parent, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-  if (one < 0 || used > length) refuse("an extended attribute of what has none");
+  if (one < 0 || used > length) refuse("cannot set an extended attribute on this entry");
   snprintf(by_number, sizeof by_number, "/proc/self/fd/%d", one);
-  /* File systems may have none, and ordinary users not all of them. */
+  /* Some file systems have no extended attributes, and unprivileged users may not set all of them. */
   if (setxattr(by_number, value, value + used, length - used, 0) < 0 && errno != ENOTSUP && (owners || errno != EPERM)) broken();
   close(one);
 }
@@ -286,11 +286,11 @@ void unpack(const char *folder, int with_owners) {
   for (;;) {
     take(&is, sizeof is);
     if (is.kind == 'w') {
-      if (file < 0) refuse("no file to write to");
+      if (file < 0) refuse("data record without an open file");
       write_file_part(&is);
       continue;
     }
-    if (is.path >= sizeof path || is.value >= sizeof value) refuse("a name that is too long");
+    if (is.path >= sizeof path || is.value >= sizeof value) refuse("name is too long");
     if (is.path > 0 || is.kind != 'c') {
       take(path, is.path);
       path[is.path] = 0;
@@ -307,15 +307,15 @@ void unpack(const char *folder, int with_owners) {
     else if (is.kind == 'o') hide_all();
     else if (is.kind == 'x') set_attribute(is.value);
     else if (is.kind == 't') {
-      /* Folders get their time last: each new file in them changes it. */
+      /* Set directory timestamps last, because creating a file changes them. */
       const char *name = strcmp(path, ".") == 0 ? NULL : place_of(path, MAKE_NOTHING);
       date(name == NULL ? layer : parent, name == NULL ? "." : name, &is);
     } else if (is.kind == 'e') break;
-    else refuse("no such record");
+    else refuse("unknown record type");
   }
 }
 
-/* User attributes and rights of programs; those that overlays live by stay behind. */
+/* Copies user attributes and file capabilities, but not the attributes of overlayfs. */
 static void copy_attributes(int from, int to) {
   static char names[1 << 16];
   ssize_t length = flistxattr(from, names, sizeof names);
@@ -329,7 +329,7 @@ static void copy_attributes(int from, int to) {
 static void copy_file(int from, off_t size) {
   for (off_t left = size; left > 0;) {
     ssize_t done = copy_file_range(from, NULL, file, NULL, (size_t)left, 0);
-    /* Not every file system can. */
+    /* Not every file system supports copy_file_range. */
     if (done < 0) done = sendfile(file, from, NULL, (size_t)left);
     if (done <= 0) broken();
     left -= done;
@@ -356,7 +356,7 @@ void give(const char *from, const char *to, char **list, size_t count) {
           .nanoseconds = (uint32_t)info.st_mtim.tv_nsec,
           .number = info.st_mtim.tv_sec,
       };
-      /* Folders get their time last: each new file in them changes it. */
+      /* Set directory timestamps last, because creating a file changes them. */
       if (dates) {
         if (S_ISDIR(info.st_mode)) date(parent, name, &is);
       } else if (S_ISDIR(info.st_mode)) make_folder(&is);

@@ -9,7 +9,7 @@ import { Database } from '../../database/database.ts';
 import { standInDialect, unitsPerWrite } from '../../database/stand-in.ts';
 import type { ContainerFact, JournalEntry } from '../../observe/journal.ts';
 import type { World } from '../../world/world.ts';
-import { type Conduct, CRASHING, NEVER_READY, REVISION } from '../conduct.ts';
+import { CRASHING, NEVER_READY, type PodBehavior, REVISION } from '../pod-behavior.ts';
 import { assumedText, assumptionsFor } from './assumptions.ts';
 import { databaseEvent, writesStopped } from './events.ts';
 import { Formats } from './formats.ts';
@@ -23,7 +23,7 @@ interface SimulatedSetOptions {
   /** The known state of a set imported from a live cluster. Undefined for a new set. */
   readonly found: PolicyStatus | undefined;
   readonly world: World;
-  readonly conduct: Conduct;
+  readonly podBehavior: PodBehavior;
   /** `subject` defaults to the StatefulSet. */
   record(kind: DataEvent['kind'], why: Reason, subject?: string): void;
 }
@@ -61,7 +61,7 @@ export class SimulatedSet {
       reported.flatMap(({ format }) => format ?? []),
       found?.formats ?? [],
     );
-    const { nature, ...traits } = assumptionsFor(set, profile, reported);
+    const { failover, ...traits } = assumptionsFor(set, profile, reported);
     const dialect = standInDialect({ profile, ...traits, formatName: this.formats.nameOf });
     this.database = new Database(
       name,
@@ -71,10 +71,10 @@ export class SimulatedSet {
         versionOf: (member) => this.formats.readBy(this.#processes.get(member)?.image ?? ''),
         isKnown: (member, uid) => this.#pod(member)?.metadata.uid === uid,
         replicas: () => this.replicas,
-        tell: (what, detail) => this.#onDatabaseEvent(what, detail),
+        recordEvent: (what, detail) => this.#onDatabaseEvent(what, detail),
         judged: (database) => this.#trackWrites(database),
       },
-      nature,
+      failover,
     );
     this.#begin();
   }
@@ -133,7 +133,7 @@ export class SimulatedSet {
     } else if (fact.attempt === 0) {
       const params = { member: fact.pod, image, format: this.formats.nameOf(format) };
       this.#o.record('database', databaseEvent.FormatUnreadable(params), fact.pod);
-      this.#o.conduct.misbehave({
+      this.#o.podBehavior.misbehave({
         set: `${this.#namespace}/${this.database.set}`,
         ordinal: Number(fact.pod.split('-').at(-1)),
         of: { revision: pod.metadata.labels?.[REVISION] ?? '' },
@@ -189,7 +189,7 @@ export class SimulatedSet {
     const { database } = this;
     if (database.leader !== member || !database.runsAs(member, podUid) || database.dialect.votes) return false;
     return (
-      !database.nature.synchronous ||
+      !database.failover.synchronous ||
       [...this.#processes].some(([name, other]) => name !== member && other.node === node)
     );
   }
@@ -224,7 +224,7 @@ export class SimulatedSet {
     const { database } = this;
     const { profile, world, found } = this.#o;
     return {
-      assumed: assumedText(profile, database.dialect, database.nature),
+      assumed: assumedText(profile, database.dialect, database.failover),
       ...this.#writes.spans(originMs, world.clock.monotonic(), found === undefined),
       lostWrites: database.lost,
       lossUnknown: this.#isLossUnknown,

@@ -2,9 +2,9 @@ import { isReady } from '../../api/shared/pod-state.ts';
 import type { PodView } from '../../node/runtimes/runtime.ts';
 import { SIMULATE } from '../../node/runtimes/simulated.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import type { Temper } from '../world/temper.ts';
+import type { PodOverrides } from '../world/pod-overrides.ts';
 
-export interface ConductOptions {
+export interface PodBehaviorOptions {
   /** Time from the start request until a container is running. Default: 2 s. */
   readonly startDelayMs: number;
   /** Time from running to ready, for pods without a readiness probe. */
@@ -27,14 +27,14 @@ interface Misconduct {
  * Controls pod behavior in a what-if simulation. Startup time follows the pods' probes and the options, and the scenario can make
  * some pods fail.
  */
-export class Conduct implements Temper {
-  readonly #options: ConductOptions;
+export class PodBehavior implements PodOverrides {
+  readonly #options: PodBehaviorOptions;
   readonly #misconduct: Misconduct[] = [];
   /** For each set whose pods depend on its first pod: that pod's ordinal and readiness. */
   readonly #led = new Map<string, { readonly first: number; ready: boolean }>();
   #listeners: (() => void)[] = [];
 
-  constructor(options: ConductOptions) {
+  constructor(options: PodBehaviorOptions) {
     this.#options = options;
   }
 

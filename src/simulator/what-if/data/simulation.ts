@@ -18,14 +18,14 @@ import type { DatabaseOfPod } from '../../database/in-world.ts';
 import { UNSIMULATED_FACTS } from '../../database/stand-in.ts';
 import type { JournalEntry } from '../../observe/journal.ts';
 import type { World } from '../../world/world.ts';
-import type { Conduct } from '../conduct.ts';
+import type { PodBehavior } from '../pod-behavior.ts';
 import type { Scenario } from '../scenario.ts';
 import { POLICIES, setKey, setOfMember, setsOf } from '../sets.ts';
 import type { Stage } from '../stage.ts';
 import { type Request, requestRefused } from './events.ts';
 import { installPolicy, installProfiles } from './install.ts';
-import { SimulatedSet } from './played-set.ts';
 import type { DataEvent, DataReport } from './report.ts';
+import { SimulatedSet } from './simulated-set.ts';
 import { speaksOfData } from './steps.ts';
 
 export interface DataOptions {
@@ -56,7 +56,7 @@ export class DataSimulation {
   /** StatefulSets whose policy is simulated but whose database is not: the model supports only one leader and one StatefulSet. */
   readonly #unsimulated = new Set<string>();
   #world!: World;
-  #conduct!: Conduct;
+  #podBehavior!: PodBehavior;
   #profiles: readonly DataProfile[] = [];
   #events: DataEvent[] = [];
 
@@ -80,13 +80,13 @@ export class DataSimulation {
   };
 
   /** Installs the profiles, prepares the stage, and then installs the policies. */
-  async prepare(world: World, conduct: Conduct): Promise<void> {
+  async prepare(world: World, podBehavior: PodBehavior): Promise<void> {
     const { stage } = this.#o;
     this.#world = world;
-    this.#conduct = conduct;
+    this.#podBehavior = podBehavior;
     this.#profiles = await installProfiles(world, stage.data.profiles);
     world.journal.on((entry) => this.#on(entry));
-    await stage.prepare(world, conduct);
+    await stage.prepare(world, podBehavior);
     for (const policy of stage.data.policies) await installPolicy(world, policy, stage.data.live?.pods);
     if (stage.data.live !== undefined) await this.release();
   }
@@ -133,7 +133,10 @@ export class DataSimulation {
       { message: says, ...data }: Reason,
       subject = object.metadata.name ?? '',
     ): void => this.#record({ set: key, kind, ...data, subject, says });
-    this.sets.set(key, new SimulatedSet({ set, profile, found, world: this.#world, conduct: this.#conduct, record }));
+    this.sets.set(
+      key,
+      new SimulatedSet({ set, profile, found, world: this.#world, podBehavior: this.#podBehavior, record }),
+    );
   }
 
   #policyWritten(policy: DataPolicy, before: DataPolicy | undefined): void {
@@ -187,7 +190,7 @@ export class DataSimulation {
   /** The longest time that a policy or database may wait between two visible actions. */
   slownessMs(): number {
     const policies = this.#o.stage.data.policies.map(({ object }) => policySpec(object));
-    const elections = [...this.sets.values()].map(({ database }) => database.nature.electAfterMs);
+    const elections = [...this.sets.values()].map(({ database }) => database.failover.electAfterMs);
     return Math.max(
       0,
       ...policies.map(({ soakMs, observeMs }) => soakMs + 2 * observeMs),

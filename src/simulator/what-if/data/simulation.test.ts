@@ -3,7 +3,6 @@ import { STATEFUL_SETS } from '../../../client/resources.ts';
 import type { MemberTransport } from '../../../operations/members/index.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { World } from '../../world/world.ts';
-import { Conduct } from '../conduct.ts';
 import {
   DEFAULTS,
   type Report,
@@ -15,9 +14,10 @@ import {
   whatIf,
   withMembers,
 } from '../index.ts';
+import { PodBehavior } from '../pod-behavior.ts';
 import { printHtml } from '../print/index.ts';
 import { set } from '../testing.ts';
-import { DataSimulation } from './play.ts';
+import { DataSimulation } from './simulation.ts';
 
 const ours = (kind: string, name: string, spec: object): KubeObject => ({
   apiVersion: 'perdure.dev/v1alpha1',
@@ -51,9 +51,10 @@ const stageOf = (...objects: KubeObject[]): Stage =>
     objects.map((object) => ({ source: 'test.yaml', object })),
     { count: 3, zones: ['a', 'b', 'c'] },
   );
-const play = (stage: Stage, words: string, withoutPolicies = false): Promise<Report> =>
+const simulate = (stage: Stage, words: string, withoutPolicies = false): Promise<Report> =>
   whatIf({ ...DEFAULTS, limitMs: 240_000, stage, scenario: scenarioOfWords(words)!, withoutPolicies });
-const both = async (stage: Stage, words: string) => [await play(stage, words), await play(stage, words, true)] as const;
+const both = async (stage: Stage, words: string) =>
+  [await simulate(stage, words), await simulate(stage, words, true)] as const;
 const eventsOf = ({ steps }: Report, kind: string) =>
   steps.flatMap(({ events = [] }) => events.filter((event) => event.kind === kind));
 const reasonsOf = (report: Report, kind: string): string[] => eventsOf(report, kind).map(({ reason }) => reason);
@@ -107,8 +108,8 @@ describe('with and without a policy', () => {
 
 it('refuses to evict the only copy until the user overrides it', async () => {
   const stage = stageOf(db('patroni:1'), policy);
-  const node = (await play(stage, 'start')).members[0]!.intervals.at(-1)!.node;
-  const report = await play(
+  const node = (await simulate(stage, 'start')).members[0]!.intervals.at(-1)!.node;
+  const report = await simulate(
     stage,
     `lag db-1,db-2 then drain ${node} timeout=20s then let-go db-0 then delete-pod db-0`,
   );
@@ -120,9 +121,9 @@ it('refuses to evict the only copy until the user overrides it', async () => {
 });
 
 it('loses no acknowledged write with a leader where writes wait for others', async () => {
-  const node = (await play(stageOf(db('etcd:3')), 'database')).members[0]!.intervals.at(-1)!.node;
-  const voters = await play(stageOf(db('etcd:3')), `lag db-1,db-2 then partition ${node} then catch-up db-1,db-2`);
-  const waiting = await play(
+  const node = (await simulate(stageOf(db('etcd:3')), 'database')).members[0]!.intervals.at(-1)!.node;
+  const voters = await simulate(stageOf(db('etcd:3')), `lag db-1,db-2 then partition ${node} then catch-up db-1,db-2`);
+  const waiting = await simulate(
     stageOf(db('own:1'), own),
     'database replication=sync failover=1s then lag db-1,db-2 then delete-pod db-0',
   );
@@ -135,19 +136,19 @@ it('loses no acknowledged write with a leader where writes wait for others', asy
 });
 
 it('retries a deletion while the leader switches over', async () => {
-  const report = await play(stageOf(db('own:1'), own, policy), 'delete-pod db-0');
+  const report = await simulate(stageOf(db('own:1'), own, policy), 'delete-pod db-0');
   expect(reasonsOf(report, 'refused')).toEqual(['SwitchoverPending']);
   expect(report).toMatchObject({ outcome: 'as wanted', data: [{ lostWrites: 0 }] });
 });
 
 it('loses all when a leader without a volume comes back empty', async () => {
-  const { data } = await play(stageOf(set('db')), 'database then delete-pod db-0');
+  const { data } = await simulate(stageOf(set('db')), 'database then delete-pod db-0');
   const { fromMs, toMs } = data![0]!.leaders[0]!;
   expect(data![0]!.lostWrites).toBeCloseTo((toMs - fromMs) / 10, -1);
 });
 
 it('reports no database unless the scenario or a policy needs one', async () => {
-  expect(JSON.stringify(await play(stageOf(db('etcd:3')), 'start'))).not.toMatch(/"(data|events|unwritable)":/);
+  expect(JSON.stringify(await simulate(stageOf(db('etcd:3')), 'start'))).not.toMatch(/"(data|events|unwritable)":/);
 });
 
 it.each([
@@ -157,7 +158,7 @@ it.each([
   ['leader db-1', [db('cassandra:5')], 'Cassandra has no single leader'],
   ['start', [db('etcd:3'), ours('DataPolicy', 'db', { observeSeconds: 0 })], 'test.yaml: DataPolicy db was rejected'],
 ])('refuses %s', async (words, objects, says) => {
-  await expect(play(stageOf(...objects), words)).rejects.toThrow(says);
+  await expect(simulate(stageOf(...objects), words)).rejects.toThrow(says);
 });
 
 it('begins a live cluster with the leader that its members name, else its policy', async () => {
@@ -165,7 +166,7 @@ it('begins a live cluster with the leader that its members name, else its policy
   const stage = stageOf(db('own:1'), own, ours('DataPolicy', 'db', { labelRoles: true }));
   const data = new DataSimulation({ stage, scenario });
   const options = { seed: 1, nodes: stage.nodes, controllerManagers: 1, everyKind: true, members: data.databaseOf };
-  const world = await World.start(options, (unstarted) => data.prepare(unstarted, new Conduct(DEFAULTS)));
+  const world = await World.start(options, (unstarted) => data.prepare(unstarted, new PodBehavior(DEFAULTS)));
   const { clock } = world;
   await clock.settle(stage.bringUp!(world));
   await clock.run(clock.now() + 60_000, () => false);
@@ -189,13 +190,13 @@ it('begins a live cluster with the leader that its members name, else its policy
   expect([kept.outcome, ...leaders(kept)]).toEqual(['as wanted', 'db-2', 'db-0', 'db-2']);
   expect(plain.data).toMatchObject([{ outages: [{ reason: 'LeaderDown', params: { leader: 'db-2' } }] }]);
 
-  expect(leaders(await play(await found(silent, shrinking), 'wait 1m'))).toEqual(['db-2', 'db-0']);
+  expect(leaders(await simulate(await found(silent, shrinking), 'wait 1m'))).toEqual(['db-2', 'db-0']);
 
   const answering = await found(
     async ({ metadata: { name } }) =>
       `role=${name === 'db-1' ? 'leader' : 'follower'}\nterm=7\nreceived=${name === 'db-0' ? 5 : 9}`,
   );
-  const behind = await play(answering, 'roll own:2');
+  const behind = await simulate(answering, 'roll own:2');
   expect(leaders(behind)).toEqual(['db-1']);
   expect(eventsOf(behind, 'held')[0]).toMatchObject({ reason: 'MemberLagging', params: { member: 'db-0' } });
 });
@@ -203,11 +204,11 @@ it('begins a live cluster with the leader that its members name, else its policy
 describe('a partitioned member', () => {
   const stage = (image: string): Stage => stageOf(db(image), policy);
   const nodeOf = async (image: string, ordinal: number) =>
-    (await play(stage(image), 'start')).members[ordinal]!.intervals.at(-1)!.node;
+    (await simulate(stage(image), 'start')).members[ordinal]!.intervals.at(-1)!.node;
 
   it('leaves the loss unknown if it led with asynchronous replication', async () => {
     const node = await nodeOf('patroni:1', 0);
-    const report = await play(stage('patroni:1'), `partition ${node} then restore-node ${node}`);
+    const report = await simulate(stage('patroni:1'), `partition ${node} then restore-node ${node}`);
     expect(eventsOf(report, 'at-risk')).toMatchObject([{ reason: 'SecondLeader', params: { isolated: 'db-0' } }]);
     expect(report).toMatchObject({ outcome: 'loss unknown', data: [{ lostWrites: 0, lossUnknown: true }] });
   });
@@ -219,7 +220,7 @@ describe('a partitioned member', () => {
     ['needs a quorum', 'etcd:3', 0, 'database'],
   ] as const)('loses nothing if it %s', async ([, image, ordinal, first]) => {
     const node = await nodeOf(image, ordinal);
-    const report = await play(stage(image), `${first} then partition ${node} then restore-node ${node}`);
+    const report = await simulate(stage(image), `${first} then partition ${node} then restore-node ${node}`);
     expect(report).toMatchObject({ outcome: 'as wanted', data: [{ lostWrites: 0, lossUnknown: false }] });
   });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { L2 } from './l2-mended.ts';
+import { L2 } from './l2-recovered.ts';
 import { CheckerBench, pod, revisionOf, WEB, webPod, webSet } from './testing.ts';
 
 const BAD = { 'simulate.perdure.dev/never-ready': 'true' };
@@ -9,7 +9,7 @@ const template = (annotations: object) => ({
 });
 
 /** A set of one whose template was bad and is good again; its member is as given. */
-function mended(annotations: object, revision: string, optIns: object = {}): readonly string[] {
+function recovered(annotations: object, revision: string, optIns: object = {}): readonly string[] {
   const b = new CheckerBench(L2);
   const meta = { annotations: optIns };
   b.put(WEB, webSet({ replicas: 1, template: template(BAD) }, meta));
@@ -26,17 +26,17 @@ function mended(annotations: object, revision: string, optIns: object = {}): rea
 }
 
 test('a set that has recovered is right', () => {
-  expect(mended({}, 'web-b')).toEqual([]);
+  expect(recovered({}, 'web-b')).toEqual([]);
 });
 
 test('one that keeps a member of the bad template fires', () => {
-  expect(mended(BAD, 'web-a')[0]).toContain('should have recovered with the help of a user, and web-0 is at web-a');
-  expect(mended(BAD, 'web-b')[0]).toContain('web-0 is still of a bad template');
+  expect(recovered(BAD, 'web-a')[0]).toContain('should have recovered after user intervention, and web-0 is at web-a');
+  expect(recovered(BAD, 'web-b')[0]).toContain('web-0 still uses a bad template');
 });
 
 test('one that asked to recover alone and has not fires', () => {
   const optIns = { 'perdure.dev/stuck-rollout': 'replace-never-ready' };
-  expect(mended(BAD, 'web-a', optIns)[0]).toContain('should have recovered by itself');
+  expect(recovered(BAD, 'web-a', optIns)[0]).toContain('should have recovered by itself');
 });
 
 test('a set whose template was never bad is not asked', () => {

@@ -25,10 +25,10 @@ export const L2: CheckerDefinition = {
         for (const set of livingSets(context)) {
           if (!repaired.has(set.metadata.uid ?? '') || isBad(set)) continue;
           context.evaluated();
-          const how = annotationOf(set, OPT_IN_STUCK) === undefined ? 'with the help of a user' : 'by itself';
+          const how = annotationOf(set, OPT_IN_STUCK) === undefined ? 'after user intervention' : 'by itself';
           const found = shortcomings(context, set);
           for (const pod of membersOf(context, set)) {
-            if (hasFailureAnnotation(pod)) found.push(`${pod.metadata.name} is still of a bad template`);
+            if (hasFailureAnnotation(pod)) found.push(`${pod.metadata.name} still uses a bad template`);
           }
           if (found.length > 0) {
             context.violated(`${described(set)} should have recovered ${how}, and ${found.join('; ')}`);

@@ -1,5 +1,5 @@
 /** The database's built-in failover behavior, which profiles do not describe. */
-export interface Nature {
+export interface FailoverBehavior {
   /** Interval between health checks, at which lagging members catch up and a missing leader is replaced. */
   readonly lookMs: number;
   /** How long the leader must be missing before an up-to-date member takes over. Infinity disables failover. */
@@ -19,7 +19,7 @@ export interface Nature {
 }
 
 /** The behavior of databases in seeded runs. They eventually recover from any fault. */
-export const RESILIENT: Nature = {
+export const RESILIENT: FailoverBehavior = {
   lookMs: 2_000,
   electAfterMs: 6_000,
   giveUpAfterMs: 90_000,

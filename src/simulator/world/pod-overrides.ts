@@ -1,23 +1,23 @@
 import type { PodView, Runtime } from '../../node/runtimes/runtime.ts';
 
 /** Supplies behavior annotations (`simulate.perdure.dev/…`) in addition to a pod's own. */
-export interface Temper {
+export interface PodOverrides {
   annotations(pod: PodView): Readonly<Record<string, string>>;
   /** Calls the listener when the annotations for running pods may have changed. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;
 }
 
-export const NO_TEMPER: Temper = { annotations: () => ({}), onChange: () => () => {} };
+export const NO_POD_OVERRIDES: PodOverrides = { annotations: () => ({}), onChange: () => () => {} };
 
-/** Wraps a runtime so that its pods also get the annotations from `temper`. */
-export function tempered(runtime: Runtime, temper: Temper): Runtime {
-  if (temper === NO_TEMPER) return runtime;
+/** Wraps a runtime so that its pods also get the annotations from `podOverrides`. */
+export function withPodOverrides(runtime: Runtime, podOverrides: PodOverrides): Runtime {
+  if (podOverrides === NO_POD_OVERRIDES) return runtime;
   const pods = new Map<string, PodView>();
   const annotated = (pod: PodView): PodView => ({
     ...pod,
-    metadata: { ...pod.metadata, annotations: { ...pod.metadata.annotations, ...temper.annotations(pod) } },
+    metadata: { ...pod.metadata, annotations: { ...pod.metadata.annotations, ...podOverrides.annotations(pod) } },
   });
-  temper.onChange(() => {
+  podOverrides.onChange(() => {
     for (const pod of pods.values()) runtime.podChanged?.(annotated(pod));
   });
   const methods: Partial<Runtime> = {
