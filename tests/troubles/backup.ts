@@ -16,7 +16,7 @@ export async function takeBackup(stage: Stage): Promise<Outcome> {
     if (saved.killed) throw new Error('the backup neither finished nor failed');
     if (saved instanceof Error)
       return { stopped: [], held: `${saved.stdout}${saved.stderr}`.replace(/\s+/g, ' ').slice(-160) };
-    const paths = (await readdir(store, { recursive: true })).filter((path) => path.endsWith('/data'));
+    const paths = (await readdir(store, { recursive: true })).filter((path) => /\/data(\.|$)/.test(path));
     const files = await Promise.all(paths.map((path) => readFile(join(store, path))));
     // Each search reads the whole backup, so only the oldest and the newest writes are looked for.
     const sample = [...expected.slice(0, 5), ...expected.slice(-15)];

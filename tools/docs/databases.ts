@@ -37,7 +37,11 @@ function rowOf(profile: DataProfile, trials: readonly RecordedTrial[]): readonly
     manual === undefined ? code(name) : `[${code(name)}](../databases/${manual}.md)`,
     images.map(code).join(', '),
     versions.sort((a, b) => a.localeCompare(b, 'en', { numeric: true })).join(', ') || 'none',
-    ...FEATURES.map(([, key, has]) => (!has(profile) ? 'no' : tested.includes(key) ? 'yes' : 'not tested')),
+    ...FEATURES.map(([, key, has]) => {
+      if (!tested.includes(key)) return has(profile) ? 'not tested' : 'no';
+      const partial = key === 'backup' && profile.clusterBackup?.partial;
+      return partial ? `${partial.has}; ${partial.lacks} while stopped` : 'yes';
+    }),
   ];
 }
 

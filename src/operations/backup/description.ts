@@ -31,8 +31,8 @@ type DataFile = Omit<StoredFile, 'source'>;
 
 export const dataOf = ({ status: { bytes, sha256 } }: Backup): DataFile => ({ file: 'data', bytes, sha256 });
 
-/** The name in the store of a file that a backup driver saves. */
-export const driverFile = (name: string): string => `data.${name}`;
+/** The name in the store of a file that a backup driver saves. Retention must not mistake a user's `data.sql` for one. */
+export const driverFile = (name: string): string => `data.file.${name}`;
 
 /** The files with data that Perdure wrote itself. */
 export const dataFilesOf = (backup: Backup): readonly DataFile[] => [

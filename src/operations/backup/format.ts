@@ -1,3 +1,4 @@
+import type { PartialScope } from '../databases/cluster-backup.ts';
 import type { LogSpan } from './log.ts';
 import type { Measured } from './transfer/receipt.ts';
 
@@ -71,6 +72,8 @@ export interface BackupStatus extends Measured {
   readonly files?: readonly StoredFile[];
   /** A backup driver's statement of what is consistent with what. */
   readonly guarantee?: string;
+  /** Set if the backup, or a part of it, leaves out a database's main data. */
+  readonly partial?: PartialScope;
   readonly volumes?: readonly SavedVolume[];
   /** The database's files, where restic copied them from its volumes. `data` then has only what makes them consistent. */
   readonly databaseFiles?: ResticSnapshot & { readonly volumes: readonly string[] };
@@ -214,6 +217,8 @@ export function withoutObjects(backup: Backup): Backup {
 
 /** Describes what a backup covers. Says "all data" only if the inventory proves it. */
 export function scopeOf({ spec, status }: Backup): string {
+  const { partial, parts } = status;
+  if (partial !== undefined) return `${parts ? "the workloads' data" : partial.has} (no ${partial.lacks})`;
   if (status.inventory?.complete) return 'all data';
   if (spec.method !== undefined) return spec.method === 'volumes' ? 'volume contents' : "the workloads' data";
   return status.volumes?.length ? 'database and volume contents' : 'database contents';

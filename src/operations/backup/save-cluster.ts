@@ -95,6 +95,7 @@ export async function saveCluster(context: Context, cluster: Cluster, order: Sav
     const { volumes, copied } = await copyOtherClaims(context, { set, profile, container, survey }, order, into);
     const backup = describe(name, cluster, {
       ...{ holdsUntil, endedAt: endOf(context), position: null, ...index, files, guarantee: saved.guarantee },
+      ...(commands.partial && { partial: commands.partial }),
       contents: recordedContents(context, saved, survey),
       ...(volumes.length > 0 && { volumes }),
       inventory: { ...inventoryOf({ set, pod, container, survey, copied, manifests, ...read }), claimSizes, claimUids },

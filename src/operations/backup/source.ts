@@ -11,6 +11,7 @@ import { PROFILE_ANNOTATION } from '../databases/profile.ts';
 import { type DataProfile, profileFor, profilesIn } from '../members/index.ts';
 import { readPolicyOf } from '../policy/reader.ts';
 import { readKeys } from './age/keys.ts';
+import { clusterAccess } from './cluster-access.ts';
 import { chooseCompression } from './compression.ts';
 import { type Backup, type BackupStatus, type Compression, FORMAT_VERSION, LATEST_FORMAT } from './format.ts';
 import { findLeader, type Leader } from './leader.ts';
@@ -106,6 +107,8 @@ export async function openSource(
   const leader = await findLeader(context, set, profile, LEADER_ATTEMPTS, history);
   if (leader.warning !== undefined) context.warn(leader.warning);
   const commands = (physical && profile.physicalBackup) || profile.backup;
+  const doubt = await commands.confirmLeader?.(await clusterAccess(context, set, profile).session(), leader.facts.name);
+  if (doubt !== undefined) context.warn(doubt);
   return { set, profile, commands, leader, member: memberOf(context, set, profile, leader.facts.name) };
 }
 

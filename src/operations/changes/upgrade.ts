@@ -158,13 +158,14 @@ async function plan(run: Run, view: View, options: UpgradeOptions, earlier: Chan
     rules !== undefined &&
     (isNewSeries ? rules.defersFormat === true && finalizing.steps.length === 0 : !rules.isOneWay?.(from.version));
   const back = isReversible ? from : undefined;
+  const isPartial = snapshot.profile?.clusterBackup?.partial !== undefined;
   if (begun !== undefined) return { ...rolling, back };
   const isPrepared = isNewSeries && FINALIZERS[snapshot.profile!.name]?.isPrerequisite;
   const work = inSequence(
     planSafeguards(view, options, { series, upgraded: (set) => withImage(set, present, image) }),
     isPrepared ? planFinalizing(view, seriesOf(from.version, rules!)!, rules!) : NO_WORK,
     rolling,
-    { steps: [], risks: [wayBackRisk(isReversible, options.store !== false, rules)] },
+    { steps: [], risks: [wayBackRisk(isReversible, options.store !== false && !isPartial, rules)] },
     upkeep,
   );
   return { ...work, back };
@@ -191,7 +192,7 @@ function wayBackFrom(
 
 /** Checks the version path, backs up, rehearses on a restored copy, and then upgrades. @throws OperationError */
 export async function upgrade(options: UpgradeOptions, context: OperationContext): Promise<UpgradeResult> {
-  let planned: { readonly run: Run; readonly work: Upgrade } | undefined;
+  let planned: { readonly run: Run; readonly work: Upgrade; readonly view: View } | undefined;
   const result = await runChange(context, options, {
     operation: 'upgrade',
     command: commandLine(`upgrade sts/${options.name}`, options, {
@@ -201,11 +202,12 @@ export async function upgrade(options: UpgradeOptions, context: OperationContext
     }),
     mayUndo: true,
     async plan(run, view, earlier) {
-      planned = { run, work: await plan(run, view, options, earlier) };
+      planned = { run, view, work: await plan(run, view, options, earlier) };
       return planned.work;
     },
   });
   const { backup } = planned?.run.journal.state ?? {};
-  const wayBack = result.done ? wayBackFrom(result, planned?.work.back, backup, options.keyFile) : undefined;
+  const whole = planned?.view.snapshot.profile?.clusterBackup?.partial ? undefined : backup;
+  const wayBack = result.done ? wayBackFrom(result, planned?.work.back, whole, options.keyFile) : undefined;
   return { ...result, ...(backup && { backup }), ...(wayBack && { wayBack }) };
 }

@@ -1,3 +1,5 @@
+import type { Session } from './driver.ts';
+
 /** Runs in the database's container. An argument that is a name in braces is replaced by its value, which may be empty. */
 export type Command = readonly string[];
 
@@ -22,6 +24,11 @@ export interface FileBackup {
 export interface BackupProfile {
   /** Prints where the running database keeps its data, and what `save` leaves out. */
   readonly survey?: Command;
+  /**
+   * Built-in profiles only: asks whatever elects the leader from outside the database. Rejects if that names another member, and
+   * returns a warning if it confirms none.
+   */
+  readonly confirmLeader?: (session: Session, leader: string) => Promise<string | undefined>;
   /** Prints the data. */
   readonly save: Command;
   /** Replaces `save` if a data mover can reach the backup store. */
@@ -66,6 +73,8 @@ export interface BackupProfile {
   readonly rewrite?: readonly { readonly match: string; readonly to: string }[];
   /** If one of these patterns matches a restored set's settings, the set would connect to its source. */
   readonly shares?: readonly { readonly match: string; readonly says: string }[];
+  /** Built-in profiles only: whether members find their peers by this line of a script, file or variable (`NAME=VALUE`). */
+  readonly namesPeers?: (line: string) => boolean;
   /** The variable that names the namespace in which a member looks for its peers. */
   readonly namespaceVariable?: string;
   /** ConfigMaps and Endpoints with the members' labels and one of these annotations hold the leader state. */

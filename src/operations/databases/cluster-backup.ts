@@ -94,6 +94,12 @@ export interface BackupDriver<Index = unknown> {
   count(access: RestoreAccess<Index>, checksums: boolean): Promise<readonly CountRow[]>;
 }
 
+/** Both are plural nouns, such as `definitions` and `messages`. */
+export interface PartialScope {
+  readonly has: string;
+  readonly lacks: string;
+}
+
 /** For built-in profiles only. Its backups have format 4, and every member starts in a restore or restore test. */
 export interface ClusterBackup
   extends Omit<BackupProfile, 'save' | 'load' | 'read' | 'count' | 'files' | 'loadsEveryMember'> {
@@ -101,6 +107,8 @@ export interface ClusterBackup
   readonly driver: BackupDriver;
   /** True if its files may lack what it has in memory. A restore in place then backs up the running database first. */
   readonly isInMemory?: boolean;
+  /** Set if the backup leaves out the database's main data. It is then never a way back, and is not restored in place. */
+  readonly partial?: PartialScope;
 }
 
 /** A backup by the database's own mechanism, as opposed to a copy of its claims. */

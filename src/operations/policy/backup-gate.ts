@@ -30,7 +30,7 @@ export const isRecordOf = (record: KubeObject, { metadata }: StatefulSet): boole
 /** The time of the newest verified backup of these sets, by the records in the cluster. */
 export function verifiedUntil(records: readonly KubeObject[], sets: readonly StatefulSet[]): number | undefined {
   const times = records
-    .filter(({ status }) => status.verifiedAt && status.verifiedBy && !status.testFailedAt)
+    .filter(({ status }) => status.verifiedAt && status.verifiedBy && !status.testFailedAt && !status.partial)
     .filter((record) => sets.some((set) => isRecordOf(record, set)))
     .map(({ status }) => parseTime(status.holdsUntil));
   return times.length === 0 ? undefined : Math.max(...times);

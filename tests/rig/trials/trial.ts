@@ -49,8 +49,8 @@ export interface Trial {
   readonly unsafe: {
     /** Makes a state in which a member must not stop, and returns that pod's name once the state holds. */
     readonly make: Hook<string>;
-    /** The database's own reason. */
-    readonly code: string;
+    /** The database's own reason, if it gives verdicts. */
+    readonly code?: string;
     /** The engine's reason. Default: `StopUnsafe`. */
     readonly gate?: string;
     readonly undo: Hook;
@@ -234,9 +234,9 @@ export function describeTrial(trial: Trial): void {
     });
 
     if (MODE !== 'no-policy')
-      step(`refuses an unsafe eviction with ${unsafe.code}`, ['refusal'], async () => {
+      step(`refuses an unsafe eviction with ${unsafe.code ?? unsafe.gate}`, ['refusal'], async () => {
         const causes = await t.evict(await unsafe.make(t));
-        expect(causes).toEqual(['DataPolicy', unsafe.gate ?? 'StopUnsafe', unsafe.code]);
+        expect(causes).toEqual(['DataPolicy', unsafe.gate ?? 'StopUnsafe', ...(unsafe.code ? [unsafe.code] : [])]);
         await unsafe.undo(t);
         await t.settled();
       });

@@ -193,6 +193,7 @@ async function saveApplication(context: Context, application: Application, order
       checksum: each.status.sha256,
     }));
     const unsaved = parts.flatMap(sharedFilesOf);
+    const [partial] = all.flatMap(({ status }) => status.partial ?? []);
     const backup: Backup = {
       ...{ apiVersion: 'perdure.dev/v1alpha1', kind: 'Backup', metadata: { name, namespace } },
       spec: { formatVersion: FORMAT_VERSION, statefulSet, uid, method: 'application', profile: '', member: '' },
@@ -206,6 +207,7 @@ async function saveApplication(context: Context, application: Application, order
           ...totalsOf(components),
         },
         ...(unsaved.length > 0 && { contents: { altered: listed(unsaved) } }),
+        ...(partial && { partial }),
         readBack: all.every(({ status }) => status.readBack),
         inventory: inventoryOf(application, parts, options.withSecrets ?? false),
         consistency: weakest(all.map(({ status }) => status.consistency)),

@@ -119,6 +119,11 @@ export async function checkInPlace(
     );
   const current = (await currentOf(context, target)) as unknown as KubeObject | null;
   const claims = await replacedClaims(context, target, backup);
+  const { partial } = backup.status;
+  if (partial !== undefined && (current !== null || claims.length > 0))
+    throw new OperationError(
+      `the backup has only ${partial.has}, so a restore in place would discard all ${partial.lacks}. Nothing was changed. Restore it into another namespace`,
+    );
   for (const claim of claims) checkRoom(target, backup, claim);
   await (swaps ? checkSwappable : checkOverwritable)(
     context,

@@ -12,8 +12,8 @@ const LOOPBACK = '127.0.0.1';
 /** The ranges that pods and Services have. A public address cannot be told from a version number. */
 const PRIVATE = String.raw`(?:10\.\d+|172\.(?:1[6-9]|2\d|3[01])|192\.168|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7])|127\.[1-9]\d*)\.\d+\.\d+`;
 /** Matches a private host address. Outside a URL, a prefix length or netmask marks a network, as in pg_hba.conf. */
-const HOST_ADDRESS = new RegExp(String.raw`(?<=//|@)${PRIVATE}|(?<![\w.])${PRIVATE}(?![\w.]|/\d|\s+255\.)`, 'g');
-const SERVICE_DOMAIN = /\.([a-z0-9-]+)\.svc(?:\.[a-z0-9.-]*[a-z])?(?![\w-])/g;
+export const HOST_ADDRESS = new RegExp(String.raw`(?<=//|@)${PRIVATE}|(?<![\w.])${PRIVATE}(?![\w.]|/\d|\s+255\.)`, 'g');
+export const SERVICE_DOMAIN = /\.([a-z0-9-]+)\.svc(?:\.[a-z0-9.-]*[a-z])?(?![\w-])/g;
 const LOOKS_UP = /\b(getent +a?hosts|nslookup|dig +[+"$]|wait_for_dns_lookup|peer-finder)/;
 
 interface Offline {

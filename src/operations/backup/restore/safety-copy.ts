@@ -67,8 +67,8 @@ const areOnClaims = (
     volumesOf(set, '').some((each) => each.name === volume && each.persistentVolumeClaim),
   ) ?? false;
 
-function unlessCluster(error: unknown): null {
-  if (error instanceof OtherTopology) return null;
+function unlessCluster(error: unknown): OtherTopology {
+  if (error instanceof OtherTopology) return error;
   throw error;
 }
 
@@ -78,8 +78,9 @@ async function saveRunningCluster(
 ): Promise<Pick<Replaced, 'databaseCopy' | 'filesSuffice'>> {
   const { status, address } = await saveCopy(run, (order) => saveOwnBackup(run.context, workload, order));
   const { members } = await clusterAccess(run.context, workload.set, workload.profile!).facts();
+  const isOnDisk = !workload.profile?.clusterBackup?.isInMemory;
   const persists =
-    members.every(({ persistent = true }) => persistent) && areOnClaims(workload.set, status.inventory?.locations);
+    members.every(({ persistent = isOnDisk }) => persistent) && areOnClaims(workload.set, status.inventory?.locations);
   return { databaseCopy: address, filesSuffice: persists ? 'after-shutdown' : 'never' };
 }
 
@@ -91,9 +92,11 @@ export async function saveRunningDatabase(
   const { context, target } = run;
   const workload = await workloadOf(context, set);
   if (ownBackupOf(workload.profile) === undefined || !(await isUp(context, set))) return {};
+  if (workload.profile?.clusterBackup?.partial) return {};
   try {
-    const source = workload.profile?.clusterBackup ? null : await openSource(context, workload).catch(unlessCluster);
-    if (source === null) return await saveRunningCluster(run, workload);
+    if (workload.profile?.clusterBackup) return await saveRunningCluster(run, workload);
+    const source = await openSource(context, workload).catch(unlessCluster);
+    if (source instanceof OtherTopology) return await saveRunningCluster(run, { ...workload, profile: source.profile });
     const { status, address: databaseCopy } = await saveCopy(run, (order) => saveDatabase(context, source, order));
     const { persistent = true } = source.leader.facts;
     if (!persistent || !areOnClaims(set, status.inventory?.locations))

@@ -25,6 +25,7 @@ import { setsIn } from '../swap/volume-set.ts';
 import { isWorkload } from '../workload.ts';
 import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
 import { databaseOnly, isolationPolicies, needsApi, unshared, withoutBystanders } from './isolation.ts';
+import { sharedPeers } from './peers.ts';
 import { renamed } from './rename.ts';
 import { inClass, resized, type Sizes, sizeFor, withLayout } from './reshape.ts';
 import { loadedMembers, type Storage, storageOf } from './storage.ts';
@@ -204,7 +205,8 @@ export async function targetOf(
   const found = objects.find(isWorkload)!;
   const placed = { ...found, metadata: { ...found.metadata, namespace } } as unknown as StatefulSet;
   const whole = test ? confined(context, placed, commands && profile, choices) : placed;
-  const isMoved = namespace !== metadata.namespace || found.metadata.name !== spec.statefulSet;
+  const isRenamed = found.metadata.name !== spec.statefulSet;
+  const isMoved = namespace !== metadata.namespace || isRenamed;
   const hasPeers =
     commands === undefined && isMoved && (status.volumes?.length ?? 0) > 0 && storesPeers(whole, profile);
   const peerAddresses = "its files may have the addresses of the source's members";
@@ -217,7 +219,9 @@ export async function targetOf(
         : undefined;
   if (choices.start === false && (!test || commands !== undefined))
     throw new OperationError('--no-start applies only to a test of a backup of volumes');
-  const shares = staysStopped === undefined ? [...signs, ...(hasPeers ? [peerAddresses] : [])] : [];
+  // A test cannot reach such addresses.
+  const strays = test ? [] : sharedPeers(objects, commands?.namesPeers, { ...move, isRenamed });
+  const shares = staysStopped === undefined ? [...signs, ...strays, ...(hasPeers ? [peerAddresses] : [])] : [];
   if (shares.length > 0 && !sourceIsGone)
     throw new OperationError(
       `a copy of ${metadata.namespace}/${spec.statefulSet} could join or disturb it: ${shares.join('; ')}. Nothing was changed. If the source and its state are gone or unreachable, pass --source-is-gone`,

@@ -8,7 +8,7 @@ export type Listing = ReadonlyMap<string, readonly string[]>;
 
 /** Whether Perdure wrote this file of a backup. `.tmp` files and `writer.json` are left behind by a process that was killed. */
 export const isOwnFile = (file: string): boolean =>
-  /^((data|manifests\.yaml|volume\.[a-z0-9.-]+\.tar)(\.age)?|snapshot\.[a-z0-9.-]+|(backup\.yaml|accepted)(\.tmp)?|writer\.json)$/.test(
+  /^((data|data\.file\.[A-Za-z0-9.-]+|manifests\.yaml|volume\.[a-z0-9.-]+\.tar)(\.age)?|snapshot\.[a-z0-9.-]+|(backup\.yaml|accepted)(\.tmp)?|writer\.json)$/.test(
     file,
   );
 

@@ -113,7 +113,13 @@ export function planSafeguards(
       await journal.save({ backup: path });
     },
   };
-  if (options.rehearsal === false)
+  const partial = profile?.clusterBackup?.partial;
+  if (partial !== undefined)
+    return {
+      steps: [save],
+      risks: [`the backup has only ${partial.has} and no ${partial.lacks}, and there is no rehearsal`],
+    };
+  if (options.rehearsal === false || profile?.clusterBackup !== undefined)
     return { steps: [save], risks: ['there is no rehearsal, and the backup is not tested'] };
   if (profile?.backup === undefined && storesPeers(typed(set), profile))
     return {

@@ -1,0 +1,23 @@
+import { expect, it } from 'vitest';
+import { sharedPeers } from './peers.ts';
+
+const isShared = (text: string, move = {}) =>
+  sharedPeers([{ kind: 'ConfigMap', metadata: { name: 'c' }, data: { text } }], (line) => line.includes('sentinel'), {
+    ...{ from: 'shop', to: 'copy', isRenamed: false, ...move },
+  }).length > 0;
+
+it.each([
+  ['redis-cli -h sentinel.shop.svc.cluster.local', true],
+  ['redis-cli -h sentinel.shop -p 26379', true],
+  ['HOST=watch.shop\nredis-cli -h $HOST sentinel masters', true],
+  ['redis-cli -h sentinel.shared.svc', true],
+  ['sentinel monitor main 10.0.0.7 6379 2', true],
+  ['sentinel monitor main db-0.db.copy.svc 6379 2\nlogs.shared.svc', false],
+  ['sentinel monitor main 127.0.0.1 6379 2', false],
+  ['curl https://kubernetes.default.svc/sentinel', false],
+  ['# sentinel\nlogs.shop.svc', false],
+])('%j leads to the source from another namespace: %s', (text, expected) => expect(isShared(text)).toBe(expected));
+
+it("refuses only a renamed copy in the source's namespace", () => {
+  expect([true, false].map((isRenamed) => isShared('sentinel', { to: 'shop', isRenamed }))).toEqual([true, false]);
+});

@@ -1,0 +1,40 @@
+// Whether a copy would look for its peers where the source's members are.
+import type { KubeObject } from '../../../schema/object.ts';
+import { withTexts } from '../apart.ts';
+import { HOST_ADDRESS, SERVICE_DOMAIN } from './offline.ts';
+
+interface Move {
+  readonly from: string;
+  readonly to: string;
+  readonly isRenamed: boolean;
+}
+
+function settingsOf(objects: readonly KubeObject[]) {
+  const settings: { readonly line: string; readonly where: string }[] = [];
+  const collect = (text: string, key: string, where: string): string => {
+    for (const line of text.split('\n').filter((each) => !/^\s*#/.test(each)))
+      settings.push({ line: `${key}=${line.replaceAll('kubernetes.default', '')}`, where });
+    return text;
+  };
+  for (const object of objects) withTexts(object, collect);
+  return settings;
+}
+
+/** Why these objects, whose own Services' addresses have been rewritten, could still lead to the source's peers. */
+export function sharedPeers(
+  objects: readonly KubeObject[],
+  namesPeers: ((line: string) => boolean) | undefined,
+  { from, to, isRenamed }: Move,
+): readonly string[] {
+  if (namesPeers === undefined) return [];
+  const settings = settingsOf(objects);
+  const first = settings.find(({ line }) => namesPeers(line));
+  if (first === undefined) return [];
+  if (from === to)
+    return isRenamed ? [`its members find their peers by name (${first.where}), so it needs another namespace`] : [];
+  const inSource = new RegExp(String.raw`\w\.${from}(?=\.svc\b|[: ]\d|["']?$| -p )`);
+  const isOutside = (line: string): boolean =>
+    line.search(HOST_ADDRESS) >= 0 || [...line.matchAll(SERVICE_DOMAIN)].some(([, namespace]) => namespace !== to);
+  const stray = settings.filter(({ line }) => inSource.test(line) || (namesPeers(line) && isOutside(line)));
+  return [...new Set(stray.map(({ where }) => `an address outside namespace ${to} may be that of a peer (${where})`))];
+}
