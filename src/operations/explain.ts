@@ -1,4 +1,12 @@
-import { contextOf, failedTo, type OperationContext, OperationError, unlessCancelled } from './base/context.ts';
+import { findJournal } from './backup/journal.ts';
+import {
+  type Context,
+  contextOf,
+  failedTo,
+  type OperationContext,
+  OperationError,
+  unlessCancelled,
+} from './base/context.ts';
 import { setFacts } from './base/facts/set-facts.ts';
 import { listOf } from './base/subject.ts';
 import { listed, namesOf } from './base/text.ts';
@@ -29,11 +37,30 @@ export async function explain(options: ExplainOptions, given: OperationContext):
   // A member that is being recreated in a loop may not exist at this moment.
   const owner = ownerOfAbsentPod(subject, objects);
   if (owner !== undefined) return explain({ subject: `sts/${owner}`, namespace: subject.namespace }, given);
+  if (
+    subject.kind === 'StatefulSet' &&
+    !namesOf(objects.statefulSets).includes(subject.name) &&
+    !objects.unseen.statefulSets
+  )
+    await checkNotReplaced(context, subject);
   const observed = await withReports(objects, setsAbout(subject, new World(objects, clock.now())), context);
   return forUser(
     () => explainWithChecks(subject, observed, clock.now()),
     () => hint(subject, observed),
   );
+}
+
+/** @throws OperationError if the StatefulSet is missing because a change or restore has not finished */
+async function checkNotReplaced(context: Context, { namespace, name: workload }: Subject): Promise<void> {
+  for (const operation of ['change', 'restore'] as const) {
+    const key = { operation, namespace, workload };
+    const journal = await findJournal<{ command?: string; startedAt: string }>(context, key).catch(() => null);
+    if (journal === null) continue;
+    const { command = 'perdure restore', startedAt } = journal.state;
+    throw new OperationError(
+      `there is no StatefulSet ${workload} in namespace ${namespace}, because "${command}" began at ${startedAt} and has not finished. Wait for it, or run it again.`,
+    );
+  }
 }
 
 /** The StatefulSet that should have a pod with the subject's name, if that pod does not exist. */

@@ -7,6 +7,7 @@ import { runChange } from '../../src/operations/changes/run.ts';
 import { cutOver } from '../../src/operations/changes/upgrade/postgresql/cut-over.ts';
 import { withImage } from '../../src/operations/changes/upgrade/template.ts';
 import {
+  explain,
   listKeptVolumes,
   listVolumes,
   move,
@@ -369,6 +370,20 @@ describe('move', () => {
     expect((await uids(PODS)).slice(0, -1)).toEqual(before.slice(0, -1));
   });
 
+  it('fails if the last member stops being Ready while it is watched', async () => {
+    await install({ replicas: 1 });
+    let isWatched = false;
+    const unready = intercepted(async (call, verb, args) => {
+      const answer = structuredClone(await call());
+      if (isWatched && verb === 'get' && args[1] === 'db-0') answer.status.conditions = [];
+      return answer;
+    });
+    const onProgress = ({ reason }) => (isWatched ||= /stay up/.test(reason));
+    await expect(
+      run(move, { storageClass: 'fast', timeoutMs: 120_000 }, (context) => ({ ...unready(context), onProgress })),
+    ).rejects.toThrow('db-0 is Ready');
+  });
+
   it('keeps a retained volume retained, and names the claims that it leaves behind', async () => {
     await install({ replicas: 3, persistentVolumeClaimRetentionPolicy: {} });
     await cluster.client.patch(here(STATEFUL_SETS), 'db', 'merge', { spec: { replicas: 2 } });
@@ -412,9 +427,7 @@ describe('move', () => {
     await install({
       pod: { affinity: { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: apart } } },
     });
-    await expect(run(move, { node: (await get(PODS, 'db-1')).spec.nodeName, member: '0' })).rejects.toThrow(
-      'anti-affinity',
-    );
+    await expectRefused(move, { node: (await get(PODS, 'db-1')).spec.nodeName, member: '0' }, 'anti-affinity');
     await expect(run(move, { node: await freeNode(), member: '0', storageClass: 'network' })).rejects.toThrow(
       'not tied to node',
     );
@@ -510,6 +523,19 @@ describe('move', () => {
 });
 
 describe('recreate', () => {
+  it('is named by why while the StatefulSet is missing', async () => {
+    await install();
+    let said = '';
+    const ask = ahead(
+      (verb, [{ resource }]) => resource === 'statefulsets' && verb === 'create',
+      async (client) => {
+        said = await explain({ subject: 'sts/db', namespace }, { client }).catch(({ message }) => message);
+      },
+    );
+    await run(resize, { to: '3Gi' }, ask);
+    expect(said).toMatch(/"perdure resize .*has not finished/);
+  });
+
   it.each([
     [{ mounts: { storage: '/data' } }, 'no longer find their files at /data'],
     [{ mounts: { data: '/data', wal: '/data/wal' } }, 'no longer find their files at /data/wal'],

@@ -29,6 +29,7 @@ import {
   confines,
   type Destination,
   isGiven,
+  isKeptApart,
   nodesWithin,
   placeText,
   selectorOf,
@@ -99,12 +100,9 @@ async function plan(run: Run, view: View, options: MoveOptions): Promise<Work> {
   const relocations = all.filter(({ claims }) => claims.length > 0);
   const pods = isGiven(options) ? await podsIn(run.context, namespace) : [];
   for (const { member: name, to } of relocations) {
-    const key = spreadAgainst(
-      facts.set,
-      to,
-      pods.filter((pod) => nameOf(pod) !== name && !isDone(pod)),
-      nodes,
-    );
+    const others = pods.filter((pod) => nameOf(pod) !== name && !isDone(pod));
+    if (isKeptApart(facts.set, to, others, nodes)) refuse(`its pod anti-affinity keeps ${name} from ${placeText(to)}`);
+    const key = spreadAgainst(facts.set, to, others, nodes);
     if (key !== undefined) refuse(`its topology spread constraint on ${key} keeps ${name} from ${placeText(to)}`);
   }
   const where = [storageClass && `class ${storageClass}`, placeText(options)].filter(Boolean).join(' on ');

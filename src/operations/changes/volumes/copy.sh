@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Runs in a mover pod, and copies a volume in passes. Arguments: what to do, the volume's directory, and what that action needs.
-# patch_pl and link_pl hold those Perl scripts.
+# patch_pl, link_pl and clear_xattrs_pl hold those Perl scripts.
 set -e
 tar --version 2>/dev/null | grep -q 'GNU tar' || { echo "the mover's image has no GNU tar" >&2; exit 1; }
 export LC_ALL=C
@@ -42,7 +42,11 @@ scan() {
 
 pack() { with_xattrs -cf - --format=pax --sparse --no-recursion --null --files-from="$work.send"; }
 
+has_perl() { perl -MConfig -MFcntl -e 1 2>/dev/null; }
+
 unpack() {
+  # tar only adds attributes to a directory that exists, and every directory is about to be sent again.
+  if has_perl; then entries -type d ! -name . -print0 | perl -e "$clear_xattrs_pl" || return; fi
   # Only root can set owners, and the mode of the mount point.
   if [ "$(id -u)" = 0 ]; then set -- --same-owner; else set -- --no-same-owner --strip-components=1; fi
   with_xattrs -xpf - --delay-directory-restore --warning=no-timestamp "$@" && sync -f .
@@ -50,7 +54,7 @@ unpack() {
 
 # Takes the files that can be updated in place off the list for tar.
 patch_files() {
-  perl -MConfig -MFcntl -e 1 2>/dev/null || return 0
+  has_perl || return 0
   perl -e "$patch_pl" "$1" <"$work.send" >"$work.rest" && mv "$work.rest" "$work.send"
 }
 

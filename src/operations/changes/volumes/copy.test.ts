@@ -103,6 +103,16 @@ describe.each(['one pod', 'two pods', 'two connected pods'])('a copy in %s', (la
     await expect(finishCopy(context, copyWith({ ...real, text: damaging }), false)).rejects.toThrow(/damaged/);
   });
 
+  it('drops an attribute that was removed from a directory', async () => {
+    const python = (code) => sh(`python3 -c "import os; ${code}"`);
+    const copy = copyWith();
+    python("os.setxattr('old/a', 'user.gone', b'1'); os.setxattr('old/a', 'user.kept', b'1')");
+    await copyLive(context, copy);
+    python("os.removexattr('old/a', 'user.gone')");
+    await finishCopy(context, copy, true);
+    expect(python("print(*[name for name in os.listxattr('new/a') if 'user' in name])")).toBe('user.kept\n');
+  });
+
   it('copies what fsck has recovered', async () => {
     sh('mkdir old/lost+found; echo rows > old/lost+found/#12');
     await finishCopy(context, copyWith(), true);

@@ -1,4 +1,5 @@
 // Copies one volume to another in passes, each of which sends only the files that changed since the last.
+
 import { PassThrough } from 'node:stream';
 import { nameSuffix } from '../../../base/random.ts';
 import type { Member as Container } from '../../backup/transfer/member.ts';
@@ -6,6 +7,7 @@ import { withProgress } from '../../backup/transfer/progress.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { assign, compact } from '../../databases/shell/script.ts';
 import { bytesText } from '../../why/messages.ts';
+import CLEAR_XATTRS from './clear-xattrs.pl?raw' with { type: 'text' };
 import SCRIPT from './copy.sh?raw' with { type: 'text' };
 import LINK from './link.pl?raw' with { type: 'text' };
 import PATCH from './patch.pl?raw' with { type: 'text' };
@@ -37,7 +39,12 @@ export interface Copy {
 const command = ({ path }: Side, action: string, ...rest: readonly string[]): readonly string[] => [
   'sh',
   '-c',
-  [assign('patch_pl', compact(PATCH)), assign('link_pl', compact(LINK)), compact(SCRIPT)].join('\n'),
+  [
+    assign('patch_pl', compact(PATCH)),
+    assign('link_pl', compact(LINK)),
+    assign('clear_xattrs_pl', compact(CLEAR_XATTRS)),
+    compact(SCRIPT),
+  ].join('\n'),
   'sh',
   action,
   path,

@@ -112,3 +112,27 @@ export function spreadAgainst(
     );
   })?.topologyKey;
 }
+
+/**
+ * Whether required pod anti-affinity keeps a member from every node of the destination. `others` are the namespace's other pods, so
+ * terms that name namespaces or label keys are left to the scheduler.
+ */
+export function isKeptApart(
+  { spec: { template } }: StatefulSet,
+  to: Destination,
+  others: readonly Pod[],
+  nodes: readonly KubeObject[],
+): boolean {
+  const labelsOf = new Map(nodes.map((node) => [nameOf(node), node.metadata.labels]));
+  const taken = (template.spec.affinity?.podAntiAffinity?.[REQUIRED] ?? []).flatMap(
+    ({ topologyKey: key, labelSelector, ...rest }) =>
+      Object.keys(rest).length > 0
+        ? []
+        : others
+            .filter(({ metadata }) => selects(labelSelector, metadata.labels))
+            .map(({ spec }) => ({ key, domain: labelsOf.get(spec.nodeName ?? '')?.[key] })),
+  );
+  const isTaken = ({ metadata }: KubeObject): boolean =>
+    taken.some(({ key, domain }) => domain !== undefined && metadata.labels?.[key] === domain);
+  return isGiven(to) && nodesWithin([selectorOf(to)], nodes).every(isTaken);
+}
