@@ -17,6 +17,8 @@ export interface ProtectOptions {
   readonly schedule?: string | undefined;
   readonly testSchedule?: string | undefined;
   readonly logSchedule?: string | undefined;
+  /** Creates a DataPolicy and a budget even if another operator controls the StatefulSet. */
+  readonly gateOwned?: boolean | undefined;
   /** Return the plan, and change nothing. */
   readonly dryRun?: boolean | undefined;
   /** Called before anything is created or started; false cancels. Default: continue. */

@@ -1,3 +1,4 @@
+import { controllerOf } from '../../client/meta.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type BackupSchedule, covers } from '../base/backup-schedule.ts';
 import { OperationError } from '../base/context.ts';
@@ -100,7 +101,9 @@ export function planProtection(options: ProtectOptions, facts: ProtectFacts): Pr
   const members = loggedIn(options, facts);
   if (options.logSchedule !== undefined && profile?.backup?.log === undefined)
     throw new OperationError(`the log of sts/${name} cannot be shipped. Omit --log-schedule`);
-  const policy = policyFor(namespace, name, policies) ?? (profile && newPolicy(options, facts));
+  // Another operator has its own rollout logic, which a partition or a denied delete could stall.
+  const owner = options.gateOwned ? undefined : controllerOf(set);
+  const policy = policyFor(namespace, name, policies) ?? (profile && !owner ? newPolicy(options, facts) : undefined);
   // A second budget for the same pods would make every eviction fail.
   const budget = budgets.find(({ spec }) => selects(spec.selector, set.spec.template.metadata?.labels));
   const existing = schedules.find((each) => covers(each, set));
@@ -116,6 +119,7 @@ export function planProtection(options: ProtectOptions, facts: ProtectFacts): Pr
   const schedule = backups.at(-1) as BackupSchedule | undefined;
   const apart = data?.partners?.filter((each) => policy === undefined || !setsOf(policy).includes(each)) ?? [];
   const unprotected = [
+    owner && !policy && gap.OwnedByOperator({ owner: `${owner.kind} ${owner.name}` }),
     profile === undefined && gap.NoProfile({}),
     ...(data?.members ?? []).map(({ name: member, silent: why }) => why && gap.MemberNotQueried({ member, why })),
     ...(data?.absent ?? []).map((member) => gap.MemberNotQueried({ member, why: 'it is not running' })),
@@ -126,6 +130,6 @@ export function planProtection(options: ProtectOptions, facts: ProtectFacts): Pr
   return {
     ...{ namespace, name, profile: profile?.name ?? null, loggedIn: members },
     ...{ policy: policy?.metadata.name ?? null, schedule: schedule?.metadata.name ?? null, unprotected },
-    wanted: [...(policy ? [policy] : []), budget ?? newBudget(options, facts), ...backups],
+    wanted: [policy ?? [], budget ?? (owner ? [] : newBudget(options, facts)), backups].flat(),
   };
 }

@@ -7,6 +7,8 @@ type None = Record<string, never>;
 export const gap = reasons({
   NoProfile: (_: None) =>
     'no profile matches its images, so there is no DataPolicy, and backups copy its volumes. See docs/write-a-profile.md',
+  OwnedByOperator: (p: { owner: string }) =>
+    `${p.owner} controls it, so rollouts and drains are left to that operator. To gate them anyway, pass --gate-owned`,
   MemberNotQueried: (p: { member: string; why: string }) => `${p.member} could not be queried: ${p.why}`,
   PartnersUncovered: (p: { sets: readonly string[] }) =>
     `this database also has ${listed(p.sets)}. List all its StatefulSets in spec.sets of one DataPolicy`,
