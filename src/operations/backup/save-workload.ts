@@ -1,7 +1,9 @@
 // Chooses how a workload is saved: by its database's own backup, or as a copy of its claims.
+
 import { type Context, OperationError } from '../base/context.ts';
 import type { Pod } from '../base/observed.ts';
 import { fileCopyRuleFor } from '../databases/file-copies.ts';
+import { whyVersionUnknown } from '../databases/known-versions.ts';
 import { ownBackupOf } from '../databases/profile.ts';
 import type { Backup } from './format.ts';
 import { OtherTopology } from './leader.ts';
@@ -46,5 +48,9 @@ export async function saveWorkload(
   const isOwn = usesOwnBackup(workload, order.options);
   if (order.options.physical && purpose === 'backup' && !(isOwn && workload.profile?.physicalBackup))
     throw new OperationError('--physical applies only to the backup of a running MySQL or MariaDB');
-  return isOwn ? saveOwnBackup(context, workload, order) : saveClaims(context, workload, order, purpose);
+  if (!isOwn) return saveClaims(context, workload, order, purpose);
+  const backup = await saveOwnBackup(context, workload, order);
+  const doubt = whyVersionUnknown(backup.spec.profile, backup.status.version);
+  if (doubt !== null) context.warn(doubt.message);
+  return backup;
 }

@@ -89,6 +89,7 @@ export function observedInManifests(manifests: readonly Manifest[], namespace: s
     ...undecoded(/^v1$/, 'Secret').map(withoutValues),
     ...undecoded(/^(autoscaling|keda\.sh)\b/, ...HORIZONTAL, ...VERTICAL),
     ...undecoded(/^perdure\.dev\//, 'DataProfile', 'BackupSchedule'),
+    ...undecoded(/^velero\.io\//, 'Schedule'),
   ];
   const objects = { ...NOTHING_OBSERVED, ...(lists as unknown as Partial<Observed>) };
   const statefulSets = objects.statefulSets.map((set) => autoscaled(set, beside));

@@ -135,6 +135,7 @@ async function getNamespace(client: Client, name: string): Promise<Listing> {
 const inNamespace = (client: Client, namespace: string): Promise<Listing>[] =>
   NAMESPACED.map(([list, resource]) => tryList(client, list, { ...resource, namespace }));
 
+const VELERO_SCHEDULES: ResourceId = { group: 'velero.io', version: 'v1', resource: 'schedules' };
 const FOR_CHECKS: readonly ResourceId[] = [CONFIG_MAPS, NETWORK_POLICIES, HORIZONTAL_POD_AUTOSCALERS];
 
 /** Few clusters have the CRD, so its absence is not reported. */
@@ -155,6 +156,7 @@ export async function listForChecks(client: Client, namespace: string): Promise<
     Promise.all([CRON_JOBS, BACKUP_SCHEDULES].map(list)),
     ...FOR_CHECKS.map(list),
     tryList(client, 'statefulSets', DATA_PROFILES),
+    tryList(client, 'statefulSets', VELERO_SCHEDULES),
   ]);
   const error = backups.find(({ unseen }) => unseen !== undefined && unseen !== NOT_SERVED)?.unseen;
   return {

@@ -5,17 +5,17 @@ import type { Caveat } from '../../base/caveat.ts';
 import { kubectl } from '../../base/commands.ts';
 import { commandLine } from '../../base/facts/settings.ts';
 import { fix } from '../../base/finding.ts';
-import type { Container, StatefulSet } from '../../base/observed.ts';
+import type { Container } from '../../base/observed.ts';
 import { reason } from '../../base/reason.ts';
 import { ageText } from '../../base/text.ts';
 import { partnersOf } from '../../databases/roles.ts';
+import { hasOtherBackup } from '../other-backups.ts';
 import { check } from '../rule.ts';
 import { neighbors, type Target } from '../target.ts';
 
 const BACKS_UP =
   /perdure\W+backup|pg_dump(all)?|pg_basebackup|wal-g|pgbackrest|barman|mysqldump|mariadb-dump|mariabackup|xtrabackup|mongodump|--rdb|bgsave|snapshot save|etcdutl|restic|kopia|velero|nodetool snapshot|_snapshot/i;
 const RESTORES = /pg_restore|restore|\bpsql\b[^|]*<|mongorestore/i;
-const BACKUP_TOOL = /backup|snapshot|velero|wal-?[ge]\b|wal[ge]_|pgbackrest|barman|restic|kopia|litestream/i;
 /** Commands that store a backup outside the job's pod. */
 const UPLOADS =
   /\baws\b|\baz\b|s3|gsutil|gcloud|azcopy|rclone|restic|kopia|curl|scp|ssh|sftp|rsync|mc |wal-g|pgbackrest|barman|velero|bgsave|nodetool|gs:\/\/|\| *(psql|mysql|mongorestore)\b/i;
@@ -44,22 +44,6 @@ const scriptsOf = (job: KubeObject): readonly string[] => containersOf(job).map(
 const editJob = ({ namespace }: Target, job: KubeObject, does: string) =>
   fix(does, kubectl(namespace, 'edit', 'cronjob', job.metadata.name ?? ''));
 
-/** Labels or annotations of a backup tool, a backup sidecar, WAL archiving, or a variable that enables backups. */
-function showsBackup({ metadata, spec }: StatefulSet): boolean {
-  const marked = [metadata, spec.template.metadata, ...(spec.volumeClaimTemplates ?? []).map((each) => each.metadata)];
-  return (
-    marked.some((each) => BACKUP_TOOL.test(Object.keys({ ...each?.labels, ...each?.annotations }).join())) ||
-    spec.template.spec.containers.some(
-      (container) =>
-        BACKUP_TOOL.test(`${container.name} ${container.image}`) ||
-        /archive_command *=/.test(commandLine(container)) ||
-        container.env?.some(
-          ({ name, value = '' }) => BACKUP_TOOL.test(name) && /^(true|yes|on)$|:\/\/|\* /i.test(value),
-        ),
-    )
-  );
-}
-
 /** A backup of the log alone cannot be restored. */
 const isFullBackup = (job: KubeObject): boolean =>
   !scriptsOf(job).every((text) => /perdure\W+backup.* --log(\s|$)/.test(text));
@@ -79,7 +63,9 @@ export const noBackup = check({
     const hasWorked = ({ status }: BackupSchedule): boolean =>
       world.observed.written || status?.lastBackup !== undefined;
     if (sets.some((each) => schedulesOf({ set: each, world }).some(hasWorked))) return null;
-    if (sets.some((each) => showsBackup(each) || cronJobsOf({ set: each, world }, BACKS_UP).some(isFullBackup)))
+    if (
+      sets.some((each) => hasOtherBackup(each, world) || cronJobsOf({ set: each, world }, BACKS_UP).some(isFullBackup))
+    )
       return null;
     return {
       says: reason(

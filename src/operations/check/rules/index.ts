@@ -38,7 +38,7 @@ import {
   probeTimeout,
   readinessNeedsPeers,
 } from './probes.ts';
-import { policyCannotWork, votersLeft } from './reported.ts';
+import { policyCannotWork, versionUnknown, votersLeft } from './reported.ts';
 import { heapTooLarge, noMemoryRequest, quantityUnit } from './resources.ts';
 import { configFixed, durabilityOff, envOrder, openToAll, passwordWritten, startScriptSkipped } from './settings.ts';
 import { noSpread, onePlace, spreadOfOthers } from './spread.ts';
@@ -99,6 +99,7 @@ export const CHECKS: readonly Check[] = [
   votersLeft,
   durabilityOff,
   policyCannotWork,
+  versionUnknown,
   roleUnlabelled,
   dataOnMountPoint,
   hostPathData,

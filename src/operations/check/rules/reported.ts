@@ -3,6 +3,7 @@
 import { policyOf } from '../../base/facts/policy.ts';
 import { reportsOf } from '../../base/facts/reports.ts';
 import { reason } from '../../base/reason.ts';
+import { whyVersionUnknown } from '../../databases/known-versions.ts';
 import { PROFILE_ANNOTATION } from '../../databases/profile.ts';
 import { partnersOf, totalReplicas } from '../../databases/roles.ts';
 import { hasProfile } from '../../why/coverage.ts';
@@ -34,6 +35,21 @@ export const votersLeft = check({
           `the database counts ${p.voters} voters but has ${p.members} members; remove the others from the membership unless they run elsewhere`,
       ),
     };
+  },
+});
+
+export const versionUnknown = check({
+  id: 'version-unknown',
+  severity: 'risk',
+  summary: 'A member runs a major version that its profile does not know',
+  rule: {
+    text: 'Status output and file formats change between major versions. Test a rollout and a restore before you rely on them.',
+    source: 'docs/reference/databases.md',
+  },
+  find({ set, world }) {
+    const data = reportsOf(set, world);
+    const [says] = data?.members.flatMap(({ version }) => whyVersionUnknown(data.profile, version) ?? []) ?? [];
+    return says === undefined ? null : { says };
   },
 });
 

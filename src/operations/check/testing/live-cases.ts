@@ -89,6 +89,16 @@ export const LIVE_CASES: readonly LiveCase[] = [
     ...reporting(true, LEADER, { voters: 5 }, {}),
   },
   {
+    check: 'version-unknown',
+    severity: 'risk',
+    reason: 'MajorVersionUnknown',
+    world: reporting(false).world,
+    reports: reporting(false, LEADER, { version: '12.22' }, {}).reports.map((each) => ({
+      ...each,
+      profile: 'postgresql',
+    })),
+  },
+  {
     check: 'claims-differ',
     severity: 'risk',
     reason: 'ClaimSizesDiffer',
