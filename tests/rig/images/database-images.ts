@@ -9,7 +9,10 @@ import { hasBusybox, RootFilesystem } from './root-filesystem.ts';
 /** Each image also comes with the suffix `-alpine`: then BusyBox is its only userland. */
 const RELEASES = {
   'postgres:13': ['postgresql=13.23', 'postgres'],
+  'postgres:14': ['postgresql=14.23', 'postgres'],
   'postgres:15': ['postgresql=15.18', 'postgres'],
+  'postgres:16': ['postgresql=16.14', 'postgres'],
+  'postgres:17': ['postgresql=17.10', 'postgres'],
   'postgres:18': ['postgresql=18.6', 'postgres'],
   'redis:6.2': ['redis-server=6.2.6', 'redis-server'],
   'redis:7.2': ['redis-server=7.2.8', 'redis-server'],
@@ -69,6 +72,8 @@ function addRedis(files: RootFilesystem, prefix: string, name: string): string[]
   files.write('/usr/local/bin/docker-entrypoint.sh', entrypoint, 0o755);
   return [`CMD ["${name}-server"]`, 'WORKDIR /data'];
 }
+
+export const versionOf = (image: string): string => RELEASES[image][0].split('=')[1];
 
 function serverOf(image: string): string | null {
   const [release, program] = RELEASES[image.replace(/-alpine$/, '')];
