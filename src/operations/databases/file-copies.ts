@@ -36,7 +36,11 @@ const RULES: Readonly<Record<string, FileCopyRule>> = {
     instead: 'Or give it hooks that run nodetool snapshot and clearsnapshot',
   },
   zookeeper: { needs: 'atomic', because: 'it may purge the transaction log that a copied snapshot needs' },
-  'redis-cluster': { needs: 'atomic', because: 'an AOF rewrite replaces several files during the copy' },
+  'redis-cluster': {
+    needs: 'atomic',
+    because: 'an AOF rewrite replaces several files during the copy',
+    instead: 'Or take its own backup, which saves each shard',
+  },
 };
 
 /** Databases whose members store the addresses of their peers, in addition to all quorum-based databases. */

@@ -52,6 +52,7 @@ export const REDIS_RELEASE = {
 export const REDIS_MEMBERS = {
   leader: theOneThat(async (s: Stage, pod: string) => (await cli(s, pod, 'ROLE')).startsWith('master')),
   read: async (s: Stage, pod: string) => (await cli(s, pod, 'KEYS *number:*')).match(/\d+/g) ?? [],
+  inBackup: (n: number) => `${String.fromCharCode(`number:${n}`.length)}number:${n}`,
 };
 
 export const REPLICATION_TROUBLES = {
@@ -119,7 +120,6 @@ export const redis: Subject = {
     if (kind === 'Service') spec.ports.pop();
   },
   client: redisClient({ HOST: 'redis-0.redis' }),
-  inBackup: (n) => `${String.fromCharCode(`number:${n}`.length)}number:${n}`,
   troubles: {
     ...REPLICATION_TROUBLES,
     async 'no-leader'(s, { leader }) {

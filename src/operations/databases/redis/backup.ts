@@ -1,5 +1,6 @@
 import type { BackupProfile } from '../backup-profile.ts';
 import { assign, ROWS, shell } from '../shell/script.ts';
+import { confirmMaster } from './backup/sentinels.ts';
 import checkRdb from './check-rdb.sh?raw' with { type: 'text' };
 import checksum from './checksum.lua?raw' with { type: 'text' };
 import count from './count.sh?raw' with { type: 'text' };
@@ -12,15 +13,16 @@ import survey from './survey.sh?raw' with { type: 'text' };
 import target from './target.sh?raw' with { type: 'text' };
 
 /** Runs beside the server. */
-const inServer = (script: string, ...args: readonly string[]): readonly string[] =>
+export const inServer = (script: string, ...args: readonly string[]): readonly string[] =>
   shell([ROWS, ...LOGIN, 'set -ef', script], ...args);
 
 /** Runs on the restored files. */
-const onFiles = (...scripts: readonly string[]): readonly string[] =>
+export const onFiles = (...scripts: readonly string[]): readonly string[] =>
   shell(['set -e; LOCATIONS=$1', ROWS, target, ...scripts], '{locations}');
 
 /** The client exits with 0 after an error reply to a command from its input, so replies are printed with their types. */
-const QUERY = `reply=$(printf '%s\\n' "$1" | cli --no-raw -n "\${2:-0}")
+const QUERY = `reply=$(printf '%s\\n' "$1" | cli -c --no-raw -n "\${2:-0}")
+reply=$(printf '%s\\n' "$reply" | sed '/^-> Redirected/d')
 case $reply in '(error)'*) echo "$reply" >&2; exit 1 ;; '(nil)' | '(empty '*) exit ;; esac
 printf '%s\\n' "\${reply#'(integer) '}"`;
 
@@ -29,6 +31,8 @@ export const redisBackup: BackupProfile = {
   // The replication offset restarts at 0 when a server loads an AOF or, before version 7, an RDB file.
   keepsPosition: false,
   verbatim: true,
+  confirmLeader: confirmMaster,
+  namesPeers: (line) => /sentinel|\b26379\b/i.test(line),
   survey: inServer(survey),
   save: inServer(save),
   count: inServer(`${assign('CHECKSUM', checksum)}\n${count}`, '{state}', '{checksums}'),

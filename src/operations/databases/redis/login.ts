@@ -20,5 +20,6 @@ export const DISCOVER: Readonly<Record<string, string>> = {
   PERDURE_RDB: fileName('dbfilename'),
   PERDURE_AOF: fileName('appendfilename'),
   PERDURE_AOF_DIRECTORY: fileName('appenddirname'),
+  PERDURE_NODES: `--cluster-config-file[ "']+([\\w/.-]+)`,
   PERDURE_CONFIG: `(?:^|[ "'])(/[\\w/.-]+\\.conf)\\b`,
 };

@@ -1,5 +1,4 @@
 # shellcheck shell=sh disable=SC2154
-case $server in *_mode:cluster*) echo 'this profile cannot back up a Redis Cluster' >&2; exit 1 ;; esac
 field() { printf '%s\n' "$1" | tr -d '\r' | sed -n "s/^$2://p"; }
 configuration=$(field "$server" config_file)
 # setting NAME [ARGUMENT]: where CONFIG is disabled, the value from the command line, or else from the configuration file.
@@ -28,6 +27,11 @@ aofDirectory=$(setting appenddirname "${PERDURE_AOF_DIRECTORY:-}")
 row data rdb "$directory/${rdb:-dump.rdb}"
 row data aof "$directory/${aof:-appendonly.aof}"
 row data aof-directory "$directory/${aofDirectory:-appendonlydir}"
+case $server in *_mode:cluster*)
+  nodes=$(setting cluster-config-file "${PERDURE_NODES:-}")
+  case $nodes in /*) ;; *) nodes=$directory/${nodes:-nodes.conf} ;; esac
+  row data nodes "$nodes" ;;
+esac
 row state "$(field "$(cli INFO replication)" master_repl_offset)"
 row bytes "$(field "$(cli INFO memory)" used_memory)"
 [ -z "$configuration" ] || row uses 'configuration file' "$configuration"

@@ -26,6 +26,8 @@ interface Entry {
 export interface Node extends Entry, Pick<Peer, 'name' | 'leaving' | 'outdated'> {
   readonly view: readonly Entry[];
   readonly version: string | null;
+  /** Changes when the server restarts. */
+  readonly runId: string | undefined;
   readonly epoch: number;
   readonly stateOk: boolean;
   readonly loading: boolean;
@@ -80,6 +82,7 @@ export function nodeOf(peer: Peer, text: string): Node | null {
   return {
     ...{ ...own, name, leaving, outdated, view },
     version: versionIn(info),
+    runId: info.get('run_id'),
     epoch: number('cluster_my_epoch'),
     stateOk: info.get('cluster_state') === 'ok',
     loading: info.get('loading') === '1',

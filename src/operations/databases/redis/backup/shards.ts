@@ -1,0 +1,59 @@
+// Whether the masters of a Redis Cluster hold all its data, and where a restore puts each shard.
+import { isUnknown } from '../../../base/fact.ts';
+import { mastersIn, type Node, replicasOf, SLOTS } from '../cluster/nodes.ts';
+import { whyMigrating } from '../cluster/verdicts.ts';
+
+/** A stored format. */
+export interface Index {
+  readonly shards: readonly { readonly file: string; readonly slots: readonly string[] }[];
+}
+
+export const inSlotOrder = (nodes: readonly Node[]): readonly Node[] =>
+  mastersIn(nodes).toSorted((a, b) => Number.parseInt(a.ranges[0]!, 10) - Number.parseInt(b.ranges[0]!, 10));
+
+/** Whether a replica may have writes that its master lacks, as after the master has restarted without its data. */
+function hasDiverged({ identity: own, keys, linkUp, offset }: Node, { identity }: Node): boolean {
+  if (linkUp || keys === 0 || isUnknown(own)) return false;
+  if (isUnknown(identity)) return true;
+  return own.id !== identity.id && !(own.id === identity.parent?.id && offset <= identity.parent.until);
+}
+
+/** Why copies of these masters would not add up to the cluster's data. */
+export function whyNotWhole(nodes: readonly Node[]): string | undefined {
+  const masters = mastersIn(nodes);
+  const [migrating] = nodes.flatMap((node) => whyMigrating(node) ?? []);
+  if (migrating !== undefined) return migrating.message;
+  for (const master of masters) {
+    const { id, name, ranges, loading } = master;
+    if (loading) return `${name} is loading its data set`;
+    const doubter = masters.find(({ view }) => view.find((each) => each.id === id)?.ranges.join() !== ranges.join());
+    if (doubter !== undefined) return `${name} and ${doubter.name} disagree about which slots ${name} serves`;
+    const ahead = replicasOf(master, nodes).find((replica) => hasDiverged(replica, master));
+    if (ahead !== undefined)
+      return `${name} may not hold the current data: its replica ${ahead.name} has keys from another replication stream`;
+  }
+  const sum = (entries: readonly { slots: number }[]): number => entries.reduce((all, { slots }) => all + slots, 0);
+  const unserved = SLOTS - sum(masters);
+  if (unserved === 0) return undefined;
+  return masters.some(({ view }) => sum(view) === sum(masters))
+    ? `${unserved} slots are not assigned to any master. Run redis-cli --cluster fix`
+    : `no member that responds serves ${unserved} of the slots. Their master is down, or in another StatefulSet, which is not supported`;
+}
+
+/** Why a key may be in no copy or in two. A master that imports a slot, even one that it had before, raises its epoch. */
+export function whyChanged(before: readonly Node[], after: readonly Node[]): string | undefined {
+  const stateOf = ({ id, runId, epoch, ranges }: Node): string => [id, runId, epoch, ranges].join();
+  const changed = mastersIn(before).find((master) => !after.some((each) => stateOf(each) === stateOf(master)));
+  return changed === undefined
+    ? whyNotWhole(after)
+    : `${changed.name} stopped, failed over or had its slots changed during the copy. Try again`;
+}
+
+/** The first members become the masters, and the others replicate them in turn. */
+export const shardOf = (position: number, { shards }: Index): number => position % shards.length;
+
+/** A cluster configuration that knows no other node. */
+export function nodesFile(id: string, position: number, { shards }: Index): string {
+  const own = [id, ':0@0 myself,master - 0 0', position + 1, 'connected', ...(shards[position]?.slots ?? [])];
+  return `${own.join(' ')}\nvars currentEpoch ${position + 1} lastVoteEpoch 0`;
+}

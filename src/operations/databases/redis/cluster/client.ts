@@ -1,0 +1,50 @@
+// Queries and commands for the members of a Redis Cluster.
+import { unless } from '../../../base/member-facts.ts';
+import { askEach, type Report, type Session } from '../../driver.ts';
+import { shell } from '../../shell/script.ts';
+import { infoOf, modeIn } from '../info.ts';
+import { LOGIN } from '../login.ts';
+import { cluster as why } from '../reasons.ts';
+import STORAGE from '../storage.sh?raw' with { type: 'text' };
+import WRITES from '../writes.sh?raw' with { type: 'text' };
+import COMMANDS from './commands.sh?raw' with { type: 'text' };
+import { type Node, nodeOf } from './nodes.ts';
+import { type Cluster, lagOf } from './verdicts.ts';
+
+const OBSERVE = `info=$(cli INFO) && printf '%s\\n' "$info" && cli CLUSTER INFO && cli CLUSTER NODES || exit`;
+
+const MAX_REQUERIES = 5;
+const BATCH_TIMEOUT_MS = 120_000;
+
+const peerOf = ({ members }: Session, { name }: Node) => members.find((member) => member.name === name)!;
+export const run = (session: Session, node: Node, ...words: readonly string[]): Promise<string> =>
+  session.exec(peerOf(session, node), shell([...LOGIN, COMMANDS], ...words), { timeoutMs: BATCH_TIMEOUT_MS });
+
+export function addressOf(session: Session, node: Node): string {
+  const { podIP } = peerOf(session, node).pod.status;
+  if (podIP === undefined) throw new Error(`${node.name} has no IP address`);
+  return podIP;
+}
+
+/** Queries all members, then lagging replicas again: their masters' offsets stay fixed, so they catch up under load too. */
+export async function survey(session: Session): Promise<Cluster & { readonly others: Record<string, Report> }> {
+  const found = new Map<string, Node>();
+  const query = (members: Session['members']) =>
+    askEach(members, async (member) => {
+      const text = await session.exec(member, shell([...LOGIN, OBSERVE, STORAGE, WRITES]));
+      const [node, info] = [nodeOf(member, text), infoOf(text)];
+      if (node !== null) found.set(member.name, node);
+      if (modeIn(info) === 'standalone') return { profile: 'redis' };
+      if (info.get('loading') !== '1') return { silent: 'no answer to CLUSTER NODES' };
+      return { healthy: unless(why.LoadingDataset({})), recovering: { value: true, why: why.LoadingDataset({}) } };
+    });
+  const nodes = (): Node[] => session.members.flatMap(({ name }) => found.get(name) ?? []);
+  const others = await query(session.members);
+  for (let repeat = 0; repeat < MAX_REQUERIES; repeat++) {
+    const behind = nodes().filter((node, _, all) => (lagOf(node, all) ?? 0) > session.maxLag);
+    if (behind.length === 0) break;
+    await session.pause();
+    await query(behind.map((node) => peerOf(session, node)));
+  }
+  return { nodes: nodes(), maxLag: session.maxLag, others };
+}
