@@ -33,7 +33,7 @@ function asksForClaims({ set, profile }: Workload, { preHook, snapshots }: SaveO
   return snapshots === 'require' || hooksFor(pod, '', { pre: preHook }).pre !== undefined;
 }
 
-export function usesOwnBackup(workload: Workload, options: SaveOptions): boolean {
+function usesOwnBackup(workload: Workload, options: SaveOptions): boolean {
   if (options.volumes === 'none' || options.volumes === 'only') return options.volumes === 'none';
   const { profile, set } = workload;
   return ownBackupOf(profile) !== undefined && set.spec.replicas !== 0 && !asksForClaims(workload, options);
