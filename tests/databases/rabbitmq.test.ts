@@ -1,11 +1,9 @@
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { declaration, rabbitmqImage } from '../rig/databases/rabbitmq.ts';
+import { declaration, OTHER_VERSION, rabbitmqImage, VERSION } from '../rig/databases/rabbitmq.ts';
 import { soon } from '../rig/soon.ts';
 import { describeTrial } from '../rig/trials/trial.ts';
 import type { TrialSet } from '../rig/trials/trial-set.ts';
-
-const VERSION = '4.2.5';
 
 const declare = (t: TrialSet, pod: string, name: string, type: string, more = '') =>
   t.sh(pod, 'rabbitmqctl eval', declaration(name, type, more));
@@ -17,14 +15,16 @@ const FIRST = 'rabbit@rabbitmq-0.rabbitmq-nodes.default.svc.cluster.local';
 
 describeTrial({
   profile: 'rabbitmq',
+  variant: OTHER_VERSION,
   folder: 'rabbitmq',
   images: [rabbitmqImage(VERSION)],
   version: VERSION,
   // Each query starts an Erlang VM.
   adapt(object) {
     if (object.kind === 'DataPolicy') object.spec.observeSeconds = 5;
+    if (object.kind === 'StatefulSet') object.spec.template.spec.containers[0].image = `rabbitmq:${VERSION}`;
   },
-  olderImage: 'rabbitmq:4.1.4',
+  olderImage: 'rabbitmq:3.12.14',
   client: {
     adapter: join(import.meta.dirname, '../rig/writers/clients/rabbitmq.mjs'),
     packages: ['amqplib@0.10.9'],

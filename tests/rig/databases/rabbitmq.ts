@@ -2,6 +2,10 @@ import { join } from 'node:path';
 import { fromConda } from '../images/releases.ts';
 import { imageOf } from '../trials/trial.ts';
 
+/** Runs the tests on another release, such as 3.13.7. */
+export const OTHER_VERSION = process.env.PERDURE_RABBITMQ;
+export const VERSION = OTHER_VERSION ?? '4.2.5';
+
 const HOME = '/var/lib/rabbitmq';
 
 /** The paths of the official image. Several nodes share two cores, so none of them spins. */

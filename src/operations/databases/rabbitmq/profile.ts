@@ -2,10 +2,11 @@ import { unless } from '../../base/member-facts.ts';
 import { type Action, askAny, askEach, outside, type Peer, type Report, type Session, type Step } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
 import { shell } from '../shell/script.ts';
+import { clusterBackup } from './backup/driver.ts';
 import CHANGE from './change.erl?raw' with { type: 'text' };
-import { type Broker, brokerOf, type Cluster, clusterOf, replicaOn } from './cluster.ts';
+import { type Broker, brokerOf, type Cluster, replicaOn } from './cluster.ts';
 import { why } from './reasons.ts';
-import SURVEY from './survey.erl?raw' with { type: 'text' };
+import { ACTION_TIMEOUT_MS, survey, surveyFrom, TOOL, tool } from './tools.ts';
 import {
   mayStop,
   planDrain,
@@ -20,24 +21,6 @@ import {
 const CHANGES_PER_STEP = 20;
 /** A node that the others cannot reach may hang. */
 const UNREACHABLE_TIMEOUT_MS = 10_000;
-const ACTION_TIMEOUT_MS = 120_000;
-
-/** The tools authenticate with the Erlang cookie. One scheduler that does not spin makes them cheaper. */
-const TOOL = `export RABBITMQ_CTL_ERL_ARGS="+S 1:1 +SDcpu 1:1 +sbwt none +sbwtdcpu none +sbwtdio none \${RABBITMQ_CTL_ERL_ARGS:-}"
-reply=$("$@" 2>&1) || { printf '%s\\n' "$reply" | grep . | head -n 3 | cut -c 1-300 >&2; exit 1; }
-printf '%s\\n' "$reply"`;
-
-const tool = (session: Session, member: Peer, ...words: readonly string[]): Promise<string> =>
-  session.exec(member, shell([TOOL], ...words), { timeoutMs: ACTION_TIMEOUT_MS });
-
-async function surveyFrom(session: Session, via: Peer, limits: { readonly timeoutMs?: number } = {}): Promise<Cluster> {
-  const options = { input: SURVEY, maxBytes: 64 * 2 ** 20, ...limits };
-  return clusterOf(await session.exec(via, shell([TOOL], 'rabbitmqctl', 'eval'), options), session.maxLag);
-}
-
-/** Each start of a tool costs most of a second of CPU, so one node answers for all. */
-const survey = (session: Session): Promise<{ cluster: Cluster; via: Peer }> =>
-  askAny(session.members, async (via) => ({ cluster: await surveyFrom(session, via), via }));
 
 /** A node that the cluster still lists, but cannot reach, may be serving clients in another cluster. */
 async function isForeign(session: Session, member: Peer, { version }: Broker, { id }: Cluster): Promise<boolean> {
@@ -178,4 +161,5 @@ export const rabbitmq: DataProfile = {
   },
   timeoutSeconds: 30,
   idleSeconds: 120,
+  clusterBackup,
 };

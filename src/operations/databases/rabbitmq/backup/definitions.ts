@@ -1,0 +1,71 @@
+// What `rabbitmqctl export_definitions` prints, and which of it a restore brings back.
+import { sha256Hex } from '../../../../base/hash.ts';
+import { canonicalJson, isRecord, type JsonRecord } from '../../../../base/json.ts';
+import type { CountRow } from '../../cluster-backup.ts';
+
+/** The fields that identify an object of each kind. */
+const KEYS = {
+  users: ['name'],
+  vhosts: ['name'],
+  permissions: ['vhost', 'user'],
+  topic_permissions: ['vhost', 'user', 'exchange'],
+  parameters: ['vhost', 'component', 'name'],
+  global_parameters: ['name'],
+  policies: ['vhost', 'name'],
+  queues: ['vhost', 'name'],
+  exchanges: ['vhost', 'name'],
+  bindings: ['vhost', 'source', 'destination_type', 'destination', 'routing_key', 'arguments'],
+} as const;
+
+type Kind = keyof typeof KEYS;
+export type Definitions = Readonly<Record<Kind, readonly JsonRecord[]>>;
+
+const KINDS = Object.keys(KEYS) as readonly Kind[];
+const OF_INSTALLATION = ['internal_cluster_id', 'cluster_name', 'imported_definition_hash_value'];
+
+/** @throws Error if a kind is missing */
+export function definitionsIn(text: string): Definitions {
+  const parsed: unknown = JSON.parse(text);
+  const absent = KINDS.find((kind) => !isRecord(parsed) || !Array.isArray(parsed[kind]));
+  if (absent !== undefined) throw new Error(`the exported definitions have no list of ${absent}`);
+  return parsed as Definitions;
+}
+
+/** A shovel or a federation link in a copy would take messages from the brokers that its source is connected to. */
+export const isLink = ({ component }: JsonRecord): boolean => /^(shovel|federation-upstream)/.test(String(component));
+
+/** Without links, the identity of the installation, and what the server named, which an import skips. */
+export function restorable(all: Definitions): Definitions {
+  const isDeclared = ({ name }: JsonRecord): boolean => !String(name).startsWith('amq.');
+  const queues = all.queues.filter(isDeclared);
+  const names = new Set(queues.map(({ vhost, name }) => canonicalJson([vhost, name])));
+  return {
+    ...all,
+    queues,
+    exchanges: all.exchanges.filter(isDeclared),
+    bindings: all.bindings.filter(
+      (each) => each.destination_type !== 'queue' || names.has(canonicalJson([each.vhost, each.destination])),
+    ),
+    parameters: all.parameters.filter((each) => !isLink(each)),
+    global_parameters: all.global_parameters.filter(({ name }) => !OF_INSTALLATION.includes(String(name))),
+  };
+}
+
+/** An import writes the default queue type into virtual hosts and into the arguments of queues, whose own type is compared. */
+function comparable(kind: Kind, object: JsonRecord): JsonRecord {
+  if (kind === 'vhosts') return { name: object.name, limits: object.limits ?? [] };
+  if (kind !== 'queues' || !isRecord(object.arguments)) return object;
+  const { 'x-queue-type': type, ...rest } = object.arguments;
+  return { type, ...object, arguments: rest };
+}
+
+/** For each kind, how many of the wanted objects were found, and their checksum. A new broker also has objects of its own. */
+export function countsOf(found: Definitions, wanted: Definitions): readonly CountRow[] {
+  return KINDS.map((kind) => {
+    const keyOf = (object: JsonRecord): string => canonicalJson(KEYS[kind].map((field) => object[field]));
+    const keys = new Set(wanted[kind].map(keyOf));
+    const objects = found[kind].filter((each) => keys.has(keyOf(each)));
+    const texts = objects.map((each) => canonicalJson(comparable(kind, each)));
+    return [kind, `${objects.length}`, `${objects.length}`, 'exact', sha256Hex(texts.sort().join('\n'))];
+  });
+}

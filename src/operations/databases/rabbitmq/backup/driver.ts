@@ -1,0 +1,105 @@
+// The backup of a running RabbitMQ: its definitions. Messages can be saved only as a copy of the stopped nodes' files.
+import { listed } from '../../../base/text.ts';
+import type { BackupDriver, ClusterAccess, ClusterBackup } from '../../cluster-backup.ts';
+import { shell } from '../../shell/script.ts';
+import { TOOL, tool } from '../tools.ts';
+import { countsOf, definitionsIn, isLink, restorable } from './definitions.ts';
+import { VIEW, viewIn, whyNotOneCluster } from './views.ts';
+
+/** A stored format: the export as it was printed. */
+interface Index {
+  readonly definitions: string;
+}
+
+type Driver = BackupDriver<Index>;
+
+const JOIN_MS = 5 * 60_000;
+const IMPORT_MS = 60 * 60_000;
+
+const EXPORT = shell([TOOL], 'rabbitmqctl', '--silent', 'export_definitions', '-');
+/** The directory of all nodes, unless the node's own was set directly. */
+const SURVEY = `Own = rabbit:data_dir(),
+io:format("~ndata\\tdata\\t~ts~n", [case filename:basename(Own) =:= atom_to_list(node()) of true -> filename:dirname(Own); _ -> Own end]).`;
+
+/** The tool may print warnings of its runtime too. */
+async function exported({ text }: ClusterAccess, member: string): Promise<string> {
+  const json = /^\{".*/ms.exec(await text(member, EXPORT))?.[0];
+  if (json === undefined) throw new Error('rabbitmqctl export_definitions printed no definitions');
+  return json;
+}
+
+/** Returns a member. @throws Error unless the pods are all the nodes of one cluster, and run */
+async function checkCluster(access: ClusterAccess): Promise<string> {
+  const session = await access.session();
+  const views = session.members.map((member) =>
+    tool(session, member, 'rabbitmqctl', 'eval', VIEW)
+      .then(viewIn)
+      .catch(({ message }: Error) => Promise.reject(new Error(`${member.name} cannot be queried: ${message}`))),
+  );
+  const why = whyNotOneCluster(await Promise.all(views));
+  if (why !== undefined) throw new Error(why);
+  return session.members[0]!.name;
+}
+
+const save: Driver['save'] = async (access) => {
+  const member = await checkCluster(access);
+  const definitions = await exported(access, member);
+  await checkCluster(access);
+  const all = definitionsIn(definitions);
+  const wanted = restorable(all);
+  access.warn('this backup has no messages. To save them, scale the StatefulSet to zero and back it up again');
+  return {
+    ...{ index: { definitions }, member, isConsistent: true },
+    guarantee: 'It has the definitions only, so a restore brings back empty queues and streams.',
+    counts: access.wants.counts ? countsOf(wanted, wanted) : undefined,
+    missing: [
+      { name: 'messages', reason: 'they can be saved only while all nodes are stopped' },
+      ...all.parameters.filter(isLink).map(({ component, name }) => ({
+        name: `${component} ${name}`,
+        reason: "a restore leaves it out, because it would take other brokers' messages",
+      })),
+    ],
+  };
+};
+
+const restore: Driver['restore'] = async (access) => {
+  await access.until('the members form a cluster of their own', () => checkCluster(access).then(Boolean), JOIN_MS);
+  const session = await access.session();
+  const [member, wanted] = [session.members[0]!, restorable(definitionsIn(access.index.definitions))];
+  await session.exec(member, shell([TOOL], 'rabbitmqctl', 'import_definitions'), {
+    input: JSON.stringify(wanted),
+    timeoutMs: IMPORT_MS,
+  });
+  if (access.isTest) return;
+  const { users } = definitionsIn(await exported(access, member.name));
+  const added = users
+    .map(({ name }) => String(name))
+    .filter((name) => !wanted.users.some((each) => each.name === name));
+  if (added.length > 0) access.warn(`the new nodes created user ${listed(added)}, which the source did not have`);
+};
+
+const count: Driver['count'] = async (access) =>
+  countsOf(
+    definitionsIn(await exported(access, access.members[0]!)),
+    restorable(definitionsIn(access.index.definitions)),
+  );
+
+const driver: Driver = { save, restore, count };
+
+export const clusterBackup: ClusterBackup = {
+  driver,
+  partial: { has: 'definitions', lacks: 'messages' },
+  keepsPosition: false,
+  survey: shell([TOOL], 'rabbitmqctl', 'eval', SURVEY),
+  namesPeers: (line) => /cluster_formation|cluster_nodes|join_cluster|_CLUSTER_NODE_NAME=/.test(line),
+  shares: [
+    {
+      match: '^[^#\\n]*peer_discovery_backend *= *\\w*(consul|etcd|aws)',
+      says: "its nodes would find the source's through an external registry",
+    },
+    {
+      match: '^[^#\\n]*("component" *: *"(shovel|federation-upstream)"|\\{ *shovels *,)',
+      says: 'its configuration starts shovels or federation links',
+    },
+  ],
+};
