@@ -28,14 +28,18 @@ const RULES: Readonly<Record<string, FileCopyRule>> = {
   rabbitmq: {
     needs: 'stopped',
     because: 'its manual requires stopped nodes for a backup of messages',
-    instead: 'Save the definitions of a running cluster with rabbitmqctl export_definitions',
+    instead: 'The default backup of a running cluster has only its definitions',
   },
   cassandra: {
     needs: 'stopped',
     because: 'compaction deletes files during the copy, and acknowledged writes may still be in memory',
     instead: 'Or give it hooks that run nodetool snapshot and clearsnapshot',
   },
-  zookeeper: { needs: 'atomic', because: 'it may purge the transaction log that a copied snapshot needs' },
+  zookeeper: {
+    needs: 'atomic',
+    because: 'it may purge the transaction log that a copied snapshot needs',
+    instead: 'Or take its own backup, which saves the snapshots and the log',
+  },
   'redis-cluster': {
     needs: 'atomic',
     because: 'an AOF rewrite replaces several files during the copy',

@@ -157,11 +157,6 @@ describe('facts', () => {
       },
     ],
     [
-      'zookeeper',
-      { version: '3.8.0-x, built on 2024-12-29 17:54 UTC', server_state: 'leader', quorum_size: 3 },
-      { role: 'leader', version: '3.8.0', voters: '3', learner: null },
-    ],
-    [
       'redis',
       'redis_version:7.0.15\r\nrole:slave\r\nslave_read_repl_offset:84\r\nslave_repl_offset:70\r\nmaster_repl_offset:70\r\nconfig-epoch\n4\nmaster0:name=m,status=ok,address=r-0:6379,slaves=2,sentinels=3\r\npersistent:false\ndirectory=/data\n',
       {

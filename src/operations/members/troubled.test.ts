@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { over, pod, set } from '../base/testing/objects.ts';
 import { PROFILES } from '../databases/index.ts';
+import { answerOf } from '../databases/zookeeper/testing/answer.ts';
 import { assessData } from './assess.ts';
 import { mayStop } from './may-stop.ts';
 import { queryDatabase } from './query.ts';
@@ -152,7 +153,7 @@ const search =
     const bodies = request.includes('_nodes/_local') ? [{ nodes: { [n]: { version: '8' } } }] : state;
     return bodies.map((body) => `${JSON.stringify(body)}\n200\n`).join('');
   };
-const zookeeper = (changes) => (n) => ({ server_state: changes[n] ?? roleOf(n) });
+const zookeeper = (changes) => (n) => answerOf({ mode: roleOf(n), ...changes[n] });
 const ledger = (changes) => (n) => ({ role: roleOf(n), term: 1, lastIndex: changes[n] ?? 9 });
 
 const CORRUPT = { errors: ['memberID:3 alarm:CORRUPT '] };
@@ -232,7 +233,15 @@ const DATABASES = {
   cassandra: [cassandra, { CassandraNotNormal: { more: 'UL' } }],
   elasticsearch: [search, SEARCH],
   opensearch: [search, SEARCH],
-  zookeeper: [zookeeper, { MultipleLeaders: { 1: 'standalone' } }],
+  zookeeper: [
+    zookeeper,
+    {
+      MultipleLeaders: { 1: { mode: 'standalone' } },
+      MemberLagging: { 1: { zxid: '0x100000002' } },
+      ZooKeeperNoSession: { 0: { serves: false } },
+      ZooKeeperOtherEnsemble: { 1: { set: 'other' } },
+    },
+  ],
   'ledger-store': [ledger, { MemberLagging: { 1: 2 }, AheadOfLeader: { 1: 20 } }],
 };
 
@@ -319,9 +328,12 @@ it('keeps the only electable Elasticsearch node', async () => {
 });
 
 it('knows a standalone ZooKeeper, and does not count an observer as a voter', async () => {
-  expect(yesesOf(await query('zookeeper', zookeeper(['standalone']), undefined, [0]))).toEqual([
+  expect(yesesOf(await query('zookeeper', zookeeper([{ mode: 'standalone' }]), undefined, [0]))).toEqual([
     'healthy',
     'web-0 may stop',
   ]);
-  expect(yesesOf(await query('zookeeper', zookeeper({ 2: 'observer' })))).toEqual(['healthy', 'web-2 may stop']);
+  expect(yesesOf(await query('zookeeper', zookeeper({ 2: { mode: 'observer' } })))).toEqual([
+    'healthy',
+    'web-2 may stop',
+  ]);
 });

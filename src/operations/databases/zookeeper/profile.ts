@@ -1,23 +1,27 @@
+import { askEach, type Driver } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
+import { clusterBackup } from './backup/driver.ts';
+import { reportOf } from './reports.ts';
+import { ask, type Server } from './server.ts';
+
+const observe: Driver['observe'] = async (session) => {
+  const servers = new Map<string, Server>();
+  const reports = await askEach(session.members, async (member) => {
+    servers.set(member.name, await ask(session, member));
+    return {};
+  });
+  for (const [name, server] of servers) reports[name] = reportOf(server, [...servers.values()]);
+  return reports;
+};
 
 export const zookeeper: DataProfile = {
   name: 'zookeeper',
   images: ['zookeeper'],
   unit: 'transactions',
   votes: true,
-  observe: [
-    {
-      // The AdminServer; zxids jump at each election, so they cannot measure lag.
-      http: { port: 8080, path: 'commands/monitor' },
-      facts: {
-        role: {
-          json: '.server_state',
-          map: { leader: 'leader', standalone: 'leader', follower: 'follower', observer: 'follower' },
-        },
-        learner: { json: '.server_state', map: { observer: 'true' } },
-        version: { json: '.version', match: '^([\\d.]+)' },
-        voters: { json: '.quorum_size' },
-      },
-    },
-  ],
+  reports: ['writes'],
+  observe: [],
+  driver: { observe },
+  timeoutSeconds: 10,
+  clusterBackup,
 };

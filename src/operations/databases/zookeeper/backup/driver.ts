@@ -1,0 +1,161 @@
+// The backup of ZooKeeper: the leader's snapshots and transaction log. Every member is loaded, or empty ones could form the quorum.
+import type { BackupDriver, ClusterAccess, ClusterBackup } from '../../cluster-backup.ts';
+import { ROWS, shell } from '../../shell/script.ts';
+import { escaped } from '../protocol.ts';
+import { askClientPort, counterOf, epochOf, inServer, type Server } from '../server.ts';
+import FINISH from './finish.sh?raw' with { type: 'text' };
+import LOG from './log.sh?raw' with { type: 'text' };
+import { inOrder, leaderIn, logsFrom, outsiderIn, snapshotsIn, zxidOf } from './plan.ts';
+
+/** A stored format. */
+interface Index {
+  readonly snapshots: readonly string[];
+  readonly logs: readonly string[];
+  /** A transaction that the log reaches, as `0x…`. */
+  readonly zxid: string;
+  /** A member's ID minus its ordinal. Null for a standalone server without an ID. */
+  readonly idOffset: number | null;
+}
+
+type Driver = BackupDriver<Index>;
+
+const FLUSH_MS = 60_000;
+const START_MS = 15 * 60_000;
+
+const SURVEY = inServer(`${ROWS}
+row data snapshots "$data/version-2"
+row data logs "$log/version-2"
+row data myid "$data/myid"
+[ -z "$dynamic" ] || row missing 'dynamic configuration' 'a restored ensemble has the members that its manifests name'`);
+const LIST = inServer('ls "$data/version-2" "$log/version-2"');
+const SAVE_SNAPSHOT = inServer('cat "$data/version-2/$1"', '{file}');
+const SAVE_LOG = inServer(`set -e; cd "$log/version-2"\n${LOG}`, '{file}');
+/** grep cannot find a line break, so both sides exchange it for the letter $3, which is not among the bytes $2. */
+const FIND = inServer(
+  `LC_ALL=C bash -c 'tr "\\n$2" "$2\\n" <"$0" | grep -qaFf <(printf "$1" | tr "\\n" "$2")' "$log/version-2/$1" "$2" "$3" && echo found || :`,
+  ...['{file}', '{bytes}', '{letter}'],
+);
+
+const onFiles = (script: string, ...args: readonly string[]): readonly string[] =>
+  shell(['set -e; LOCATIONS=$1', ROWS, script], '{locations}', ...args);
+const LOAD = onFiles('mkdir -p "$(location "$2")"; cat >"$(location "$2")/$3"', '{role}', '{file}');
+
+const ordinalOf = (pod: string): number => Number(pod.replace(/.*-/, ''));
+const filesOf = async ({ text }: ClusterAccess, member: string) => (await text(member, LIST)).split('\n');
+
+async function serversOf(access: ClusterAccess): Promise<ReadonlyMap<string, Server | Error>> {
+  const session = await access.session();
+  const answers = session.members.map(
+    async (member) => [member.name, await askClientPort(session, member).catch((error: Error) => error)] as const,
+  );
+  return new Map(await Promise.all(answers));
+}
+
+function checkEnsemble({ set: { metadata } }: ClusterAccess, server: Server): void {
+  if (server.ensemble?.length === 0) throw new Error('its configuration file lists no servers');
+  const outsider = outsiderIn(server, metadata.name ?? '', metadata.namespace ?? '');
+  if (outsider !== undefined)
+    throw new Error(
+      `the ensemble includes ${outsider}, which is not a pod of this StatefulSet. Copy its claims with --volumes only`,
+    );
+}
+
+function idOffsetOf(servers: ReadonlyMap<string, Server | Error>): number | null {
+  const offsets = new Set(
+    [...servers].flatMap(([name, each]) =>
+      each instanceof Error || !each.id ? [] : Number(each.id) - ordinalOf(name),
+    ),
+  );
+  if (offsets.size > 1)
+    throw new Error("the servers' IDs do not follow their ordinals, so a restore could not assign them");
+  return [...offsets][0] ?? null;
+}
+
+/** A majority of followers can commit a transaction before the leader has written it. */
+async function untilLogged(access: ClusterAccess, member: string, zxid: bigint): Promise<void> {
+  if (counterOf(zxid) === 0) return;
+  // In a record, the zxid is followed by a time, whose first two bytes are zero.
+  const bytes = Buffer.alloc(10);
+  bytes.writeBigUInt64BE(zxid);
+  const letter = [...'BCDEFGHIJ'].find((each) => !bytes.includes(each))!;
+  const isLogged = async (): Promise<boolean> => {
+    const [file = ''] = logsFrom(zxid, await filesOf(access, member));
+    return (await access.text(member, FIND, { file, letter, bytes: escaped(bytes) })) !== '';
+  };
+  await access.until(`${member} has written the committed transactions to its log`, isLogged, FLUSH_MS);
+}
+
+const save: Driver['save'] = async (access) => {
+  const servers = await serversOf(access);
+  const [member, leader] = leaderIn(servers);
+  checkEnsemble(access, leader);
+  if ((leader.ensemble?.length ?? 1) === 1 && (access.set.spec.replicas ?? 1) > 1)
+    throw new Error(`${member} runs alone, so the other members may have other data`);
+  const idOffset = idOffsetOf(servers);
+  const position = async (): Promise<bigint> => {
+    const [name, { zxid }] = leaderIn(await serversOf(access));
+    if (name === member && epochOf(zxid!) === epochOf(leader.zxid!)) return zxid!;
+    throw new Error('a leader was elected during the copy. Try again');
+  };
+  const before = await filesOf(access, member);
+  const snapshots = snapshotsIn(before);
+  if (snapshots[0] === undefined) throw new Error(`${member} has no snapshot`);
+  for (const file of snapshots) await access.save(file, member, SAVE_SNAPSHOT, { file });
+  // A snapshot has some writes from after its start, and only the log up to its end makes it consistent.
+  const zxid = await position();
+  await untilLogged(access, member, zxid);
+  // The earlier listing makes the backup fail if a log that it needs has been purged since.
+  const logs = logsFrom(zxidOf(snapshots[0]), [...before, ...(await filesOf(access, member))]);
+  for (const file of logs) await access.save(file, member, SAVE_LOG, { file });
+  await position();
+  const index = { snapshots, logs, zxid: `0x${zxid.toString(16)}`, idOffset };
+  // Ephemeral znodes expire in a copy, so the number of znodes proves nothing. Retention uses it.
+  const counts = [
+    ['znodes', leader.znodes ?? '-', counterOf(zxid) > 0 ? '1' : '-'],
+    ...(counterOf(zxid) > 0 ? [[`transaction ${index.zxid}`]] : []),
+  ];
+  return {
+    ...{ index, member, isConsistent: true, counts: access.wants.counts ? counts : undefined },
+    guarantee: `It is the whole tree as of one transaction, ${index.zxid} or later.`,
+  };
+};
+
+const load: Driver['load'] = async ({ index, member, feed, text }) => {
+  for (const role of ['snapshots', 'logs'] as const)
+    for (const file of index[role]) await feed(file, LOAD, { role, file });
+  const id = index.idOffset === null ? '' : ordinalOf(member) + index.idOffset;
+  await text(onFiles(FINISH, '{epoch}', '{id}'), { epoch: epochOf(BigInt(index.zxid)), id });
+};
+
+const restore: Driver['restore'] = async (access) => {
+  let leader: Server | undefined;
+  const allServe = async (): Promise<boolean> => {
+    const servers = await serversOf(access);
+    [, leader] = leaderIn(servers);
+    return [...servers.values()].every((each) => !(each instanceof Error) && each.serves);
+  };
+  await access.until('all members are in the quorum', allServe, START_MS);
+  checkEnsemble(access, leader!);
+};
+
+/** The first leader writes a snapshot when it has replayed the log, and names it after the last transaction. */
+const count: Driver['count'] = async (access) => {
+  const { index, members } = access;
+  const [, { znodes = '-' }] = leaderIn(await serversOf(access));
+  const wanted = BigInt(index.zxid);
+  const files = await Promise.all(members.map((member) => filesOf(access, member)));
+  const isReached = inOrder('snapshot', files.flat())
+    .map(zxidOf)
+    .some((zxid) => zxid >= wanted && epochOf(zxid) === epochOf(wanted));
+  return [['znodes', znodes], ...(isReached ? [[`transaction ${index.zxid}`]] : [])];
+};
+
+const driver: Driver = { save, load, restore, count };
+
+export const clusterBackup: ClusterBackup = {
+  driver,
+  keepsPosition: false,
+  verbatim: true,
+  survey: SURVEY,
+  namesPeers: (line) => /\bserver\.[\d$]|_SERVERS=|\b[23]888\b/.test(line),
+};

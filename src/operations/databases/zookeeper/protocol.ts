@@ -1,0 +1,48 @@
+// The few messages of ZooKeeper's client protocol that a query needs. zkCli.sh would start a JVM within the server's memory limit.
+
+function int(value: number): Buffer {
+  const bytes = Buffer.alloc(4);
+  bytes.writeInt32BE(value);
+  return bytes;
+}
+
+const sized = (...parts: readonly Buffer[]): Buffer => Buffer.concat([int(Buffer.concat(parts).length), ...parts]);
+
+/** As a format of printf. */
+export const escaped = (bytes: Uint8Array): string =>
+  [...bytes].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('');
+
+const [GET_DATA, SYNC, CLOSE] = [4, 9, -11];
+const SESSION_MS = 10_000;
+/** Has the membership, whether or not it is dynamic. Everyone may read it. */
+const CONFIG = sized(Buffer.from('/zookeeper/config'));
+const NO = Buffer.alloc(1);
+
+export const CONNECT: string = escaped(
+  sized(Buffer.alloc(12), int(SESSION_MS), Buffer.alloc(8), sized(Buffer.alloc(16)), NO),
+);
+
+/** A follower answers `sync` only after a round trip to its leader. */
+export const REQUESTS: string = escaped(
+  Buffer.concat([
+    sized(int(1), int(SYNC), CONFIG),
+    sized(int(2), int(GET_DATA), CONFIG, NO),
+    sized(int(3), int(CLOSE)),
+  ]),
+);
+
+function framesIn(bytes: Buffer): readonly Buffer[] {
+  const end = bytes.length < 4 ? Number.POSITIVE_INFINITY : 4 + bytes.readUInt32BE();
+  return end > bytes.length ? [] : [bytes.subarray(4, end), ...framesIn(bytes.subarray(end))];
+}
+
+/** A server that requires a login answers the first request with an error, so `config` is then undefined. */
+export function repliesIn(bytes: Buffer): { readonly serves: boolean; readonly config: string | undefined } {
+  const [, synced, data] = framesIn(bytes);
+  // The request's number, a zxid and an error code come before the data.
+  const isRead = data !== undefined && data.length >= 20 && data.readInt32BE(12) === 0;
+  return {
+    serves: synced !== undefined,
+    config: isRead ? data.toString('utf8', 20, 20 + data.readInt32BE(16)) : undefined,
+  };
+}

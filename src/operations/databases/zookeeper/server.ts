@@ -1,0 +1,91 @@
+// What one ZooKeeper server reports.
+import { isRecord } from '../../../base/json.ts';
+import type { Peer, Session } from '../driver.ts';
+import { JAVA, shell } from '../shell/script.ts';
+import OBSERVE from './observe.sh?raw' with { type: 'text' };
+import { CONNECT, REQUESTS, repliesIn } from './protocol.ts';
+import SETTINGS from './settings.sh?raw' with { type: 'text' };
+
+/** A line of the ensemble's configuration. */
+interface Entry {
+  readonly host: string;
+  readonly votes: boolean;
+}
+
+export interface Server {
+  /** `leader`, `follower`, `observer`, `standalone`, or another word while it is in no quorum. */
+  readonly mode: string;
+  /** False if it did not complete a session. */
+  readonly serves: boolean;
+  readonly version?: string | undefined;
+  readonly id?: string | undefined;
+  readonly zxid?: bigint | undefined;
+  readonly znodes?: string | undefined;
+  readonly directory?: string | undefined;
+  readonly voters?: number | undefined;
+  readonly ensemble?: readonly Entry[];
+  readonly hasGroups?: boolean;
+}
+
+const ADMIN_PORT = 8080;
+
+export const epochOf = (zxid: bigint): number => Number(zxid >> 32n);
+export const counterOf = (zxid: bigint): number => Number(BigInt.asUintN(32, zxid));
+export const leads = ({ mode }: Server): boolean => mode === 'leader' || mode === 'standalone';
+
+/** Runs beside the server, with the variables of settings.sh. */
+export const inServer = (script: string, ...args: readonly string[]): readonly string[] =>
+  shell([JAVA, SETTINGS, script], ...args);
+
+const entriesIn = (config: string): readonly Entry[] =>
+  [...config.matchAll(/^\s*server\.\d+ *= *(.+?):\d+:\d+.*/gm)].map(([line, host = '']) => ({
+    host,
+    votes: !line.includes(':observer'),
+  }));
+
+const votersIn = (config: string): number => entriesIn(config).filter(({ votes }) => votes).length;
+
+/**
+ * The file may have changed since the server started, and a server that has led since its start has the znode of its last snapshot.
+ * So the larger number of voters counts.
+ */
+const membershipIn = (file: string, znode = ''): Partial<Server> => ({
+  ensemble: entriesIn(file),
+  hasGroups: /^\s*group\./m.test(`${file}\n${znode}`),
+  voters: votersIn(znode) === 0 ? undefined : Math.max(votersIn(file), votersIn(znode)),
+});
+
+/** Parses the output of observe.sh. */
+function serverOf(text: string): Server {
+  if (text.includes('not currently serving requests')) return { mode: 'looking', serves: false };
+  const field = (name: string, value = '.+'): string | undefined =>
+    new RegExp(`^${name}: (${value})`, 'm').exec(text)?.[1];
+  const [mode, zxid] = [field('Mode'), field('Zxid', '0x[0-9a-f]+')];
+  if (mode === undefined || zxid === undefined) throw new Error('its answer to srvr has no mode or zxid');
+  const { serves, config } = repliesIn(Buffer.from(field('Replies') ?? '', 'base64'));
+  return {
+    ...{ mode, serves, zxid: BigInt(zxid), id: field('Id'), version: field('Zookeeper version', '[\\d.]+') },
+    ...{ znodes: field('Node count'), directory: field('Log directory') },
+    ...(mode === 'standalone' ? { voters: 1 } : membershipIn(text, config)),
+  };
+}
+
+export const askClientPort = async (session: Session, member: Peer): Promise<Server> =>
+  serverOf(await session.exec(member, inServer(OBSERVE, CONNECT, REQUESTS)));
+
+async function askAdminServer(session: Session, member: Peer): Promise<Server> {
+  const answer = await session.http(member, ADMIN_PORT, 'commands/monitor');
+  if (!isRecord(answer) || typeof answer.server_state !== 'string') throw new Error('it reports no server_state');
+  const { server_state: mode, quorum_size: size, version } = answer;
+  const voters = mode === 'standalone' ? 1 : Number(size) || undefined;
+  return { mode, serves: true, voters, version: /^[\d.]+/.exec(String(version))?.[0] };
+}
+
+/** The AdminServer is used where the client port needs TLS or a login, or commands may not be run. */
+export async function ask(session: Session, member: Peer): Promise<Server> {
+  const server = await askClientPort(session, member).catch((error: Error) =>
+    askAdminServer(session, member).catch(() => Promise.reject(error)),
+  );
+  if (!server.serves || server.voters !== undefined) return server;
+  return { ...server, voters: (await askAdminServer(session, member).catch(() => undefined))?.voters };
+}
