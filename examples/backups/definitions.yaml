@@ -56,6 +56,9 @@ spec:
                 method:
                   description: volumes or application. Absent for a database's own backup.
                   type: string
+                physical:
+                  description: True if it was taken with --physical.
+                  type: boolean
                 compression:
                   description: gzip or zstd, if the data is compressed.
                   type: string
@@ -231,7 +234,7 @@ spec:
           priority: 1
       schema:
         openAPIV3Schema:
-          description: Runs backups, WAL shipping and restore tests as Jobs. A user who can write one can run a Job as any ServiceAccount of its namespace.
+          description: Runs backups, log shipping and restore tests as Jobs. A user who can write one can run a Job as any ServiceAccount of its namespace.
           type: object
           properties:
             spec:
@@ -317,6 +320,9 @@ spec:
                       description: When it runs, in the cron syntax of a CronJob.
                       type: string
                       minLength: 1
+                    physical:
+                      description: Copy the files of MySQL or MariaDB instead of taking a dump.
+                      type: boolean
                     withSecrets:
                       description: Also save the Secrets that the pods use.
                       type: boolean
@@ -330,7 +336,7 @@ spec:
                   required:
                     - schedule
                 log:
-                  description: WAL shipping, for point-in-time recovery.
+                  description: Log shipping, for point-in-time recovery.
                   type: object
                   properties:
                     schedule:
@@ -428,7 +434,7 @@ spec:
                           type: integer
                       x-kubernetes-preserve-unknown-fields: true
                     log:
-                      description: WAL shipping.
+                      description: Log shipping.
                       type: object
                       properties:
                         lastScheduleTime:

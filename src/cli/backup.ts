@@ -36,7 +36,7 @@ export function registerBackup(program: Command): void {
   )
     .option('-n, --namespace <namespace>', "the workload's namespace; default: that of the context")
     .option('-l, --selector <selector>', 'the labels of app/NAME; default: app.kubernetes.io/instance=NAME')
-    .option('--log', 'copy only the log (WAL) written since the last run, for point-in-time recovery')
+    .option('--log', 'copy only the WAL, binary log or oplog written since the last run, for point-in-time recovery')
     .option('--physical', 'copy the files of MySQL or MariaDB instead of taking a dump')
     .option('--with-secrets', 'also save the Secrets that its pods use; anyone who can read the backup can read them')
     .option('--key-file <file>', 'encrypt for the age keys in this file (see age-keygen)')

@@ -30,7 +30,7 @@ export function registerProtect(program: Command): void {
     .option('--encryption-secret <name>', 'a Secret whose entry "key" is the age key for the backups')
     .option('--schedule <cron>', 'when to back up, in UTC; default: "0 2 * * *"')
     .option('--test-schedule <cron>', 'when to test a restore; default: "0 4 * * 0"')
-    .option('--log-schedule <cron>', 'when to ship the WAL; default: never')
+    .option('--log-schedule <cron>', 'when to ship the log; default: never')
     .option('--gate-owned', 'also gate a StatefulSet that another operator controls')
     .option('--dry-run', 'print the plan, and change nothing; -o yaml prints only the objects, for Git')
     .option('-y, --yes', 'do not ask for confirmation')

@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process';
 import { expect } from 'vitest';
 import {
   adaptToHost,
@@ -7,18 +6,17 @@ import {
   clientOf,
   MYISAM_TRIAL,
   mariadbImage,
+  mariadbVersion,
   sql,
 } from '../rig/databases/mysql.ts';
 import { soon } from '../rig/soon.ts';
 import { describeTrial } from '../rig/trials/trial.ts';
 
-const { stdout } = spawnSync('/usr/sbin/mariadbd', ['--version'], { encoding: 'utf8' });
-
 describeTrial({
   profile: 'mariadb',
   folder: 'mariadb',
   images: [mariadbImage()],
-  version: /\d+\.\d+\.\d+/.exec(stdout ?? '')?.[0],
+  version: mariadbVersion(),
   olderImage: 'mariadb:10.6.21',
   adapt: adaptToHost,
   client: clientOf('mariadb'),

@@ -39,7 +39,7 @@ spec:
           priority: 1
       schema:
         openAPIV3Schema:
-          description: Runs backups, WAL shipping and restore tests as Jobs. A user who can write one can run a Job as any ServiceAccount of its namespace.
+          description: Runs backups, log shipping and restore tests as Jobs. A user who can write one can run a Job as any ServiceAccount of its namespace.
           type: object
           properties:
             spec:
@@ -125,6 +125,9 @@ spec:
                       description: When it runs, in the cron syntax of a CronJob.
                       type: string
                       minLength: 1
+                    physical:
+                      description: Copy the files of MySQL or MariaDB instead of taking a dump.
+                      type: boolean
                     withSecrets:
                       description: Also save the Secrets that the pods use.
                       type: boolean
@@ -138,7 +141,7 @@ spec:
                   required:
                     - schedule
                 log:
-                  description: WAL shipping, for point-in-time recovery.
+                  description: Log shipping, for point-in-time recovery.
                   type: object
                   properties:
                     schedule:
@@ -236,7 +239,7 @@ spec:
                           type: integer
                       x-kubernetes-preserve-unknown-fields: true
                     log:
-                      description: WAL shipping.
+                      description: Log shipping.
                       type: object
                       properties:
                         lastScheduleTime:

@@ -56,6 +56,9 @@ spec:
                 method:
                   description: volumes or application. Absent for a database's own backup.
                   type: string
+                physical:
+                  description: True if it was taken with --physical.
+                  type: boolean
                 compression:
                   description: gzip or zstd, if the data is compressed.
                   type: string

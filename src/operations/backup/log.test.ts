@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { chainOf, type LogSpan, nextPiece } from './log.ts';
+import { chainOf, cursorSpan, cursorStarts, type LogSpan, nextPiece } from './log.ts';
 
 const timeAt = (second: number): string => new Date(second * 1000).toISOString();
 /** One position a second; `ends`: where terms 1, 2 … ended. */
@@ -41,4 +41,26 @@ it.each([
   ['nowhere when the database went back', span(10, 30), span(0, 25), { broken: 'rewound' }],
 ])('the next piece begins %s', (_, last, has, next) => {
   expect(nextPiece(backup, last, { ...has, oldest: has.from, position: has.to })).toEqual(next);
+});
+
+const between = (from: number, to: number): LogSpan => ({
+  ...span(from, to),
+  cursors: { from: `${from}`, to: `${to}` },
+});
+
+it.each([
+  ['at the backup', [], undefined, [], [10]],
+  ['at the last one', [], between(10, 30), [], [30]],
+  ['at the last one, or else at a later backup', [], between(0, 5), [], [5, 10]],
+  ['at a later backup if the last one was lost', [], between(0, 5), ['5'], [10]],
+  ['not before an older backup that was lost', [between(6, 7)], between(0, 5), ['7'], [10]],
+  ['nowhere if the last one was lost', [], between(10, 30), ['30'], []],
+  ['nowhere if the backup was lost', [], between(0, 5), ['20'], []],
+])("the next piece of a driver's log begins %s", (_, older, last, diverged, positions) => {
+  expect(cursorStarts([between(10, 20), ...older], last, diverged).map(({ position }) => position)).toEqual(positions);
+});
+
+it("keeps pieces in order if a new leader's clock is behind", () => {
+  const end = { database: 'd', time: timeAt(1), cursor: 'b' };
+  expect([0, 7000].map((backup) => cursorSpan({ position: 5000, cursor: 'a' }, end, backup).to)).toEqual([5001, 7001]);
 });

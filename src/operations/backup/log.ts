@@ -26,6 +26,8 @@ export interface Mark {
 /** The range of a log piece. For a backup, the log positions before and after the copy. */
 export interface LogSpan extends LogPlace, Pick<Mark, 'database' | 'time' | 'marked' | 'termEnds'> {
   readonly from: number;
+  /** Only in the log of a driver: see `cursorSpan`. */
+  readonly cursors?: { readonly from: string; readonly to: string };
 }
 
 export const spanUntil = (from: number, { database, term, position, marked, time, termEnds }: Mark): LogSpan => ({
@@ -86,4 +88,43 @@ export function chainOf(backup: LogSpan, pieces: readonly LogSpan[], moment?: st
     if (parseTime(piece.time) >= parseTime(moment)) return { count, endsAt: 'moment' };
   }
   return { count, endsAt: 'end' };
+}
+
+export interface CursorPlace {
+  readonly position: number;
+  readonly cursor: string;
+}
+
+/**
+ * The span of a log that has a driver. Its positions are times in milliseconds, and only order and link the spans. The driver proves
+ * each link with the cursors when a piece is saved. The span ends after `after`, even if a new leader's clock is behind.
+ */
+export function cursorSpan(
+  from: CursorPlace,
+  { database, time, cursor }: Pick<Mark, 'database' | 'time'> & Pick<CursorPlace, 'cursor'>,
+  after = 0,
+): LogSpan {
+  const to = Math.max(parseTime(time), from.position + 1, after + 1);
+  const cursors = { from: from.cursor, to: cursor };
+  return { database, term: 0, from: from.position, to, marked: to, time, termEnds: {}, cursors };
+}
+
+/**
+ * Where the next piece of such a log may begin, best first. `backups` has the newest backup, and then all others that ended after
+ * the last piece. A piece must not span a backup from a history that was lost, because it would be replayed onto that backup.
+ */
+export function cursorStarts(
+  backups: readonly [LogSpan, ...LogSpan[]],
+  last: LogSpan | undefined,
+  diverged: readonly string[],
+): readonly CursorPlace[] {
+  const [newest] = backups;
+  const isHeld = ({ cursors }: LogSpan): boolean => cursors !== undefined && !diverged.includes(cursors.to);
+  const lost = backups.filter((each) => !isHeld(each));
+  const starts: CursorPlace[] = [];
+  if (last !== undefined && isHeld(last) && lost.every(({ to }) => to < last.to))
+    starts.push({ position: last.to, cursor: last.cursors!.to });
+  if ([...lost, ...(last ? [last] : [])].every(({ to }) => to < newest.from))
+    starts.push({ position: newest.from, cursor: newest.cursors!.from });
+  return starts;
 }

@@ -3,6 +3,7 @@ import { ownBackupOf } from '../databases/profile.ts';
 import { type Backup, bytesOf, weakest } from './format.ts';
 import { podsIn } from './pods/claims.ts';
 import { inventoryOf } from './proof/inventory.ts';
+import { otherShards } from './proof/shards.ts';
 import { type Volume, volumesOf } from './proof/volumes.ts';
 import { copiedVolumes, endOf, readManifests, type SaveOrder, savedElsewhere, totalsOf } from './save.ts';
 import { describe, type Workload } from './source.ts';
@@ -60,7 +61,9 @@ export async function saveClaims(
             covered.map((each) => ({ name: each.name, reason })),
           )
         : new Map([...copiedVolumes(volumes, plan.omitted), ...savedElsewhere(covered, order)]);
-    const inventory = { ...inventoryOf({ set, survey: null, copied, manifests, ...read }), claimSizes, claimUids };
+    const own = inventoryOf({ set, survey: null, copied, manifests, ...read });
+    const notSaved = [...own.notSaved, ...otherShards(set, manifests)];
+    const inventory = { ...own, complete: own.complete && notSaved.length === 0, notSaved, claimSizes, claimUids };
     const totals = totalsOf(
       volumes.map((each) => ({
         bytes: bytesOf(each),

@@ -4,13 +4,13 @@ import { type Context, OperationError } from '../base/context.ts';
 import type { Container } from '../base/observed.ts';
 import { containerFor } from '../members/index.ts';
 import { type Backup, type BackupStatus, type Contents, type StoredFile, weakest } from './format.ts';
-import { type Mark, spanUntil } from './log.ts';
+import { beginSpan } from './log-base.ts';
 import { holdsDatabase, inventoryOf, unrestorable } from './proof/inventory.ts';
 import { recordContents } from './proof/record-contents.ts';
 import { type Survey, surveyOf } from './proof/survey.ts';
 import { type Volume, volumesOf } from './proof/volumes.ts';
 import { copiedVolumes, endOf, readManifests, type SaveOrder, savedElsewhere } from './save.ts';
-import { describe, markLog, type Source } from './source.ts';
+import { describe, type Source } from './source.ts';
 import { supports } from './transfer/filters.ts';
 import { layoutOf, saveDatabaseFiles } from './volumes/database-files.ts';
 import { MoverUnavailable } from './volumes/mover.ts';
@@ -36,7 +36,7 @@ async function surveySource(context: Context, source: Source): Promise<Surveyed>
   return { ...source, container, survey };
 }
 
-type Copied = { readonly data: StoredFile } & Pick<BackupStatus, 'databaseFiles'>;
+type Copied = { readonly data: StoredFile; readonly messages?: string } & Pick<BackupStatus, 'databaseFiles'>;
 
 /**
  * Copies a database with restic directly from its volumes if possible, and otherwise streams it through this process.
@@ -67,7 +67,12 @@ async function copyDatabase(
     context.warn("a mover cannot mount all of the database's files, so they pass through the API server");
   }
   context.report({ kind: 'step', step: 'copy', description: `copy the data from ${member.name}` });
-  return { data: await into.write('data', { member, command: commands.save, expectedBytes: survey?.bytes }) };
+  let messages = '';
+  const onMessages = (text: string): void => {
+    messages = text;
+  };
+  const data = await into.write('data', { member, command: commands.save, expectedBytes: survey?.bytes, onMessages });
+  return { data, messages };
 }
 
 /** The claims that the database's own backup does not cover. */
@@ -119,17 +124,10 @@ async function destinationFor(
 /** Takes a database's own backup from its leader. */
 export async function saveDatabase(context: Context, given: Source, order: SaveOrder): Promise<Backup> {
   const { name, holdsUntil, options } = order;
-  const { set, commands, leader, member } = given;
-  const { log } = commands;
-  const mark = async (): Promise<Mark | undefined> =>
-    log &&
-    markLog(member, log.mark).catch((error: Error) => {
-      context.signal.throwIfAborted();
-      return void context.warn(`point-in-time recovery cannot start from this backup: ${error.message}`);
-    });
+  const { set, leader } = given;
   // Marking the log commits a transaction. The marks are made before the survey and after the count, so that an idle
   // database still appears idle.
-  const before = await mark();
+  const finishSpan = await beginSpan(context, given);
   const { manifests, claimSizes, claimUids, ...read } = await readManifests(context, given, leader.pods, order);
   const source = await surveySource(context, given);
   const { container, survey } = source;
@@ -140,17 +138,21 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
     let counting: Promise<Contents> | undefined;
     const count = (): Promise<Contents> => (counting ??= finishContents());
     ahead.manifests(manifests);
-    const { data, ...files } = await copyDatabase(context, source, order, into, () => void count().catch(() => {}));
+    const {
+      data,
+      messages = '',
+      ...files
+    } = await copyDatabase(context, source, order, into, () => void count().catch(() => {}));
     const copiedAt = endOf(context);
     ahead.readBack();
     const contents = await count();
-    const after = before && (await mark());
+    const log = await finishSpan({ messages, isConsistent: survey?.isConsistent !== false });
     // Copy the other claims after the database, so that the files that its rows refer to are in the backup.
     const { volumes, copied } = await copyOtherClaims(context, source, order, into);
     const { file: _, ...written } = data;
     const status = {
       ...{ holdsUntil, endedAt: volumes.length > 0 ? endOf(context) : copiedAt, position: leader.facts.received },
-      ...(before && after?.term === before.term && { log: spanUntil(before.position, after) }),
+      ...(log && { log }),
       ...{ ...written, ...files, contents, ...(volumes.length > 0 && { volumes }) },
       inventory: {
         ...inventoryOf({ set, pod: leader.pod, container, survey, copied, manifests, ...read }),

@@ -27,6 +27,7 @@ interface FileSource {
   readonly member: Pick<Member, 'run' | 'text'>;
   readonly command: readonly string[];
   readonly values?: Values;
+  readonly onMessages?: (text: string) => void;
   readonly expectedBytes?: number | undefined;
 }
 
@@ -94,14 +95,14 @@ export async function writeBackup(
     return digest.result();
   };
   const files: StoredFile[] = [];
-  const write: WriteFile = async (file, { member, command, values, expectedBytes }) => {
+  const write: WriteFile = async (file, { member, command, values, expectedBytes, onMessages }) => {
     const filter = compression === 'zstd' && (await supports(member, compression)) ? ZSTD : undefined;
     const remaining = filter === undefined ? compression : undefined;
     const output = new PassThrough();
     const writing = pipeline(output, (data) =>
       put(file, compressed(withProgress(context, data), remaining), expectedBytes),
     );
-    const saving = member.run(command, values, { output, filter }).then(
+    const saving = member.run(command, values, { output, filter, onMessages }).then(
       ({ bytes, sha256, wire }) => {
         output.end();
         return { source: { bytes, sha256 }, wire };

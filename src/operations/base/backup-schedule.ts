@@ -32,7 +32,12 @@ export interface ScheduleSpec {
   readonly timeout?: string;
   readonly pendingTimeout?: string;
   readonly suspend?: boolean;
-  readonly backup: { readonly schedule: string; readonly withSecrets?: boolean; readonly snapshots?: string };
+  readonly backup: {
+    readonly schedule: string;
+    readonly withSecrets?: boolean;
+    readonly physical?: boolean;
+    readonly snapshots?: string;
+  };
   readonly log?: { readonly schedule: string };
   readonly test?: { readonly schedule: string; readonly namespace?: string; readonly storageClass?: string };
   readonly retention?: { readonly count?: number; readonly age?: string; readonly acceptChanges?: readonly string[] };

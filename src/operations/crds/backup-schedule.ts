@@ -59,6 +59,7 @@ const spec = object(
       'Full backups. The first one starts at once.',
       {
         schedule,
+        physical: flag('Copy the files of MySQL or MariaDB instead of taking a dump.'),
         withSecrets: flag('Also save the Secrets that the pods use.'),
         snapshots: text('Whether claims are copied from CSI snapshots. Default: auto.', {
           enum: ['auto', 'require', 'never'],
@@ -66,7 +67,7 @@ const spec = object(
       },
       scheduled,
     ),
-    log: object('WAL shipping, for point-in-time recovery.', { schedule }, scheduled),
+    log: object('Log shipping, for point-in-time recovery.', { schedule }, scheduled),
     test: object(
       'Restore tests of the newest backup.',
       {
@@ -116,7 +117,7 @@ const task = (description: string) =>
 const status = observedStatus('What has run, and whether the objectives are met.', {
   tasks: object('The runs of each task.', {
     backup: task('Full backups.'),
-    log: task('WAL shipping.'),
+    log: task('Log shipping.'),
     test: task('Restore tests.'),
   }),
   lastBackup: object('The newest backup.', {
@@ -165,7 +166,7 @@ export const BACKUP_SCHEDULE_CRD = crd({
     { name: 'Store', type: 'string', jsonPath: '.spec.store', priority: 1 },
   ],
   schema: object(
-    'Runs backups, WAL shipping and restore tests as Jobs. A user who can write one can run a Job as any ServiceAccount of its namespace.',
+    'Runs backups, log shipping and restore tests as Jobs. A user who can write one can run a Job as any ServiceAccount of its namespace.',
     { spec, status },
     { required: ['spec'] },
   ),

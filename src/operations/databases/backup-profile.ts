@@ -1,4 +1,5 @@
 import type { Session } from './driver.ts';
+import type { LogDriver } from './log-driver.ts';
 
 /** Runs in the database's container. An argument that is a name in braces is replaced by its value, which may be empty. */
 export type Command = readonly string[];
@@ -18,6 +19,17 @@ export interface FileBackup {
   readonly exclude: Readonly<Record<string, readonly string[]>>;
   /** Patterns for file names to skip at any depth. */
   readonly excludeNames: readonly string[];
+}
+
+export interface LogCommands {
+  /** Writes a timestamp to the log, and prints its position as JSON. */
+  readonly mark: Command;
+  /** Prints the log from `{from}` of `{fromTerm}` to `{to}` of `{term}`. */
+  readonly save: Command;
+  /** Reads the pieces that `save` printed, in order. They may overlap. */
+  readonly load: Command;
+  /** The setting that controls how much log a member retains. */
+  readonly keptBy?: string;
 }
 
 /** How a database is backed up, restored, verified, and isolated from its source. See docs/backup-profiles.md. */
@@ -59,16 +71,8 @@ export interface BackupProfile {
   readonly query?: Command;
   /** False if a restored database does not report the position that its source had. */
   readonly keepsPosition?: boolean;
-  readonly log?: {
-    /** Writes a timestamp to the log, and prints its position as JSON. */
-    readonly mark: Command;
-    /** Prints the log from `{from}` of `{fromTerm}` to `{to}` of `{term}`. */
-    readonly save: Command;
-    /** Reads the pieces that `save` printed, in order. They may overlap. */
-    readonly load: Command;
-    /** The setting that controls how much log a member retains. */
-    readonly keptBy?: string;
-  };
+  /** Only a built-in profile can have a driver, which needs no `recover`. */
+  readonly log?: LogCommands | LogDriver;
   /** Replacements to apply to the commands, variables and configuration of a restored set. */
   readonly rewrite?: readonly { readonly match: string; readonly to: string }[];
   /** If one of these patterns matches a restored set's settings, the set would connect to its source. */

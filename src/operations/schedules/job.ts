@@ -65,6 +65,7 @@ export function commandOf(
       ...common,
       ...pods,
       `--unless-since=${dueAt}`,
+      ...(backup.physical ? ['--physical'] : []),
       ...(backup.withSecrets ? ['--with-secrets'] : []),
     ],
     ...[...option('snapshots', backup.snapshots), ...option('selector', spec.target?.selector)],

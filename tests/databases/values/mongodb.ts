@@ -1,6 +1,6 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { mongodbBackup } from '../../../src/operations/databases/mongodb/backup.ts';
+import { mongodbBackup } from '../../../src/operations/databases/mongodb/backup/index.ts';
 import { mongoPrograms } from '../../rig/databases/mongodb.ts';
 import { MARKER, type Subject } from './server.ts';
 

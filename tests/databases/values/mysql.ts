@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { dumpBackup } from '../../../src/operations/databases/mysql/backup.ts';
+import { dumpBackup } from '../../../src/operations/databases/mysql/backup/index.ts';
 import type { Flavor } from '../../../src/operations/databases/mysql/client.ts';
 import { fromConda } from '../../rig/images/releases.ts';
 import { MARKER, type Subject } from './server.ts';

@@ -1,5 +1,7 @@
-import { dirname } from 'node:path';
-import { fromConda, fromNpm } from '../images/releases.ts';
+import { spawnSync } from 'node:child_process';
+import { chownSync, existsSync, mkdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { fromConda, fromNpm, KEPT } from '../images/releases.ts';
 import type { Kube } from '../kubectl.ts';
 import { imageOf } from '../trials/trial.ts';
 
@@ -11,6 +13,18 @@ export const mongoPrograms = (version: string) => [
   fromConda('nodejs=24', 'node'),
 ];
 
+/** Filled once, so that no pod starts with an empty cache. Node.js keeps one for each user; 999 is the example's. */
+function compileCache([, , mongosh, node]: readonly string[]): string {
+  if (process.getuid() !== 0) return '/tmp/node-cache';
+  const cache = join(KEPT, 'mongosh-cache');
+  if (existsSync(cache)) return cache;
+  mkdirSync(cache);
+  chownSync(cache, 999, 999);
+  const env = { HOME: '/dev/null', MONGOSH_FORCE_DISABLE_TELEMETRY_FOR_TESTING: '1', NODE_COMPILE_CACHE: cache };
+  for (const uid of [0, 999]) spawnSync(node, [mongosh, '--nodb', '--eval', '1'], { uid, env });
+  return cache;
+}
+
 /** `mongo:VERSION` with those programs. */
 export function mongoImage(version: string) {
   const programs = mongoPrograms(version);
@@ -18,7 +32,7 @@ export function mongoImage(version: string) {
   return imageOf(`mongo:${version}`, programs[0], {
     path: programs.map((program) => dirname(program)),
     // The official build of mongosh starts from a snapshot. The compile cache makes up for a part of that.
-    env: { MONGOSH_FORCE_DISABLE_TELEMETRY_FOR_TESTING: '1', NODE_COMPILE_CACHE: '/tmp/node-cache' },
+    env: { MONGOSH_FORCE_DISABLE_TELEMETRY_FOR_TESTING: '1', NODE_COMPILE_CACHE: compileCache(programs) },
   });
 }
 

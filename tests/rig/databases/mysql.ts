@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,6 +24,9 @@ export function mysqlImage(version: string) {
 /** `mariadb`, with Debian's programs. */
 export const mariadbImage = () => imageOf('mariadb', has('mariadb-install-db') ? '/usr/sbin/mariadbd' : null);
 
+export const mariadbVersion = () =>
+  /\d+\.\d+\.\d+/.exec(String(spawnSync('/usr/sbin/mariadbd', ['--version']).stdout))?.[0];
+
 /** Runs statements as root, on the pod's own server, and returns what they print. */
 export async function sql(kube: Kube, pod: string, statements: string): Promise<string> {
   const client = `MYSQL_PWD=\${MYSQL_ROOT_PASSWORD:-$MARIADB_ROOT_PASSWORD} mysql --no-defaults -uroot -S /tmp/mysql.sock -N --default-character-set=utf8mb4`;
@@ -40,7 +44,7 @@ export const clientOf = (name: string) => ({
 
 export const CREATE_TABLE = 'CREATE DATABASE trial; CREATE TABLE trial.numbers (n INT PRIMARY KEY)';
 
-const SEED = `CREATE DATABASE shop; USE shop;
+export const SEED = `CREATE DATABASE shop; USE shop;
 CREATE TABLE items (n INT PRIMARY KEY, text TEXT, bytes BLOB, twice INT AS (n * 2), KEY (twice)) CHARSET utf8mb4;
 INSERT INTO items (n, text, bytes) VALUES ${Array.from({ length: 2000 }, (_, n) => `(${n}, 'ü''😀;${n}', UNHEX(SHA2(${n}, 256)))`)};
 CREATE TABLE \`odd \`\` 'name\` (n INT PRIMARY KEY);
@@ -50,7 +54,7 @@ CREATE TRIGGER pair AFTER INSERT ON first FOR EACH ROW INSERT INTO second VALUES
 CREATE USER reader IDENTIFIED BY 'reader'; GRANT SELECT ON shop.* TO reader;
 DELIMITER //
 CREATE PROCEDURE fill() WHILE NOT EXISTS (SELECT * FROM stop) DO INSERT INTO first VALUES (); DO SLEEP(0.02); END WHILE//`;
-const DIGEST = `SELECT COUNT(*), BIT_XOR(CRC32(CONCAT(n, HEX(text), HEX(bytes), twice))) FROM shop.items; SELECT COUNT(*) FROM shop.even;
+export const DIGEST = `SELECT COUNT(*), BIT_XOR(CRC32(CONCAT(n, HEX(text), HEX(bytes), twice))) FROM shop.items; SELECT COUNT(*) FROM shop.even;
 SHOW GRANTS FOR reader; SELECT routine_definition FROM information_schema.routines WHERE routine_schema = 'shop';
 SELECT trigger_name FROM information_schema.triggers WHERE trigger_schema = 'shop'`;
 

@@ -58,8 +58,8 @@ async function runVerifiers(
   const expected: Record<string, number> = {};
   // A database that was rebuilt from a dump has a sound structure, however many rows it lacks.
   const { commands } = run.target;
-  const proves =
-    stage === 'files' || commands.keepsPosition === false || isClusterBackup(commands) ? 'bytes' : 'contents';
+  const isRebuilt = commands.keepsPosition === false && !run.stored.backup.spec.physical;
+  const proves = stage === 'files' || isRebuilt || isClusterBackup(commands) ? 'bytes' : 'contents';
   for (const { name, command } of (commands.checks ?? []).filter((each) => each.stage === stage))
     await check(run, name, proves, async () => {
       const rows = rowsOf(await member.text(command, locationsOf(run)));

@@ -3,14 +3,17 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
 import { listed } from '../../base/text.ts';
 import { isClusterBackup } from '../../databases/cluster-backup.ts';
+import { isLogDriver, type LogDriver, type Replayed } from '../../databases/log-driver.ts';
+import { inChunks } from '../../databases/records.ts';
 import { create, isMarked } from '../created.ts';
 import { dataOf } from '../description.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { admitted } from '../pods/admit.ts';
 import { claimIn } from '../pods/claims.ts';
 import { untilGone, untilPod } from '../pods/wait.ts';
+import { compareContents, countedIn } from '../proof/contents.ts';
 import { contentOf } from '../stored-log.ts';
-import { type Member, memberOf } from '../transfer/member.ts';
+import { type Member, memberOf, rowsOf } from '../transfer/member.ts';
 import { withProgress } from '../transfer/progress.ts';
 import { loadAccess } from './driver.ts';
 import { inputFor } from './input.ts';
@@ -106,13 +109,47 @@ export async function loadOthers(run: DatabaseRun): Promise<void> {
     const other = { ...run, target: { ...target, ...startingAt(index, target.set, target.storage) } };
     await startLoader(other);
     await loadData(other, members);
+    if (run.pieces.length > 0 && isLogDriver(target.commands.log)) await replay(other, target.commands.log);
   }
+}
+
+async function replay(run: DatabaseRun, driver: LogDriver): Promise<Replayed> {
+  const { context, stored, pieces, at } = run;
+  const loader = loaderOf(run);
+  return driver
+    .replay({
+      from: stored.backup.status.log!.cursors!.from,
+      to: pieces.at(-1)!.backup.status.log!.cursors!.to,
+      at,
+      pieces: pieces.map((piece) => () => piece.data()),
+      backup: () => withProgress(context, stored.data()),
+      text: (command) => loader.text(command, locationsOf(run)),
+      async feed(command, input) {
+        await loader.run(command, locationsOf(run), { input: withProgress(context, inChunks(input)) });
+      },
+    })
+    .catch(failedTo(context, 'the log could not be replayed'));
+}
+
+async function recoverWith(run: DatabaseRun, driver: LogDriver): Promise<void> {
+  const { stored, pieces, journal, found, verify } = run;
+  const { counts, ...replayed } = await replay(run, driver);
+  const { contents } = stored.backup.status;
+  if (verify && counts !== undefined && contents?.objects !== undefined) {
+    const outcome = compareContents(contents, [], countedIn(rowsOf(counts)), false);
+    if (outcome.result === 'failed') throw new OperationError(`check base-contents failed: ${outcome.detail}`);
+    found.checks.push({ name: 'base-contents', proves: 'contents', ...outcome });
+  }
+  const time = pieces.at(-1)!.backup.status.holdsUntil;
+  await journal.save({ recovered: { time, ...replayed }, checks: found.checks });
 }
 
 export async function loadLog(run: DatabaseRun): Promise<void> {
   const { context, target, pieces } = run;
+  const { log } = target.commands;
+  if (isLogDriver(log)) return recoverWith(run, log);
   await loaderOf(run)
-    .run(target.commands.log!.load, locationsOf(run), { input: withProgress(context, contentOf(pieces)) })
+    .run(log!.load, locationsOf(run), { input: withProgress(context, contentOf(pieces)) })
     .catch(failedTo(context, 'the log could not be loaded'));
 }
 

@@ -55,7 +55,7 @@ function heldBy({ stored, journal, at, found }: Run): Pick<RestoreResult, 'holds
   const { recovered, logPieces } = journal.state;
   // With --at, recovery met a later commit and stopped there.
   if (!Number.isNaN(parseTime(recovered?.time)))
-    return { holdsUntil: (logPieces > 0 ? at : undefined) ?? recovered!.time!, rpoFrom: 'time' };
+    return { holdsUntil: recovered?.until ?? (logPieces > 0 ? at : undefined) ?? recovered!.time!, rpoFrom: 'time' };
   const hasPosition = found.checks.some(({ name, result }) => name === 'position' && result === 'passed');
   return { holdsUntil: stored.backup.status.holdsUntil, rpoFrom: hasPosition ? 'position' : 'description' };
 }

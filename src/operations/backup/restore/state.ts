@@ -5,6 +5,8 @@ import type { Check } from './checks.ts';
 export interface Recovered {
   /** The time of the newest commit or checkpoint. */
   readonly time?: string;
+  /** Replaces the target time, if the log's timestamps are too coarse for it. */
+  readonly until?: string | undefined;
   readonly position?: number;
   /** Databases that were being dropped where recovery stopped. */
   readonly halfDropped?: readonly string[];

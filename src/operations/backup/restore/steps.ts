@@ -111,7 +111,10 @@ function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: P
       verify && verifiers.length > 0,
       judging('check-files', `check the files with ${listed(verifiers)}`, checkFiles),
     ),
-    ...when(pieces.length > 0, judging('load-log', `load ${counted(pieces.length, 'log piece')}`, loadLog)),
+    ...when(
+      pieces.length > 0,
+      judging('load-log', `${commands.recover ? 'load' : 'replay'} ${counted(pieces.length, 'log piece')}`, loadLog),
+    ),
     ...when(
       commands.recover,
       judging('recover', `recover the database${at !== undefined && pieces.length > 0 ? ` to ${at}` : ''}`, recover),

@@ -8,6 +8,7 @@ import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import { isClusterBackup, type OwnBackup } from '../../databases/cluster-backup.ts';
 import { storesPeers } from '../../databases/file-copies.ts';
+import { isLogDriver } from '../../databases/log-driver.ts';
 import { profileOf } from '../../databases/profile.ts';
 import { type DataProfile, PROFILES, profilesIn } from '../../members/index.ts';
 import { setApart } from '../apart.ts';
@@ -188,7 +189,8 @@ export async function targetOf(
   if (volumeLayout !== undefined && !inPlace) saved = withLayout(saved, volumeLayout);
   const profile = await profileIn(context, saved, spec.profile);
   const commands = commandsFor(backup, profile);
-  const canRestore = commands !== undefined && (!withLog || (commands.log && commands.recover));
+  const canRestore =
+    commands !== undefined && (!withLog || isLogDriver(commands.log) || (commands.log && commands.recover));
   if (spec.method === undefined && !canRestore)
     throw new OperationError(
       `profile ${spec.profile} is missing or cannot restore it${withLog ? ' with its log' : ''}`,

@@ -18,6 +18,8 @@ export interface Streams {
   readonly filter?: string | undefined;
   /** What the command must receive as its input. */
   readonly source?: Measured | undefined;
+  /** Gets the end of the stderr of a command that has succeeded. */
+  readonly onMessages?: ((text: string) => void) | undefined;
 }
 
 /** What the command itself printed or received. */
@@ -90,7 +92,7 @@ const withoutShell = (message: string): Error | undefined =>
 export async function transfer(
   { client, clock, random, signal }: Context,
   request: ExecRequest,
-  { input, output, filter, source }: Streams,
+  { input, output, filter, source, onMessages }: Streams,
   secrets: Secrets = {},
 ): Promise<Transferred> {
   signal.throwIfAborted();
@@ -172,5 +174,6 @@ export async function transfer(
   const wrong = direction === 'none' ? null : direction === 'in' ? mismatch(here, receipt) : mismatch(wire, here);
   if (wrong !== null)
     throw new Error(`${source ? 'it is not what the source sent' : 'the transfer was damaged'}: ${wrong}`);
+  onMessages?.(stderr.text);
   return { bytes: receipt.bytes, sha256: receipt.sha256, lines: receipt.lines, ...(compresses && { wire: here }) };
 }

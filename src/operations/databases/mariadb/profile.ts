@@ -1,5 +1,5 @@
 import { SAFETY_FACTS } from '../../base/member-facts.ts';
-import { dumpBackup } from '../mysql/backup.ts';
+import { dumpBackup, physicalBackup } from '../mysql/backup/index.ts';
 import { replicationDriver } from '../mysql/replication.ts';
 import type { DataProfile } from '../profile.ts';
 
@@ -12,4 +12,5 @@ export const mariadb: DataProfile = {
   observe: [],
   driver: replicationDriver('mariadb'),
   backup: dumpBackup('mariadb'),
+  physicalBackup: physicalBackup('mariadb'),
 };

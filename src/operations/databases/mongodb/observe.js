@@ -2,6 +2,7 @@
 const UNAUTHORIZED = 13;
 const NOT_A_MEMBER = [93, 94];
 const NO_REPLICATION = 76;
+const NOT_ON_SHARDS = 51301;
 const USER_WRITES_BLOCKED = 2;
 const CATCH_UP_MS = 1500;
 
@@ -33,6 +34,16 @@ function writeLock(admin) {
     return { lock: mode === USER_WRITES_BLOCKED ? 'setUserWriteBlockMode' : null };
   } catch (error) {
     return { lockError: error.message };
+  }
+}
+
+// A shard does not report the cluster's default. Its own migrations and transactions need a majority.
+function defaultW(admin) {
+  try {
+    return admin.runCommand({ getDefaultRWConcern: 1 }).defaultWriteConcern?.w;
+  } catch (error) {
+    if (error.code !== NOT_ON_SHARDS) throw error;
+    return 'majority';
   }
 }
 
@@ -69,12 +80,11 @@ function describe(admin, hello, answer) {
   });
   const own = { state: status.members.find((member) => member.self).stateStr, term: status.term, config };
   if (status.myState !== 1) return own;
-  const defaultW = admin.runCommand({ getDefaultRWConcern: 1 });
   return {
     ...own,
     ...writeLock(admin),
     committed: commitmentStatus,
-    defaultW: defaultW.defaultWriteConcern?.w,
+    defaultW: defaultW(admin),
     members: progress(admin, status, config),
   };
 }

@@ -1,7 +1,7 @@
 import type { Action, Task } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
 import { beforeStop, cancelDrain, drain, type Observed, type Plan, unfreeze } from './actions.ts';
-import { mongodbBackup } from './backup.ts';
+import { mongodbBackup } from './backup/index.ts';
 import { askAll, run } from './client.ts';
 import { answersAbout } from './replica-set.ts';
 import { reportsOf } from './reports.ts';

@@ -36,7 +36,7 @@ connect() {
   else set -- --host=127.0.0.1 --protocol=tcp --port="$port" ${ca:+--ssl-ca="$ca"} \
     ${PERDURE_TLS_CERT:+--ssl-cert="$PERDURE_TLS_CERT"} ${PERDURE_TLS_KEY:+--ssl-key="$PERDURE_TLS_KEY"} "$@"; fi
   # shellcheck disable=SC2086
-  "$program" $defaults $tls --user="$username" --default-character-set=utf8mb4 "$@"
+  "$program" $defaults $tls --user="$username" --loose-default-character-set=utf8mb4 "$@"
 }
 sql() { connect "$client" --connect-timeout=3 --batch --skip-column-names "$@"; }
 probe() { answer=$(sql -e "SELECT CONCAT_WS(' ', 'server', @@version, @@log_bin + 0, @@skip_networking + 0)" 2>&1); }

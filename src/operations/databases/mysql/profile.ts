@@ -1,7 +1,7 @@
 import { SAFETY_FACTS } from '../../base/member-facts.ts';
 import type { Action, Session, Task } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
-import { dumpBackup } from './backup.ts';
+import { dumpBackup, physicalBackup } from './backup/index.ts';
 import { execute, type Sample, sampleAll } from './client.ts';
 import { groupOf, groupReports, lagOf } from './group.ts';
 import { beforeStop, cancelDrain, drain, type Plan } from './group-actions.ts';
@@ -12,6 +12,7 @@ const COMMON = {
   unit: 'transactions',
   observe: [],
   backup: dumpBackup('mysql'),
+  physicalBackup: physicalBackup('mysql'),
 };
 
 export const mysql: DataProfile = {

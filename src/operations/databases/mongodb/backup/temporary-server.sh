@@ -1,8 +1,8 @@
-# shellcheck shell=sh disable=SC2154
-# Loads the dump with a temporary server. A replica set is then initiated as a new one, whose only member is the first pod, so
-# nothing on the volume names a member of the source. $stage is the text of load.js.
+# shellcheck shell=sh disable=SC2154,SC2034
+# Runs a server on the restored files. The first command in the loader reads the backup's header from stdin.
 dbpath=$(location dbpath) log=/perdure-restore/mongod.log
-IFS='|' read -r magic name oplog per_database for_indexes settings
+[ "$step" != load ] || { IFS= read -r header && printf '%s\n' "$header" >/perdure-restore/header; }
+IFS='|' read -r magic name oplog per_database for_indexes settings </perdure-restore/header
 [ "$magic" = perdure-mongodb ] || { echo 'the data is not a MongoDB backup' >&2; exit 1; }
 domain=$(sed -n 's/^search.* svc\.\([^ ]*\).*/\1/p' /etc/resolv.conf 2>/dev/null) || :
 export PERDURE_PORT=27099 PERDURE_TLS=false PERDURE_PASSWORD='' PERDURE_SETTINGS="$settings" PERDURE_HOST="${host:+$host.${domain:-cluster.local}}"
@@ -21,19 +21,4 @@ start() {
   done
 }
 stop() { kill "$server"; wait "$server"; server=''; }
-run() { PERDURE_REQUEST=$1 PERDURE_SET=$name; export PERDURE_REQUEST PERDURE_SET; mongo_shell "$stage"; }
 trap '[ -z "${server:-}" ] || kill "$server"' EXIT
-mkdir -p "$dbpath"
-start
-run compatibility
-mongorestore --host=127.0.0.1 --port="$PERDURE_PORT" --archive --stopOnError --bypassDocumentValidation ${name:+--oplogReplay}
-stop
-if [ -n "$name" ]; then
-  start --replSet "$name" --oplogSize "$oplog"
-  run initiate
-  stop
-  start
-  run rename
-  stop
-fi
-sync

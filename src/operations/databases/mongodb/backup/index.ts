@@ -1,12 +1,15 @@
-import type { BackupProfile } from '../backup-profile.ts';
-import { assign, ROWS, shell } from '../shell/script.ts';
-import helpers from './backup-helpers.js?raw' with { type: 'text' };
-import { LOGIN, mongosh, withConnect } from './client.ts';
+import type { BackupProfile } from '../../backup-profile.ts';
+import { assign, shell } from '../../shell/script.ts';
+import { LOGIN, withConnect } from '../client.ts';
 import count from './count.js?raw' with { type: 'text' };
+import dump from './dump.sh?raw' with { type: 'text' };
 import header from './header.js?raw' with { type: 'text' };
+import helpers from './helpers.js?raw' with { type: 'text' };
 import stages from './load.js?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
+import { oplog } from './log.ts';
 import save from './save.sh?raw' with { type: 'text' };
+import { inServer, onFiles } from './scripts.ts';
 import survey from './survey.js?raw' with { type: 'text' };
 
 const VALIDATE = `const all = collections();
@@ -19,15 +22,12 @@ row(...(all.length === 0 ? ['skipped', 'there are no collections'] : ['detail', 
 /** The user's query is a mongosh expression. If it returns a cursor, the first document is printed. */
 const QUERY = `db = admin.getSiblingDB(env.PERDURE_DATABASE || 'test');`;
 
-/** Runs a script beside the server, with its arguments in PERDURE_REQUEST and PERDURE_CHECKSUMS. */
-const inServer = (script: string, ...args: readonly string[]): readonly string[] =>
-  shell([...LOGIN, 'export PERDURE_REQUEST="$1" PERDURE_CHECKSUMS="$2"', mongosh(helpers + script)], ...args);
-
 const DUMP = shell([
   ...LOGIN,
   'set -e',
   assign('script', withConnect(helpers + header)),
   'header=$(mongo_shell "$script")',
+  dump,
   save,
 ]);
 
@@ -39,11 +39,8 @@ export const mongodbBackup: BackupProfile = {
   survey: inServer(survey),
   save: DUMP,
   count: inServer(count, '{state}', '{checksums}'),
-  load: shell(
-    [ROWS, ...LOGIN, 'set -e; LOCATIONS=$1 host=$2', assign('stage', withConnect(stages)), load],
-    '{locations}',
-    '{host}',
-  ),
+  load: onFiles('load', [assign('stage', withConnect(stages)), load]),
+  log: oplog,
   read: DUMP,
   checks: [{ name: 'validate', stage: 'server', command: inServer(VALIDATE) }],
   query: shell(

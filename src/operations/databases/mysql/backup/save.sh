@@ -1,31 +1,12 @@
 # shellcheck shell=sh disable=SC2154
-# The first line is a comment with the settings that load.sh needs. The dump reads one InnoDB snapshot, and blocks no writes.
-case $version in
-  *MariaDB*) gtids="'OFF'" ;;
-  *) gtids=@@gtid_mode && set -- --set-gtid-purged=OFF ;;
-esac
+# The dump reads one InnoDB snapshot.
+case $version in *MariaDB*) ;; *) set -- --set-gtid-purged=OFF ;; esac
 # These tables describe the source's replication. A replica of the restored server would stop if they were replaced.
 for name in gtid_executed gtid_slave_pos slave_master_info slave_relay_log_info slave_worker_info replication_group_member_actions \
   replication_group_configuration_version replication_asynchronous_connection_failover replication_asynchronous_connection_failover_managed; do
   set -- "$@" --ignore-table="mysql.$name"
 done
 dump=$(command -v "$flavor-dump" || command -v mysqldump) || { echo 'the image has no mariadb-dump or mysqldump' >&2; exit 1; }
-settings=$(sql --raw -e "SELECT CONCAT_WS('|', @@lower_case_table_names, @@innodb_page_size, @@innodb_data_file_path, $gtids, IFNULL(@@log_bin_basename, ''))")
-# The probes of MariaDB's official image log in with this file.
-probe=$(sql --raw -e 'SELECT @@datadir').my-healthcheck.cnf
-if [ -r "$probe" ]; then probe=$(base64 <"$probe" | tr -d '\n'); else probe=''; fi
-# MySQL counts a read of information_schema.plugins as inserted rows, which would make an idle server look busy.
-case $version in
-  *MariaDB*) plugins='(SELECT plugin_name AS name, plugin_library AS dl FROM information_schema.plugins) AS plugins' ;;
-  *) plugins=mysql.plugin ;;
-esac
-# The settings and plugins that decide which tables a server accepts, and how it stores and indexes them.
-options=$(sql -e "$session SHOW GLOBAL VARIABLES WHERE Variable_name IN ('innodb_default_row_format', 'innodb_file_per_table', 'innodb_compression_algorithm',
-    'innodb_ft_min_token_size', 'innodb_ft_max_token_size', 'innodb_ft_enable_stopword', 'ngram_token_size', 'ft_min_word_len', 'ft_max_word_len',
-    'explicit_defaults_for_timestamp', 'div_precision_increment', 'default_week_format', 'aria_block_size', 'myisam_data_pointer_size', 'thread_stack');
-  SELECT 'plugin_load_add', CONCAT(dl, ' --', LOWER(name), '=FORCE') FROM $plugins
-  WHERE dl IS NOT NULL AND (name IN (SELECT engine $tables AND NOT $external) OR name LIKE 'provider%')")
-printf '%s\n' "-- perdure-mysql|$settings|$probe|$(printf '%s\n' "$options" | sed "s/^/--/; s/$tab/=/" | tr '\n' ' ')"
 
 # definitions OPTION...: runs the dump program on all schemas, and on the user's tables in sys, which it leaves out otherwise.
 definitions() (
@@ -58,13 +39,19 @@ rows() {
   case $version in *MariaDB*) echo 'SET check_constraint_checks = 0;' ;; esac
   # No name contains the byte 0xff.
   script=$(printf '%s\n' "$ROWS_SED" | LC_ALL=C sed "s/@tab@/$tab/g; s/@spare@/$(printf '\377')/g")
-  { failed=$({
-    printf '%s\n' "$session SET character_set_results = binary; SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ;
-      START TRANSACTION WITH CONSISTENT SNAPSHOT; SAVEPOINT unlocked; $statements" |
-      { sql --quick --binary-mode --skip-reconnect --skip-force --skip-raw --skip-binary-as-hex --max-allowed-packet=1G || echo client >&4; } |
-      LC_ALL=C sed "$script" >&3 || echo sed
-  } 4>&1); } 3>&1
-  [ -z "$failed" ]
+  for attempt in $attempts; do
+    begin=$(begin_snapshot "$attempt") || continue
+    { failed=$({
+      printf '%s\n' "$session SET character_set_results = binary; SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ;
+        $begin SAVEPOINT unlocked; $statements" 2>/dev/null |
+        { sql --quick --unbuffered --binary-mode --skip-reconnect --skip-force --skip-raw --skip-binary-as-hex --max-allowed-packet=1G 2>&4 || echo 'the client failed' >&4; } |
+        if read -r place; then { record_snapshot "$place" </dev/null && LC_ALL=C sed "$script"; } >&3 || echo 'the output failed'
+        else echo 'no snapshot was taken'; fi
+    } 4>&1); } 3>&1
+    case $failed in *'no snapshot was taken'*) ;; *'the client failed'* | *'the output failed'*) break ;; *) return 0 ;; esac
+  done
+  printf '%s\n' "$failed" >&2
+  return 1
 }
 
 ids_before=$(table_ids)

@@ -1,16 +1,8 @@
 # shellcheck shell=sh disable=SC2154
-datadir=$(sql --raw -e 'SELECT @@datadir')
-datadir=${datadir%/}
-row data datadir "$datadir"
-if [ "$log_bin" = 1 ]; then
-  logs=$(sql --raw -e 'SELECT @@log_bin_basename')
-  case $logs in "$datadir"/*) ;; *) row data binlog "${logs%/*}" ;; esac
-fi
 sql -e "SELECT 'inconsistent', CONCAT('a consistent copy of table ', $table),
   CONCAT('the dump has a snapshot only of InnoDB tables, and its engine is ', IFNULL(engine, 'unknown')) $tables AND NOT engine <=> 'InnoDB'"
 sql -e "SELECT 'missing', CONCAT('the history of table ', $table), 'the dump holds only its current rows' $tables AND table_type = 'SYSTEM VERSIONED'"
 [ -z "$(sql -e 'XA RECOVER' 2>/dev/null)" ] || row missing 'prepared XA transactions' 'a dump holds only what is committed'
-if grep -qs '"Value"' "$datadir/mysqld-auto.cnf"; then row missing 'settings of SET PERSIST' 'mysqld-auto.cnf is not restored, because it may name the source'; fi
 sql -e "SELECT 'missing', CONCAT('the rows of table ', $table), IF(engine = 'MEMORY', 'a MEMORY table is empty when a server starts', 'they are stored elsewhere')
     $tables AND (engine = 'MEMORY' OR $external AND engine <> 'MRG_MyISAM');
   SELECT 'altered', CONCAT('the engine of table ', $table), CONCAT('a restore does not load ', engine, ', which could reach other servers')
@@ -26,7 +18,3 @@ queries=$(sql --raw -e "$session SELECT CONCAT('SELECT ''altered'', CONCAT(''the
   ' USING utf8mb4)), ''the dump loses the SQL types of some values in JSON'' FROM ', CONVERT($quoted USING utf8mb4), ' WHERE ',
   REPLACE(CONCAT(@lossy_json, ' AND ', @typed_json), '^', CONVERT($column USING utf8mb4)), ' LIMIT 1;') $columns WHERE $dumped AND data_type = 'json'")
 printf '%s\n' "$session $queries" | sql
-activity
-# Rows that open transactions have written are in the counter already, but may become visible only after the snapshot.
-open=$(sql -e 'SELECT IFNULL(SUM(trx_rows_modified), 0) FROM information_schema.innodb_trx')
-row state "$((rows - open)) $updates $renames"

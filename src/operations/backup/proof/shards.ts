@@ -1,0 +1,14 @@
+import type { KubeObject } from '../../../schema/object.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import type { Omission } from '../format.ts';
+
+/** As an option, in a configuration file, or as the value of Bitnami's MONGODB_SHARDING_MODE. */
+const CLUSTER_ROLE = /(--|clusterRole\W+|"value":")(shardsvr|configsvr)\b/;
+
+/** What a copy of the claims lacks, if they belong to one part of a sharded MongoDB. */
+export function otherShards(set: StatefulSet, manifests: readonly KubeObject[]): readonly Omission[] {
+  const settings = [set.spec.template, ...manifests.filter(({ kind }) => kind === 'ConfigMap')];
+  if (!CLUSTER_ROLE.test(JSON.stringify(settings))) return [];
+  const reason = 'copies of its parts are consistent with each other only if all were stopped';
+  return [{ name: 'the rest of the sharded cluster', reason }];
+}

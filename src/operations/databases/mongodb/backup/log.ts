@@ -1,0 +1,78 @@
+// Point-in-time recovery from the oplog. A cursor names an entry, as SECONDS:INCREMENT:TERM.
+import { parseTime } from '../../../../base/time.ts';
+import { LogBroken, type LogDriver, type LogEnd } from '../../log-driver.ts';
+import { assign, shell } from '../../shell/script.ts';
+import { LOGIN, mongosh } from '../client.ts';
+import { fieldsOf } from './bson.ts';
+import count from './count.js?raw' with { type: 'text' };
+import dump from './dump.sh?raw' with { type: 'text' };
+import helpers from './helpers.js?raw' with { type: 'text' };
+import logEnd from './log-end.js?raw' with { type: 'text' };
+import { changesIn, changesOf, endOfDump, entriesIn, messagesOf, numberIn } from './oplog.ts';
+import replay from './replay.js?raw' with { type: 'text' };
+import { inServer, onFiles } from './scripts.ts';
+
+const MESSAGES = '/perdure-restore/oplog';
+const REPLAYED = 'replayed\n';
+/** Counts first: afterwards the data can no longer be compared with the backup's counts. */
+const REPLAY = onFiles('replay', [
+  `export PERDURE_REQUEST='' PERDURE_CHECKSUMS=true ${assign('PERDURE_REPLAY', `${replay}return replay;`)}`,
+  'start',
+  mongosh(`${helpers}${count}
+    new Function(env.PERDURE_REPLAY)()(require, '${MESSAGES}', Number(env.PERDURE_PORT)).then(() => emit('replayed'))`),
+  'stop; sync',
+]);
+
+function placeOf(cursor: string) {
+  const [t = 0, i = 0, term = 0] = cursor.split(':').map(Number);
+  return { ts: (BigInt(t) << 32n) + BigInt(i), term: BigInt(term), json: { $timestamp: { t, i } } };
+}
+
+/** A piece includes the entries at both cursors. They prove that nothing was truncated or rolled back while it was read. */
+export async function* pieceOf(
+  stream: AsyncIterable<Buffer>,
+  from: string,
+  to: string,
+): AsyncGenerator<Buffer, string> {
+  const dropped = (): Error =>
+    new LogBroken(
+      'its oplog has dropped entries that are not in the store. Raise oplogMinRetentionHours, or save the log more often',
+    );
+  const isAt = (bytes: Buffer, cursor: string): boolean =>
+    numberIn(fieldsOf(bytes), 'ts') === placeOf(cursor).ts && numberIn(fieldsOf(bytes), 't') === placeOf(cursor).term;
+  let last: Buffer | undefined;
+  for await (const bytes of entriesIn(stream)) {
+    // An entry that cannot be replayed is reported now, not in a restore.
+    if (last !== undefined) changesOf(fieldsOf(bytes));
+    else if (!isAt(bytes, from)) throw dropped();
+    last = bytes;
+    yield bytes;
+  }
+  if (last === undefined) throw dropped();
+  if (!isAt(last, to)) throw new Error('the oplog changed while it was read');
+  return to;
+}
+
+type Printed = (Omit<LogEnd, 'read'> & { readonly login: string }) | { readonly unavailable: string };
+
+export const oplog: LogDriver = {
+  async end(source, earlier, purpose) {
+    const end: Printed = JSON.parse(await source.text(inServer(logEnd, JSON.stringify({ earlier, purpose }))));
+    if ('unavailable' in end) return end;
+    return {
+      ...end,
+      read(from) {
+        const query = JSON.stringify({ ts: { $gte: placeOf(from).json, $lte: placeOf(end.cursor).json } });
+        const script = 'dump "$1" --db=local --collection=oplog.rs --query="$2" --out=-';
+        return pieceOf(source.stream(shell([...LOGIN, dump, script], end.login, query)), from, end.cursor);
+      },
+    };
+  },
+  async replay({ pieces, to, at, backup, feed, text }) {
+    const changes = changesIn(pieces, await endOfDump(backup()), placeOf(to).ts, at === undefined ? at : parseTime(at));
+    await feed(shell([`cat >${MESSAGES}`]), messagesOf(changes));
+    const printed = await text(REPLAY);
+    if (!printed.endsWith(REPLAYED)) throw new Error('mongosh exited before the end of the log');
+    return { counts: printed.slice(0, -REPLAYED.length) };
+  },
+};

@@ -1,0 +1,24 @@
+// Sends the messages of oplog.ts to the temporary server, one at a time. This is plain Node.js, which mongosh does not rewrite.
+async function replay(require, path, port) {
+  const { openSync, readSync } = require('node:fs');
+  const file = openSync(path);
+  const socket = require('node:net').connect(port, '127.0.0.1');
+  const chunks = socket[Symbol.asyncIterator]();
+  // The last field of a standalone server's reply, if the command succeeded: "ok", the double 1.
+  const OK = '016f6b00000000000000f03f00';
+  for (const length = Buffer.alloc(4); readSync(file, length) > 0; ) {
+    const message = Buffer.concat([length], length.readInt32LE());
+    if (readSync(file, message.subarray(4)) !== message.length - 4) throw new Error('the log is incomplete');
+    socket.write(message);
+    let reply = Buffer.alloc(0);
+    while (reply.length < 4 || reply.length < reply.readInt32LE()) {
+      const { done, value } = await chunks.next();
+      if (done) throw new Error('the server closed the connection');
+      reply = Buffer.concat([reply, value]);
+    }
+    if (reply.toString('hex').endsWith(OK)) continue;
+    const text = reply.indexOf('errmsg') + 11;
+    throw new Error(`the server rejected an oplog entry: ${reply.toString('utf8', text, reply.indexOf(0, text))}`);
+  }
+  socket.destroy();
+}

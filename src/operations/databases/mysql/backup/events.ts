@@ -1,0 +1,75 @@
+// The events of a binary log, version 4. Each starts with: time (4 bytes), type (1), server ID (4), size (4), end offset (4), flags (2).
+import { crc32 } from 'node:zlib';
+import { LogBroken } from '../../log-driver.ts';
+import { recordsIn } from '../../records.ts';
+import { type GtidSet, parseGtidSet } from '../gtid-set.ts';
+
+export const HEADER_BYTES = 19;
+export const ROTATE = 4;
+export const FORMAT = 15;
+const MYSQL_GTID = 33;
+export const MARIADB_GTID = 162;
+/** These describe the file, and belong to no transaction: stop, rotate, previous GTIDs, checkpoint and GTID list. */
+const OF_FILE = [3, ROTATE, 35, 161, 163];
+const IN_USE = 1;
+
+export interface Transaction {
+  /** A server UUID, or MariaDB's `domain-server`. */
+  readonly source: string;
+  readonly number: bigint;
+  /** Since 1970, on the server that first committed it. MariaDB records whole seconds. */
+  readonly microseconds: number;
+}
+
+export interface LogEvent {
+  readonly type: number;
+  readonly bytes: Buffer;
+  readonly hasChecksum: boolean;
+  /** Set on the first event of a transaction. */
+  readonly begins: Transaction | undefined;
+}
+
+/** MySQL's set, or MariaDB's list. There, a GTID stands for all earlier ones of its domain and server, so a failover shows. */
+export const parseGtids = (text: string): GtidSet =>
+  parseGtidSet(text.includes(':') ? text : text.replace(/(\d+-\d+)-(\d+)/g, '$1:1-$2'));
+
+export const has = (set: GtidSet, { source, number }: Transaction): boolean =>
+  set.get(source)?.some(([first, last]) => first <= number && number <= last) === true;
+
+export const setOf = ({ source, number }: Transaction): GtidSet =>
+  new Map([[source, [[/^\d+-\d+$/.test(source) ? 1n : number, number]]]]);
+
+function transactionOf(type: number, event: Buffer): Transaction | undefined {
+  if (type !== MYSQL_GTID && type !== MARIADB_GTID) return undefined;
+  const body = event.subarray(HEADER_BYTES);
+  if (type === MARIADB_GTID)
+    return {
+      source: `${body.readUInt32LE(8)}-${event.readUInt32LE(5)}`,
+      number: body.readBigUInt64LE(0),
+      microseconds: event.readUInt32LE(0) * 1e6,
+    };
+  // A time has 55 bits. The next bit says that the time on the original server follows.
+  const time = body.readUInt8(48) & 0x80 ? 49 : 42;
+  return {
+    source: body.toString('hex', 1, 17).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'),
+    number: body.readBigUInt64LE(17),
+    microseconds: body.readUIntLE(time, 6) + body.readUInt8(time + 6) * 2 ** 48,
+  };
+}
+
+const damaged = (): Error => new LogBroken('a binary log is damaged or encrypted');
+
+/** The format descriptions and transactions in a stream that starts with a format description. @throws LogBroken */
+export async function* eventsIn(stream: AsyncIterable<Buffer>): AsyncGenerator<LogEvent> {
+  let hasChecksum: boolean | undefined;
+  for await (const bytes of recordsIn(stream, HEADER_BYTES, (start) => start.readUInt32LE(9), damaged)) {
+    const type = bytes.readUInt8(4);
+    if (type === FORMAT) {
+      hasChecksum = bytes.at(-5) === 1;
+      bytes.writeUInt8(bytes.readUInt8(17) & ~IN_USE, 17);
+    }
+    if (hasChecksum === undefined) throw damaged();
+    if (hasChecksum && crc32(bytes.subarray(0, -4)) !== bytes.readUInt32LE(bytes.length - 4)) throw damaged();
+    if (!OF_FILE.includes(type)) yield { type, bytes, hasChecksum, begins: transactionOf(type, bytes) };
+  }
+}

@@ -1,0 +1,56 @@
+import type { BackupProfile } from '../../backup-profile.ts';
+import { assign, ROWS, shell } from '../../shell/script.ts';
+import type { Flavor } from '../client.ts';
+import checkTables from './check-tables.sh?raw' with { type: 'text' };
+import checkValues from './check-values.sh?raw' with { type: 'text' };
+import count from './count.sh?raw' with { type: 'text' };
+import header from './header.sh?raw' with { type: 'text' };
+import load from './load.sh?raw' with { type: 'text' };
+import { binaryLog } from './log.ts';
+import physicalLoad from './physical-load.sh?raw' with { type: 'text' };
+import physicalSave from './physical-save.sh?raw' with { type: 'text' };
+import physicalSurvey from './physical-survey.sh?raw' with { type: 'text' };
+import rowsSed from './rows.sed?raw' with { type: 'text' };
+import rowsSql from './rows.sql?raw' with { type: 'text' };
+import save from './save.sh?raw' with { type: 'text' };
+import { inServer, onFiles } from './scripts.ts';
+import snapshot from './snapshot.sh?raw' with { type: 'text' };
+import survey from './survey.sh?raw' with { type: 'text' };
+import surveyServer from './survey-server.sh?raw' with { type: 'text' };
+
+const QUERY = `result=$(sql \${2:+--database="$2"} -e "$1")
+[ "$result" = NULL ] || printf '%s\\n' "$result"`;
+
+/** SQL dumps of MySQL and MariaDB. */
+export function dumpBackup(flavor: Flavor): BackupProfile {
+  const dump = inServer(flavor, [assign('ROWS_SQL', rowsSql), assign('ROWS_SED', rowsSed), header, snapshot, save]);
+  return {
+    keepsPosition: false,
+    survey: inServer(flavor, [survey, surveyServer]),
+    save: dump,
+    count: inServer(flavor, [count], '{state}', '{checksums}'),
+    load: onFiles(flavor, 'load', load),
+    read: dump,
+    checks: [
+      { name: 'table-checksums', stage: 'files', command: shell([ROWS, checkValues]) },
+      { name: 'check-table', stage: 'server', command: inServer(flavor, [checkTables]) },
+    ],
+    query: inServer(flavor, [QUERY], '{query}', '{database}'),
+    log: binaryLog(flavor),
+  };
+}
+
+/** Copies of the files, by mariadb-backup or MySQL's clone plugin. */
+export function physicalBackup(flavor: Flavor): BackupProfile {
+  const { checks = [], ...dump } = dumpBackup(flavor);
+  return {
+    ...dump,
+    verbatim: true,
+    survey: inServer(flavor, [physicalSurvey, surveyServer]),
+    save: inServer(flavor, [header, physicalSave]),
+    load: onFiles(flavor, 'load', physicalLoad),
+    // The data is not in the binary log, so replicas cannot copy it from there.
+    loadsEveryMember: true,
+    checks: checks.filter(({ stage }) => stage === 'server'),
+  };
+}

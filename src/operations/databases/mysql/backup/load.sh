@@ -1,0 +1,11 @@
+# shellcheck shell=sh disable=SC2154
+# Loads the dump into a new data directory. The load is written to the binary log, so that empty replicas can copy it. The server has
+# a new identity, and no replication source.
+case $version in
+  *MariaDB*) (on_files "$(command -v mariadb-install-db || command -v mysql_install_db)" --skip-test-db --auth-root-authentication-method=normal) || fail ;;
+  *) (on_files "$server" --initialize-insecure) || fail ;;
+esac
+start
+# Replicas need the FLUSH to notice the accounts. check-values.sh and the replay of the log read what the queries print.
+{ cat; printf '\n%s\n' "FLUSH PRIVILEGES; SELECT 'perdure-logged', $logged;"; } | sql >"$work/results"
+stop

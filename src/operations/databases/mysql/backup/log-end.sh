@@ -1,0 +1,32 @@
+# shellcheck shell=sh disable=SC2154
+# Prints the end of the binary log, for log.ts. The order matters: the GTIDs cover the time, and the files cover the GTIDs.
+# The arguments are earlier ends, as FILE:OFFSET.
+unavailable() { row unavailable "$1"; exit 0; }
+[ "$log_bin" = 1 ] || unavailable 'has no binary log. Start it with --log-bin'
+case $version in
+  *MariaDB*) id=@@server_id gtids="CONCAT(@@gtid_binlog_state, ',', @@gtid_slave_pos)" ;;
+  5.* | 8.0.1[0-9]* | 8.0.2[0-5]*) unavailable 'is too old: point-in-time recovery needs MySQL 8.0.26' ;;
+  *) id=@@server_uuid gtids="REPLACE(@@global.gtid_executed, CHAR(10), '')" ;;
+esac
+case $version in *MariaDB* | 8.[01].*) status='MASTER STATUS' ;; *) status='BINARY LOG STATUS' ;; esac
+wrong=$(sql -e "SHOW GLOBAL VARIABLES WHERE Variable_name = 'gtid_mode' AND Value <> 'ON'
+  OR Variable_name IN ('binlog_encryption', 'encrypt_binlog', 'binlog_transaction_compression', 'wsrep_on') AND Value = 'ON'")
+case $wrong in
+  '') ;;
+  gtid_mode*) unavailable 'has no GTIDs. Start it with --gtid-mode=ON --enforce-gtid-consistency=ON' ;;
+  *) unavailable "has ${wrong%%"$tab"*} on, which point-in-time recovery does not support" ;;
+esac
+printed=$(sql -e "SELECT 'time', DATE_FORMAT(UTC_TIMESTAMP(3), '%Y-%m-%dT%H:%i:%s.%fZ'); SELECT 'gtids', $gtids; SELECT 'server', $id;
+  SELECT 'basename', @@log_bin_basename; SHOW $status")
+end=$(printf '%s\n' "$printed" | tail -n 1)
+[ "$(printf '%s\n' "$end" | cut -f 3,4)" = "$tab" ] || unavailable 'filters its binary log. Remove binlog_do_db and binlog_ignore_db'
+printf '%s\n' "$printed" | sed "\$s/^/end$tab/"
+basename=$(printf '%s\n' "$printed" | sed -n "s/^basename$tab//p")
+for place in "$(printf '%s\n' "$end" | cut -f 1,2 | tr '\t' :)" "$@"; do
+  file=${basename%/*}/${place%:*} offset=${place##*:}
+  # The server changes a flag in the first 23 bytes when it closes the file.
+  bytes=$((offset > 4119 ? 4096 : offset - 23))
+  [ ! -r "$file" ] || row checksum "$place" "$(tail -c +$((offset - bytes + 1)) "$file" 2>/dev/null | head -c "$bytes" | cksum)"
+done
+files=$(sql -e 'SHOW BINARY LOGS')
+printf '%s\n' "$files" | sed "s/^/file$tab/"

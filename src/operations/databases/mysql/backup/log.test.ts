@@ -1,0 +1,67 @@
+import { Readable } from 'node:stream';
+import { expect, it } from 'vitest';
+import { FORMAT, MARIADB_GTID, parseGtids } from './events.ts';
+import { pieceOf } from './piece.ts';
+import { relayLog } from './relay-log.ts';
+
+function event(type: number, server = 0, number = 0): Buffer {
+  const bytes = Buffer.alloc(40);
+  for (const [at, value] of [
+    [0, number],
+    [4, type],
+    [5, server],
+    [9, 40],
+    [13, 40 * number + 40],
+    [19, number],
+  ])
+    bytes.writeUInt32LE(value, at);
+  return bytes;
+}
+/** Transaction N is at offset 40 N, and has the time N. The log arrives byte by byte. */
+const log =
+  (...events: Buffer[]) =>
+  () =>
+    Readable.from([...Buffer.concat([event(FORMAT), ...events])].map((byte) => Buffer.of(byte)));
+const by = (server: number, ...numbers: number[]) => Buffer.concat(numbers.map((n) => event(MARIADB_GTID, server, n)));
+
+async function drain(events: AsyncGenerator<Buffer, unknown>) {
+  const times = [];
+  for (let next = await events.next(); ; next = await events.next()) {
+    if (next.done) return { times, result: next.value };
+    if (next.value[4] === MARIADB_GTID) times.push(next.value.readUInt32LE());
+  }
+}
+const piece = (from: string, to: string, ...events: Buffer[]) =>
+  drain(pieceOf([{ file: 'f', content: log(...events) }], parseGtids(from), parseGtids(to)));
+
+it('saves only new, committed transactions, and resumes at the first uncommitted one', async () => {
+  expect(await piece('0-1-1', '0-1-2,0-2-3', by(1, 1, 2), by(2, 3, 4, 5))).toEqual({
+    times: [2, 3],
+    result: { file: 'f', offset: 160 },
+  });
+});
+
+it.each([
+  ['has not logged', by(2, 3)],
+  ['incident', event(26)],
+  ['damaged', by(1, 2).subarray(0, 30)],
+])('refuses to save a log: %s', async (message, events) => {
+  await expect(piece('0-1-1', '0-1-2,0-2-3', events)).rejects.toThrow(message);
+});
+
+const replay = (archived: string, at?: string) =>
+  drain(
+    relayLog({
+      pieces: [log(by(1, 1, 2, 3)), log(by(1, 3), by(2, 4, 5))],
+      ...{ restored: parseGtids('0-1-1'), archived: parseGtids(archived), last: { source: '0-9', number: 7n }, at },
+    }),
+  );
+
+it('replays each transaction after the backup once', async () => {
+  expect(await replay('0-1-3,0-2-5')).toEqual({ times: [2, 3, 4, 5], result: 4n });
+  await expect(replay('0-1-3,0-2-6')).rejects.toThrow('lacks');
+});
+
+it("replays nothing from the second of MariaDB's target time", async () => {
+  expect((await replay('0-1-3,0-2-5', '1970-01-01T00:00:04.5Z')).times).toEqual([2, 3]);
+});

@@ -1,0 +1,131 @@
+// Point-in-time recovery from the binary log.
+import { LogBroken, type LogDriver, type LogSource, type ReplayAccess, type Replayed } from '../../log-driver.ts';
+import { shell } from '../../shell/script.ts';
+import type { Flavor } from '../client.ts';
+import { formatGtidSet, type GtidSet, sizeOf, subtract, union } from '../gtid-set.ts';
+import type { Coordinates } from '../server.ts';
+import { parseGtids } from './events.ts';
+import logEnd from './log-end.sh?raw' with { type: 'text' };
+import logRead from './log-read.sh?raw' with { type: 'text' };
+import { pieceOf } from './piece.ts';
+import { relayLog, wholeSecond } from './relay-log.ts';
+import replayScript from './replay.sh?raw' with { type: 'text' };
+import { inServer, onFiles } from './scripts.ts';
+
+/** A cursor, which is stored as JSON. Only `gtids` means anything on another server. */
+interface Place extends Coordinates {
+  readonly gtids: string;
+  readonly server: string;
+  /** Of the bytes before the offset. A server that has lost the end of its log gives the same GTIDs to other transactions. */
+  readonly checksum: string;
+  /** No transaction before this is missing from `gtids`. */
+  readonly resume?: Coordinates;
+}
+
+const FIRST_EVENT = 4;
+const WORK = '/perdure-restore/mysql';
+
+const placeOf = (cursor: string): Place => JSON.parse(cursor);
+const keyOf = ({ file, offset }: Coordinates): string => `${file}:${offset}`;
+const isWithin = (part: GtidSet, whole: GtidSet): boolean => subtract(part, whole).size === 0;
+
+const rowsIn = (text: string, kind: string): readonly (readonly string[])[] =>
+  text.split('\n').flatMap((line) => (line.startsWith(`${kind}\t`) ? [line.split('\t').slice(1)] : []));
+
+function valueIn(text: string, kind: string, column = 0): string {
+  const value = rowsIn(text, kind)[0]?.[column];
+  if (value === undefined) throw new Error(`the server reported no ${kind}`);
+  return value;
+}
+
+/** The start of the newest file that is preceded only by archived transactions. */
+async function findStart(
+  flavor: Flavor,
+  source: LogSource,
+  files: readonly Coordinates[],
+  archived: GtidSet,
+): Promise<Coordinates> {
+  for (const { file } of files.toReversed()) {
+    const event = await source.text(inServer(flavor, [`sql --raw -e "SHOW BINLOG EVENTS IN '$1' LIMIT 1, 1"`], file));
+    const [, , type = '', , , gtids = ''] = event.split('\t');
+    if (/^(Previous_gtids|Gtid_list)$/.test(type) && isWithin(parseGtids(gtids.replace(/[[\]]/g, '')), archived))
+      return { file, offset: FIRST_EVENT };
+  }
+  throw new LogBroken(
+    'it has purged binary logs that are not in the store. Raise binlog_expire_logs_seconds, or save the log more often',
+  );
+}
+
+async function end(flavor: Flavor, source: LogSource, earlier: readonly string[]): ReturnType<LogDriver['end']> {
+  const text = await source.text(inServer(flavor, [logEnd], ...earlier.map(placeOf).map(keyOf)));
+  if (rowsIn(text, 'unavailable').length > 0) return { unavailable: valueIn(text, 'unavailable') };
+  const checksumAt = (place: Coordinates) => rowsIn(text, 'checksum').find(([key]) => key === keyOf(place))?.[1];
+  const last = { file: valueIn(text, 'end'), offset: Number(valueIn(text, 'end', 1)) };
+  const directory = valueIn(text, 'basename').replace(/[^/]*$/, '');
+  const [gtids, server, checksum] = [parseGtids(valueIn(text, 'gtids')), valueIn(text, 'server'), checksumAt(last)];
+  if (checksum === undefined) return { unavailable: `runs as a user that cannot read ${directory}${last.file}` };
+  const now: Place = { gtids: formatGtidSet(gtids), server, ...last, checksum };
+  const listed = rowsIn(text, 'file').map(([file = '', size]) => ({ file, offset: Number(size) }));
+  const indexOf = ({ file }: Coordinates): number => listed.findIndex((each) => each.file === file);
+  const files = [...listed.slice(0, Math.max(0, indexOf(last))), last];
+  const numberOf = ({ file }: Coordinates): number => Number(file.split('.').at(-1));
+  const isRewritten = (place: Place): boolean =>
+    place.server === server &&
+    (numberOf(place) > numberOf(last) || (checksumAt(place) ?? place.checksum) !== place.checksum);
+  return {
+    database: 'binlog',
+    time: valueIn(text, 'time').replace(/000Z$/, 'Z'),
+    cursor: JSON.stringify(now),
+    diverged: earlier.filter((each) => isRewritten(placeOf(each)) || !isWithin(parseGtids(placeOf(each).gtids), gtids)),
+    async *read(cursor) {
+      const from = placeOf(cursor);
+      const archived = parseGtids(from.gtids);
+      const own = from.server === server ? from : undefined;
+      const start =
+        own?.resume && indexOf(own.resume) >= 0 ? own.resume : await findStart(flavor, source, files, archived);
+      const parts = files.slice(indexOf(start)).map(({ file, offset }) => {
+        const range = [file === start.file ? start.offset : FIRST_EVENT, offset].map(String);
+        return { file, content: () => source.stream(shell([logRead], directory + file, ...range)) };
+      });
+      const pending = yield* pieceOf(parts, archived, gtids, own);
+      return JSON.stringify({ ...now, resume: pending ?? last });
+    },
+  };
+}
+
+async function replay(flavor: Flavor, access: ReplayAccess): Promise<Replayed> {
+  const loaded = await access.text(shell([`grep -aE '^perdure-(snapshot|logged)' ${WORK}/results`]));
+  const restored = union(parseGtids(placeOf(access.from).gtids), parseGtids(valueIn(loaded, 'perdure-snapshot')));
+  const logged = parseGtids(valueIn(loaded, 'perdure-logged'));
+  const [source] = logged.keys();
+  if (source === undefined || logged.size > 1)
+    throw new Error(`the restored server has unexpected GTIDs: ${formatGtidSet(logged)}`);
+  const at = access.at && (/^\d+-\d+$/.test(source) ? wholeSecond(access.at) : access.at);
+  const last = { source, number: BigInt(sizeOf(logged)) };
+  let count = 0;
+  async function* content(): AsyncGenerator<Buffer> {
+    const archived = parseGtids(placeOf(access.to).gtids);
+    count = Number(yield* relayLog({ pieces: access.pieces, restored, archived, last, at }));
+  }
+  await access.feed(shell([`cat >${WORK}/archived`]), content());
+  if (count === 0) return { until: at };
+  const result = await access.text(onFiles(flavor, 'replay', replayScript));
+  const applied = sizeOf(subtract(parseGtids(valueIn(result, 'perdure-logged')), logged));
+  if (applied !== count)
+    throw new Error(
+      `the server applied ${applied} of ${count} transactions. ${rowsIn(result, 'error').slice(0, 3).join(' ')}`,
+    );
+  const notes = rowsIn(result, 'note').map(String);
+  if (/^\d+\t\d+\t\d+\t/m.test(result))
+    notes.push('XA transactions were prepared where recovery stopped. See XA RECOVER');
+  return { until: at, notes };
+}
+
+export const binaryLog = (flavor: Flavor): LogDriver => ({
+  end: (source, earlier) => end(flavor, source, earlier),
+  whyNoBase(messages) {
+    const [, verdict = 'its place in the binary log is unknown'] = /^perdure-log-base: (.*)/m.exec(messages) ?? [];
+    return verdict === 'ok' ? null : verdict;
+  },
+  replay: (access) => replay(flavor, access),
+});

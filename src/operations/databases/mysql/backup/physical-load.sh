@@ -1,0 +1,33 @@
+# shellcheck shell=sh disable=SC2154
+# Unpacks and recovers the files, and removes the source's replication state. Every member gets the same new history of one purged
+# transaction, so that they can follow each other, and an empty replica is refused instead of missing the data.
+: >"$work/results"
+case $version in
+  *MariaDB*)
+    mbstream -x -C "$datadir"
+    "$(command -v mariadb-backup || command -v mariabackup)" --no-defaults --prepare --target-dir="$datadir" </dev/null >"$work/log" 2>&1 || fail
+    for file in "$datadir/xtrabackup_binlog_info" "$datadir/mariadb_backup_binlog_info"; do
+      [ ! -e "$file" ] || row perdure-snapshot "$(cut -f 3 "$file")" >"$work/results"
+    done
+    # These describe the source, and would collide with those of the next backup.
+    for file in "$datadir"/xtrabackup_* "$datadir"/mariadb_backup_* "$datadir/backup-my.cnf"; do [ ! -f "$file" ] || rm "$file"; done
+    first="'0-4294967294-1'"
+    reset="${binlog:+RESET MASTER; SET GLOBAL gtid_binlog_state = $first;} SET GLOBAL gtid_slave_pos = $first;" ;;
+  *)
+    mkdir "$datadir/.perdure"
+    # The archive's own top directory has a mode and a time that this user may be unable to give to a volume.
+    tar -C "$datadir/.perdure" --no-same-owner -xf -
+    mv "$datadir/.perdure"/* "$datadir"
+    rmdir "$datadir/.perdure"
+    case $version in *'Ver 8.'[01].*) logs=MASTER ;; *) logs='BINARY LOGS AND GTIDS' ;; esac
+    reset="SELECT 'perdure-snapshot', REPLACE($logged, CHAR(10), ''); RESET REPLICA ALL; RESET $logs;"
+    [ "$gtids" != ON ] || reset="$reset SET GLOBAL gtid_purged = CONCAT(BIN_TO_UUID(UNHEX(LEFT(SHA2('$token', 256), 32))), ':1');" ;;
+esac
+own -R "$datadir"
+start --skip-grant-tables --relay-log="$work/old-relay"
+case $version in *MariaDB*) ;; *)
+  # The channels of Group Replication are reset only by name.
+  reset="$(sql -e "SELECT CONCAT('RESET REPLICA ALL FOR CHANNEL ', QUOTE(channel_name), ';') FROM mysql.slave_master_info") $reset" ;;
+esac
+sql -e "$reset SELECT 'perdure-logged', $logged" >>"$work/results"
+stop

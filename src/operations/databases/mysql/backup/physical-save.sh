@@ -1,0 +1,32 @@
+# shellcheck shell=sh disable=SC2154
+# Prints the stream of mariadb-backup, or a tar archive of a MySQL clone.
+datadir=$(sql --raw -e 'SELECT @@datadir') temporary=$(sql --raw -e 'SELECT @@tmpdir')
+datadir=${datadir%/}
+# MySQL refuses to clone into its data directory. The rest of that volume is the next best place.
+parent=${datadir%/*}
+[ -w "$parent" ] && [ "$(stat -c %d "$parent")" = "$(stat -c %d "$datadir")" ] || parent=${temporary%%:*}
+# A directory is named after the ID and start time of its process, so that those of killed runs can be told from those in use.
+name_of() { echo "$parent/perdure-backup.$1.$(cut -d ' ' -f 22 "/proc/$1/stat" 2>/dev/null)"; }
+set +f
+for old in "$parent"/perdure-backup.[0-9]*.[0-9]*; do
+  process=${old%.*}
+  [ "$old" = "$(name_of "${process##*.}")" ] || rm -rf "$old"
+done
+scratch=$(name_of $$)
+trap 'rm -rf "$scratch"' EXIT
+trap 'exit 1' HUP INT PIPE TERM
+mkdir -m 700 "$scratch"
+case $version in
+  *MariaDB*)
+    copier=$(command -v mariadb-backup || command -v mariabackup) || { echo 'the image has no mariadb-backup. Omit --physical' >&2; exit 1; }
+    connect "$copier" --backup --stream=xbstream --datadir="$datadir" --target-dir="$scratch" --tmpdir="$scratch" 2>"$scratch/log" ||
+      { tail -n 5 "$scratch/log" >&2; exit 1; } ;;
+  *)
+    [ "$(id -u)" != 0 ] || chown "$(stat -c %u "$datadir/mysql.ibd")" "$scratch"
+    needed=$(du -sk --exclude='*.[0-9][0-9][0-9][0-9][0-9][0-9]' "$datadir/" 2>/dev/null | cut -f 1)
+    needed=$((needed * 12 / 10240)) free=$(($(stat -f -c '%a * %S' "$scratch") / 1048576))
+    [ "$free" -gt "$needed" ] || { echo "the clone needs $needed MiB in $parent, which has $free MiB free" >&2; exit 1; }
+    sql -e "CLONE LOCAL DATA DIRECTORY = '$scratch/data'"
+    tar -C "$scratch/data" -cf - . ;;
+esac
+echo 'perdure-log-base: ok' >&2

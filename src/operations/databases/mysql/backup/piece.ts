@@ -1,0 +1,56 @@
+// Selects the transactions of one log piece from a server's binary logs.
+import { shortened } from '../../../base/text.ts';
+import { LogBroken } from '../../log-driver.ts';
+import { formatGtidSet, type GtidSet, subtract, union } from '../gtid-set.ts';
+import { eventsIn, FORMAT, has, setOf } from './events.ts';
+
+interface LogFile {
+  readonly file: string;
+  readonly content: () => AsyncIterable<Buffer>;
+}
+
+/** By event type. Each may stand outside a transaction that has a plain GTID. */
+const UNREPLAYABLE: Readonly<Record<number, string>> = {
+  26: 'an incident, which means that changes were not logged',
+  34: 'a transaction without a GTID',
+  40: 'a compressed transaction',
+  42: 'a tagged GTID',
+};
+
+interface Place {
+  readonly file: string;
+  readonly offset: number;
+}
+
+/**
+ * Yields exactly the transactions that are in `to` and not in `from`. Returns the place of the first one that is in neither: it was
+ * logged but not yet committed, so the next piece must begin there. `known` is where the log ended at `from`, if on this server.
+ * @throws LogBroken if any is missing
+ */
+export async function* pieceOf(
+  files: readonly LogFile[],
+  from: GtidSet,
+  to: GtidSet,
+  known?: Place,
+): AsyncGenerator<Buffer, Place | undefined> {
+  let [seen, isWanted] = [from, false];
+  let pending: Place | undefined;
+  for (const { file, content } of files)
+    for await (const { type, bytes, begins } of eventsIn(content())) {
+      const offset = bytes.readUInt32LE(13) - bytes.length;
+      if (begins !== undefined) {
+        isWanted = has(to, begins) && !has(from, begins);
+        if (isWanted) seen = union(seen, setOf(begins));
+        else if (!has(to, begins)) pending ??= { file, offset };
+      }
+      if (type in UNREPLAYABLE && (isWanted || file !== known?.file || offset >= known.offset))
+        throw new LogBroken(`${file} has ${UNREPLAYABLE[type]}`);
+      if (isWanted || type === FORMAT) yield bytes;
+    }
+  const missing = subtract(to, seen);
+  if (missing.size > 0)
+    throw new LogBroken(
+      `it has not logged the transactions ${shortened(formatGtidSet(missing))}. Replicas need log_replica_updates (log_slave_updates in MariaDB)`,
+    );
+  return pending;
+}

@@ -1,0 +1,89 @@
+// Turns archived pieces into one relay log.
+import { crc32 } from 'node:zlib';
+import { parseTime } from '../../../../base/time.ts';
+import { formatGtidSet, type GtidSet, subtract, union } from '../gtid-set.ts';
+import { eventsIn, FORMAT, HEADER_BYTES, has, type LogEvent, MARIADB_GTID, ROTATE, setOf } from './events.ts';
+
+const MAGIC = Buffer.from('fe62696e', 'hex');
+/** As in temporary-server.sh. A restored replica would skip the events that its namesake in the source wrote. */
+const SERVER_ID = 4294967294;
+
+export interface Replay {
+  readonly pieces: readonly (() => AsyncIterable<Buffer>)[];
+  /** The source's transactions that the backup has. */
+  readonly restored: GtidSet;
+  /** The source's transactions at the end of the last piece. */
+  readonly archived: GtidSet;
+  /** The last GTID of the restored server. The transactions are numbered on from it, so the copy has none of the source's GTIDs. */
+  readonly last: { readonly source: string; readonly number: bigint };
+  readonly at: string | undefined;
+}
+
+function sealed(bytes: Buffer, hasChecksum: boolean): Buffer {
+  bytes.writeUInt32LE(SERVER_ID, 5);
+  if (hasChecksum) bytes.writeUInt32LE(crc32(bytes.subarray(0, -4)), bytes.length - 4);
+  return bytes;
+}
+
+/** Sets the position that the server reports as applied. replay.sh waits for the second file. */
+function rotation(file: string, { hasChecksum }: LogEvent): Buffer {
+  const bytes = Buffer.alloc(HEADER_BYTES + 8 + file.length + (hasChecksum ? 4 : 0));
+  bytes.writeUInt8(ROTATE, 4);
+  bytes.writeUInt32LE(bytes.length, 9);
+  bytes.writeUInt32LE(bytes.length, 13);
+  bytes.writeUInt32LE(MAGIC.length, HEADER_BYTES);
+  bytes.write(file, HEADER_BYTES + 8);
+  return sealed(bytes, hasChecksum);
+}
+
+function renumber({ type, bytes }: LogEvent, { source, number }: Replay['last'], count: bigint): void {
+  const body = bytes.subarray(HEADER_BYTES);
+  if (type === MARIADB_GTID) {
+    body.writeBigUInt64LE(number + count, 0);
+    body.writeUInt32LE(0, 8);
+    return;
+  }
+  body.write(source.replaceAll('-', ''), 1, 'hex');
+  body.writeBigUInt64LE(number + count, 17);
+  // The logical clock: each transaction depends on the one before it.
+  body.writeBigUInt64LE(count - 1n, 26);
+  body.writeBigUInt64LE(count, 34);
+}
+
+export const wholeSecond = (time: string): string => time.replace(/\.\d+/, '');
+const microsecondsOf = (time: string): number =>
+  parseTime(wholeSecond(time)) * 1000 + Number((/\.(\d{1,6})/.exec(time)?.[1] ?? '').padEnd(6, '0'));
+
+/** Yields each transaction after the backup once, up to the first that may be later than `at`. Returns their number. */
+export async function* relayLog({ pieces, restored, archived, last, at }: Replay): AsyncGenerator<Buffer, bigint> {
+  const limit = at === undefined ? Number.POSITIVE_INFINITY : microsecondsOf(at);
+  let [applied, count, isWanted, isReached] = [restored, 0n, false, false];
+  let format: LogEvent | undefined;
+  yield MAGIC;
+  // Each piece is read to its end, where its checksum is verified.
+  for (const piece of pieces)
+    for await (const event of eventsIn(piece())) {
+      const { type, bytes, hasChecksum, begins } = event;
+      if (isReached) continue;
+      if (type === FORMAT) {
+        // A repeated description would look like a restart of the source, which drops temporary tables.
+        sealed(bytes, true);
+        if (!format?.bytes.equals(bytes)) yield bytes;
+        if (format === undefined) yield rotation('perdure.000001', event);
+        format = event;
+        continue;
+      }
+      if (begins !== undefined) {
+        isWanted = !has(applied, begins);
+        isReached = isWanted && begins.microseconds + (type === MARIADB_GTID ? 999_999 : 0) > limit;
+        if (!isWanted || isReached) continue;
+        applied = union(applied, setOf(begins));
+        renumber(event, last, ++count);
+      }
+      if (isWanted) yield sealed(bytes, hasChecksum);
+    }
+  const missing = subtract(archived, applied);
+  if (!isReached && missing.size > 0) throw new Error(`it lacks the transactions ${formatGtidSet(missing)}`);
+  if (format !== undefined) yield rotation('perdure.000002', format);
+  return count;
+}

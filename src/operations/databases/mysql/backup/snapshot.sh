@@ -1,0 +1,35 @@
+# shellcheck shell=sh disable=SC2154,SC2034
+# Finds the place of the dump's snapshot in the binary log. MariaDB reports it. MySQL does not, so no transaction may commit while the
+# snapshot is taken. If the server is too busy for that, it is locked for that instant, as mysqldump does.
+case $log_bin:$version:$settings in
+  1:*MariaDB*) attempts='reported plain' ;;
+  1:[!5]*'|ON|'*) attempts='idle idle idle idle idle locked locked plain' ;;
+  *) attempts=plain ;;
+esac
+# begin_snapshot ATTEMPT: statements that start the transaction, and then print one line or fail.
+begin_snapshot() {
+  start='START TRANSACTION WITH CONSISTENT SNAPSHOT;'
+  measured="SET @before = @@global.gtid_executed; $start SET @committing = @@global.gtid_owned; SET @after = @@global.gtid_executed;"
+  checked="SET sql_big_selects = IF(@before = @after AND @committing = '', 'ON', 'busy'); SELECT CONCAT('gtids=', REPLACE(@after, CHAR(10), ''));"
+  case $1 in
+    plain) echo "$start SELECT 'unknown';" ;;
+    reported) echo "$start SELECT CONCAT('gtids=', BINLOG_GTID_POS(MAX(IF(variable_name LIKE '%FILE', variable_value, NULL)),
+      MAX(IF(variable_name LIKE '%POSITION', variable_value, NULL)))) FROM information_schema.session_status WHERE variable_name LIKE 'BINLOG_SNAPSHOT%';" ;;
+    idle) echo "$measured $checked" ;;
+    locked)
+      # The lock would wait for a slow statement, and other clients would wait behind it.
+      [ "$(sql -e "SELECT COUNT(*) FROM information_schema.processlist WHERE command IN ('Query', 'Execute') AND user <> 'system user' AND info IS NOT NULL AND time > 1")" = 0 ] &&
+        echo "SET lock_wait_timeout = 1; FLUSH TABLES WITH READ LOCK; $measured UNLOCK TABLES; SET lock_wait_timeout = DEFAULT; $checked" ;;
+  esac
+}
+# Accounts are dumped before the snapshot, so a change in between would be neither in the dump nor replayed.
+account_changes() { sql -e "SHOW GLOBAL STATUS WHERE Variable_name RLIKE '^Com_((create|alter|drop|rename)_(user|role)|grant|revoke|set_password)'"; }
+[ "$attempts" = plain ] || accounts_before=$(account_changes)
+record_snapshot() {
+  if [ "$attempts" = plain ]; then return 0
+  elif [ "${1%%=*}" != gtids ]; then base='its place in the binary log could not be read. MySQL needs the RELOAD privilege, and a moment without slow statements'
+  elif [ "$(account_changes)" != "$accounts_before" ]; then base='accounts changed during the dump'
+  elif [ -n "$(sql -e 'XA RECOVER' 2>/dev/null)" ]; then base='it lacks prepared XA transactions'
+  else base=ok && echo "SELECT 'perdure-snapshot', '${1#*=}';"; fi
+  echo "perdure-log-base: $base" >&2
+}
