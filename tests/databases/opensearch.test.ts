@@ -1,26 +1,16 @@
-import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { searchImage, searchTrial } from '../rig/databases/search.ts';
-import { fromConda } from '../rig/images/releases.ts';
+import { searchTrial } from '../rig/databases/search.ts';
+import { opensearchImage } from '../rig/images/search-releases.ts';
 import { describeTrial } from '../rig/trials/trial.ts';
 
 const VERSION = '3.5.0';
-const program = fromConda(`opensearch=${VERSION}`, 'opensearch');
-const [home, javaHome] = ['libexec/opensearch', 'lib/jvm'].map((path) => program && join(program, '../..', path));
-if (home !== null) {
-  // The package lacks this directory, and the server does not start without it.
-  mkdirSync(join(home, 'plugins'), { recursive: true });
-  // Loading the other modules would take most of each start.
-  for (const module of readdirSync(join(home, 'modules')))
-    if (module !== 'transport-netty4') rmSync(join(home, 'modules', module), { recursive: true });
-}
 const { trial, expectNothingLeftBehind } = searchTrial('opensearch-data', 'curl http://localhost:9200');
 
 describeTrial({
   ...trial,
   profile: 'opensearch',
-  images: [searchImage(`opensearchproject/opensearch:${VERSION}`, 'opensearch', home, javaHome)],
+  images: [opensearchImage(VERSION)],
   version: VERSION,
   olderImage: 'opensearchproject/opensearch:3.4.0',
   client: {

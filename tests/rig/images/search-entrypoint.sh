@@ -20,6 +20,8 @@ END
   grep -vE 'G1|gc\.log|InitiatingHeap|HeapDump|ErrorFile' "$release/config/jvm.options"
   printf '%s\n' -XX:+UseParallelGC -XX:ParallelGCThreads=1 -XX:-UseG1GC -XX:TieredStopAtLevel=1 -XX:-AlwaysPreTouch -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote
 } > $config/jvm.options
+# The launcher starts several more JVMs.
+export _JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote'
 export ES_PATH_CONF=$config OPENSEARCH_PATH_CONF=$config
 [ -z "$ELASTIC_PASSWORD" ] || "$release/bin/$name-keystore" add -xf bootstrap.password <<< "$ELASTIC_PASSWORD"
 settings=(-E "path.data=$home/data" -E path.logs=/tmp/logs -E cluster.routing.allocation.disk.threshold_enabled=false)

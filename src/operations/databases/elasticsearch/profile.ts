@@ -1,6 +1,7 @@
 import type { Session } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
 import { actionsWith } from './actions.ts';
+import { searchBackup } from './backup/index.ts';
 import { sender } from './client.ts';
 import { observe } from './survey.ts';
 
@@ -11,6 +12,7 @@ function searchProfile(name: string, images: readonly string[], user: string): D
     ...{ name, images, unit: 'operations', votes: true, verdicts: true, observe: [] },
     driver: { observe: (session) => observe(session, senderFor(session)), actions: actionsWith(senderFor) },
     reports: ['identity', 'writes', 'soleCopies'],
+    clusterBackup: searchBackup(user),
     timeoutSeconds: 10,
   };
 }

@@ -1,0 +1,74 @@
+// A snapshot reports no document counts. It must have each document that was written before it, and is unchanged after it.
+import type { CountRow } from '../../cluster-backup.ts';
+import type { Api } from './api.ts';
+import type { Index } from './decide.ts';
+
+interface CopyStats {
+  readonly routing: { readonly primary: boolean };
+  readonly seq_no?: { readonly max_seq_no: number; readonly local_checkpoint: number };
+}
+
+/** The sequence numbers of each open index. */
+type Positions = Readonly<Record<string, { readonly uuid: string; readonly shards: Record<string, CopyStats[]> }>>;
+
+export async function positionsOf(api: Api): Promise<Positions> {
+  const fields = ['uuid', 'shards.*.routing.primary', 'shards.*.seq_no'].map((field) => `indices.*.${field}`);
+  const path = `_stats/docs?level=shards&expand_wildcards=open,hidden&filter_path=${fields}`;
+  return (await api.call<{ indices?: Positions }>('GET', path)).indices ?? {};
+}
+
+const ofPrimary = (copies: readonly CopyStats[] = []) => copies.find(({ routing }) => routing.primary)?.seq_no;
+
+/** The queries that count an index's unchanged documents. Null if nothing was written between the two readings. */
+export function unchangedQueries(
+  before: Positions[string] | undefined,
+  after: Positions[string],
+): readonly string[] | null {
+  if (before?.uuid !== after.uuid) return [];
+  const shards = Object.keys({ ...before.shards, ...after.shards }).map((shard) => ({
+    shard,
+    first: ofPrimary(before.shards[shard])?.local_checkpoint,
+    last: ofPrimary(after.shards[shard])?.max_seq_no,
+  }));
+  if (shards.every(({ first, last }) => first !== undefined && first === last)) return null;
+  return shards.map(({ shard, first = -1 }) => `&preference=_shards:${shard}&q=_seq_no:%3C${first + 1}`);
+}
+
+/** Null where a shard did not respond. */
+async function counts(api: Api, paths: readonly string[]): Promise<readonly (number | null)[]> {
+  const responses = await api.getAll<{ count: number; _shards: { total: number; successful: number } }>(paths);
+  return responses.map(({ count, _shards }) => (_shards.successful === _shards.total ? count : null));
+}
+
+const countPath = (name: string): string => `${encodeURIComponent(name)}/_count?ignore_unavailable=true`;
+
+async function totalsOf(api: Api, names: readonly string[]): Promise<readonly (number | null)[]> {
+  await api.call('POST', '_refresh?expand_wildcards=open,hidden');
+  return counts(api, names.map(countPath));
+}
+
+export async function countSource(api: Api, names: readonly string[], before: Positions): Promise<readonly CountRow[]> {
+  const totals = await totalsOf(api, names);
+  const after = await positionsOf(api);
+  const rows: CountRow[] = [];
+  for (const [position, name] of names.entries()) {
+    const [total, now] = [totals[position], after[name]];
+    // A closed index cannot be counted.
+    if (total == null || now === undefined) {
+      rows.push([name]);
+      continue;
+    }
+    const paths = unchangedQueries(before[name], now)?.map((query) => countPath(name) + query);
+    const least = paths && (await counts(api, paths)).reduce((sum: number, each) => sum + (each ?? 0), 0);
+    rows.push(least === undefined ? [name, `${total}`, `${total}`, 'exact'] : [name, `${total}`, `${least}`]);
+  }
+  return rows;
+}
+
+export async function countRestored(api: Api, { indices }: Index): Promise<readonly CountRow[]> {
+  const names = Object.keys(await api.indices()).filter((name) => Object.hasOwn(indices, name));
+  const totals = await totalsOf(api, names);
+  return names.map((name, position) =>
+    totals[position] === null ? [name, '-', '0', 'unread'] : [name, `${totals[position]}`],
+  );
+}

@@ -1,0 +1,114 @@
+// The decisions of a backup and of a restore, by the manuals' chapters on snapshots.
+import { listed, shortened } from '../../../base/text.ts';
+import type { ClusterState } from '../state.ts';
+
+/** On the StatefulSet: a registered repository that keeps the snapshots. */
+export const REPOSITORY_ANNOTATION = 'perdure.dev/snapshot-repository';
+/** With its security plugin, OpenSearch refuses to restore this index and the global state for a password login. */
+export const SECURITY_INDEX = '.opendistro_security';
+
+export interface Repository {
+  readonly type: string;
+  readonly settings: Readonly<Record<string, unknown>>;
+}
+
+/** A stored format. */
+export interface Index {
+  readonly cluster: string;
+  readonly snapshot: { readonly name: string; readonly uuid: string };
+  /** The creation times of the user's indices, by name. */
+  readonly indices: Readonly<Record<string, string>>;
+  /** The format of the stored repository, or the repository that has the snapshot. */
+  readonly location: { readonly archive: string } | { readonly external: Repository };
+}
+
+export interface Snapshot {
+  readonly uuid: string;
+  readonly state: string;
+  readonly reason?: string;
+  readonly indices: readonly string[];
+  readonly data_streams?: readonly string[];
+  readonly feature_states?: readonly { readonly indices: readonly string[] }[];
+  readonly failures?: readonly { readonly index: string; readonly shard_id: number; readonly reason: string }[];
+  readonly shards?: { readonly total: number; readonly successful: number };
+}
+
+export interface NodeSettings {
+  readonly settings?: { readonly path?: { readonly repo?: string | readonly string[] } };
+}
+
+export function repositoryRoot(nodes: readonly NodeSettings[]): string | undefined {
+  const roots = nodes.map(({ settings }) => [settings?.path?.repo ?? []].flat().flatMap((each) => each.split(',')));
+  return roots[0]?.find((root) => root.startsWith('/') && roots.every((each) => each.includes(root)));
+}
+
+export function noRepository(registered: readonly string[]): string {
+  const existing = registered.length > 0 ? ` (registered: ${listed(registered)})` : '';
+  return `a snapshot needs a repository. Mount one ReadWriteMany volume in every member, and set path.repo to its absolute path; a single node can use an emptyDir. Or register a repository, and annotate the StatefulSet with ${REPOSITORY_ANNOTATION}=NAME${existing}`;
+}
+
+const streamOf = (index: string): string | undefined => /^\.ds-(.+?)(-\d{4}\.\d\d\.\d\d)?-\d{6}$/.exec(index)?.[1];
+
+/** Whether the server or a plugin may create this index by itself. */
+export const isInternal = (index: string): boolean =>
+  /^(\.|ilm-history-\d|security-auditlog-\d|top_queries-\d)/.test(streamOf(index) ?? index);
+
+const unavailable = ({ shards }: Pick<ClusterState, 'shards'>) =>
+  shards.filter(({ copies }) => !copies.some(({ primary, state }) => primary && /STARTED|RELOCATING/.test(state)));
+
+export function whyNoSnapshot(state: ClusterState, outsiders: readonly string[]): string | null {
+  if (outsiders.length > 0)
+    return `the cluster has nodes outside this StatefulSet (${listed(outsiders)}), and a restore creates only one StatefulSet. Use the snapshot API directly`;
+  const lost = unavailable(state).filter(({ copies }) => copies.every(({ node }) => node === null));
+  return lost.length === 0
+    ? null
+    : `the snapshot would be partial: no node has ${listed(lost.map(({ index, shard }) => `shard ${shard} of ${index}`))}`;
+}
+
+/** `expected` are the indices that existed both before and after the snapshot. */
+export function whyPartial(snapshot: Snapshot, expected: readonly string[]): string | null {
+  const { state, reason = 'no reason given', failures: [failure] = [], shards, indices } = snapshot;
+  if (failure)
+    return `the snapshot is partial: shard ${failure.shard_id} of ${failure.index} failed: ${shortened(failure.reason, 300)}`;
+  if (state !== 'SUCCESS') return `the snapshot ended as ${state}: ${reason}`;
+  if (shards === undefined || shards.successful !== shards.total)
+    return 'the snapshot does not report all shards as saved';
+  const absent = expected.filter((name) => !isInternal(name) && !indices.includes(name));
+  return absent.length === 0 ? null : `the snapshot lacks ${listed(absent)}`;
+}
+
+type Plan =
+  | { readonly is: 'begun' }
+  | { readonly is: 'blocked'; readonly by: readonly string[] }
+  | { readonly is: 'due'; readonly request: object; readonly skipped: readonly string[] };
+
+/** `existing` has the creation times of the new cluster's indices. None of them is deleted. */
+export function planRestore(saved: Index['indices'], snapshot: Snapshot, existing: Index['indices']): Plan {
+  // One request creates all indices.
+  if (Object.entries(saved).some(([name, created]) => existing[name] === created)) return { is: 'begun' };
+  const features = new Set(snapshot.feature_states?.flatMap(({ indices }) => indices));
+  const taken = new Set([SECURITY_INDEX, ...Object.keys(existing).map((name) => streamOf(name) ?? name)]);
+  const skipped = snapshot.indices.filter((name) => !features.has(name) && taken.has(streamOf(name) ?? name));
+  const by = skipped.filter((name) => !isInternal(name));
+  if (by.length > 0) return { is: 'blocked', by };
+  const excluded = [...(snapshot.data_streams ?? []).filter((name) => taken.has(name)), ...skipped];
+  const request = {
+    indices: ['*', ...excluded.map((name) => `-${name}`)],
+    include_global_state: !snapshot.indices.includes(SECURITY_INDEX),
+  };
+  return { is: 'due', request, skipped };
+}
+
+/** The primaries that are still to be restored, and one of them that no node takes. */
+export function restoreProgress(state: Pick<ClusterState, 'shards'>) {
+  const pending = unavailable(state);
+  const stuck = pending.find(({ copies }) =>
+    copies.some(
+      (copy) =>
+        copy.primary &&
+        copy.node === null &&
+        /^(deciders_no|no_valid)/.test(copy.unassigned_info?.allocation_status ?? ''),
+    ),
+  );
+  return { pending: pending.length, stuck };
+}

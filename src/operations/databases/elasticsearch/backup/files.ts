@@ -1,0 +1,14 @@
+import type { Command } from '../../backup-profile.ts';
+import { shell } from '../../shell/script.ts';
+import script from './files.sh?raw' with { type: 'text' };
+
+type Action = 'format' | 'pack' | 'unpack' | 'unpacked' | 'remove' | 'prune';
+
+/** The stored file that has the repository. */
+export const ARCHIVE = 'repository';
+
+export const files = (action: Action, directory = '', format = ''): Command =>
+  shell([script], action, directory, format);
+
+/** The parent of a cluster's temporary repositories. Several clusters may share `path.repo`. */
+export const scratchOf = (root: string, cluster: string): string => `${root}/perdure-${cluster}`;
