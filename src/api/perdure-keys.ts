@@ -46,6 +46,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['grow-limit', 'StatefulSet', '`data=200Gi`', 'The claims of a template grow as they fill, up to this size.', 'resize.md#as-they-fill'],
     ['grow-at', 'StatefulSet', '`10%` to `99%`; default `80%`', 'How full a claim is when it grows.', 'resize.md#as-they-fill'],
     ['data-profile', 'StatefulSet', 'a profile name', 'Selects the profile, regardless of the image name.', 'profiles.md'],
+    ['snapshot-repository', 'StatefulSet', 'a repository name', 'Elasticsearch or OpenSearch keeps its backups there.', 'databases/elasticsearch.md#backups'],
     ['ignore-checks', 'StatefulSet', 'check IDs, comma-separated', '`perdure check` skips these checks.', 'reference/checks.md'],
     ['let-go', 'DataPolicy', 'a member or action name, `acceptData` or `endPermit`', 'Overrides the policy once for that member, abandons that action, accepts a leader that has lost data, or stops waiting for a member.', 'data-policies.md#override-a-hold'],
     ['volume-layout', 'PersistentVolumeClaim', '`disk`, `open`', 'The layout of its new volume, unless the StorageClass sets one.', 'volumes.md#layout-of-a-new-volume'],

@@ -13,7 +13,7 @@ export interface FileCopyRule {
 const SEARCH: FileCopyRule = {
   needs: 'never',
   because: 'its manual rules out restoring from copies of the data directory, which can lose data silently',
-  instead: 'Use its snapshot API, with a snapshot repository',
+  instead: 'To use its snapshot API, back it up while it runs, and omit --volumes only',
 };
 
 /** Keyed by profile name, with the database name as a fallback. */
