@@ -1,6 +1,9 @@
-import { dirname } from 'node:path';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
+import { backUp, restore } from '../rig/databases/commands.ts';
 import { Operated } from '../rig/databases/operated.ts';
 import { fromConda, fromGo, imagesOf } from '../rig/images/releases.ts';
 import { soon } from '../rig/soon.ts';
@@ -8,20 +11,22 @@ import { recordIfPassed } from '../rig/trials/result.ts';
 
 const [OLD, NEW] = ['3.4.16', '3.5.21'];
 const [older, newer] = [fromConda(`etcd=${OLD}`, 'etcd'), fromGo('go.etcd.io/etcd/server/v3', `v${NEW}`, 'etcd')];
+/** The etcdctl of 3.4.16 restores only for peers whose names resolve. */
+const etcdutl = fromGo('go.etcd.io/etcd/etcdutl/v3', 'v3.6.4', 'etcdutl');
 const image = (version) => `quay.io/coreos/etcd:v${version}`;
 
-describe.skipIf(!kubectl || !older || !newer)('examples/etcd under write load', () => {
+describe.skipIf(!kubectl || !older || !newer || !etcdutl)('examples/etcd under write load', () => {
   recordIfPassed({
     profile: 'etcd',
     folder: 'etcd',
     versions: [OLD, NEW],
-    tested: ['facts', 'rollout', 'drain', 'scale-down'],
+    tested: ['facts', 'rollout', 'drain', 'scale-down', 'backup'],
   });
   let cluster: Cluster;
   let db: Operated;
   beforeAll(async () => {
     cluster = await startCluster({
-      images: imagesOf('etcd', { [image(OLD)]: older, [image(NEW)]: newer }, [dirname(older)]),
+      images: imagesOf('etcd', { [image(OLD)]: older, [image(NEW)]: newer }, [dirname(older), dirname(etcdutl)]),
     });
     db = await Operated.in(cluster, 'etcd');
     await db.applyExample();
@@ -64,6 +69,25 @@ describe.skipIf(!kubectl || !older || !newer)('examples/etcd under write load', 
 
   it('hands over when the node of the leader is drained', async () => {
     await db.drainLeader();
+    await db.nothingIsLost();
+  });
+
+  it('is backed up under load, verified, and restored beside itself as another cluster', async ({ onTestFinished }) => {
+    const store = mkdtempSync(join(tmpdir(), 'perdure-etcd-'));
+    onTestFinished(() => rmSync(store, { recursive: true }));
+    const everything = { key: 'AA==', range_end: 'AA==' };
+    await db.post(0, 2379, 'v3/kv/put', { key: btoa('\xff \0\n'), value: btoa('\0\xfe\r\n') });
+    const { header, kvs } = await db.post(0, 2379, 'v3/kv/range', everything);
+    const { path } = await backUp(db.kube, 'sts/etcd', store);
+    const copy = await Operated.in(cluster, 'etcd', 'copy');
+    expect(await restore(copy.kube, path)).toMatchObject({ verified: true });
+    await copy.settled(3, NEW);
+    for (const ordinal of [0, 1, 2]) {
+      const restored = await copy.post(ordinal, 2379, 'v3/kv/range', { ...everything, revision: header.revision });
+      expect(restored.kvs).toEqual(kvs);
+      expect(restored.header.cluster_id).not.toBe(header.cluster_id);
+    }
+    await copy.kube.ok(['delete', 'sts', 'etcd']);
     await db.nothingIsLost();
   });
 
