@@ -1,10 +1,16 @@
 import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { statefulSet } from '../rig/backups/site.ts';
 import { perdure } from '../rig/cli.ts';
 import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
+import { backUp, restore } from '../rig/databases/commands.ts';
+import { Operated } from '../rig/databases/operated.ts';
 import { fromConda, imagesOf, KEPT } from '../rig/images/releases.ts';
 import { soon } from '../rig/soon.ts';
+import { recordIfPassed } from '../rig/trials/result.ts';
 
 const VERSION = '9.1.0';
 const valkey = fromConda(`valkey-server=${VERSION}`, 'valkey-server');
@@ -64,6 +70,13 @@ function manifests([name, { script, env, connection }]) {
 }
 
 describe.skipIf(!kubectl || !valkey)('Valkey with TLS only and client certificates', () => {
+  recordIfPassed({
+    profile: 'redis',
+    variant: 'tls',
+    folder: 'redis',
+    versions: [VERSION],
+    tested: ['facts', 'rollout', 'backup'],
+  });
   let cluster: Cluster;
   beforeAll(async () => {
     cluster = await startCluster({ images: imagesOf('valkey-tls', { valkey }) });
@@ -81,5 +94,43 @@ describe.skipIf(!kubectl || !valkey)('Valkey with TLS only and client certificat
       JSON.parse(await perdure('why', `sts/${name}`, '--kubeconfig', cluster.kubeconfig, '-o', 'json')).data.members;
     await soon(members, 120_000).toMatchObject([{ role: 'leader', version: VERSION }]);
     expect(JSON.stringify(await members())).not.toContain('change-me');
+  });
+
+  it('is updated with its replica, backed up, verified and restored', async ({ onTestFinished }) => {
+    const store = mkdtempSync(join(tmpdir(), 'perdure-redis-'));
+    onTestFinished(() => rmSync(store, { recursive: true }));
+    const script = `[ $HOSTNAME = pair-0 ] || set -- --replicaof pair-0.pair 6380
+      exec valkey-server ${OPTIONS} --tls-replication yes --protected-mode no --dir /data --appendonly yes "$@"`;
+    const volumeMounts = ['data', 'tls'].map((name) => ({ name, mountPath: `/${name}` }));
+    const db = await Operated.in(cluster, 'pair');
+    await db.kube.apply(
+      ...statefulSet('pair', {
+        replicas: 2,
+        container: { image: 'valkey', command: ['sh', '-c', script], volumeMounts },
+        pod: { terminationGracePeriodSeconds: 30, volumes: [{ name: 'tls', secret: { secretName: 'tls' } }] },
+      }),
+      {
+        apiVersion: 'perdure.dev/v1alpha1',
+        kind: 'DataPolicy',
+        metadata: { name: 'pair' },
+        spec: { observeSeconds: 2, rollout: { soakSeconds: 1 } },
+      },
+    );
+    const client = 'valkey-cli --no-raw -p 6380 --tls --cacert /tls/tls.crt --cert /tls/tls.crt --key /tls/tls.key';
+    const cli = (namespace: string, pod: string, input: string) =>
+      cluster.kube.in(namespace).ok(['exec', '-i', pod, '--', ...client.split(' ')], { input });
+    const binary = '"\\x00\\xff\\n"';
+    await db.settled(2, VERSION);
+    await cli('default', 'pair-0', `SET key ${binary}\n`);
+
+    await db.kube.ok(['rollout', 'restart', 'sts/pair']);
+    await soon(db.events).toContain('MemberRecovered pair-0');
+    await soon(() => cli('default', 'pair-1', 'ROLE\n')).toContain('"connected"');
+    expect(await db.steps()).toBe('1 0');
+
+    const { path } = await backUp(db.kube, 'sts/pair', store, '--with-secrets', '--value-checksums');
+    expect(await restore(db.kube, path, '--test')).toMatchObject({ verified: true });
+    await restore(db.kube.in('copy'), path);
+    for (const pod of ['pair-0', 'pair-1']) await soon(() => cli('copy', pod, 'GET key\n')).toBe(`${binary}\n`);
   });
 });
