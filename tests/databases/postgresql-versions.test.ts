@@ -74,7 +74,7 @@ for (const major of [13, 14, 15, 16, 17, 18]) {
     },
     prepare: (t) => sql(t, 'create table numbers (n int primary key, mark text)'),
     unsafe: {
-      code: 'NeededForCommits',
+      gate: 'NeededForCommits',
       make: (t) => requireStandbys(t, 2).then(() => 'postgres-1'),
       undo: (t) => requireStandbys(t, 1),
     },
