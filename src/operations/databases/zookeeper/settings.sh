@@ -2,10 +2,10 @@
 # Finds the running server's configuration, and defines `talk`. Every image has bash, because ZooKeeper's own scripts need it.
 find_java org.apache.zookeeper.server.quorum.QuorumPeerMain
 cd "$server/cwd" 2>/dev/null || :
-configuration=$(argument '$p')
+configuration=$(argument "\$p")
 setting() { sed -n "s/[[:space:]]*\$//; s/^[[:space:]]*$1[[:space:]]*=[[:space:]]*//p" "${2:-$configuration}" | tail -n 1; }
 data=$(setting dataDir) log=$(setting dataLogDir)
-data=$(readlink -f "$data") && log=$(readlink -f "${log:-$data}") || { echo "cannot find dataDir in $configuration" >&2; exit 1; }
+if ! { data=$(readlink -f "$data") && log=$(readlink -f "${log:-$data}"); }; then echo "cannot find dataDir in $configuration" >&2; exit 1; fi
 id=$(cat "$data/myid" 2>/dev/null) || :
 host=$(setting clientPortAddress) port=$(setting clientPort)
 dynamic=$(setting dynamicConfigFile)

@@ -63,7 +63,7 @@ const save: Driver['save'] = async (access) => {
 };
 
 const restore: Driver['restore'] = async (access) => {
-  await access.until('the members form a cluster of their own', () => checkCluster(access).then(Boolean), JOIN_MS);
+  await access.until('the members form a separate cluster', () => checkCluster(access).then(Boolean), JOIN_MS);
   const session = await access.session();
   const [member, wanted] = [session.members[0]!, restorable(definitionsIn(access.index.definitions))];
   await session.exec(member, shell([TOOL], 'rabbitmqctl', 'import_definitions'), {
