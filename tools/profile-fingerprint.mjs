@@ -8,7 +8,7 @@ const DATABASES = fileURLToPath(new URL('../src/operations/databases', import.me
 const RESULTS = fileURLToPath(new URL('../tests/databases/results', import.meta.url));
 const EXCLUDED = /\.test\.ts$|(^|\/)(testing|backup)\//;
 
-/** SHA-256 over the names and contents of the files in src/operations/databases/FOLDER, except tests and `backup/`, which has its own trial. */
+/** SHA-256 over the names and contents of the files in src/operations/databases/FOLDER, except tests and `backup/`, which a short trial does not run. */
 export function fingerprintOf(folder) {
   const hash = createHash('sha256');
   for (const name of readdirSync(join(DATABASES, folder), { recursive: true }).sort()) {

@@ -11,11 +11,9 @@ import { recordIfPassed } from '../rig/trials/result.ts';
 
 const [OLD, NEW] = ['3.4.16', '3.5.21'];
 const [older, newer] = [fromConda(`etcd=${OLD}`, 'etcd'), fromGo('go.etcd.io/etcd/server/v3', `v${NEW}`, 'etcd')];
-/** The etcdctl of 3.4.16 restores only for peers whose names resolve. */
-const etcdutl = fromGo('go.etcd.io/etcd/etcdutl/v3', 'v3.6.4', 'etcdutl');
 const image = (version) => `quay.io/coreos/etcd:v${version}`;
 
-describe.skipIf(!kubectl || !older || !newer || !etcdutl)('examples/etcd under write load', () => {
+describe.skipIf(!kubectl || !older || !newer)('examples/etcd under write load', () => {
   recordIfPassed({
     profile: 'etcd',
     folder: 'etcd',
@@ -26,7 +24,7 @@ describe.skipIf(!kubectl || !older || !newer || !etcdutl)('examples/etcd under w
   let db: Operated;
   beforeAll(async () => {
     cluster = await startCluster({
-      images: imagesOf('etcd', { [image(OLD)]: older, [image(NEW)]: newer }, [dirname(older), dirname(etcdutl)]),
+      images: imagesOf('etcd', { [image(OLD)]: older, [image(NEW)]: newer }, [dirname(older)]),
     });
     db = await Operated.in(cluster, 'etcd');
     await db.applyExample();

@@ -632,3 +632,20 @@ it('marks the backups that follow a loss in the list', async () => {
   expect(lines.filter((line) => line.includes('Stored (shrunk)'))).toHaveLength(2);
   expect(lines.at(-1)).toContain(`after ${full}`);
 });
+
+it.each([
+  false,
+  true,
+])("copies a cluster's claims instead of using its driver, if it has snapshots: %s", async (has) => {
+  await cluster.stop();
+  cluster = await startCluster({ volumeSnapshots: has });
+  const [service, set] = manifests();
+  set.metadata.annotations['perdure.dev/data-profile'] = 'zookeeper';
+  await cluster.apply([service, set]);
+  await ready('default');
+  const steps: string[] = [];
+  const onProgress = ({ step }) => step && steps.push(step);
+  // Simulated pods run neither ZooKeeper nor a mover, so the backup fails after it has chosen a method.
+  await expect(save({}, (context) => ({ ...context, onProgress }))).rejects.toThrow();
+  expect(steps[1]).toBe(has ? 'snapshot' : 'copy');
+});

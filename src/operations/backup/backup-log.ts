@@ -2,6 +2,7 @@ import { type Context, contextOf, failedTo, type OperationContext, OperationErro
 import { lastingUid } from '../base/set-identity.ts';
 import type { LogCommands } from '../databases/backup-profile.ts';
 import { isLogDriver, LogBroken, type LogDriver, type LogEnd } from '../databases/log-driver.ts';
+import { inChunks } from '../databases/records.ts';
 import type { BackupResult } from './backup.ts';
 import { backupsOfSet } from './catalog.ts';
 import { describedIn } from './description.ts';
@@ -17,7 +18,7 @@ import {
 } from './log.ts';
 import { pieceName, piecesOfLog, type SetOfLog } from './log-pieces.ts';
 import { logReachOf } from './log-reach.ts';
-import { logSourceOf, streamSource } from './log-source.ts';
+import { logSourceOf } from './log-source.ts';
 import { Records } from './records.ts';
 import {
   describe,
@@ -28,7 +29,7 @@ import {
   type Source,
   type SourceOptions,
 } from './source.ts';
-import { type Destination, writeBackup } from './write.ts';
+import { type Destination, streamSource, writeBackup } from './write.ts';
 
 /** How many log pieces each run checks. Checking all of them would get slower as the log grows. */
 const CHECKED_PIECES = 30;
@@ -112,7 +113,7 @@ function savePiece(context: Context, archive: Archive, start: CursorPlace, end: 
   const name = pieceName(set, piece, context.random);
   context.report({ kind: 'step', step: 'copy', description: `copy the log from ${source.member.name}` });
   return writeBackup(context, destination, name, async (write) => {
-    const { file: _, ...written } = await write('data', streamSource(content()));
+    const { file: _, ...written } = await write('data', streamSource(inChunks(content())));
     const status = { holdsUntil: end.time, position: null, log: piece, ...written };
     return { backup: describe(name, source, status), manifests: [] };
   });

@@ -1,22 +1,22 @@
 // Takes the backup of a profile that has a backup driver.
 
+import { Readable } from 'node:stream';
 import { type Context, OperationError, uncancellable } from '../base/context.ts';
-import { listed } from '../base/text.ts';
 import type { ClusterBackup, SaveAccess, Saved } from '../databases/cluster-backup.ts';
 import { whyDataLost } from '../members/history.ts';
 import { containerFor, type DataProfile, withHistory } from '../members/index.ts';
 import { clusterAccess, databaseAccess } from './cluster-access.ts';
 import { driverFile } from './description.ts';
-import { type Backup, type Contents, LATEST_FORMAT, type StoredFile, weakest } from './format.ts';
-import { contentsOf, countedIn } from './proof/contents.ts';
+import { type Backup, LATEST_FORMAT, type StoredFile, weakest } from './format.ts';
 import { inventoryOf, unrestorable } from './proof/inventory.ts';
+import { countedContents, NOT_COUNTED, surveyedContents } from './proof/record-contents.ts';
 import { type Survey, surveyOf } from './proof/survey.ts';
 import { endOf, readManifests, type SaveOrder } from './save.ts';
 import { copyOtherClaims } from './save-database.ts';
 import { checkReplicas, describe, type Workload } from './source.ts';
 import { memberOf } from './transfer/member.ts';
 import { referenceTo } from './workload.ts';
-import { textSource, type WriteFile, writeBackup } from './write.ts';
+import { streamSource, type WriteFile, writeBackup } from './write.ts';
 
 interface Cluster extends Workload {
   readonly profile: DataProfile;
@@ -62,15 +62,6 @@ const withMissing = (survey: Survey, { missing = [], isConsistent }: Saved<unkno
   isConsistent: isConsistent && survey.isConsistent,
 });
 
-function recordedContents({ warn }: Context, { counts }: Saved<unknown>, { identity, altered }: Survey): Contents {
-  if (altered.length > 0) warn(`this backup cannot be verified, because it does not preserve ${listed(altered)}`);
-  return {
-    ...(identity !== undefined && { identity }),
-    ...(altered.length > 0 && { altered: listed(altered) }),
-    ...(counts === undefined ? { unknown: 'the backup was taken with --no-counts' } : contentsOf(countedIn(counts))),
-  };
-}
-
 export async function saveCluster(context: Context, cluster: Cluster, order: SaveOrder): Promise<Backup> {
   const { set, profile, commands } = cluster;
   const { name, holdsUntil, destination } = order;
@@ -83,7 +74,10 @@ export async function saveCluster(context: Context, cluster: Cluster, order: Sav
     ahead.manifests(manifests);
     context.report({ kind: 'step', step: 'copy', description: `copy the data of ${referenceTo(set)}` });
     const { saved, data, files } = await runDriver(context, cluster, order, write);
-    const { file: _, ...index } = await write('data', textSource(JSON.stringify(saved.index)));
+    const { file: _, ...index } = await write(
+      'data',
+      streamSource(Readable.from([Buffer.from(JSON.stringify(saved.index))])),
+    );
     ahead.readBack();
     const pod = pods.find(({ metadata }) => metadata.name === saved.member) ?? pods[0]!;
     const container = containerFor(set, profile, pod.spec.containers)!;
@@ -96,7 +90,10 @@ export async function saveCluster(context: Context, cluster: Cluster, order: Sav
     const backup = describe(name, cluster, {
       ...{ holdsUntil, endedAt: endOf(context), position: null, ...index, files, guarantee: saved.guarantee },
       ...(commands.partial && { partial: commands.partial }),
-      contents: recordedContents(context, saved, survey),
+      contents: {
+        ...surveyedContents(context, survey),
+        ...(saved.counts ? countedContents(context, saved.counts) : NOT_COUNTED),
+      },
       ...(volumes.length > 0 && { volumes }),
       inventory: { ...inventoryOf({ set, pod, container, survey, copied, manifests, ...read }), claimSizes, claimUids },
       consistency: weakest([

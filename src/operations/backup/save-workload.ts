@@ -1,7 +1,7 @@
 // Chooses how a workload is saved: by its database's own backup, or as a copy of its claims.
 
+import { isStatus } from '../../schema/status.ts';
 import { type Context, OperationError } from '../base/context.ts';
-import type { Pod } from '../base/observed.ts';
 import { fileCopyRuleFor } from '../databases/file-copies.ts';
 import { whyVersionUnknown } from '../databases/known-versions.ts';
 import { ownBackupOf } from '../databases/profile.ts';
@@ -12,7 +12,7 @@ import { saveClaims } from './save-claims.ts';
 import { saveCluster } from './save-cluster.ts';
 import { saveDatabase } from './save-database.ts';
 import { openSource, type Workload } from './source.ts';
-import { hooksFor } from './volumes/hooks.ts';
+import { CopyRefused, planVolumes } from './volumes/plan.ts';
 
 export async function saveOwnBackup(context: Context, workload: Workload, order: SaveOrder): Promise<Backup> {
   const { profile } = workload;
@@ -26,17 +26,28 @@ export async function saveOwnBackup(context: Context, workload: Workload, order:
   }
 }
 
-/** Hooks and required snapshots select a copy of the claims, as they did before clustered databases had backup drivers. */
-function asksForClaims({ set, profile }: Workload, { preHook, snapshots }: SaveOptions): boolean {
-  if (profile?.clusterBackup === undefined || fileCopyRuleFor(set, profile)?.needs === 'never') return false;
-  const pod = { ...set.spec.template, metadata: set.spec.template.metadata ?? {} } as Pod;
-  return snapshots === 'require' || hooksFor(pod, '', { pre: preHook }).pre !== undefined;
+/**
+ * A cluster's claims are copied wherever hooks or snapshots make that a valid backup. Scripts rely on that default: such a backup can be
+ * restored by member or by path, and works in set-ups that a driver refuses.
+ */
+async function prefersClaims(context: Context, { set, profile }: Workload, options: SaveOptions): Promise<boolean> {
+  if (profile?.clusterBackup === undefined) return false;
+  if (options.snapshots === 'require') return fileCopyRuleFor(set, profile)?.needs !== 'never';
+  try {
+    const order = { set, profile, options, isDatabaseBackup: true, isCovered: () => false };
+    return (await planVolumes({ ...context, warn() {} }, order)).groups.length > 0;
+  } catch (error) {
+    if (error instanceof CopyRefused || isStatus(error, 'Forbidden')) return false;
+    throw error;
+  }
 }
 
-function usesOwnBackup(workload: Workload, options: SaveOptions): boolean {
+async function usesOwnBackup(context: Context, workload: Workload, options: SaveOptions): Promise<boolean> {
   if (options.volumes === 'none' || options.volumes === 'only') return options.volumes === 'none';
   const { profile, set } = workload;
-  return ownBackupOf(profile) !== undefined && set.spec.replicas !== 0 && !asksForClaims(workload, options);
+  return (
+    ownBackupOf(profile) !== undefined && set.spec.replicas !== 0 && !(await prefersClaims(context, workload, options))
+  );
 }
 
 export async function saveWorkload(
@@ -45,7 +56,7 @@ export async function saveWorkload(
   order: SaveOrder,
   purpose: 'backup' | 'part',
 ): Promise<Backup> {
-  const isOwn = usesOwnBackup(workload, order.options);
+  const isOwn = await usesOwnBackup(context, workload, order.options);
   if (order.options.physical && purpose === 'backup' && !(isOwn && workload.profile?.physicalBackup))
     throw new OperationError('--physical applies only to the backup of a running MySQL or MariaDB');
   if (!isOwn) return saveClaims(context, workload, order, purpose);

@@ -31,12 +31,11 @@ interface FileSource {
   readonly expectedBytes?: number | undefined;
 }
 
-/** A file that this process made. It offers no compressor, so it is compressed here. */
-export function textSource(text: string): FileSource {
+/** A file whose content passes through this process, and is compressed here. */
+export function streamSource(content: AsyncIterable<Buffer>): FileSource {
   const run: Member['run'] = async (_command, _values, streams) => {
-    const [content, digest] = [Buffer.from(text), new Digest()];
-    digest.add(content);
-    streams?.output?.write(content);
+    const digest = new Digest();
+    await pipeline(digest.through(content), streams!.output!, { end: false });
     return { ...digest.result(), lines: 0 };
   };
   return { member: { run, text: async () => '' }, command: [] };

@@ -45,6 +45,10 @@ it.each([
 
 it.each([
   ['a comment', database(), config("# archive_command = 'wal-g wal-push %p'")],
+  [
+    'a setting of Perdure',
+    { ...database(), metadata: { name: 'db', annotations: { 'perdure.dev/snapshot-repository': 's3' } } },
+  ],
   ['a paused schedule', database(), velero({}, { paused: true })],
   ['another namespace', database(), velero({ includedNamespaces: ['shop2'] })],
   ['an excluded namespace', database(), velero({ excludedNamespaces: ['shop'] })],

@@ -58,7 +58,7 @@ export function hasOtherBackup(set: StatefulSet, world: World): boolean {
   );
   const sidecars = (template.spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
   return (
-    marks.some((key) => BACKUP_TOOL.test(key) && !/exclude/.test(key)) ||
+    marks.some((key) => BACKUP_TOOL.test(key) && !/exclude|^perdure\.dev\//.test(key)) ||
     [...template.spec.containers, ...sidecars].some((container) => configuresBackup(container, set, world)) ||
     (world.observed.beside ?? []).some((object) => isVeleroScheduleOf(set, object))
   );

@@ -116,3 +116,7 @@ export type OwnBackup = BackupProfile | ClusterBackup;
 
 export const isClusterBackup = (backup: OwnBackup | undefined): backup is ClusterBackup =>
   backup !== undefined && 'driver' in backup;
+
+/** False if the data is restored only through the running servers. */
+export const loadsFiles = (backup: OwnBackup | undefined): boolean =>
+  !isClusterBackup(backup) || backup.driver.load !== undefined;

@@ -7,6 +7,29 @@ import { CommandFailed } from '../transfer/transfer.ts';
 import { contentsOf, countedIn } from './contents.ts';
 import type { Survey } from './survey.ts';
 
+export const NOT_COUNTED: Contents = { unknown: 'the backup was taken with --no-counts' };
+
+export function surveyedContents(context: Context, survey: Survey | null): Contents {
+  const { identity, altered = [] } = survey ?? {};
+  const surveyed = {
+    ...(identity !== undefined && { identity }),
+    ...(altered.length > 0 && { altered: listed(altered) }),
+  };
+  if (altered.length > 0)
+    context.warn(`this backup cannot be verified, because it does not preserve ${surveyed.altered}`);
+  return surveyed;
+}
+
+export function countedContents(context: Context, rows: readonly (readonly string[])[]): Contents {
+  const objects = countedIn(rows);
+  const unread = objects.filter((each) => each.unread).map(({ name }) => name);
+  if (unread.length > 0)
+    context.warn(
+      `the source could not read ${listed(unread, 8)}. Unless that was only locked or closed to connections, it is corrupt, and so is this backup`,
+    );
+  return contentsOf(objects);
+}
+
 /** Starts recording what the source holds; the function that it returns finishes after the copy. */
 export async function recordContents(
   context: Context,
@@ -17,28 +40,14 @@ export async function recordContents(
     valueChecksums,
   }: { readonly counts?: boolean | undefined; readonly valueChecksums?: boolean | undefined },
 ): Promise<() => Promise<Contents>> {
-  const { identity, altered = [] } = survey ?? {};
-  const surveyed = {
-    ...(identity !== undefined && { identity }),
-    ...(altered.length > 0 && { altered: listed(altered) }),
-  };
-  if (altered.length > 0)
-    context.warn(`this backup cannot be verified, because it does not preserve ${surveyed.altered}`);
-  if (!counts) return async () => ({ ...surveyed, unknown: 'the backup was taken with --no-counts' });
+  const surveyed = surveyedContents(context, survey);
+  if (!counts) return async () => ({ ...surveyed, ...NOT_COUNTED });
   const unknown = (error: unknown): Contents => {
     if (!(error instanceof CommandFailed)) throw error;
     context.warn(`a restore will have nothing to compare with, because the source could not be read: ${error.message}`);
     return { ...surveyed, unknown: 'the source could not be read' };
   };
-  const counted = (text: string): Contents => {
-    const objects = countedIn(rowsOf(text));
-    const unread = objects.filter((each) => each.unread).map(({ name }) => name);
-    if (unread.length > 0)
-      context.warn(
-        `the source could not read ${listed(unread, 8)}. Unless that was only locked or closed to connections, it is corrupt, and so is this backup`,
-      );
-    return { ...surveyed, ...contentsOf(objects) };
-  };
+  const counted = (text: string): Contents => ({ ...surveyed, ...countedContents(context, rowsOf(text)) });
   const announce = (): void =>
     context.report({ kind: 'step', step: 'count', description: 'record what the source holds' });
   const { count, read } = commands;

@@ -5,7 +5,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { counted, listed } from '../../base/text.ts';
-import type { Backup } from '../format.ts';
+import { type Backup, sourceBytesOf } from '../format.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { podsIn, usersOf } from '../pods/claims.ts';
 import { type Volume, volumesOf } from '../proof/volumes.ts';
@@ -52,12 +52,14 @@ export async function canSwap(context: Context, target: Target, backup: Backup):
 }
 
 /** The length of a backup only estimates the room that it needs, so a claim that is as large as the source's always passes. */
-function checkRoom({ set, volumes, storage }: Target, { status }: Backup, claim: KubeObject): void {
+function checkRoom({ set, volumes, storage }: Target, backup: Backup, claim: KubeObject): void {
+  const { status } = backup;
   const name = nameOf(claim);
   const volume = volumesOf(set, '').find((each) => claimsFor(set, each, [claim]).length > 0)?.name ?? '';
   const saved = volumes.find((each) => each.claim === name)?.saved;
   const hasDatabase = status.inventory?.locations?.every((each) => each.volume === volume);
-  const ofDatabase = hasDatabase ? (status.databaseFiles?.fileBytes ?? status.source?.bytes) : undefined;
+  const ofMember = status.files ? Math.floor(sourceBytesOf(backup) / (set.spec.replicas || 1)) : status.source?.bytes;
+  const ofDatabase = hasDatabase ? (status.databaseFiles?.fileBytes ?? ofMember) : undefined;
   const bytes = saved?.archive?.source.bytes ?? saved?.restic?.fileBytes ?? ofDatabase ?? 0;
   const original =
     storage.claimSizes[volume] ??

@@ -2,7 +2,7 @@ import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
 import { listed } from '../../base/text.ts';
-import { isClusterBackup } from '../../databases/cluster-backup.ts';
+import { isClusterBackup, loadsFiles } from '../../databases/cluster-backup.ts';
 import { isLogDriver, type LogDriver, type Replayed } from '../../databases/log-driver.ts';
 import { inChunks } from '../../databases/records.ts';
 import { create, isMarked } from '../created.ts';
@@ -108,7 +108,7 @@ export async function loadOthers(run: DatabaseRun): Promise<void> {
     await stopLoader(run);
     const other = { ...run, target: { ...target, ...startingAt(index, target.set, target.storage) } };
     await startLoader(other);
-    await loadData(other, members);
+    if (loadsFiles(target.commands)) await loadData(other, members);
     if (run.pieces.length > 0 && isLogDriver(target.commands.log)) await replay(other, target.commands.log);
   }
 }

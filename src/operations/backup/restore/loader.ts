@@ -49,6 +49,14 @@ export function asMember(set: StatefulSet, container: Container): Container {
   return { ...container, ...(env && { env }) };
 }
 
+/** Resolves the member's DNS names to loopback. */
+function ownAlias(set: StatefulSet): object {
+  const { namespace } = set.metadata;
+  const name = [firstMember(set), set.spec.serviceName].filter(Boolean).join('.');
+  const domains = ['', `.${namespace}`, `.${namespace}.svc`, `.${namespace}.svc.cluster.local`];
+  return { ip: '127.0.0.1', hostnames: domains.map((domain) => name + domain) };
+}
+
 /** The database's container, idle. It can write only to volumes that are new. */
 function loaderContainer({ set, profile, storage }: Loading): object {
   const { image, imagePullPolicy, env, envFrom, resources, securityContext, workingDir, volumeMounts, volumeDevices } =
@@ -85,6 +93,7 @@ export function loaderPod(target: Loading): KubeObject {
       { name, annotations: helperAnnotations(set) },
       {
         ...common,
+        ...(target.profile?.backup?.resolvesOwnName && { hostAliases: [...(spec.hostAliases ?? []), ownAlias(set)] }),
         initContainers: neededInitContainers(inits),
         containers: [loaderContainer(target)],
         terminationGracePeriodSeconds: 1,

@@ -80,7 +80,9 @@ async function saveRunningCluster(
   const { members } = await clusterAccess(run.context, workload.set, workload.profile!).facts();
   const isOnDisk = !workload.profile?.clusterBackup?.isInMemory;
   const persists =
-    members.every(({ persistent = isOnDisk }) => persistent) && areOnClaims(workload.set, status.inventory?.locations);
+    members.length > 0 &&
+    members.every(({ persistent = isOnDisk }) => persistent) &&
+    areOnClaims(workload.set, status.inventory?.locations);
   return { databaseCopy: address, filesSuffice: persists ? 'after-shutdown' : 'never' };
 }
 

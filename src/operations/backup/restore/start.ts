@@ -1,9 +1,9 @@
-import { isReady } from '../../../api/shared/pod-state.ts';
 import { parseTime } from '../../../base/time.ts';
 import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { labelSelectorMatcher } from '../../../schema/selectors.ts';
 import { failedTo } from '../../base/context.ts';
+import { isReady } from '../../base/facts/pod-facts.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { type BackupDriver, isClusterBackup } from '../../databases/cluster-backup.ts';
 import { containerFor } from '../../members/index.ts';
@@ -70,8 +70,6 @@ async function untilAnswer({ context, target, stored, found }: DatabaseRun): Pro
   }
 }
 
-const isPodReady = (pod: Pod): boolean => isReady(pod as unknown as KubeObject);
-
 async function untilEach(run: DatabaseRun, names: readonly string[], holds: (pod: Pod) => boolean): Promise<void> {
   const { context, target, patienceMs } = run;
   const { namespace, set } = target;
@@ -86,11 +84,11 @@ async function restoreCluster(run: DatabaseRun, driver: BackupDriver): Promise<v
   const isRunning = ({ status }: Pod): boolean =>
     (status.containerStatuses ?? []).some(({ name, state }) => name === database && state?.running !== undefined);
   if (!journal.state.isImported) {
-    await untilEach(run, access.members, driver.restoresUnready ? isRunning : isPodReady);
+    await untilEach(run, access.members, driver.restoresUnready ? isRunning : isReady);
     await driver.restore(access).catch(failedTo(context, 'the data could not be restored'));
     await journal.save({ isImported: true });
   }
-  await untilEach(run, access.members, isPodReady);
+  await untilEach(run, access.members, isReady);
 }
 
 export async function startMember(run: DatabaseRun): Promise<void> {
@@ -112,7 +110,7 @@ export async function startMember(run: DatabaseRun): Promise<void> {
   run.found.member = await currentMember(run);
   if (isClusterBackup(commands)) await restoreCluster(run, commands.driver);
   else {
-    await untilEach(run, [run.found.member], isPodReady);
+    await untilEach(run, [run.found.member], isReady);
     await untilAnswer(run);
   }
   const { rtoSeconds = Math.round(context.clock.now() - parseTime(journal.state.startedAt)) / 1000 } = journal.state;

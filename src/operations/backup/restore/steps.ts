@@ -1,7 +1,7 @@
 import { failedTo, OperationError } from '../../base/context.ts';
 import { counted, listed, namesOf, plural } from '../../base/text.ts';
 import { QUIET } from '../../databases/background-work.ts';
-import { isClusterBackup } from '../../databases/cluster-backup.ts';
+import { isClusterBackup, loadsFiles } from '../../databases/cluster-backup.ts';
 import { dataOf, snapshotsOf } from '../description.ts';
 import { withProgress } from '../transfer/progress.ts';
 import { referenceTo } from '../workload.ts';
@@ -93,7 +93,6 @@ function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: P
   );
   const verifiers = (commands.checks ?? []).filter(({ stage }) => stage === 'files').map(({ name }) => name);
   const others = membersOf({ target }).slice(1);
-  const loadsFiles = !isClusterBackup(commands) || commands.driver.load !== undefined;
   const judging = (name: string, description: string, work: (run: DatabaseRun) => Promise<void>): Step => ({
     ...{ name, description, judgesBackup: true, run: on(target, work) },
   });
@@ -102,7 +101,7 @@ function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: P
       ...{ name: 'start-loader', run: on(target, startLoader) },
       description: `create ${listed([...(target.inPlace ? [] : claims), `pod ${loaderPodName(target)}`], 8)}`,
     },
-    ...when(loadsFiles, judging('load', 'load the data', loadData)),
+    ...when(loadsFiles(commands), judging('load', 'load the data', loadData)),
     ...when(
       stored.backup.status.databaseFiles,
       judging('load-files', "load the database's files with restic", loadDatabaseFiles),
@@ -126,7 +125,7 @@ function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: P
     }),
     ...when(others.length > 0, {
       name: 'load-others',
-      description: `${loadsFiles ? 'load' : 'create the volumes of'} ${listed(others)}`,
+      description: `${loadsFiles(commands) ? 'load' : 'create the volumes of'} ${listed(others)}`,
       run: on(target, loadOthers),
     }),
   ];

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { isClusterBackup, type OwnBackup } from '../../databases/cluster-backup.ts';
+import { isClusterBackup, loadsFiles, type OwnBackup } from '../../databases/cluster-backup.ts';
 import { containerFor, type DataProfile } from '../../members/index.ts';
 import type { ClaimMetadata } from '../claim-metadata.ts';
 import { largest } from '../claims.ts';
@@ -126,7 +126,6 @@ export function storageOf(described: Described): Storage {
   );
   const isScratch = (name: string): boolean =>
     volumes.some((each) => each.name === name && kindOf(set, each) === 'scratch');
-  const loadsFiles = backup.status.files === undefined || described.profile?.clusterBackup?.driver.load !== undefined;
   return {
     newClaims: [...memberClaims(set, startOf(set), sizes, claimMetadata), ...dataClaims.map(manifestOf)],
     otherClaims: otherClaims.map(manifestOf),
@@ -140,7 +139,9 @@ export function storageOf(described: Described): Storage {
       })
       .map(({ name }) => name),
     dataPaths: backup.status.inventory?.locations?.map(({ path }) => path) ?? [],
-    loadsInMember: (loadsFiles && data.some(isScratch)) || isDeployment(set),
+    loadsInMember:
+      (loadsFiles(backup.status.files && described.profile?.clusterBackup) && data.some(isScratch)) ||
+      isDeployment(set),
     claimSizes: sizes,
     claimMetadata,
     guessed: [...dataClaims, ...otherClaims].filter((name) => find(name) === undefined),

@@ -6,7 +6,7 @@ import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { policySpec } from '../../base/data-policy.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
-import { isClusterBackup, type OwnBackup } from '../../databases/cluster-backup.ts';
+import { loadsFiles, type OwnBackup } from '../../databases/cluster-backup.ts';
 import { storesPeers } from '../../databases/file-copies.ts';
 import { isLogDriver } from '../../databases/log-driver.ts';
 import { profileOf } from '../../databases/profile.ts';
@@ -252,8 +252,7 @@ export async function targetOf(
   });
   const templates = (set.spec.volumeClaimTemplates ?? []).map((each) => each.metadata?.name);
   const shared = status.inventory?.locations?.find(({ volume }) => !templates.includes(volume));
-  const loadsFiles = !isClusterBackup(commands) || commands.driver.load !== undefined;
-  if (shared !== undefined && loadsFiles && loadedMembers(set, commands, test).length > 1)
+  if (shared !== undefined && loadsFiles(commands) && loadedMembers(set, commands, test).length > 1)
     throw new OperationError(
       `every member must be loaded before it starts, and ${shared.path} is not on a volumeClaimTemplate. Add one named ${shared.volume} to manifests.yaml, or set replicas to 1 there`,
     );

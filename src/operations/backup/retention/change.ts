@@ -64,6 +64,9 @@ function sizeChange(newer: Backup, older: Backup): Change | undefined {
 function databaseChange(newer: Backup, older: Backup): Change | undefined {
   if (older.spec.method !== undefined) return undefined;
   if (newer.spec.method !== undefined) return lacks(`the database's own backup of ${older.spec.statefulSet}`);
+  // A driver stores no file if the data stays in the database's own repository.
+  if (older.status.files?.length && newer.status.files?.length === 0)
+    return lacks(`the data files of ${older.spec.statefulSet}`);
   return identityChange(newer, older) ?? sizeChange(newer, older);
 }
 

@@ -40,6 +40,9 @@ export interface VolumePlan extends VolumeOrder {
   readonly snapshotClasses: ReadonlyMap<KubeObject, string | undefined>;
 }
 
+/** The claims cannot be copied now, or their copy would not be a backup. */
+export class CopyRefused extends OperationError {}
+
 export type Claim = Selected & ClaimState;
 
 /** The state of a group among these pods. @throws OperationError if it must not be copied */
@@ -60,7 +63,7 @@ export function inspect(plan: VolumePlan, group: Group, pods: readonly Pod[]) {
     hasPreHook: hooks.pre !== undefined && !hooks.pre.isOptional,
     requiresSnapshot: options.snapshots === 'require',
   });
-  if (refusal !== null) throw new OperationError(refusal);
+  if (refusal !== null) throw new CopyRefused(refusal);
   return { claims, pod, hooks };
 }
 

@@ -42,6 +42,8 @@ export const etcdBackup: BackupProfile = {
   keepsPosition: false,
   verbatim: true,
   loadsEveryMember: true,
+  // The etcdctl of 3.4 resolves the peer URL.
+  resolvesOwnName: true,
   survey: inServer(survey),
   save: inServer(save),
   count: inServer(count, '{state}', '{checksums}'),

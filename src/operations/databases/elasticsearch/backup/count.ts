@@ -47,6 +47,20 @@ async function totalsOf(api: Api, names: readonly string[]): Promise<readonly (n
   return counts(api, names.map(countPath));
 }
 
+const unread = (name: string): CountRow => [name, '-', '0', 'unread'];
+
+/** `unchanged` has each shard's count of unchanged documents. It is undefined if nothing was written to the index. */
+export function sourceRow(
+  name: string,
+  total: number | null,
+  unchanged: readonly (number | null)[] | undefined,
+): CountRow {
+  if (total === null) return unread(name);
+  if (unchanged === undefined) return [name, `${total}`, `${total}`, 'exact'];
+  if (!unchanged.every((count) => count !== null)) return unread(name);
+  return [name, `${total}`, `${unchanged.reduce((sum, count) => sum + count, 0)}`];
+}
+
 export async function countSource(api: Api, names: readonly string[], before: Positions): Promise<readonly CountRow[]> {
   const totals = await totalsOf(api, names);
   const after = await positionsOf(api);
@@ -54,13 +68,12 @@ export async function countSource(api: Api, names: readonly string[], before: Po
   for (const [position, name] of names.entries()) {
     const [total, now] = [totals[position], after[name]];
     // A closed index cannot be counted.
-    if (total == null || now === undefined) {
+    if (total !== null && now === undefined) {
       rows.push([name]);
       continue;
     }
-    const paths = unchangedQueries(before[name], now)?.map((query) => countPath(name) + query);
-    const least = paths && (await counts(api, paths)).reduce((sum: number, each) => sum + (each ?? 0), 0);
-    rows.push(least === undefined ? [name, `${total}`, `${total}`, 'exact'] : [name, `${total}`, `${least}`]);
+    const paths = now && unchangedQueries(before[name], now)?.map((query) => countPath(name) + query);
+    rows.push(sourceRow(name, total ?? null, paths && (await counts(api, paths))));
   }
   return rows;
 }
@@ -68,7 +81,5 @@ export async function countSource(api: Api, names: readonly string[], before: Po
 export async function countRestored(api: Api, { indices }: Index): Promise<readonly CountRow[]> {
   const names = Object.keys(await api.indices()).filter((name) => Object.hasOwn(indices, name));
   const totals = await totalsOf(api, names);
-  return names.map((name, position) =>
-    totals[position] === null ? [name, '-', '0', 'unread'] : [name, `${totals[position]}`],
-  );
+  return names.map((name, position) => (totals[position] === null ? unread(name) : [name, `${totals[position]}`]));
 }

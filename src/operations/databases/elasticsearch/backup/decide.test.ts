@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import type { ClusterState } from '../state.ts';
-import { unchangedQueries } from './count.ts';
+import { sourceRow, unchangedQueries } from './count.ts';
 import { planRestore, repositoryRoot, type Snapshot, whyNoSnapshot, whyPartial } from './decide.ts';
 import { files } from './files.ts';
 
@@ -79,4 +79,9 @@ describe('a restore', () => {
       request: { indices: ['*', '-.opendistro_security'], include_global_state: false },
     });
   });
+});
+
+it('does not count a shard that did not respond as empty', () => {
+  expect(sourceRow('a', 9, [4, 3])).toEqual(['a', '9', '7']);
+  for (const row of [sourceRow('a', 9, [4, null]), sourceRow('a', null, undefined)]) expect(row[3]).toBe('unread');
 });

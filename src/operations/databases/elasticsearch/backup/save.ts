@@ -140,7 +140,8 @@ export async function save(access: SaveAccess, user: string): Promise<Saved<Inde
   return {
     index: { cluster, snapshot: { name, uuid: snapshot.uuid }, indices, location: await keep() },
     member: api.via.name,
-    guarantee: 'each shard is from one moment during the snapshot, and has every write that was acknowledged before it',
+    guarantee:
+      'Each shard is from one moment during the snapshot, and has every write that was acknowledged before it.',
     isConsistent: true,
     counts,
     missing: [...missing, ...(snapshot.indices.includes(SECURITY_INDEX) ? [SECURED] : [])],

@@ -29,7 +29,8 @@ record_snapshot() {
   if [ "$attempts" = plain ]; then return 0
   elif [ "${1%%=*}" != gtids ]; then base='its place in the binary log could not be read. MySQL needs the RELOAD privilege, and a moment without slow statements'
   elif [ "$(account_changes)" != "$accounts_before" ]; then base='accounts changed during the dump'
-  elif [ -n "$(sql -e 'XA RECOVER' 2>/dev/null)" ]; then base='it lacks prepared XA transactions'
+  elif ! prepared=$(sql -e 'XA RECOVER' 2>/dev/null); then base='prepared XA transactions could not be listed. MySQL needs the XA_RECOVER_ADMIN privilege'
+  elif [ -n "$prepared" ]; then base='it lacks prepared XA transactions'
   else base=ok && echo "SELECT 'perdure-snapshot', '${1#*=}';"; fi
   echo "perdure-log-base: $base" >&2
 }
