@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, inject, it, onTestFinished } from 'vitest';
 import { listLines } from '../../src/cli/backup-text.ts';
+import { ensureSnapshotKinds } from '../../src/cluster/snapshot-kinds.ts';
 import {
   backup,
   backupApplication,
@@ -637,8 +638,7 @@ it.each([
   false,
   true,
 ])("copies a cluster's claims instead of using its driver, if it has snapshots: %s", async (has) => {
-  await cluster.stop();
-  cluster = await startCluster({ volumeSnapshots: has });
+  if (has) await cluster.operate(({ client, clock }) => ensureSnapshotKinds(client, clock));
   const [service, set] = manifests();
   set.metadata.annotations['perdure.dev/data-profile'] = 'zookeeper';
   await cluster.apply([service, set]);
