@@ -643,6 +643,9 @@ spec:
                     loadsEveryMember:
                       description: "True if members cannot copy the data from the first one: load runs for each, and all start together."
                       type: boolean
+                    resolvesOwnName:
+                      description: True if load looks up the member's DNS name. The name is then added to the loader's hosts file.
+                      type: boolean
                     verbatim:
                       description: True if save prints values as they are stored, and load converts none. The backup's checksums then prove the values.
                       type: boolean

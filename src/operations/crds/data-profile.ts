@@ -110,6 +110,9 @@ const backup = object(
     loadsEveryMember: flag(
       'True if members cannot copy the data from the first one: load runs for each, and all start together.',
     ),
+    resolvesOwnName: flag(
+      "True if load looks up the member's DNS name. The name is then added to the loader's hosts file.",
+    ),
     verbatim: flag(
       "True if save prints values as they are stored, and load converts none. The backup's checksums then prove the values.",
     ),

@@ -59,7 +59,7 @@ export interface BackupProfile {
    * It also gets `{members}`, their pod names, and `{token}`, which identifies the restore.
    */
   readonly loadsEveryMember?: boolean;
-  /** Built-in profiles only: `load` looks up the member's DNS name, which does not exist yet. */
+  /** True if `load` looks up the member's DNS name, which does not exist yet. */
   readonly resolvesOwnName?: boolean;
   /** Replays what was loaded, along `{term}` and until `{at}`, before any member runs. Prints what it found as JSON. */
   readonly recover?: Command;
