@@ -14,7 +14,7 @@ interface Move {
   readonly to: string;
   readonly profile: DataProfile | undefined;
   readonly test: boolean;
-  /** Other objects that move with these. */
+  /** Other objects that move to the target namespace together with the saved objects. */
   readonly peers?: readonly KubeObject[];
 }
 
@@ -148,7 +148,9 @@ function withNamespaceIn(name: string, set: KubeObject, profile: DataProfile | u
   });
 }
 
-/** Strips a Service's external addresses, load balancer and DNS names, so that a test cannot take the source's. */
+/**
+ * Strips a Service's external addresses, load balancer and DNS names, so that a test cannot take them from the source.
+ */
 function unpublished(service: KubeObject): KubeObject {
   if (service.spec.type === 'ExternalName') return service;
   const { annotations: _, ...metadata } = service.metadata;

@@ -161,7 +161,8 @@ async function saveLog(context: Context, options: SourceOptions): Promise<Backup
   const [backup] = backups;
   const span = backup?.status.log;
   if (backup === undefined || span === undefined) {
-    // Do not ask for a backup that would not help.
+    // First check that the server keeps a usable log. Otherwise the error below would ask for a backup that cannot
+    // help.
     if (isLogDriver(log)) await logEndOf(source, log, []);
     if (isLogDriver(log) && backup?.status.consistency === 'live')
       throw new OperationError(

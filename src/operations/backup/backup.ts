@@ -17,7 +17,10 @@ import { type DestinationOptions, openDestination, readWorkload, type SourceOpti
 import { AccessDenied, type BackupStore } from './stores/store.ts';
 
 interface RetentionOptions extends RetentionRules {
-  /** A time in RFC 3339: if the store has a good backup from then or later, returns that instead of taking another. */
+  /**
+   * A time in RFC 3339. If the store has a good backup from that time or later, that backup is returned and no new
+   * backup is taken.
+   */
   readonly unlessSince?: string | undefined;
 }
 
@@ -73,7 +76,10 @@ export interface Subject {
   save(order: SaveOrder): Promise<Backup>;
 }
 
-/** The newest of these backups that is good, is not from the future, and has this subject's present workloads. */
+/**
+ * The newest of these backups that passed its checks, has all its files, is not dated in the future, and contains at
+ * least one of the subject's current workloads.
+ */
 export async function newestOf(
   { clock }: Context,
   store: BackupStore,
@@ -88,7 +94,10 @@ export async function newestOf(
   return undefined;
 }
 
-/** Undefined if all backups are kept. @throws OperationError if an option is invalid */
+/**
+ * The retention rules that the options ask for, or undefined if all backups are kept.
+ * @throws OperationError if an option is invalid
+ */
 export function rulesOf(options: RetentionOptions): RetentionRules | undefined {
   const { keep, keepForMs, keepSince, unlessSince } = options;
   if (keep !== undefined && !(Number.isInteger(keep) && keep >= 1))

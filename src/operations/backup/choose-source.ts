@@ -8,14 +8,20 @@ type Choice =
   /** `mayPass`: a member did not answer or may be resyncing, so another attempt may succeed. */
   | { readonly refusal: string; readonly mayPass: boolean; readonly areFollowers?: boolean };
 
-/** Verdicts with which a driver reports that a replica has more than its primary. One stray write causes them too. */
+/**
+ * The reason codes with which a driver reports that a replica has transactions that its primary lacks. A single stray
+ * write to the replica is enough to cause them.
+ */
 const HAS_MORE = ['MysqlErrantTransactions', 'MysqlAheadOfSource'];
 
 const firstLine = (text: string): string => text.trim().split('\n')[0] ?? '';
 const stateOf = ({ name, role, silent }: MemberFacts): string =>
   role === null ? `${name}: ${firstLine(silent ?? 'it reports no role')}` : `${name} is a ${role}`;
 
-/** The member to back up: the only leader, provided that no other member has seen a later term or has data that it lacks. */
+/**
+ * The member to back up: the only leader, provided that no other member has seen a later term or has data that the
+ * leader lacks.
+ */
 export function chooseSource(data: SetDataFacts): Choice {
   const { members } = data;
   const leaders = members.filter(({ role }) => role === 'leader');

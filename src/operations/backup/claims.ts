@@ -15,7 +15,9 @@ export const uidsOf = ({ metadata: { annotations, uid } }: KubeObject): readonly
 export const largest = (sizes: readonly (string | undefined)[]): string | undefined =>
   sizes.filter((size) => size !== undefined).sort((a, b) => compareQuantity(b, a))[0];
 
-/** What a claim requests now, which is more than its template after an expansion. */
+/**
+ * The storage size that a claim requests now. After an expansion, this is more than its volumeClaimTemplate requests.
+ */
 const requestOf = ({ spec }: KubeObject): string | undefined => spec?.resources?.requests?.storage;
 
 export const isClaimOf = (set: StatefulSet, template: string, claim: string): boolean => {
@@ -31,7 +33,7 @@ export function claimSizesOf(set: StatefulSet, claims: readonly KubeObject[]): R
   return Object.fromEntries(sizes);
 }
 
-/** The claims that the pod template names, without what ties them to their present volumes. */
+/** The claims that the pod template names, without the fields that tie them to their present volumes. */
 export function namedClaimsOf(set: StatefulSet, claims: readonly KubeObject[]): readonly KubeObject[] {
   const named = volumesOf(set, '').filter((volume) => kindOf(set, volume) === 'claim');
   return claims

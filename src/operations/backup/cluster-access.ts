@@ -11,7 +11,7 @@ import { runningPods } from './workload.ts';
 /** A backup can wait longer for a busy member than a rollout gate does. */
 const ANSWER_MS = 20_000;
 
-/** The set with the pods that are running now. */
+/** Builds the means to query the StatefulSet's database, using the pods that are running now. */
 export async function databaseAccess(
   context: Context,
   set: StatefulSet,

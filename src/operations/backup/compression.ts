@@ -7,7 +7,10 @@ import { piecesOf } from './stores/pieces.ts';
 import type { BackupStore } from './stores/store.ts';
 
 const BLOCK_BYTES = 1024 * 1024;
-/** One less than the threads of Node.js's pool, so that the store can write meanwhile. */
+/**
+ * How many blocks are compressed in parallel. One thread of Node.js's pool is left free, so that the store can write
+ * meanwhile.
+ */
 const BLOCKS_AT_ONCE = 3;
 const SAMPLE_BYTES = 4096;
 const OUTPUT = { chunkSize: 256 * 1024 };
@@ -16,7 +19,7 @@ const gzip = promisify(zlib.gzip);
 /** Undefined before Node.js 22.15. */
 const { createZstdCompress } = zlib as { createZstdCompress?: (options: object) => NodeJS.ReadWriteStream };
 
-/** @throws OperationError if the wanted one is not available */
+/** @throws OperationError if the requested compression method is not available */
 export function chooseCompression(store: BackupStore, wanted?: Compression | 'none'): Compression | undefined {
   if (store.repository !== undefined && wanted !== undefined && wanted !== 'none')
     throw new OperationError('restic compresses by itself, and cannot deduplicate compressed data. Omit --compress');
@@ -36,7 +39,10 @@ function levelFor(block: Buffer): number {
   return [0, 1, 2, 3].some(shrinks) ? 1 : 0;
 }
 
-/** Each block is a gzip member, so several cores can work, and any gunzip reads the result. */
+/**
+ * Compresses each block as a separate gzip stream, so that several cores can work at once. Any gunzip can read the
+ * concatenated result.
+ */
 async function* gzipBlocks(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const running: Promise<Buffer>[] = [];
   for await (const { bytes } of piecesOf(content, () => BLOCK_BYTES)) {

@@ -12,7 +12,7 @@ import { deleteVolumeWith } from './pods/claims.ts';
 export interface Recorded {
   readonly context: Context;
   readonly journal: { readonly state: JournalState; save(change: Pick<JournalState, 'created'>): Promise<void> };
-  /** Applied to every pod that it creates. */
+  /** Applied to every pod that the operation creates. */
   readonly adaptPod?: ((pod: KubeObject) => Promise<KubeObject>) | undefined;
 }
 
@@ -39,8 +39,8 @@ export async function create(run: Recorded, target: Target, object: Named): Prom
 }
 
 /**
- * Deletes an object if it is marked with this token, and returns whether it was. Deleting a claim also deletes its
- * volume; `onRetained` is called if that could not be ensured.
+ * Deletes an object if it is marked with this token, and returns whether it was deleted. Deleting a claim also deletes
+ * its volume; `onRetained` is called if the volume may be left behind.
  */
 export async function deleteIfMarked(
   context: Context,

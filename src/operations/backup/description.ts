@@ -3,9 +3,12 @@ import { readDocuments } from './documents.ts';
 import { type Backup, type Compression, LATEST_FORMAT, type StoredFile } from './format.ts';
 import { type BackupStore, DESCRIPTION } from './stores/store.ts';
 
-/** The name of a workload or application, and the time. */
+/** Matches a backup's name, which is the name of a workload or application followed by a timestamp. */
 export const NAME = /^(.+)-\d{8}t\d{6}z$/;
-/** A backup or a part of one: its subject, date, and what follows the time. */
+/**
+ * Matches the name of a backup or of a backup's part. It captures the workload or application, the date, and the part's
+ * suffix.
+ */
 export const ENTRY = /^(.+)-(\d{4})(\d\d)(\d\d)t\d{6}z(\.(?:sts|deploy)\..+)?$/;
 
 export const nameAt = (subject: string, time: string): string =>
@@ -31,7 +34,10 @@ type DataFile = Omit<StoredFile, 'source'>;
 
 export const dataOf = ({ status: { bytes, sha256 } }: Backup): DataFile => ({ file: 'data', bytes, sha256 });
 
-/** The name in the store of a file that a backup driver saves. Retention must not mistake a user's `data.sql` for one. */
+/**
+ * The name in the store of a file that a backup driver saves. The prefix keeps retention from mistaking a user's file,
+ * such as `data.sql`, for a driver's file.
+ */
 export const driverFile = (name: string): string => `data.file.${name}`;
 
 /** The files with data that Perdure wrote itself. */
@@ -45,7 +51,7 @@ export const dataFilesOf = (backup: Backup): readonly DataFile[] => [
 export const snapshotsOf = ({ status }: Backup): readonly string[] =>
   [status.databaseFiles, ...(status.volumes ?? []).map(({ restic }) => restic)].flatMap((each) => each?.snapshot ?? []);
 
-/** @throws Error if it is not a complete backup */
+/** Reads a backup's description. @throws Error if the named entry is not a complete backup */
 export async function describedIn(store: BackupStore, name: string): Promise<Backup> {
   const [found] = await readDocuments(store.read(name, DESCRIPTION));
   return asBackup(found);

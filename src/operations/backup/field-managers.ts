@@ -1,8 +1,8 @@
 import type { KubeObject, ManagedFieldsEntry } from '../../schema/object.ts';
 
 /**
- * Only in a backup: the object's `managedFields` as JSON. The field itself is left out, because server-side apply refuses a manifest
- * that has it.
+ * This annotation exists only in a backup's manifests, and holds the object's `managedFields` as JSON. The field itself
+ * is left out, because server-side apply refuses a manifest that has it.
  */
 const ANNOTATION = 'perdure.dev/managed-fields';
 

@@ -28,15 +28,15 @@ export interface Backup {
     readonly uid?: string | undefined;
     /** Absent for a database-native backup, which is in the file `data`. The other methods have no such file. */
     readonly method?: 'volumes' | 'application';
-    /** It was taken with the profile's `physicalBackup`. */
+    /** The backup was taken with the profile's `physicalBackup`. */
     readonly physical?: true;
-    /** Empty if there is none. */
+    /** The name of the database's profile, or empty if the workload has no profile. */
     readonly profile: string;
-    /** The source of `data`, or empty. */
+    /** The pod that the file `data` was copied from, or empty. */
     readonly member: string;
     /** The compression of `data` and of the volume archives. */
     readonly compression?: Compression;
-    /** How the other files are encrypted. They include a copy of this description. */
+    /** How the backup's other files are encrypted. The encrypted files include a copy of this description. */
     readonly encryption?: 'age';
   };
   readonly status: BackupStatus & TestStatus;
@@ -47,18 +47,21 @@ export interface Backup {
  * their checksums.
  */
 export interface BackupStatus extends Measured {
-  /** The backup holds every write that the leader had acknowledged by then. */
+  /** The backup holds every write that the leader had acknowledged by this time. */
   readonly holdsUntil: string;
-  /** When the copy was complete: it holds no later write. */
+  /** When the copy was complete. The backup holds no later write. */
   readonly endedAt?: string;
   /** The leader's log position at `holdsUntil`, in the unit of the profile. */
   readonly position: number | null;
   readonly version: string | null;
   /** The on-disk format of the database's files. */
   readonly format: string | null;
-  /** The part of the log that it spans. */
+  /** The range of the database's log that this backup or log piece covers. */
   readonly log?: LogSpan;
-  /** Measured in the member. `bytes` and `sha256` are those of the stored file, which may be compressed or encrypted. */
+  /**
+   * The length and checksum of the data as measured in the member's pod. In contrast, `bytes` and `sha256` are those of
+   * the stored file, which may be compressed or encrypted.
+   */
   readonly source?: Measured;
   /** Whether the files were read back from the store, and matched. */
   readonly readBack?: boolean;
@@ -68,14 +71,17 @@ export interface BackupStatus extends Measured {
   readonly contents?: Contents;
   /** The weakest consistency level of anything in the backup. Absent before format 3. */
   readonly consistency?: Consistency;
-  /** What a backup driver saved. `data` then has the driver's index, as JSON. */
+  /** The files that a backup driver saved. `data` then has the driver's index, as JSON. */
   readonly files?: readonly StoredFile[];
-  /** A backup driver's statement of what is consistent with what. */
+  /** A sentence from the backup driver that says which parts of the data are consistent with each other. */
   readonly guarantee?: string;
   /** Set if the backup, or a part of it, leaves out a database's main data. */
   readonly partial?: PartialScope;
   readonly volumes?: readonly SavedVolume[];
-  /** The database's files, where restic copied them from its volumes. `data` then has only what makes them consistent. */
+  /**
+   * Set if restic copied the database's files directly from its volumes. The file `data` then holds only the extra
+   * files that make that copy consistent.
+   */
   readonly databaseFiles?: ResticSnapshot & { readonly volumes: readonly string[] };
   /** For an application, this lists the backup of each workload, in restore order. */
   readonly parts?: readonly Part[];
@@ -106,7 +112,7 @@ export interface ResticSnapshot {
 /** One claim. It has either `archive` or `restic`. */
 export interface SavedVolume {
   readonly claim: string;
-  /** Its name in the pod. */
+  /** The name of the volume in the pod spec. */
   readonly volume: string;
   /** Absent for a claim that the pod template names. */
   readonly ordinal?: number;
@@ -122,16 +128,16 @@ export interface SavedVolume {
 }
 
 export interface Part {
-  /** Its name in the store. */
+  /** The part's name in the store. */
   readonly name: string;
-  /** As kubectl abbreviates it: `sts/db`. */
+  /** The workload, as kubectl abbreviates it: `sts/db`. */
   readonly workload: string;
   readonly sha256: string;
 }
 
-/** What `restore --test` adds later. */
+/** The status fields that `restore --test` adds to a backup later. */
 export interface TestStatus {
-  /** When a test last proved its contents. */
+  /** When a restore test last verified the backup's contents. */
   readonly verifiedAt?: string;
   /** The checks that passed in that test. */
   readonly verifiedBy?: readonly string[];
@@ -147,7 +153,7 @@ export interface Inventory {
   readonly complete: boolean;
   readonly saved: readonly string[];
   readonly notSaved: readonly Omission[];
-  /** Where the database keeps what was saved; absent if its profile does not say. */
+  /** The paths at which the database keeps the saved data. Absent if its profile does not report them. */
   readonly locations?: readonly Location[];
   /** The size of the largest claim that any member had, keyed by volumeClaimTemplate. */
   readonly claimSizes?: Readonly<Record<string, string>>;
@@ -161,27 +167,27 @@ export interface Omission {
 }
 
 export interface Location {
-  /** The profile's name for it, such as `wal`. */
+  /** The profile's name for this location, such as `wal`. */
   readonly role: string;
-  /** In the database's container. */
+  /** The path in the database's container. */
   readonly path: string;
   readonly volume: string;
 }
 
-/** What the source held. */
+/** A summary of the source database's contents, against which a restore is checked. */
 export interface Contents {
   /** The database's own ID, which a restore keeps. */
   readonly identity?: string;
   /** How many databases, tables or keyspaces the source listed, and the sum of their counts. */
   readonly objectCount?: number;
   readonly total?: number;
-  /** How many of them the source could not read. */
+  /** How many of those objects the source could not read. */
   readonly unreadCount?: number;
   /** The largest databases, tables or keyspaces. An encrypted backup lists them only in its encrypted description. */
   readonly objects?: readonly Counted[];
   /** For a profile that cannot count: the output of its `read` before and after the copy. */
   readonly read?: readonly Reading[];
-  /** What a restore does not bring back as it was. Such a backup is never verified. */
+  /** Describes the data that a restore changes or drops. If this is set, the backup never counts as verified. */
   readonly altered?: string;
   /** Why nothing was recorded. */
   readonly unknown?: string;
@@ -189,13 +195,13 @@ export interface Contents {
 
 export interface Counted {
   readonly name: string;
-  /** Rows or keys just after the copy; null if only its existence is known. */
+  /** The number of rows or keys just after the copy. Null if all that is known is that the object exists. */
   readonly count: number | null;
   /** The minimum count that the backup must hold, given the writes during the copy. Null if the backup may lack the object. */
   readonly atLeast: number | null;
   /** Nothing was written during the copy, so the backup holds exactly `count`. */
   readonly exact?: true;
-  /** The source could not read it: it may be corrupt, or was only locked. */
+  /** The source could not read this object, which may be corrupt or may only have been locked. */
   readonly unread?: true;
   /** A checksum over the values of the `atLeast` rows or keys. */
   readonly checksum?: string;
@@ -227,10 +233,10 @@ export function scopeOf({ spec, status }: Backup): string {
 export const weakest = (all: readonly (Consistency | undefined)[]): Consistency =>
   CONSISTENCIES.find((each) => all.includes(each)) ?? 'application-consistent';
 
-/** What a volume adds to the store. */
+/** How many bytes a volume adds to the store. */
 export const bytesOf = ({ archive, restic }: SavedVolume): number => archive?.bytes ?? restic?.addedBytes ?? 0;
 
-/** What the whole backup adds to the store. */
+/** How many bytes the whole backup adds to the store. */
 export function storedBytes({ spec, status }: Backup): number {
   const { volumes = [], files = [], databaseFiles } = status;
   const bytes = files.reduce((sum, each) => sum + each.bytes, status.bytes);

@@ -14,7 +14,7 @@ export interface Created {
 
 /** What another process needs to finish or undo an operation. */
 export interface JournalState {
-  /** The value of the annotation on all that the operation created. */
+  /** The annotation value that marks every object that the operation created. */
   readonly token: string;
   readonly startedAt: string;
   /** Recorded before each object is created. */
@@ -56,7 +56,10 @@ export async function findJournal<State>({ client }: Context, key: JournalKey): 
   return { object, state: JSON.parse(state), holder, updatedAt: Number(updatedAt) };
 }
 
-/** Waits until the journal of an earlier run has fallen silent. @throws OperationError if that run is still running */
+/**
+ * Waits until the journal of an earlier run has stopped being updated.
+ * @throws OperationError if that run is still running
+ */
 export async function abandonedJournal<State extends JournalState>(
   context: Context,
   key: JournalKey,
@@ -77,7 +80,10 @@ export async function abandonedJournal<State extends JournalState>(
   return first;
 }
 
-/** A restore and a change exclude each other. @throws OperationError if the other is running or unfinished */
+/**
+ * A restore and a change (such as a resize) must not run on the same workload at once.
+ * @throws OperationError if an operation of the other kind is running or unfinished
+ */
 export async function checkNoRival(context: Context, key: JournalKey): Promise<void> {
   if (key.operation === 'backup') return;
   const operation = key.operation === 'restore' ? 'change' : 'restore';
@@ -92,7 +98,7 @@ export async function checkNoRival(context: Context, key: JournalKey): Promise<v
 /** The state of an operation, kept in a ConfigMap beside the workload. It is also the lock that keeps two runs apart. */
 export class Journal<State extends JournalState> {
   state: State;
-  /** Aborted when another run has taken over; this one must then leave everything alone. */
+  /** Aborted when another run has taken over the journal. This run must then make no further changes. */
   readonly lost = new AbortController();
   readonly #context: Context;
   readonly #target: Target;

@@ -36,7 +36,7 @@ export interface VolumesOptions {
 }
 
 export interface ReleaseVolumesOptions extends VolumesOptions {
-  /** Releases them even if the workload that replaced them is not Ready. */
+  /** Releases the volumes even if the workload that replaced them is not Ready. */
   readonly force?: boolean | undefined;
 }
 

@@ -17,7 +17,10 @@ export interface Leader {
 /** Every member replicates from somewhere else. */
 export class OnlyFollowers extends OperationError {}
 
-/** The members report that another profile applies, whose backup needs more than a leader. */
+/**
+ * The members report a topology that needs another profile, because a copy of one leader would not be a complete
+ * backup.
+ */
 export class OtherTopology extends OperationError {
   readonly profile: DataProfile;
 

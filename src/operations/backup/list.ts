@@ -6,8 +6,9 @@ import { byAge, hasPassed } from './retention.ts';
 import { type BackupStore, openStore } from './stores/index.ts';
 
 /**
- * `Verified`: a restore test proved its contents. `Stored`: its bytes were proved, its contents not yet. `Unproven`: neither, as in
- * format 1. `TestFailed`: its latest test failed. `Damaged`: a file is missing, or no longer has the size that was written.
+ * `Verified`: a restore test confirmed the backup's contents. `Stored`: its checksums were confirmed, but not yet its
+ * contents. `Unproven`: neither was confirmed, as in backup format 1. `TestFailed`: its latest restore test failed.
+ * `Damaged`: a file is missing, or no longer has the size that was written.
  */
 export type BackupState = 'Verified' | 'Stored' | 'Unproven' | 'TestFailed' | 'Damaged';
 
@@ -26,7 +27,7 @@ function stateOf(backup: Backup, isWhole: boolean): BackupState {
   const { status } = backup;
   if (!isWhole) return 'Damaged';
   if (status.testFailedAt !== undefined) return 'TestFailed';
-  // Tests of earlier releases set verifiedAt without looking at the contents.
+  // Require verifiedBy as well. Tests of earlier releases set verifiedAt without looking at the contents.
   if (status.verifiedAt !== undefined && status.verifiedBy !== undefined) return 'Verified';
   return hasPassed(backup) ? 'Stored' : 'Unproven';
 }

@@ -24,7 +24,8 @@ async function byDriver(member: Member, driver: LogDriver): Promise<Finish | und
   const before = await driver.end(source, [], 'backup');
   if ('unavailable' in before) return undefined;
   return async ({ messages, isConsistent }) => {
-    // The backup already reports that it is a live copy.
+    // The log cannot be replayed onto an inconsistent copy. No warning is needed, because the backup already reports
+    // that it is a live copy.
     if (!isConsistent) return undefined;
     const why = driver.whyNoBase?.(messages);
     if (why) throw new Error(why);
@@ -34,7 +35,10 @@ async function byDriver(member: Member, driver: LogDriver): Promise<Finish | und
   };
 }
 
-/** Call it before the copy. A failure is only a warning, because the backup is useful without a log. */
+/**
+ * Starts recording the backup's position in the log. Call this before the copy. A failure is only a warning, because
+ * the backup is useful without a log.
+ */
 export async function beginSpan(context: Context, { member, commands: { log } }: Source): Promise<Finish> {
   const warn = (error: Error): undefined => {
     context.signal.throwIfAborted();

@@ -3,7 +3,10 @@ import type { Backup } from './format.ts';
 import type { LogPlace, LogSpan } from './log.ts';
 import { type BackupStore, DESCRIPTION, type Listing } from './stores/store.ts';
 
-/** The UID is included, so a restored set never writes to its source's log. */
+/**
+ * Identifies the StatefulSet that a log belongs to. The UID is included, so a restored set never writes to its source's
+ * log.
+ */
 export type SetOfLog = Pick<Backup['spec'], 'statefulSet' | 'uid'>;
 
 interface Piece extends LogPlace {

@@ -15,7 +15,10 @@ interface LogReach {
   readonly brokenAt?: string;
 }
 
-/** How far a backup's archived log reaches, by the descriptions and sizes of its `newest` pieces. */
+/**
+ * How far a backup's archived log reaches. Only the descriptions and sizes of the latest pieces are checked, and
+ * `newest` is their number.
+ */
 export async function logReachOf(
   store: BackupStore,
   backup: Backup,

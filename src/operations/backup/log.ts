@@ -8,7 +8,10 @@ export interface LogPlace {
 
 /** What the leader reports after writing the current time into its log. */
 export interface Mark {
-  /** The same on all members. It changes when the database is recreated and positions start over. */
+  /**
+   * The database's ID, which is the same on all members. It changes when the database is recreated and positions start
+   * over.
+   */
   readonly database: string;
   readonly time: string;
   /** A replay up to `position` reaches at least this point. */
@@ -19,14 +22,14 @@ export interface Mark {
   readonly termEnds: Readonly<Record<string, number>>;
   /** The start of the log that the member still retains. */
   readonly oldest: number;
-  /** How much log it is configured to retain. */
+  /** How much log the member is configured to retain. */
   readonly keeps?: number;
 }
 
 /** The range of a log piece. For a backup, the log positions before and after the copy. */
 export interface LogSpan extends LogPlace, Pick<Mark, 'database' | 'time' | 'marked' | 'termEnds'> {
   readonly from: number;
-  /** Only in the log of a driver: see `cursorSpan`. */
+  /** Set only if a log driver archives the log. See `cursorSpan`. */
   readonly cursors?: { readonly from: string; readonly to: string };
 }
 
@@ -44,7 +47,10 @@ export const isAfter = (a: LogPlace, b: LogPlace): boolean => (a.term - b.term |
 
 export const startOf = ({ term, from }: LogSpan): LogPlace => ({ term, to: from });
 
-/** The length of the history that a later log shares with an earlier point; -1 if it does not descend from it. */
+/**
+ * The length of the history that a later log shares with an earlier point; -1 if the later log does not descend from
+ * that point.
+ */
 const shared = ({ term, to }: LogPlace, later: LogSpan): number =>
   Math.min(to, term === later.term ? later.to : (later.termEnds[term] ?? -1));
 
@@ -70,18 +76,21 @@ export function nextPiece(backup: LogSpan, last: LogPlace | undefined, mark: Mar
 interface Chain {
   /** How many of the pieces are replayed. */
   readonly count: number;
-  /** Why it ends: the target time is reached, no piece is left, or there is a gap. */
+  /** Why the replay ends: the target time is reached, no piece is left, or there is a gap. */
   readonly endsAt: 'moment' | 'end' | 'gap';
 }
 
-/** How far the log continues a backup. The pieces are those that end after it began, in order. */
+/**
+ * Finds how far the log can be replayed onto a backup. `pieces` are the log pieces that end after the backup began, in
+ * order.
+ */
 export function chainOf(backup: LogSpan, pieces: readonly LogSpan[], moment?: string): Chain {
   let reach = startOf(backup);
   let count = 0;
   for (const [index, piece] of pieces.entries()) {
     if (!continues(reach, piece)) return { count, endsAt: 'gap' };
     reach = piece;
-    // Saved while the backup was running, so it is useful only together with a later piece.
+    // This piece was saved while the backup was running, so it is useful only together with a later piece.
     if (!isAfter(piece, backup)) continue;
     if (!follows(backup, piece)) return { count, endsAt: 'gap' };
     count = index + 1;
@@ -110,8 +119,9 @@ export function cursorSpan(
 }
 
 /**
- * Where the next piece of such a log may begin, best first. `backups` has the newest backup, and then all others that ended after
- * the last piece. A piece must not span a backup from a history that was lost, because it would be replayed onto that backup.
+ * The places where the next piece of a driver's log may begin, best first. `backups` has the newest backup, followed by
+ * all other backups that ended after the last piece. If a backup is no longer part of the leader's history, the piece
+ * must begin after it. Otherwise a restore would replay the piece onto that backup.
  */
 export function cursorStarts(
   backups: readonly [LogSpan, ...LogSpan[]],

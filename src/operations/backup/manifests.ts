@@ -95,8 +95,9 @@ interface Wanted {
 }
 
 /**
- * A workload and everything it needs to run elsewhere; Secrets only on request. Kinds that a restore can do without and that we have
- * no permission to read are listed in `unread`: a backup without them is better than none.
+ * Reads the manifests of a workload and of everything it needs to run elsewhere. Secrets are included only on request.
+ * If the user may not read a kind that a restore can do without, the kind is listed in `unread`, because an incomplete
+ * backup is better than no backup.
  */
 export async function manifestsFor(client: Client, { set, pods, profile, withSecrets }: Wanted): Promise<Manifests> {
   const { namespace = '', name = '' } = set.metadata;
@@ -135,7 +136,8 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
   );
   const { configMaps, secrets } = namesNeeded(typed);
   const named = await tryRead(here(DATA_POLICIES), isDeployment(set) ? [] : [name]);
-  // A policy for several StatefulSets has another name. Finding it needs permission to list, which a backup does not require.
+  // A DataPolicy that covers several StatefulSets may not be named after this set, so it can be found only by listing.
+  // Errors are ignored, because a backup does not require the list permission.
   const others = named.length > 0 || isDeployment(set) ? [] : await read(here(DATA_POLICIES)).catch(() => []);
   const policies = [policyFor(set.metadata.namespace ?? '', name, [...named, ...others]) ?? []].flat();
   const logins = policies.map((policy) => policySpec(policy).connection.secret?.name);
@@ -156,7 +158,8 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
     ...(await read(here(SECRETS), withSecrets ? [...secrets, ...pulls, ...logins] : [])),
     ...(await read(here(SERVICES))).filter((service) => isServiceOf(typed, pods, service)),
     ...(await read(here(POD_DISRUPTION_BUDGETS))).filter(selectsBy('selector')),
-    // A policy for all pods belongs to the namespace, and would isolate whatever else runs in the target.
+    // Skip a NetworkPolicy that selects all pods. It belongs to the namespace, and would isolate whatever else runs in
+    // the target.
     ...(await tryRead(here(NETWORK_POLICIES)))
       .filter(selectsBy('podSelector'))
       .filter(({ spec }) => !labelSelectorMatcher(spec.podSelector).matches({})),
@@ -174,7 +177,9 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
 
 export const manifestOf = (object: KubeObject): KubeObject => withManagersOf(object, portable(asWritten(object)));
 
-/** Also true if the whole kind is missing, which is a 404 without a reason. */
+/**
+ * Whether an error is a 404. That includes the 404 without a reason that the API server returns for an unknown kind.
+ */
 export const isMissing = (error: unknown): boolean => error instanceof StatusError && error.code === 404;
 
 export const nullIfMissing = (error: unknown): null => {

@@ -13,7 +13,7 @@ export interface Permission extends Target {
 export const permissions = (on: Omit<Permission, 'verb'>, ...verbs: readonly string[]): readonly Permission[] =>
   verbs.map((verb) => ({ ...on, verb }));
 
-/** The first of these that the user lacks, as a sentence. */
+/** The first of these permissions that the user lacks, as a sentence. */
 export async function deniedAmong({ client }: Context, needed: readonly Permission[]): Promise<string | undefined> {
   const answers = await Promise.all(
     needed.map((resourceAttributes) =>

@@ -39,7 +39,7 @@ export class Records {
 
   saved(backup: Backup, path: string): Promise<void> {
     const { apiVersion, kind, metadata, spec, status } = withoutObjects(backup);
-    // The list of volumes can be larger than an object may be.
+    // Leave out the lists of volumes and files, which could exceed the size limit of an API object.
     const { volumes: _, sharedClaims: __, files: ___, ...rest } = status;
     const object = {
       apiVersion,

@@ -14,8 +14,10 @@ import { runningPods } from './workload.ts';
 import { writeBackup } from './write.ts';
 
 /**
- * `backup`: it must have a claim. `part`: of an application, where it may have none. `replica`: only its manifests are saved, because
- * it copies its data from another part. `safety-copy`: preserves files that a restore replaces, whatever their database.
+ * Why claims are saved. `backup`: a backup of one workload, which must have a claim. `part`: a part of an application's
+ * backup, so the workload need not have a claim. `replica`: only the manifests are saved, because the workload copies
+ * its data from another part. `safety-copy`: preserves the files that a restore replaces, whichever database wrote
+ * them.
  */
 type Purpose = 'backup' | 'part' | 'replica' | 'safety-copy';
 

@@ -46,7 +46,8 @@ async function runDriver(context: Context, cluster: Cluster, { name, options }: 
     });
     return { saved, data, files: await Promise.all(writes.values()) };
   } finally {
-    // Copies that ran beside a failed one must end before their source and the draft are deleted.
+    // If one copy fails, wait for the concurrent copies to end before their source and the unfinished backup are
+    // deleted.
     await Promise.allSettled(writes.values());
     for (const [what, cleanUp] of cleanUps)
       await cleanUp(clusterAccess(uncancellable(context), set, profile)).catch((error: Error) =>

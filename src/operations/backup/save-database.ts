@@ -75,7 +75,7 @@ async function copyDatabase(
   return { data, messages };
 }
 
-/** The claims that the database's own backup does not cover. */
+/** Copies the claims that the database's own backup does not cover. */
 export async function copyOtherClaims(
   context: Context,
   source: Pick<Surveyed, 'set' | 'profile' | 'container' | 'survey'>,
@@ -108,7 +108,10 @@ export async function copyOtherClaims(
   }
 }
 
-/** All files of a backup have one compression. Where this process cannot write zstd, the member must be their only source. */
+/**
+ * Chooses the compression, which must be the same for all files of a backup. If this process cannot write zstd, zstd is
+ * used only when every file comes from the member's container, which then compresses it.
+ */
 async function destinationFor(
   { set, member, container, survey }: Surveyed,
   { destination, options }: SaveOrder,
@@ -147,7 +150,7 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
     ahead.readBack();
     const contents = await count();
     const log = await finishSpan({ messages, isConsistent: survey?.isConsistent !== false });
-    // Copy the other claims after the database, so that the files that its rows refer to are in the backup.
+    // Copy the other claims after the database, so that the backup has every file that a database row refers to.
     const { volumes, copied } = await copyOtherClaims(context, source, order, into);
     const { file: _, ...written } = data;
     const status = {

@@ -27,8 +27,9 @@ export async function saveOwnBackup(context: Context, workload: Workload, order:
 }
 
 /**
- * A cluster's claims are copied wherever hooks or snapshots make that a valid backup. Scripts rely on that default: such a backup can be
- * restored by member or by path, and works in set-ups that a driver refuses.
+ * Whether a clustered database is backed up by copying its claims instead of by its backup driver. Claims are preferred
+ * wherever hooks or snapshots make the copy a valid backup. Users' scripts rely on that default: such a backup can be
+ * restored by member or by path, and works in setups that a driver refuses.
  */
 async function prefersClaims(context: Context, { set, profile }: Workload, options: SaveOptions): Promise<boolean> {
   if (profile?.clusterBackup === undefined) return false;

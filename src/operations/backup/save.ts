@@ -1,4 +1,4 @@
-// What both kinds of backup of a workload share.
+// Code shared by database-native backups and by backups that copy claims.
 
 import { sha256Hex } from '../../base/hash.ts';
 import { rfc3339 } from '../../base/time.ts';
@@ -35,9 +35,15 @@ export interface SaveOrder {
   readonly name: string;
   readonly holdsUntil: string;
   readonly options: SaveOptions;
-  /** Where stopped members had recorded their leader. Without these, a stale member that starts first could be elected. */
+  /**
+   * The objects in which the stopped members recorded their leader. Without these, a stale member that starts first
+   * could be elected.
+   */
   readonly leaderRecords?: readonly KubeObject[];
-  /** Saves these instead of the claims and objects in service. `claims` maps their present names to those that they had. */
+  /**
+   * Kept claims and objects to save instead of those in service. `claims` maps each claim's current name to the name
+   * that it had in service.
+   */
   readonly kept?: { readonly claims: ReadonlyMap<string, string>; readonly objects: readonly KubeObject[] } | undefined;
   /**
    * The claims that another part of the same backup holds. The value is null if that part has all files, and otherwise

@@ -42,7 +42,7 @@ export interface SourceOptions extends DestinationOptions {
 export interface Workload {
   readonly set: StatefulSet;
   readonly profile: DataProfile | undefined;
-  /** The data that its DataPolicy last saw. */
+  /** The identity and position of the data, as the workload's DataPolicy last recorded them. */
   readonly history?: readonly KnownData[] | undefined;
 }
 
@@ -67,7 +67,8 @@ export async function openDestination({ store: given, keyFile, compress }: Desti
 
 export async function workloadOf({ client }: Context, set: StatefulSet): Promise<Workload> {
   const { namespace = '', name = '' } = set.metadata;
-  // Without its policy's connection settings, a backup uses those that it discovers.
+  // If the DataPolicy's connection settings are unavailable, the backup uses the settings that it discovers from the
+  // pod.
   const policy = isDeployment(set) ? null : await readPolicyOf(client, namespace, name).catch(unlessForbidden);
   const { connection } = policySpec(policy ?? undefined);
   const profile = profileFor(set, await profilesIn(client), connection.container);

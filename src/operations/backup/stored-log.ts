@@ -7,7 +7,7 @@ import { openBackup, type StoredBackup } from './stored.ts';
 
 /**
  * The log pieces from a backup up to a point in time, or to the end of the archive. Empty if no log is archived.
- * @throws OperationError if they do not reach it; the message gives the latest time that they do
+ * @throws OperationError if the log ends before that time; the message gives the latest time that can be restored
  */
 export async function logAfter(
   stored: StoredBackup,

@@ -34,7 +34,10 @@ function asSaved({ status, ...rest }: Backup): Backup {
   return { ...rest, status: saved };
 }
 
-/** A key is required exactly if the backup is encrypted: otherwise anyone with write access could substitute plain data. */
+/**
+ * An encrypted backup needs a key, and an unencrypted backup is rejected if a key is given. Otherwise anyone who can
+ * write to the store could substitute unencrypted data.
+ */
 function identitiesFor(backup: Backup, keyFile: string | undefined): readonly Identity[] | null {
   const isEncrypted = backup.spec.encryption !== undefined;
   if (!isEncrypted && keyFile === undefined) return null;

@@ -19,11 +19,11 @@ export const isDeployment = ({ kind }: Kinded): boolean => kind === 'Deployment'
 export const isWorkload = (object: Kinded): boolean => object.kind === 'StatefulSet' || isDeployment(object);
 export const resourceOf = (workload: Kinded): ResourceId => (isDeployment(workload) ? DEPLOYMENTS : STATEFUL_SETS);
 
-/** As kubectl abbreviates it: `sts/db`. */
+/** The workload, as kubectl abbreviates it: `sts/db`. */
 export const referenceTo = (workload: StatefulSet): string =>
   `${isDeployment(workload) ? 'deploy' : 'sts'}/${workload.metadata.name}`;
 
-/** A Deployment's pods belong to ReplicaSets that are named after it and the hash of their template. */
+/** A Deployment's pods belong to ReplicaSets that are named after the Deployment and the hash of their template. */
 export function podsOfDeployment(workload: StatefulSet, pods: readonly Pod[]): readonly Pod[] {
   const selector = labelSelectorMatcher(workload.spec.selector);
   return pods.filter((pod) => {

@@ -16,7 +16,7 @@ import { type Measured, mismatch } from './transfer/receipt.ts';
 /** Where a backup goes, and in which form. */
 export interface Destination {
   readonly store: BackupStore;
-  /** Null: not encrypted. */
+  /** The public keys to encrypt for, or null if the backup is not encrypted. */
   readonly recipients: readonly Buffer[] | null;
   readonly compression?: Compression | undefined;
   /** gzip was chosen only because this process cannot write zstd. */
@@ -44,7 +44,7 @@ export function streamSource(content: AsyncIterable<Buffer>): FileSource {
 /** Stores what a command prints as one file of a backup. */
 export type WriteFile = (file: string, from: FileSource) => Promise<StoredFile>;
 
-/** Starts work early that would otherwise follow the last step. */
+/** Lets the caller start a backup's final tasks early, while data is still being copied. */
 interface Ahead {
   /** Reads back the files that have been written so far. */
   readBack(): void;
@@ -111,7 +111,8 @@ export async function writeBackup(
         throw error;
       },
     );
-    // Both have to end before the draft is discarded. Whichever fails first makes the other fail with the same error.
+    // The command and the write to the store must both end before the draft is discarded. Whichever fails first makes
+    // the other fail with the same error.
     await Promise.allSettled([writing, saving]);
     const [written, { source, wire }] = await Promise.all([writing, saving]);
     const changed = remaining !== undefined || recipients !== null ? null : mismatch(wire ?? source, written);
@@ -153,7 +154,8 @@ export async function writeBackup(
     const form = { ...(compression && { compression }), ...(recipients !== null && { encryption: 'age' as const }) };
     const spec = { ...described.spec, ...form };
     const backup: Backup = { ...described, spec, status: { ...described.status, readBack: isRead } };
-    // The encrypted copy of the description stops anyone without the key from passing off other data under it.
+    // An encrypted backup includes an encrypted copy of its description, so that nobody without the key can pair the
+    // description with other data.
     const stored = await (early ?? storeManifests(recipients === null ? manifests : [backup, ...manifests], isRead));
     const readable: Backup =
       recipients === null

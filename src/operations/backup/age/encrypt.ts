@@ -12,7 +12,10 @@ function stanza(fileKey: Buffer, recipient: Buffer): string {
   return `-> X25519 ${base64(share)}\n${base64(seal(key, nonceOf(0, false), fileKey))}\n`;
 }
 
-/** A file of the `age` tool (https://age-encryption.org/v1), readable with the secret key of each recipient. */
+/**
+ * Encrypts a stream in the format of the `age` tool (https://age-encryption.org/v1). Each recipient can decrypt it with
+ * their secret key.
+ */
 export async function* encrypt(content: AsyncIterable<Buffer>, recipients: readonly Buffer[]): AsyncGenerator<Buffer> {
   const fileKey = randomBytes(16);
   const nonce = randomBytes(16);

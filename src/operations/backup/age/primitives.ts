@@ -37,7 +37,10 @@ export function nonceOf(index: number, isLast: boolean): Buffer {
   return nonce;
 }
 
-/** The key that wraps a file key. The sender derives it from the ephemeral secret, and the recipient from its own. */
+/**
+ * The key that wraps a file key. The sender derives it from the ephemeral secret, and the recipient from the
+ * recipient's secret key.
+ */
 export function wrappingKey(secret: KeyObject, other: Buffer, share: Buffer, recipient: Buffer): Buffer {
   const common = diffieHellman({ privateKey: secret, publicKey: publicKey(other) });
   return derive(common, Buffer.concat([share, recipient]), 'age-encryption.org/v1/X25519');

@@ -67,8 +67,8 @@ export async function findApplication(context: Context, options: ApplicationOpti
 }
 
 /**
- * Saves each workload, databases first. That order puts the files that rows refer to into the backup, and makes the
- * databases start first after a restore.
+ * Saves each workload, databases first. Files are thus copied after the database rows that refer to them, so the backup
+ * has every such file. The order also makes the databases start first after a restore.
  */
 async function saveParts(
   context: Context,

@@ -44,7 +44,10 @@ const isGenerated = (object: KubeObject): boolean =>
   object.type === 'kubernetes.io/service-account-token' ||
   (!isWorkload(object) && (object.metadata.ownerReferences ?? []).some(({ controller }) => controller));
 
-/** The objects of an application that no controller recreates, and the kinds that may not be listed. */
+/**
+ * Lists an application's objects, except those that a controller recreates. Also returns the kinds that the user has no
+ * permission to list.
+ */
 export async function objectsOf({ client }: Context, namespace: string, membership: Membership, withSecrets: boolean) {
   const belongs = belongsTo(membership);
   const objects: KubeObject[] = [];

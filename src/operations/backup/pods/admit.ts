@@ -29,7 +29,8 @@ async function* candidates({ client }: Context, workload: StatefulSet, variants:
 }
 
 /**
- * The first variant of a helper pod that the workload's namespace admits in a dry run. It gets labels only if a policy requires them.
+ * Returns the first variant of a helper pod that passes a dry run in the workload's namespace. The pod gets labels only
+ * if an admission policy requires them.
  * @throws OperationError
  */
 export async function admitted(

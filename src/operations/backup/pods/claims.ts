@@ -23,7 +23,10 @@ export const usersOf = (claim: string, pods: readonly Pod[]): readonly Pod[] =>
       spec.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === claim),
   );
 
-/** Makes a temporary claim take its volume with it, even if its class retains volumes. False if the volume may stay. */
+/**
+ * Ensures that deleting a temporary claim also deletes its volume, even if the StorageClass retains volumes. Returns
+ * false if the volume may be left behind.
+ */
 export async function deleteVolumeWith({ client }: Context, { metadata, spec }: KubeObject): Promise<boolean> {
   // Change only a volume that was provisioned for this claim.
   if (!spec.volumeName?.endsWith(`-${metadata.uid}`)) return true;

@@ -33,10 +33,13 @@ function ownSelectors({ spec }: StatefulSet): readonly LabelMatcher[] {
   return [spec.selector, ...placing].map(labelSelectorMatcher);
 }
 
-/** Variants of the member's labels that no selector matches, the safest first. If the selectors are unknown, no value is kept. */
+/**
+ * Variants of the member's labels that no selector matches, the safest first. If the selectors are unknown, every label
+ * gets a different value.
+ */
 export function helperLabels(workload: StatefulSet, live: readonly LabelMatcher[] | null): readonly Labels[] {
   const member = workload.spec.template.metadata?.labels ?? {};
-  // No choice of labels avoids a selector for all pods.
+  // Ignore selectors that match all pods, because no choice of labels can avoid them.
   const selectors = [...ownSelectors(workload), ...(live ?? [])].filter((each) => !each.matches({}));
   const used = selectors.filter((each) => each.matches(member)).flatMap(({ requirements }) => requirements);
   const keys = Object.keys(member).filter((key) => !isOwnerMark(key) && !INJECTS.test(key));
@@ -48,7 +51,8 @@ export function helperLabels(workload: StatefulSet, live: readonly LabelMatcher[
   const byValue = keys.filter((key) => used.every((each) => each.key !== key || each.values.length > 0));
   return [
     changing(selected, byValue),
-    // A policy may require the value of one label, such as a team, that a selector also uses.
+    // Also try changing one label at a time. An admission policy may require the original value of a label, such as a
+    // team, that a selector also uses.
     ...(live === null || selected.length < 2 ? [] : selected.map((key) => changing([key]))),
   ].filter((labels) => !selectors.some((each) => each.matches(labels)));
 }

@@ -1,6 +1,9 @@
 import type { Pod } from '../../base/observed.ts';
 
-/** `failed`: waiting is pointless. `blocked`: it goes on only if something else changes. `starting`: it may just be slow. */
+/**
+ * `failed`: waiting is pointless. `blocked`: the pod can start only if something else changes. `starting`: the pod may
+ * just be slow.
+ */
 export interface PodState {
   readonly state: 'failed' | 'blocked' | 'starting';
   readonly reason: string;
@@ -8,7 +11,10 @@ export interface PodState {
   readonly container?: string;
 }
 
-/** The third restart comes about 30 s after the first start. Some databases exit once or twice while they wait for a peer. */
+/**
+ * The restart count that indicates a crash loop. The third restart comes about 30 s after the first start. Some
+ * databases exit once or twice while they wait for a peer.
+ */
 const CRASH_LOOP_RESTARTS = 3;
 const ORDINARY_WAITS = ['ContainerCreating', 'PodInitializing', 'CrashLoopBackOff'];
 
@@ -16,7 +22,7 @@ const ORDINARY_WAITS = ['ContainerCreating', 'PodInitializing', 'CrashLoopBackOf
 export interface PodEvent {
   readonly reason: string;
   readonly message: string;
-  /** What it is about. `clone`: an unbound claim that has a data source. */
+  /** Which object the event is about. `clone`: an unbound claim that has a data source. */
   readonly about: 'pod' | 'claim' | 'clone';
 }
 

@@ -14,7 +14,7 @@ const [FIRST_POLL_MS, POLL_MS] = [25, 500];
 /** The timeout for work that the control plane does by itself. */
 const SOON_MS = 5 * 60_000;
 const LOG_LINES = 5;
-/** How long before its pod a claim may have been created. */
+/** A claim may have been created up to this long before its pod. */
 const CLAIMS_FIRST_MS = 5000;
 
 /** Thrown by a condition that will never hold. */
@@ -56,7 +56,7 @@ interface PodWait {
   /** The pod's StatefulSet, which is examined if the pod is missing. */
   readonly owner?: string | undefined;
   readonly withinMs: number;
-  /** How long it may stay blocked. */
+  /** How long the pod may stay blocked. */
   readonly patienceMs: number;
   holds(pod: Pod): boolean;
 }
@@ -82,7 +82,10 @@ async function eventsOf(context: Context, { namespace, name }: PodWait, pod: Pod
   });
 }
 
-/** The cause as `perdure why` finds it, the end of the log, and what to do about a volume. */
+/**
+ * Explains why a pod is stuck. The text has the cause that `perdure why` finds, the end of the log, and advice for
+ * volume problems.
+ */
 async function explained(context: Context, wait: PodWait, pod: Pod | null, { reason, container }: PodState) {
   const { client, clock } = context;
   const { namespace, name, owner } = wait;
@@ -127,7 +130,7 @@ export async function untilPod(context: Context, wait: PodWait): Promise<void> {
     const now = clock.monotonic();
     const isLate = now - unblockedAt > patienceMs;
     const events = pod !== null && isLate ? await eventsOf(context, wait, pod) : [];
-    // Without events, a slow provisioner looks like a missing one.
+    // Wait longer if events cannot be read, because a slow provisioner then looks the same as a missing provisioner.
     const isDue = isLate && (events !== null || now - unblockedAt > SOON_MS);
     const found = stateOf(pod, events ?? []);
     if (found.state === 'starting') unblockedAt = now;

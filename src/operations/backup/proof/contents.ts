@@ -45,8 +45,8 @@ export function contentsOf(all: readonly Counted[]): Contents {
 }
 
 /**
- * A restored database must have every object that is expected, with at least as many rows or keys. If it has had no clients, it must
- * not have more than an idle source had either.
+ * A restored database must have every expected object, with at least the expected number of rows or keys. If the source
+ * was idle during the backup and no client has used the restored database, the counts must match exactly.
  */
 export function compareCounts(expected: readonly Counted[], restored: readonly Counted[], hasClients = true): Outcome {
   const found = new Map(restored.map((each) => [each.name, each.count]));
@@ -79,7 +79,8 @@ export function compareCounts(expected: readonly Counted[], restored: readonly C
 function compareValues(recorded: Contents, restored: readonly Counted[], counts: string, hasClients: boolean): Outcome {
   const { objects = [], objectCount = objects.length } = recorded;
   const found = new Map(restored.map((each) => [each.name, each]));
-  // A checksum covers the rows that the backup must hold. It says nothing about a copy that rightly holds more.
+  // A checksum covers the rows that the backup must hold. It cannot be compared if the restored object legitimately has
+  // more rows.
   const comparable = objects.filter(({ name, checksum, atLeast }) => {
     const copy = found.get(name);
     return checksum !== undefined && copy?.checksum !== undefined && copy.count === atLeast;
@@ -103,7 +104,10 @@ function compareValues(recorded: Contents, restored: readonly Counted[], counts:
     : { result: 'passed', compared: 'counted', detail: `${detail}, ${rest} only counted` };
 }
 
-/** Compares a restored database with what its source held, and with the counts that the verifiers of its files `promised`. */
+/**
+ * Compares a restored database with the recorded contents of its source. `promised` has further expected counts, from
+ * the checks of the backup's files.
+ */
 export function compareContents(
   recorded: Contents,
   promised: readonly Counted[],

@@ -2,7 +2,7 @@ import type { Outcome } from './contents.ts';
 
 export interface Check extends Outcome {
   readonly name: string;
-  /** `contents`: it looked at the data in the restored database. No backup is verified without such a check. */
+  /** `contents`: the check looked at the data in the restored database. No backup is verified without such a check. */
   readonly proves: 'bytes' | 'placement' | 'contents';
 }
 

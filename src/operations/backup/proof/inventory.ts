@@ -13,7 +13,10 @@ interface Source {
   readonly container?: Container;
   /** Null if the profile has no `survey` command. */
   readonly survey: Survey | null;
-  /** Maps each volume that was to be copied to the reason why some of its claims were not, or to null if all were. */
+  /**
+   * Has an entry for each volume that was to be copied. The value says why some of its claims were not copied, or is
+   * null if all were copied.
+   */
   readonly copied?: ReadonlyMap<string, string | null>;
   readonly withSecrets: boolean;
   readonly manifests: readonly KubeObject[];
@@ -42,7 +45,7 @@ function describe(set: StatefulSet, volume: Volume): string {
   return `volume ${volume.name} (${kind === 'claim' ? `claim ${volume.persistentVolumeClaim?.claimName}` : sourceOf(volume)})`;
 }
 
-/** What is missing of one volume; null if nothing is. */
+/** Describes the data of one volume that the backup lacks, or returns null if nothing is missing. */
 function missingOf({ pod, container, survey, copied }: Source, { name }: Volume): string | null {
   if (copied?.has(name)) return copied.get(name) ?? null;
   if (pod === undefined || container === undefined) return 'only PersistentVolumeClaims are copied';

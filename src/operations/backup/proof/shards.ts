@@ -2,7 +2,10 @@ import type { KubeObject } from '../../../schema/object.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import type { Omission } from '../format.ts';
 
-/** As an option, in a configuration file, or as the value of Bitnami's MONGODB_SHARDING_MODE. */
+/**
+ * Matches MongoDB's role in a sharded cluster, given as an option, in a configuration file, or as the value of
+ * Bitnami's MONGODB_SHARDING_MODE.
+ */
 const CLUSTER_ROLE = /(--|clusterRole\W+|"value":")(shardsvr|configsvr)\b/;
 
 /** What a copy of the claims lacks, if they belong to one part of a sharded MongoDB. */

@@ -13,7 +13,7 @@ interface Placed {
 
 /** What a running database says about its storage. */
 export interface Survey {
-  /** What the profile's `save` covers, by role. */
+  /** The paths that the profile's `save` command backs up, each with its role. */
   readonly data: readonly Placed[];
   /** Other files that the database reads. */
   readonly uses: readonly Placed[];

@@ -1,4 +1,4 @@
-// Hands a pod that was loaded to its controller, and lets the database start.
+// Hands the pod in which the data was loaded over to its controller, and lets the database start.
 import { controllerOf } from '../../../client/meta.ts';
 import { PODS, REPLICA_SETS, STATEFUL_SETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';

@@ -7,7 +7,10 @@ import { untilPod } from '../pods/wait.ts';
 import { CheckFailed } from './checks.ts';
 import type { Run } from './run.ts';
 
-/** Long enough to see a crash loop. Copying a large database takes longer, and is not awaited. */
+/**
+ * How long the other members are watched. This is long enough to see a crash loop. The restore does not wait for them
+ * to finish copying a large database.
+ */
 const WATCH_MS = 90_000;
 
 /** Watches the other members start, because a leader with synchronous replicas accepts no writes until they join. */

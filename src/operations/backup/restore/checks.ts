@@ -30,7 +30,10 @@ const passed = (detail: string): Outcome => ({ result: 'passed', detail });
 const failed = (detail: string): Outcome => ({ result: 'failed', detail });
 const skipped = (detail: string): Outcome => ({ result: 'skipped', detail });
 
-/** A command that fails is a failed check. A broken connection is not: it says nothing about the data. */
+/**
+ * Runs one check. A command that fails counts as a failed check. A broken connection does not, because it says nothing
+ * about the data.
+ */
 async function check(
   { context, found }: DatabaseRun,
   name: string,
@@ -49,14 +52,15 @@ function throwIfFailed({ found }: DatabaseRun): void {
   if (found.checks.some(({ result }) => result === 'failed')) throw new CheckFailed(found.checks);
 }
 
-/** Runs the profile's verifiers, and returns the counts that they promise. */
+/** Runs the profile's verifiers, and returns the row or key counts that they predict for the restored database. */
 async function runVerifiers(
   run: DatabaseRun,
   stage: 'files' | 'server',
   member: Member,
 ): Promise<Record<string, number>> {
   const expected: Record<string, number> = {};
-  // A database that was rebuilt from a dump has a sound structure, however many rows it lacks.
+  // Verifiers do not prove the contents of a database that was rebuilt from a dump, because its structure is sound even
+  // if rows are missing.
   const { commands } = run.target;
   const isRebuilt = commands.keepsPosition === false && !run.stored.backup.spec.physical;
   const proves = stage === 'files' || isRebuilt || isClusterBackup(commands) ? 'bytes' : 'contents';
@@ -92,7 +96,8 @@ async function placement(
   const { set, profile, commands, storage } = target;
   if (commands.survey === undefined) return skipped('the profile has no survey');
   const { data, identity, missing } = await surveyOf(member, commands.survey, containerFor(set, profile)!);
-  // The log may have added what a backup cannot hold, such as unlogged tables.
+  // Refresh the list of missing data. The replayed log may have created objects whose data a backup cannot hold, such
+  // as unlogged tables.
   if (journal.state.logPieces > 0) found.missing = missing;
   const elsewhere = data.find(({ volume }) => !storage.writable.includes(volume ?? ''));
   if (elsewhere !== undefined) return failed(`the database uses ${elsewhere.path}, which this restore did not fill`);

@@ -74,7 +74,7 @@ export class Execution {
     if (!this.#hasBegun) await this.#begin();
     while (this.#steps.length > 0 && this.#steps[0]!.name !== before) {
       const step = this.#steps.shift()!;
-      // A test finds out only while it runs whether it may start anything.
+      // A restore test learns only at run time whether it is isolated enough to start the workload.
       if (this.#run.target.staysStopped !== undefined && this.#plan.starting.includes(step)) continue;
       context.signal.throwIfAborted();
       this.#begun.add(step.name);
@@ -116,7 +116,7 @@ export class Execution {
         .catch((error: Error) => context.warn(`namespace ${target.namespace} is left behind: ${error.message}`));
   }
 
-  /** The address of the backup that has what a restore in place has stopped or replaced. */
+  /** The address of the backup that an in-place restore took of the workload that it stopped or replaced. */
   get safetyCopy(): string | undefined {
     const { safetyCopy, replaced } = this.#run.journal.state;
     return safetyCopy ?? (replaced?.filesSuffice === 'never' ? replaced.databaseCopy : undefined);
@@ -124,7 +124,8 @@ export class Execution {
 
   async #abortSwap(): Promise<Run['undoes']> {
     const { context, journal } = this.#run;
-    // An earlier run may have put the restored data into service long ago, and by the last step it has passed its checks.
+    // Do not swap back if an earlier run put the restored data into service, perhaps long ago, or if the last step has
+    // begun, by which time the data has passed its checks.
     const stays =
       this.#plan.state.rtoSeconds !== undefined ||
       this.#begun.has('finish') ||
@@ -149,7 +150,7 @@ export class Execution {
       return canUndo ? (this.#begun.has('clear') ? 'unused' : 'used') : undefined;
     }
     await journal.release(true);
-    // By the last step, the restored data has passed its checks.
+    // Do not undo the restore once its last step has begun, because the restored data has then passed its checks.
     if (canUndo && !context.signal.aborted && !this.#begun.has('finish')) return 'used';
     context.warn(
       `${namespace}/${set.metadata.name} is left ${commands === undefined || isClusterBackup(commands) ? 'as it is' : 'with one member'}, since clients may have written to it. The same command resumes the restore; --no-verify skips the checks of its contents.`,

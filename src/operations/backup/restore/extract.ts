@@ -26,7 +26,7 @@ export interface ExtractResult {
   readonly restored: string;
 }
 
-/** The saved volume that has a path, and the path on it. @throws OperationError */
+/** Finds the saved volume that contains a path, and the path relative to that volume. @throws OperationError */
 function locate(backup: Backup, given: string, member?: string): { volume: SavedVolume; inner: string } {
   const { volumes = [], parts } = backup.status;
   if (parts !== undefined)
@@ -83,7 +83,7 @@ export async function extract(
       await stored.store.repository!.extract(restic!.snapshot, path, directory);
       return path;
     }
-    // A damaged archive must not reach tar.
+    // Read the archive once to verify its checksum, so that tar never gets a damaged archive.
     for await (const _ of withProgress(context, stored.stored(archive), archive.bytes));
     await untar(() => withProgress(context, stored.data(archive), archive.source.bytes), inner, directory);
     return inner;

@@ -6,7 +6,7 @@ import { momentOf } from './moment.ts';
 export interface BackupChoice {
   /** A backup's path, or a custom store and a name. Omit the timestamp to get the newest backup and its later log. */
   readonly backup: string | { readonly store: BackupStore; readonly name: string };
-  /** A time with its zone: restores no later write. */
+  /** A time with its time zone. Writes after this time are not restored. */
   readonly at?: string | undefined;
   readonly keyFile?: string | undefined;
 }

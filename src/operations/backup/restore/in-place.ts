@@ -1,4 +1,4 @@
-// What a restore in place replaces, and whether it can.
+// Finds the claims that an in-place restore replaces, and checks that replacing them is safe.
 
 import { quantityValue } from '../../../base/quantity.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -37,7 +37,7 @@ export async function replacedClaims(context: Context, target: Target, backup: B
   );
 }
 
-/** Whether the claims get new volumes. If they have to be overwritten instead, it warns. */
+/** Whether the claims get new volumes. If they have to be overwritten instead, a warning is reported. */
 export async function canSwap(context: Context, target: Target, backup: Backup): Promise<boolean> {
   const claims = await replacedClaims(context, target, backup);
   if (claims.length === 0) return false;
@@ -51,7 +51,10 @@ export async function canSwap(context: Context, target: Target, backup: Backup):
   return obstacle === undefined;
 }
 
-/** The length of a backup only estimates the room that it needs, so a claim that is as large as the source's always passes. */
+/**
+ * Checks that the backup fits into a claim. The backup's size is only an estimate of the space needed, so a claim that
+ * is as large as the source's claim always passes.
+ */
 function checkRoom({ set, volumes, storage }: Target, backup: Backup, claim: KubeObject): void {
   const { status } = backup;
   const name = nameOf(claim);

@@ -1,4 +1,5 @@
-// The steps of a restore test that come before any container of the workload runs, and before its database does.
+// The isolation steps of a restore test. They run before any of the workload's containers start, and before its
+// database starts.
 import { CONFIG_MAPS, NETWORK_POLICIES, NODES, SECRETS, SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo } from '../../base/context.ts';
@@ -25,8 +26,8 @@ async function reportedEnforcement({ client }: Context): Promise<Enforcement | u
 }
 
 /**
- * Whether the test is isolated. NetworkPolicies are additive, so another policy can reopen traffic. It may come from
- * the user, or from a controller that adds one to each namespace.
+ * Whether the test is isolated. NetworkPolicies are additive, so another policy can reopen traffic. Such a policy may
+ * come from the user, or from a controller that adds a policy to each namespace.
  */
 async function enforcementFor(run: Run): Promise<Enforcement> {
   const { context, target } = run;
@@ -88,7 +89,10 @@ async function takeOffline({ context, target, stored }: Run, profile: DataProfil
   );
 }
 
-/** Unless the test's NetworkPolicy is known to work, narrows the target to a database that is offline, or to its files alone. */
+/**
+ * If the test's NetworkPolicy is not known to be enforced, reduces the test: either the database runs without the
+ * addresses of other hosts, or only its files are checked.
+ */
 export async function isolate(run: Run): Promise<void> {
   const { context, target } = run;
   const enforcement = await enforcementFor(run);

@@ -6,7 +6,10 @@ import { MOVER_LABEL } from '../pods/claims.ts';
 import { kindOf, sourceOf, type Volume, volumesOf } from '../proof/volumes.ts';
 
 export const ISOLATION = 'perdure-restore-test';
-/** Network plugins differ in whether an address rule matches the API server, so it is allowed by port. */
+/**
+ * Network plugins differ in whether an address rule matches the API server, so traffic to the API server is allowed by
+ * port.
+ */
 const API_PORTS = [443, 6443, 8443];
 
 function egressPolicy(name: string, podSelector: object | null, egress: readonly object[]): KubeObject {
@@ -21,7 +24,10 @@ function egressPolicy(name: string, podSelector: object | null, egress: readonly
 /** Whether the database's members keep their leader state in the Kubernetes API. */
 export const needsApi = (profile: DataProfile | undefined): boolean => profile?.backup?.stateAnnotations !== undefined;
 
-/** The pods reach only each other and DNS, and the API server if they need it. Movers count as outside, which the probe relies on. */
+/**
+ * The NetworkPolicies of a restore test. Its pods may reach only each other, DNS and, if they need it, the API server.
+ * Mover pods count as outsiders, and probe.ts relies on that to test enforcement.
+ */
 export function isolationPolicies(set: StatefulSet, profile: DataProfile | undefined): readonly KubeObject[] {
   const allButMovers = { matchExpressions: [{ key: MOVER_LABEL, operator: 'DoesNotExist' }] };
   const dns = { ports: ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 })) };
@@ -36,7 +42,7 @@ type PodSpec = StatefulSet['spec']['template']['spec'];
 
 interface Confined {
   readonly set: StatefulSet;
-  /** What the copy runs without. */
+  /** The parts of the workload that were removed from the test copy. */
   readonly removed: readonly string[];
 }
 
@@ -47,7 +53,10 @@ export const withPod = (set: StatefulSet, spec: PodSpec, metadata = set.spec.tem
 
 /** Host files that configure a program, such as time zones and CAs. */
 const SYSTEM_FILES = /^\/(etc|usr|lib|sys)\//;
-/** Multus adds interfaces that NetworkPolicies do not cover, and a fixed address is the source's. */
+/**
+ * Network annotations to remove. Multus adds interfaces that NetworkPolicies do not cover, and a fixed IP address
+ * belongs to the source pod.
+ */
 const NETWORK_ANNOTATION = /^(k8s\.v1\.cni\.cncf\.io|v1\.multus-cni\.io|cni\.projectcalico\.org)\//;
 
 /**

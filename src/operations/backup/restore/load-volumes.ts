@@ -68,7 +68,10 @@ async function load(
   });
 }
 
-/** The volumes to load, without claims beside a database that exist and stay as they are. */
+/**
+ * The volumes to load. A claim that holds no database data is skipped if it already exists, unless the restore is in
+ * place.
+ */
 async function volumesToLoad({ context, target }: Run): Promise<readonly PlacedVolume[]> {
   const { namespace, volumes, storage, inPlace } = target;
   const isKept = async ({ claim }: PlacedVolume): Promise<boolean> =>

@@ -52,7 +52,7 @@ async function provideNamed(run: Run, claim: KubeObject): Promise<void> {
     );
 }
 
-/** The claims that the pod template names besides those of the data. */
+/** Creates the missing claims that the pod template names, other than the claims that hold the database's data. */
 export async function provideOtherClaims(run: Run): Promise<void> {
   const { context, target, journal } = run;
   for (const claim of target.storage.otherClaims) {

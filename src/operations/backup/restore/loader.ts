@@ -9,7 +9,7 @@ import { neededInitContainers } from './isolation.ts';
 import { firstMember } from './storage.ts';
 import type { DatabaseTarget, Target } from './target.ts';
 
-/** The container that the profile's `load` runs in, and a volume of its own. */
+/** The name of the container in which the profile's `load` command runs, and of that container's scratch volume. */
 export const LOADER = 'perdure-restore';
 /** Creating this file lets a member's pod go on to start. */
 export const LOADED_FILE = `/${LOADER}/loaded`;
@@ -23,7 +23,7 @@ export const loaderPodName = ({ set, storage }: Pick<Target, 'set' | 'storage'>)
 /** The `pod-template-hash` of a restored Deployment's first ReplicaSet. */
 export const RESTORED_HASH = 'restored';
 
-/** The labels that its controller gives the first member, except for a StatefulSet's revision. */
+/** The labels that the workload's controller gives the first pod, except a StatefulSet's revision label. */
 export const memberLabels = (set: StatefulSet): Readonly<Record<string, string>> => ({
   ...set.spec.template.metadata?.labels,
   ...(isDeployment(set)
@@ -63,7 +63,8 @@ function loaderContainer({ set, profile, storage }: Loading): object {
     asMember(set, containerFor(set, profile)!);
   const mounts = (volumeMounts ?? []).flatMap((mount) => {
     if (storage.writable.includes(mount.name)) return mount;
-    // A configuration file that is mounted into the data directory is in the backup too, and could not be unpacked.
+    // Drop mounts inside the data directory. A configuration file that is mounted there is also in the backup, and
+    // could not be unpacked over the mount.
     return storage.dataPaths.some((path) => isWithin(mount.mountPath, path)) ? [] : { ...mount, readOnly: true };
   });
   return {
@@ -74,8 +75,9 @@ function loaderContainer({ set, profile, storage }: Loading): object {
 }
 
 /**
- * A pod that has the first member's volumes, user and variables, and has run its init containers, but starts no database. With
- * `loadsInMember` it is the member's own pod, held at one more init container; its controller adopts it later.
+ * A pod that has the first member's volumes, user and variables, and has run its init containers, but starts no
+ * database. With `loadsInMember`, this is the member's own pod: an extra init container keeps it waiting, and the
+ * workload's controller adopts it later.
  */
 export function loaderPod(target: Loading): KubeObject {
   const { set, storage } = target;

@@ -3,7 +3,10 @@ import { OperationError } from '../../base/context.ts';
 
 const MOMENT = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d)(?::(\d\d)(?:[.,](\d+))?)? ?(?:Z|UTC|GMT|([+-]\d\d):?(\d\d)?)$/i;
 
-/** A time in RFC 3339, or as PostgreSQL prints it, as RFC 3339 in UTC to the microsecond. The zone is required. */
+/**
+ * Converts a time from RFC 3339 or PostgreSQL's format to RFC 3339 in UTC, with microseconds. The input must have a
+ * time zone.
+ */
 export function momentOf(text: string): string {
   const [, date, minute, second = '00', fraction, hours = '+00', minutes = '00'] = MOMENT.exec(text.trim()) ?? [];
   const moment = parseTime(`${date}T${minute}:${second}${hours}:${minutes}`);

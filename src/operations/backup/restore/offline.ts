@@ -6,10 +6,13 @@ import { withTexts } from '../apart.ts';
 import { withPod } from './isolation.ts';
 import { firstMember } from './storage.ts';
 
-/** RFC 6761 reserves the domain. */
+/** A host name that never resolves, because RFC 6761 reserves the `.invalid` domain. */
 const NOWHERE = 'unreachable.invalid';
 const LOOPBACK = '127.0.0.1';
-/** The ranges that pods and Services have. A public address cannot be told from a version number. */
+/**
+ * The private IP ranges that pods and Services use. Public addresses are not matched, because they look the same as
+ * version numbers.
+ */
 const PRIVATE = String.raw`(?:10\.\d+|172\.(?:1[6-9]|2\d|3[01])|192\.168|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7])|127\.[1-9]\d*)\.\d+\.\d+`;
 /** Matches a private host address. Outside a URL, a prefix length or netmask marks a network, as in pg_hba.conf. */
 export const HOST_ADDRESS = new RegExp(String.raw`(?<=//|@)${PRIVATE}|(?<![\w.])${PRIVATE}(?![\w.]|/\d|\s+255\.)`, 'g');
@@ -68,7 +71,7 @@ export function offline(
     ? { dnsPolicy: 'ClusterFirst', hostAliases: local }
     : {
         dnsPolicy: 'None',
-        // Nothing listens there, so a lookup fails at once.
+        // No DNS server listens on loopback, so a lookup fails at once.
         dnsConfig: { nameservers: [LOOPBACK] },
         hostAliases: [...local, { ip: LOOPBACK, hostnames: ['localhost', ...ownNames(set, objects)] }],
       };

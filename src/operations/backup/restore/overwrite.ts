@@ -56,7 +56,9 @@ async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
   await journal.save({ replaced: { uid, replicas, ...saved }, safetyCopy: undefined });
 }
 
-/** Saves a running database, stops the workload, and copies its claims. If that fails, it is started again. */
+/**
+ * Saves a running database, stops the workload, and copies its claims. If that fails, the workload is started again.
+ */
 export async function stopAndCopy(run: Run): Promise<void> {
   const { context, target, stored, journal, undoes } = run;
   const { namespace, set } = target;

@@ -1,4 +1,4 @@
-// Splits the restore of an application into one for each workload.
+// Splits the restore of an application into one restore for each workload.
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { listed } from '../../base/text.ts';
@@ -18,7 +18,8 @@ const belongsToSource = (object: KubeObject): boolean =>
 function distribute(parts: readonly (readonly KubeObject[])[], others: readonly KubeObject[]): KubeObject[][] {
   const seen = new Set<string>();
   const isNew = (object: KubeObject): boolean => !seen.has(keyOf(object)) && seen.add(keyOf(object)) !== null;
-  // These describe a part's own storage or commands, and are never overwritten.
+  // Objects of these kinds describe a part's own storage or commands, so each part keeps them. They are never
+  // overwritten.
   const isForEach = ({ kind = '' }: KubeObject): boolean =>
     ['DataProfile', 'StorageClass', 'PersistentVolumeClaim'].includes(kind);
   const own = parts.map((objects) => objects.filter((object) => isNew(object) || isForEach(object)));
@@ -27,7 +28,7 @@ function distribute(parts: readonly (readonly KubeObject[])[], others: readonly 
   return own;
 }
 
-/** One request for a workload, and one for each workload of an application. @throws OperationError */
+/** Returns one restore request for each workload in the backup. @throws OperationError */
 export async function partsOf(context: Context, request: Request): Promise<readonly Request[]> {
   const { stored, options, namespace, test } = request;
   const { metadata, status } = stored.backup;

@@ -1,4 +1,4 @@
-// Whether a copy would look for its peers where the source's members are.
+// Checks whether a restored copy would try to connect to the source's members as its peers.
 import type { KubeObject } from '../../../schema/object.ts';
 import { withTexts } from '../apart.ts';
 import { HOST_ADDRESS, SERVICE_DOMAIN } from './offline.ts';
@@ -20,7 +20,10 @@ function settingsOf(objects: readonly KubeObject[]) {
   return settings;
 }
 
-/** Why these objects, whose own Services' addresses have been rewritten, could still lead to the source's peers. */
+/**
+ * Lists the reasons why a copy could still connect to the source's peers. The addresses of the copy's own Services must
+ * already have been rewritten in these objects.
+ */
 export function sharedPeers(
   objects: readonly KubeObject[],
   namesPeers: ((line: string) => boolean) | undefined,

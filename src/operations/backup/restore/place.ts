@@ -21,7 +21,10 @@ import { type Target, TEST_LABEL } from './target.ts';
 
 /** The label on a namespace that a restore test creates. Its value is the name of the tested StatefulSet. */
 export const TEST_OF_LABEL = 'perdure.dev/restore-test-of';
-/** Other workloads may depend on these. Like cluster-scoped objects, they are left as they are if they exist. */
+/**
+ * Other workloads may depend on objects of these kinds. Like cluster-scoped objects, they are left as they are if they
+ * exist.
+ */
 const SHARED = ['ServiceAccount', 'Role', 'RoleBinding', 'NetworkPolicy'];
 export const FIELD_MANAGER = 'perdure-restore';
 
@@ -36,7 +39,10 @@ const placed = ({ objects, namespace }: Target): readonly Placed[] =>
     return target === null ? [] : { target, object };
   });
 
-/** A test must not start without its own NetworkPolicies. */
+/**
+ * Whether an existing object is kept instead of being overwritten. A test's NetworkPolicies are always written, because
+ * the test must not start without them.
+ */
 const isLeftAlone = ({ test }: Target, { target, object: { kind = '' } }: Placed): boolean =>
   target.namespace === undefined || (SHARED.includes(kind) && !(test && kind === 'NetworkPolicy'));
 
@@ -157,7 +163,8 @@ export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promi
       const exists = (await client.get(where, name).catch(nullIfMissing)) !== null;
       if (isShared && exists) continue;
       if (scope === 'missing' && (exists || affectsPods(target, object))) continue;
-      // A rollback deletes only what is marked, so an object that was there before survives a real restore.
+      // A rollback deletes only marked objects. Outside a test, an existing object is left unmarked so that it survives
+      // a rollback.
       const applied = exists && !test ? object : marked(run, object);
       await client.patch(where, name, 'apply', applied, undefined, { fieldManager: FIELD_MANAGER, force: true });
     } catch (error) {

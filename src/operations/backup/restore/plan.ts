@@ -33,14 +33,17 @@ import { firstMember } from './storage.ts';
 import { checkSetAside, type Target, type TargetOptions, targetOf } from './target.ts';
 
 export interface RestoreOptions extends BackupChoice, TargetOptions, MoverOptions {
-  /** Default: the namespace that it came from. */
+  /** The namespace to restore into. Default: the namespace that the backup came from. */
   readonly namespace?: string | undefined;
   /** Restores one member into a temporary namespace, checks it, and deletes it. */
   readonly test?: boolean | undefined;
   /** Like `test`, but in this existing namespace, which must have the label `perdure.dev/restore-test=true`. */
   readonly testIn?: string | undefined;
   readonly queries?: readonly Query[] | undefined;
-  /** False: neither compares the contents nor runs the database's verifiers. Not for a test. */
+  /**
+   * If false, the restore neither compares the contents nor runs the database's verifiers. A restore test cannot turn
+   * this off.
+   */
   readonly verify?: boolean | undefined;
   /** With `inPlace`: saves the existing volumes to the store and overwrites them, instead of filling new ones. */
   readonly overwrite?: boolean | undefined;
@@ -130,7 +133,10 @@ async function decide(context: Context, target: Target, journal: FoundJournal<Re
 
 type Start = Pick<Plan, 'state' | 'abandoned' | 'undoSwap'> & Pick<Run, 'staging'> & { readonly swaps: boolean };
 
-/** Where the restore starts, given what earlier ones have left. @throws OperationError if it cannot go there */
+/**
+ * Decides where the restore starts, given the leftovers of earlier restores.
+ * @throws OperationError if the backup cannot be restored to the target
+ */
 async function startOf(
   context: Context,
   { options, stored: { backup } }: Request,
@@ -150,7 +156,8 @@ async function startOf(
       (abandoned.journal.state.test && object.metadata.name === firstMember(target.set)));
   const { safetyCopy, replaced } =
     target.inPlace && journal !== null ? await inheritedFrom(context, target, journal) : {};
-  // Claims that an earlier run has begun to overwrite are not worth keeping.
+  // If an earlier run has begun to overwrite the claims, overwrite them again. A swap would only preserve
+  // half-overwritten volumes.
   const overwrites =
     options.overwrite ||
     (replaced ?? safetyCopy) !== undefined ||

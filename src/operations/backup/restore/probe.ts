@@ -11,7 +11,7 @@ const PORT = '7391';
 /** A network plugin needs a moment to follow a change of labels. */
 const SETTLE_MS = 10_000;
 const RETRY_MS = 300;
-/** One failed connection may be a lost packet. */
+/** Several connections in a row must fail, because a single failure may be a lost packet. */
 const BLOCKED_IN_A_ROW = 2;
 
 export type Enforcement = { readonly is: 'enforced' | 'ignored' } | { readonly is: 'unknown'; readonly why: string };
@@ -23,7 +23,10 @@ export interface Link {
   confine(isConfined: boolean): Promise<void>;
 }
 
-/** A policy is enforced only if the connection works without it, fails with it, and works again without it. */
+/**
+ * A NetworkPolicy counts as enforced only if the connection works without the policy, fails with the policy, and then
+ * works again without it.
+ */
 export async function tryLink(context: Pick<Context, 'clock' | 'signal'>, link: Link): Promise<Enforcement> {
   const settlesAt = async (wanted: boolean, times = 1): Promise<boolean> => {
     const end = context.clock.monotonic() + SETTLE_MS;

@@ -24,9 +24,12 @@ const BEFORE_HOST = String.raw`(?://|@|-h |host(?:name)?[=: ] ?|replicaof |slave
 
 interface Renamed {
   readonly objects: readonly KubeObject[];
-  /** By `KIND/NAME`. */
+  /** The new names, keyed by `KIND/NAME`. */
   readonly names: ReadonlyMap<string, string>;
-  /** Where a name of the source remains that may or may not be an address. */
+  /**
+   * The places that still contain one of the source's names, where it is unclear whether the name is used as an
+   * address.
+   */
   readonly mentions: readonly string[];
 }
 

@@ -8,7 +8,7 @@ import { listed } from '../../base/text.ts';
 import { volumesOf } from '../proof/volumes.ts';
 import { isWorkload } from '../workload.ts';
 
-/** Changes each claim and claim template. `volume` is its name in the pods. */
+/** Changes each claim and claim template. `volume` is the name of the claim's volume in the pod spec. */
 function withClaims(objects: readonly KubeObject[], change: (claim: KubeObject, volume: string) => KubeObject) {
   const volumes = volumesOf(objects.find(isWorkload) as unknown as StatefulSet, '');
   return objects.map((object) => {

@@ -27,7 +27,7 @@ async function plansOf(context: Context, request: Request): Promise<readonly Pla
   return plans;
 }
 
-/** The plans, once an abandoned swap of volumes has been undone. */
+/** Undoes any abandoned swap of volumes, and then returns the restore plans. */
 async function settledPlans(context: Context, request: Request): Promise<readonly Plan[]> {
   const plans = await plansOf(context, request);
   const undoSwap = plans[0]?.undoSwap;
@@ -114,16 +114,20 @@ async function putBack(
   }
 }
 
-/** All data is loaded before any workload starts, and all have started before any must be Ready: they may need each other. */
+/**
+ * Runs the plans in stages, because the workloads may depend on each other. All data is loaded before any workload
+ * starts, and all workloads start before any must be Ready.
+ */
 async function execute(context: Context, request: Request, plans: readonly Plan[]): Promise<RestoreResult> {
   const { stored, test, options } = request;
   const executions = plans.map((plan) => new Execution(plan));
-  // A test of one member, or one that starts nothing, must not clear the failure of a full test.
+  // A partial test, which covers one member or starts no pod, must not clear the recorded failure of a full test.
   const isJudged = test && options.member === undefined && options.start !== false;
   try {
     for (const before of ['start', 'check', undefined]) for (const each of executions) await each.advance(before);
   } catch (error) {
-    // Retention must stop counting a corrupt backup, whichever restore has found that out. A corrupt log piece leaves it usable.
+    // Record a corrupt backup even outside a test, so that retention stops counting it as good. A corrupt log piece is
+    // not recorded, because the backup itself is still usable.
     const corrupt = [error, (error as Error).cause].find((each) => each instanceof CorruptBackup);
     if (corrupt?.address.startsWith(stored.address) ?? (test && executions.some(({ hasJudged }) => hasJudged)))
       await recordTest(context, stored, { testFailedAt: rfc3339(context.clock.now()) }).catch(() => {});

@@ -10,13 +10,13 @@ export interface RestoreResult {
   readonly path: string;
   readonly namespace: string;
   readonly startedAt: string;
-  /** From `startedAt` to the database's first answer, or until all pods are Ready. */
+  /** The recovery time: from `startedAt` to the database's first answer, or until all pods are Ready. */
   readonly rtoSeconds: number;
   /** `rtoSeconds`, rounded. */
   readonly seconds: number;
-  /** From `holdsUntil` to `startedAt`, or to the time that was asked for. */
+  /** The window of lost writes: from `holdsUntil` to `startedAt`, or to the time that was asked for. */
   readonly rpoSeconds: number;
-  /** Every write that was acknowledged by then is in the restored data. */
+  /** Every write that was acknowledged by this time is in the restored data. */
   readonly holdsUntil: string;
   /** The source of `holdsUntil`: a timestamp in the data, a log position of the source, or the backup's description. */
   readonly rpoFrom: 'time' | 'position' | 'description';
@@ -53,7 +53,7 @@ function withOmissions(backup: Backup, missing: readonly Omission[] = []): Backu
 
 function heldBy({ stored, journal, at, found }: Run): Pick<RestoreResult, 'holdsUntil' | 'rpoFrom'> {
   const { recovered, logPieces } = journal.state;
-  // With --at, recovery met a later commit and stopped there.
+  // With --at, the data is complete up to the requested time, because recovery stopped only when it met a later commit.
   if (!Number.isNaN(parseTime(recovered?.time)))
     return { holdsUntil: recovered?.until ?? (logPieces > 0 ? at : undefined) ?? recovered!.time!, rpoFrom: 'time' };
   const hasPosition = found.checks.some(({ name, result }) => name === 'position' && result === 'passed');
@@ -71,7 +71,9 @@ interface Outcome extends Pick<RestoreResult, 'startedAt' | 'rtoSeconds' | 'hold
   readonly at: string | undefined;
   readonly test: boolean;
   readonly subject: string;
-  /** What the workload did that ended the RTO measurement, or why it did not start. */
+  /**
+   * The event that ended the measurement of the recovery time (RTO), or the reason why the workload was not started.
+   */
   readonly did: string | { readonly stopped: string };
 }
 

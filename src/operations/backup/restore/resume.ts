@@ -6,22 +6,23 @@ import type { RestoreState } from './state.ts';
 export interface Leftovers {
   readonly state: RestoreState;
   readonly silentMs: number;
-  /** `own`: created by that restore. */
+  /** `own` means that the abandoned restore created the StatefulSet. */
   readonly set: 'none' | 'own' | 'other';
-  /** All volumes that it loaded still exist. */
+  /** All volumes that the abandoned restore loaded still exist. */
   readonly hasVolumes: boolean;
 }
 
 /**
- * `resume`: go on from where it stopped. `roll-back`: delete what it created, and start over. `ignore`: start over, and treat what it
- * created like any other data, which is never overwritten. `unfinished`: it has to be finished or deleted first.
+ * What to do about an abandoned restore. `resume`: go on from where it stopped. `roll-back`: delete what it created,
+ * and start over. `ignore`: start over, and treat what it created like any other data, which is never overwritten.
+ * `unfinished`: it has to be finished or deleted first.
  */
 type Decision = 'resume' | 'roll-back' | 'ignore' | 'unfinished';
 
 /** After this long someone may have used the claims of an abandoned restore for real data. */
 export const TRUSTED_MS = 3_600_000;
 
-/** `id`: which data the new restore is for. */
+/** `id` identifies the data that the new restore is to load. */
 export function decideOnLeftovers(
   { state, silentMs, set, hasVolumes }: Leftovers,
   id: string,
@@ -44,7 +45,7 @@ interface SwapLeftovers {
   readonly current: StatefulSet | null;
 }
 
-/** `back`: the set that returns to service before the new restore starts over. */
+/** `back`: the volume set that returns to service before the new restore starts over. */
 type SwapDecision = { readonly resumes: true } | { readonly resumes: false; readonly back: VolumeSet | undefined };
 
 export function decideOnSwap(
@@ -56,12 +57,13 @@ export function decideOnSwap(
   const isCurrent = isSame && state.logPieces === wanted.logPieces;
   if (unfinished !== undefined) {
     const { incoming, outgoing } = unfinished;
-    // The swap's record may be out of date if the old workload has kept running.
+    // Do not resume if the old workload has kept running, because the swap's record may then be out of date.
     const isServing = current !== null && current.spec.replicas !== 0;
     if (isCurrent && incoming.isUnused && !isServing) return { resumes: true };
     return { resumes: false, back: incoming.isUnused ? outgoing : incoming };
   }
-  // Once the restored data has been in service for a while, the same command asks for a new restore.
+  // Once the restored data has been in service for a while, repeating the command starts a new restore instead of
+  // resuming.
   if (current === null ? isCurrent && state.reached !== 'started' : isSame && silentMs <= TRUSTED_MS)
     return { resumes: true };
   return { resumes: false, back: current === null || state?.swap?.isUndoing ? kept : undefined };

@@ -21,7 +21,10 @@ const CONTROLLERS = ['statefulsets', 'deployments', 'replicasets'];
  */
 const WORKLOAD = [...CONTROLLERS, 'pods', 'persistentvolumeclaims'];
 
-/** Without its NetworkPolicy, a test's pod that is still shutting down could reach the source. */
+/**
+ * Waits until the pods are gone. Without its NetworkPolicy, a test's pod that is still shutting down could reach the
+ * source.
+ */
 function untilPodsAreGone(context: Context, { namespace, set }: Target): Promise<void> {
   const isLeft = ({ metadata }: KubeObject): boolean =>
     metadata.deletionTimestamp !== undefined || selects(set.spec.selector, metadata.labels);
@@ -30,7 +33,10 @@ function untilPodsAreGone(context: Context, { namespace, set }: Target): Promise
   return until(context, 'the pods that it confines are gone', areGone, GONE_MS);
 }
 
-/** Deletes what a restore created, and nothing that lacks its mark. What cannot be deleted is named in a warning. */
+/**
+ * Deletes the objects that a restore created and marked with its token. Objects that cannot be deleted are named in a
+ * warning.
+ */
 export async function rollBack(context: Context, target: Target, { token, created }: RestoreState): Promise<void> {
   const { client, warn } = context;
   const { namespace, set, objects } = target;

@@ -15,7 +15,7 @@ export interface Query {
   readonly database?: string | undefined;
 }
 
-/** All that the steps of one restore share. */
+/** The state that the steps of one restore share. */
 export interface Run extends Pick<Recorded, 'adaptPod'> {
   readonly context: Context;
   readonly stored: StoredBackup;

@@ -1,4 +1,4 @@
-// The backups of what a restore in place replaces.
+// Backs up the data that an in-place restore replaces.
 
 import { parseTime, rfc3339 } from '../../../base/time.ts';
 import { type Context, OperationError } from '../../base/context.ts';

@@ -1,4 +1,5 @@
-// A new claim binds an existing PersistentVolume before any is provisioned. A test must not use up or overwrite one.
+// A new claim binds an existing PersistentVolume before a new volume is provisioned. A restore test must not use up or
+// overwrite such a spare volume.
 import { compareQuantity } from '../../../base/quantity.ts';
 import { PERSISTENT_VOLUMES, STORAGE_CLASSES } from '../../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';

@@ -16,7 +16,10 @@ import { provideOtherClaims } from './load.ts';
 import type { Run } from './run.ts';
 
 const READY_MS = 60 * 60_000;
-/** A container without a readiness probe is Ready at once, even if it is about to crash. */
+/**
+ * How long the pods must stay Ready. A container without a readiness probe is Ready at once, even if it is about to
+ * crash.
+ */
 const STEADY_MS = 3000;
 /** The prefix of the pod annotations that give a command to check the restored data. */
 const CHECK = 'check.restore.perdure.dev';
@@ -79,7 +82,7 @@ export async function checkWorkload(run: Run): Promise<void> {
   const pods = await readyMembers(run);
   const hasFiles = found.checks.some(({ name, result }) => name === 'files' && result === 'passed');
   const detail = `${counted(pods.length, 'pod')} became Ready${hasFiles ? ' on the restored files' : ''}`;
-  // Files that match prove a backup only once the application has accepted them.
+  // Matching files count as proof of the contents only here, once the application has become Ready on them.
   const proves = hasFiles ? 'contents' : 'placement';
   found.checks.push({
     name: 'ready',

@@ -26,7 +26,7 @@ import { firstMember } from './storage.ts';
 const READY_MS = 60 * 60_000;
 /** A member that is Ready and does not answer for this long probably rejects the login. */
 const ANSWER_MS = 45_000;
-/** What a member without a readiness probe answers while it is still starting. */
+/** The errors that a member without a readiness probe returns while it is still starting. */
 const STARTING = /starting up|not yet accepting|LOADING|recovery/;
 
 export const restoredMember = ({ context, target, found }: DatabaseRun): Member =>
@@ -121,7 +121,9 @@ export async function startMember(run: DatabaseRun): Promise<void> {
       .catch(failedTo(context, 'the restored member could not be cleaned up'));
 }
 
-/** The other members copy the first, as they would any leader. */
+/**
+ * Scales the StatefulSet up. The other members copy their data from the first member, as they would from any leader.
+ */
 export async function startOthers(run: Run): Promise<void> {
   const { context, target } = run;
   const { client } = context;
@@ -131,7 +133,7 @@ export async function startOthers(run: Run): Promise<void> {
       await client.create({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim);
   const [sets, name] = [{ ...resourceOf(set), namespace }, set.metadata.name ?? ''];
   const { replicas = 1 } = set.spec;
-  // A user may have scaled it since an earlier run of this restore.
+  // A user may have scaled the StatefulSet since an earlier run of this restore.
   if (replicas > 1 && (await client.get<KubeObject>(sets, name)).spec.replicas === 1)
     await client.patch(sets, name, 'merge', { spec: { replicas } });
   await applyPolicy(context, target);

@@ -1,7 +1,7 @@
 import type { JournalState } from '../journal.ts';
 import type { Check } from './checks.ts';
 
-/** What the database found in the data when it had recovered; nothing if its profile cannot say. */
+/** The facts that the database reported after recovery. Empty if its profile does not report them. */
 export interface Recovered {
   /** The time of the newest commit or checkpoint. */
   readonly time?: string;
@@ -15,7 +15,7 @@ export interface Recovered {
 
 /** What another process needs to finish or undo a restore. */
 export interface RestoreState extends JournalState {
-  /** Which data it restores. */
+  /** Identifies the data that is being restored. */
   readonly id: string;
   readonly path: string;
   readonly test: boolean;
@@ -40,7 +40,7 @@ interface SwapState {
   readonly staged: string;
   readonly kept: string;
   readonly isUndoing?: boolean;
-  /** The UID of the pod that had data which its claims lack. */
+  /** The UID of the pod that held data outside its claims. */
   readonly volatilePod?: string | undefined;
 }
 
@@ -49,8 +49,11 @@ export interface Replaced {
   readonly uid: string | undefined;
   /** The replica count before the workload was stopped. */
   readonly replicas: number;
-  /** The address of the database's own backup, from just before it was stopped. */
+  /** The address of the database-native backup that was taken just before the workload was stopped. */
   readonly databaseCopy?: string;
-  /** Whether the claims hold the workload's data. `after-shutdown`: only if it had time to write them when stopping. */
+  /**
+   * Whether the claims hold the workload's data. `after-shutdown`: only if the workload had time to write its files
+   * when stopping.
+   */
   readonly filesSuffice?: 'always' | 'after-shutdown' | 'never';
 }

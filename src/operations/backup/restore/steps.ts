@@ -54,7 +54,8 @@ async function checkChecksums({ context, stored, pieces, target, found, swaps }:
   for (const snapshot of snapshots) {
     if (!(await store.repository?.has(snapshot)))
       throw new OperationError(`${address} is incomplete: snapshot ${snapshot} is missing`);
-    // restic checks all that it restores, but overwritten data would be gone by then.
+    // Verify the snapshot up front. restic also checks data while restoring it, but by then the existing data would
+    // have been overwritten.
     if (target.inPlace && !swaps)
       await store.repository?.verify(snapshot).catch(failedTo(context, `${address} is corrupt`));
   }

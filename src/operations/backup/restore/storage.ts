@@ -11,7 +11,10 @@ import type { PlacedVolume } from './choose-volumes.ts';
 
 /** The volumes of a restore. */
 export interface Storage {
-  /** Claims that must be new: the first member's, and those that the pod template names for the data that it needs. */
+  /**
+   * Claims that must not exist yet: the first member's claims, and any claim in the pod template that holds data the
+   * member needs.
+   */
   readonly newClaims: readonly KubeObject[];
   /** Other claims that the pod template names. They are created empty unless they exist. */
   readonly otherClaims: readonly KubeObject[];
@@ -19,9 +22,12 @@ export interface Storage {
   readonly laterClaims: readonly KubeObject[];
   /** Names of the volumes that start empty, and that the loader may write to. */
   readonly writable: readonly string[];
-  /** Where the loader writes, if the backup says. */
+  /** The paths that the loader writes to, if the backup records them. */
   readonly dataPaths: readonly string[];
-  /** The data is loaded in the first member's own pod: it is on a volume that ends with the pod, or the workload is a Deployment. */
+  /**
+   * True if the data is loaded in the first member's own pod. That is needed if the data's volume is deleted with the
+   * pod, or if the workload is a Deployment.
+   */
   readonly loadsInMember: boolean;
   /** Claims that the backup does not describe. */
   readonly guessed: readonly string[];
@@ -94,7 +100,10 @@ interface Described {
   readonly storageClass: string | undefined;
 }
 
-/** Where the backup does not say, the data is taken to be on the first kind of volume that the database can write to. */
+/**
+ * The volumes that hold the data. If the backup does not record them, they are guessed from the database's writable
+ * mounts: volumeClaimTemplates, or else named claims, or else ephemeral volumes.
+ */
 function dataVolumes({ set, profile, backup: { spec, status }, volumes }: Described): readonly string[] {
   if (spec.method !== undefined) return volumes.map(({ saved }) => saved.volume);
   const located = status.inventory?.locations?.map(({ volume }) => volume);

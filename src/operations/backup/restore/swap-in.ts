@@ -99,7 +99,7 @@ export async function swapIn(run: Run): Promise<void> {
 export const memoryHint = (address: string): string =>
   `the volumes lack what the database had only in its pod. To load that: perdure restore ${shellQuote(address)} --in-place`;
 
-/** Puts a set back into service after a restore or swap that did not finish. */
+/** Puts a volume set back into service after a restore or swap that did not finish. */
 export async function swapBack(context: Context, set: VolumeSet): Promise<void> {
   context.report({ kind: 'step', step: 'put-back', description: `return to the volumes ${setName(set)}` });
   const kept = await useSet(context, set, 'in service during a restore that was undone');
@@ -109,7 +109,10 @@ export async function swapBack(context: Context, set: VolumeSet): Promise<void> 
     );
 }
 
-/** Deletes what a restore has staged. No swap of this workload may be unfinished. */
+/**
+ * Deletes the volumes and objects that a restore prepared for a swap. Call this only when the workload has no
+ * unfinished swap.
+ */
 export async function discardStaged(
   context: Context,
   namespace: string,

@@ -4,7 +4,10 @@ import { type FoundJournal, Journal } from '../journal.ts';
 import type { RestoreState } from './state.ts';
 import { discardStaged } from './swap-in.ts';
 
-/** Runs `work` under the lock that restores take. If it succeeds, an abandoned restore is over, and what it staged is deleted. */
+/**
+ * Runs `work` under the lock that restores take. If `work` succeeds, any abandoned restore is ended, and the volumes
+ * that it prepared are deleted.
+ */
 export async function withSwapLock<T>(
   given: Context,
   namespace: string,

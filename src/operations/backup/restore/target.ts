@@ -37,17 +37,20 @@ export const TEST_LABEL = 'perdure.dev/restore-test';
 export interface TargetOptions {
   readonly sourceIsGone?: boolean | undefined;
   readonly storageClass?: string | undefined;
-  /** How new volumes start on a Perdure cluster. Default: `disk` in a test, so that it fails where a real disk would. */
+  /**
+   * The initial layout of new volumes on a Perdure cluster. Default: `disk` in a test, so that the test fails where a
+   * real disk would.
+   */
   readonly volumeLayout?: VolumeLayout | undefined;
   /** Another name for the workload. Its Services, ConfigMaps, Secrets, claims and labels change with it. */
   readonly name?: string | undefined;
   /** Restores only this member, by its name at the source. */
   readonly member?: string | undefined;
-  /** Other sizes for its claims, by the name of their volume, or `*` for all. */
+  /** New sizes for the claims, keyed by volume name. The key `*` applies to all volumes. */
   readonly sizes?: Sizes | undefined;
   /** Replaces the workload, and gives its claims new volumes. The old ones are kept until they are released. */
   readonly inPlace?: boolean | undefined;
-  /** False: in a test of volumes, starts no member. */
+  /** If false, a restore test of a volume backup starts no member. */
   readonly start?: boolean | undefined;
 }
 
@@ -67,7 +70,7 @@ export interface Target extends ChosenVolumes {
   readonly profile: DataProfile | undefined;
   /** Undefined if the backup has only volumes. */
   readonly commands: OwnBackup | undefined;
-  /** All but the StatefulSet and the claims, without a namespace. */
+  /** All objects except the StatefulSet and the claims, without a namespace. */
   readonly objects: readonly KubeObject[];
   readonly peers: readonly KubeObject[];
   /** Where the objects differ from those in the backup. */
@@ -94,7 +97,7 @@ async function profileIn(
   saved: readonly KubeObject[],
   name: string,
 ): Promise<DataProfile | undefined> {
-  // The cluster's profile comes first, because the user can fix that one.
+  // Prefer the cluster's DataProfile to the saved and built-in profiles, because the user can edit it.
   const named = [
     ...(await profilesIn(client)).filter((each) => !PROFILES.includes(each)),
     ...saved.flatMap((object) => (object.kind === 'DataProfile' ? (profileOf(object) ?? []) : [])),
@@ -140,7 +143,7 @@ async function underName(
 async function isAtSource(context: Context, { metadata, status }: Backup, namespace: string): Promise<boolean> {
   if (namespace !== metadata.namespace) return false;
   const uids = Object.values(status.inventory?.claimUids ?? {});
-  // In the middle of a swap, a claim exists only in its record.
+  // In the middle of a swap, a claim exists only in the record of its volume set.
   const recorded = (await setsIn(context, namespace).catch(unlessForbidden)) ?? [];
   const claims = [
     ...(await claimsIn(context, namespace)),
@@ -221,7 +224,7 @@ export async function targetOf(
         : undefined;
   if (choices.start === false && (!test || commands !== undefined))
     throw new OperationError('--no-start applies only to a test of a backup of volumes');
-  // A test cannot reach such addresses.
+  // Skip this check for a restore test, which cannot reach the source's peers.
   const strays = test ? [] : sharedPeers(objects, commands?.namesPeers, { ...move, isRenamed });
   const shares = staysStopped === undefined ? [...signs, ...strays, ...(hasPeers ? [peerAddresses] : [])] : [];
   if (shares.length > 0 && !sourceIsGone)

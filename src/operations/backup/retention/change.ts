@@ -1,4 +1,5 @@
-// Whether a backup is of the same source as an older one, and can restore all that the older one could.
+// Checks whether a newer backup replaces an older backup: it must have the same source, and be able to restore
+// everything that the older backup could.
 import { type Backup, type SavedVolume, sourceBytesOf } from '../format.ts';
 
 /** Why a backup does not replace an older one. */
@@ -9,7 +10,7 @@ export interface Change {
 
 export interface Described {
   readonly backup: Backup;
-  /** The backup itself, or the parts of an application's. Null if a part cannot be read. */
+  /** The backup itself, or the parts of an application's backup. Null if a part cannot be read. */
   readonly workloads: readonly Backup[] | null;
 }
 
@@ -33,7 +34,10 @@ function claimChange(newer: Backup, older: Backup, claim: string): Change | unde
     : { reason: 'OtherClaim', message: `claim ${claim} was replaced` };
 }
 
-/** Detects a different database by its ID. Without an ID, a replaced claim on a member that was copied is a change. */
+/**
+ * Detects a different database by its ID. If there is no ID, the database counts as different when a claim of a
+ * backed-up member has been replaced.
+ */
 function identityChange(newer: Backup, older: Backup): Change | undefined {
   const [now, before] = [identityOf(newer), identityOf(older)];
   if (now !== undefined && before !== undefined)
@@ -48,7 +52,10 @@ function identityChange(newer: Backup, older: Backup): Change | undefined {
   return firstOf(claims, (claim) => claimChange(newer, older, claim));
 }
 
-/** Counts are preferred to bytes, because an empty database has many bytes. */
+/**
+ * Detects a backup that has shrunk. Row or key counts are preferred to bytes, because even an empty database takes many
+ * bytes.
+ */
 function sizeChange(newer: Backup, older: Backup): Change | undefined {
   const what = `database ${older.spec.statefulSet}`;
   const [now, before] = [newer.status.contents?.total, older.status.contents?.total];
@@ -77,14 +84,14 @@ function volumeChange(newer: Backup, older: Backup, before: SavedVolume): Change
   const bytes = ({ archive, restic }: SavedVolume): number => archive?.source.bytes ?? restic?.fileBytes ?? 0;
   return (
     claimChange(newer, older, before.claim) ??
-    // An empty volume has one entry, its root.
+    // Subtract the root directory, which even an empty volume has.
     shrinkage(what, 'files', now.entries - 1, before.entries - 1) ??
     shrinkage(what, 'bytes', bytes(now), bytes(before)) ??
     shrinkage(what, 'bytes', now.fileBytes ?? bytes(now), before.fileBytes ?? 0)
   );
 }
 
-/** In the inventory of an application: the Secrets that none of its pods uses. */
+/** The entry in an application's inventory that stands for the Secrets that no pod uses. */
 export const OTHER_SECRETS = 'other Secrets';
 
 function secretsChange(newer: Backup, { status: { inventory } }: Backup): Change | undefined {
@@ -102,10 +109,10 @@ const otherWorkload = ({ spec }: Backup): Change => ({
 });
 
 function workloadChange(candidates: readonly Backup[], older: Backup): Change | undefined {
-  // A UID is also unique across clusters.
+  // Match workloads by UID, which is unique even across clusters.
   const own = candidates.filter(({ spec }) => spec.uid === older.spec.uid);
   if (own.length === 0) return otherWorkload(older);
-  // A workload has a second part for the claims that it shares with a database.
+  // Several parts can match, because a workload has a second part for any claims that it shares with a database.
   const changes = own.map(
     (newer) =>
       databaseChange(newer, older) ??

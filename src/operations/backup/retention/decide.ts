@@ -1,5 +1,5 @@
-// The one decision on what retention deletes.
-// Invariant: a backup is deleted only if the new backup is good and replaces it, or the user has accepted that it does not.
+// This is the only place that decides which backups retention deletes. An old backup is deleted only if the new backup
+// is good, and either the new backup replaces it or the user has accepted the difference.
 import { compareText } from '../../../base/json.ts';
 import { parseTime } from '../../../base/time.ts';
 import { ENTRY, isReadable } from '../description.ts';
@@ -10,11 +10,11 @@ import { ACCEPTED, DESCRIPTION, isOwnFile, type Listing } from '../stores/store.
 import { type Change, changeBetween, type Described } from './change.ts';
 import { markersIn } from './markers.ts';
 
-/** Files without a description that are this old belong to no backup that is still running. */
+/** Files that have no backup description after this long count as abandoned, because no backup runs that long. */
 const ABANDONED_MS = 7 * 24 * 3_600_000;
 
 export interface Candidate extends Described {
-  /** All its files exist, with the size that was written. */
+  /** All the backup's files exist, with the size that was written. */
   readonly isWhole: boolean;
 }
 
@@ -24,7 +24,7 @@ export interface RetentionFacts {
   readonly taken: Candidate;
   /** All other backups of a workload or application with the same name. */
   readonly others: readonly Candidate[];
-  /** Their files, parts and logs, and the markers of all restores. */
+  /** The files, parts and logs of those backups, and the markers of all restores. */
   readonly listing: Listing;
   /** Why `others` or `listing` may be incomplete. */
   readonly listingError: string | undefined;
@@ -43,11 +43,14 @@ export interface RetentionRules {
   readonly keepForMs?: number | undefined;
   /** A time in RFC 3339: `keep` and `keepForMs` spare the backups that a restore to this time or later needs. */
   readonly keepSince?: string | undefined;
-  /** Backups after which the data shrank or was replaced on purpose. They and the earlier backups of their data then age out. */
+  /**
+   * Backups after which the data shrank or was replaced on purpose. The normal retention rules then apply to these
+   * backups, and to earlier backups of the same data.
+   */
   readonly acceptChanges?: readonly string[] | undefined;
 }
 
-/** Only an `Outdated` backup is deleted. docs/backup-schedules.md explains each. */
+/** Only an `Outdated` backup is deleted. docs/backup-schedules.md explains each reason. */
 export type RetentionReason =
   | 'Outdated'
   | 'WithinCount'
@@ -75,13 +78,13 @@ interface Suspension {
 export interface RetentionPlan {
   /** Why nothing is deleted. */
   readonly suspended?: Suspension;
-  /** The newest first, without the new backup. */
+  /** The verdict on each earlier backup, newest first. */
   readonly backups: readonly RetentionVerdict[];
-  /** The backups that `acceptChanges` newly lets age out. */
+  /** The backups that become subject to the normal retention rules in this run, because of `acceptChanges`. */
   readonly accepted: readonly string[];
   /** The log pieces to delete, because no remaining backup needs them. */
   readonly logPieces: readonly string[];
-  /** To delete: the parts of outdated backups, and what killed commands have left. */
+  /** Other entries to delete: the parts of outdated backups, and the leftovers of killed commands. */
   readonly leftovers: readonly string[];
 }
 
@@ -92,7 +95,10 @@ const isVerified = ({ backup }: Candidate): boolean => backup.status.verifiedAt 
 const hasLog = ({ backup }: Candidate): boolean => backup.status.log !== undefined;
 const isApplication = ({ backup }: Candidate): boolean => backup.spec.method === 'application';
 
-/** A time that two sources agree has passed: the new backup, and the API server or else the previous backup. */
+/**
+ * A time that has passed according to two clocks. One is the new backup's timestamp. The other is the API server's time
+ * or, if that is unknown, the previous backup's timestamp.
+ */
 function agreedTime({ taken, others, clusterTime }: RetentionFacts): number {
   const second = clusterTime ?? Math.max(...others.map(timeOf).filter((time) => time < timeOf(taken)));
   return Math.min(timeOf(taken), second);
@@ -118,7 +124,10 @@ export function suspensionOf(facts: RetentionFacts): Suspension | undefined {
 /** Maps each good backup that is kept, newest first, to the kept backups that replace it. */
 type Survivors = Map<Candidate, ReadonlySet<Candidate>>;
 
-/** Includes the successors of each successor, so that data may shrink gradually. */
+/**
+ * The kept backups that replace a backup, directly or through other backups. Indirect replacement counts, so that the
+ * data may shrink gradually.
+ */
 function successorsOf(survivors: Survivors, isReplacedBy: (newer: Candidate) => boolean): ReadonlySet<Candidate> {
   const found = new Set<Candidate>();
   for (const [newer, later] of [...survivors].reverse())
@@ -136,7 +145,7 @@ function judge(facts: RetentionFacts, { keep = 1, keepForMs, keepSince, acceptCh
   const reasonFor = (older: Candidate, successors: readonly Candidate[]): RetentionReason => {
     if (!successors.includes(taken)) return 'Changed';
     if (successors.length < keep) return 'WithinCount';
-    // A restore to the start of the period needs a backup from before it, from which the log can be replayed.
+    // A restore to the start of the period needs a backup from before that time, onto which the log can be replayed.
     const needsLog = hasLog(older) && hasLog(taken);
     if (!successors.some((each) => timeOf(each) <= since && (hasLog(each) || !needsLog))) return 'WithinPeriod';
     if (isVerified(older) && !successors.some(isVerified)) return 'LastVerified';
@@ -192,7 +201,8 @@ function leftoversOf(facts: RetentionFacts, reasons: Reasons): readonly string[]
     const owner = name.slice(0, name.length - part.length);
     if (subject !== taken.backup.spec.statefulSet) return false;
     if (listing.get(owner)?.includes(DESCRIPTION)) return part !== '' && reasons.get(owner) === 'Outdated';
-    // Other stores clean up by themselves, and their unfinished backups may be a user's.
+    // Delete an unfinished top-level backup only in a restic store. Other stores clean up their own drafts, so an entry
+    // without a description there may belong to the user.
     return (part !== '' || isRestic) && parseTime(`${year}-${month}-${day}T23:59:59Z`) < now - ABANDONED_MS;
   });
   return [...ofBackups, ...markersIn(listing).flatMap(({ name, expiresAt }) => (expiresAt <= now ? name : []))];

@@ -11,7 +11,8 @@ import { candidateOf, clusterTimeOf, readFacts } from './facts.ts';
 import { retentionWarnings } from './messages.ts';
 
 /**
- * What retention would delete after a backup with these options, if that held the same data as the latest one. Changes nothing.
+ * Predicts what retention would delete after a new backup with these options, assuming that the new backup holds the
+ * same data as the latest backup. Changes nothing.
  * @example const { backups } = await planRetention({ namespace: 'shop', name: 'db', store: '/backups', keep: 3 }, { client });
  * @throws OperationError
  */

@@ -28,7 +28,7 @@ export async function readFacts(
   clusterTime: number | undefined,
 ): Promise<RetentionFacts> {
   const { metadata, spec } = taken.backup;
-  // The log comes first, so that the base backup of every piece is listed too.
+  // List the log before the backups, so that the base backup of every piece is listed too.
   const log = await store.list(logsOf(spec.statefulSet));
   const entries = await store.list(spec.statefulSet);
   const { found, errors } = await readBackups(store, entries, spec.statefulSet);

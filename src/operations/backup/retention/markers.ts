@@ -1,4 +1,5 @@
-// A restore marks the store while it reads, so that retention on any host waits. The name of a marker holds all its data.
+// A restore marks the store while it reads, so that retention on any host waits. All the information in a marker is
+// encoded in its name.
 import { Readable } from 'node:stream';
 import { nameSuffix } from '../../../base/random.ts';
 import type { Context } from '../../base/context.ts';

@@ -12,12 +12,12 @@ import { MARKER_PREFIX } from './markers.ts';
 
 export interface Pruned {
   readonly deleted: readonly string[];
-  /** Outdated, but kept because they hold files that Perdure did not write. */
+  /** Outdated backups that were kept because they hold files that Perdure did not write. */
   readonly left: readonly string[];
-  /** Kept because they have data that the new backup lacks. */
+  /** Backups that were kept because they have data that the new backup lacks. */
   readonly unreplaced: readonly string[];
   readonly deletedLogPieces: number;
-  /** What was decided, and why. If a restore started meanwhile, only a part of it was deleted. */
+  /** What was decided, and why. If a restore started meanwhile, only some of the planned deletions were made. */
   readonly retention: RetentionPlan;
 }
 
@@ -37,7 +37,7 @@ export async function prune(
     suspended ??= suspensionOf({ ...facts, listing: await store.list(MARKER_PREFIX) });
     return suspended === undefined;
   };
-  // The oldest first: if this is interrupted, the backup that the user named is still there to be accepted.
+  // Mark the oldest backup first. If this is interrupted, the backup that the user named is still there to be accepted.
   for (const name of plan.accepted.toReversed()) await store.replace(name, ACCEPTED, `${taken.metadata.name}\n`);
   const outdated = named('Outdated').reverse();
   const removed = new Set<string>();

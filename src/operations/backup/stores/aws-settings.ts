@@ -29,7 +29,7 @@ function sectionsOf(text: string): ReadonlyMap<string, Section> {
       sections.set(name, section);
       continue;
     }
-    // What is indented belongs to the setting above it, such as `s3 =`.
+    // An indented line belongs to the setting above it, such as `s3 =`.
     const [, key, value] = /^([\w-]+)\s*=\s*(.*?)\s*$/.exec(line) ?? [];
     if (key !== undefined && value !== undefined) section[key.toLowerCase()] = value;
   }

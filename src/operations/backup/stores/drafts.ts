@@ -29,14 +29,17 @@ async function isAbandoned(path: string): Promise<boolean> {
   if (!files.every(isOwnFile)) return false;
   const text = await readFile(join(path, WRITER), 'utf8').catch(() => '');
   const writer: { readonly scope?: string; readonly pid?: number } = JSON.parse(text || '{}');
-  // Before 0.3.0 the boot ID kept its line break.
+  // Before Perdure 0.3.0, the recorded boot ID ended in a line break.
   if (writer.pid !== undefined && writer.scope?.replace('\n', '') === processScope()) return !isAlive(writer.pid);
   const times = await Promise.all(['.', ...files].map(async (file) => (await stat(join(path, file))).mtimeMs));
   const isEmpty = text === '' && files.every((file) => file === WRITER);
   return Date.now() - Math.max(...times) > (isEmpty ? EMPTY_MS : ABANDONED_MS);
 }
 
-/** Deletes the drafts of processes that were killed. One that cannot be judged or deleted stays. */
+/**
+ * Deletes the drafts of processes that were killed. A draft stays if its state cannot be determined or its deletion
+ * fails.
+ */
 export async function removeAbandonedDrafts(store: string): Promise<void> {
   for (const name of (await readdir(store)).filter((each) => DRAFT.test(each))) {
     const path = join(store, name);

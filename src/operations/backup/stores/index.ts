@@ -34,7 +34,10 @@ async function resticStore(repository: string): Promise<BackupStore> {
   return new ResticStore(repository.replace(/(?<=.)\/+$/, ''), process.env);
 }
 
-/** Rejects a claim address. `perdure protect` accepts those, but here one would look like an empty directory. */
+/**
+ * Rejects a `pvc:` address. `perdure protect` accepts such addresses, but here it would be mistaken for an empty
+ * directory.
+ */
 function refuseClaim(address: string): void {
   if (address.startsWith('pvc:') && !existsSync(address.split('/')[0]!))
     throw new OperationError(

@@ -8,7 +8,10 @@ import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { isInside } from '../../../host/paths.ts';
 
-/** Unpacks one path of an archive with this host's `tar`; or all of it, if the path has a hard link to a file outside. */
+/**
+ * Unpacks one path of an archive with this host's `tar`. The whole archive is unpacked if that path contains a hard
+ * link to a file outside the path.
+ */
 export async function untar(open: () => AsyncIterable<Buffer>, path: string, directory: string): Promise<void> {
   await runTar(open(), path, directory).catch((error: Error) => {
     if (path === '.' || !/hard.link/i.test(error.message)) throw error;
@@ -30,7 +33,10 @@ async function runTar(archive: AsyncIterable<Buffer>, path: string, directory: s
   if (status !== 0) throw new Error(errors.trim().split('\n').slice(0, 5).join('\n'));
 }
 
-/** `unpack` fills a temporary directory, and returns a path in it. That is moved to `name` in `to`, and returned. */
+/**
+ * Calls `unpack`, which fills a temporary directory and returns a path inside it. Moves that path to `name` in the
+ * directory `to`, and returns the new path.
+ */
 export async function extractInto(
   to: string,
   name: string,

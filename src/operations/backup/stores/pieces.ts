@@ -13,7 +13,7 @@ export async function* piecesOf(
   let used = 0;
   for await (const chunk of content) {
     for (let at = 0; at < chunk.length; ) {
-      // A full piece is known not to be the last only once more data arrives.
+      // Yield a full piece only when more data arrives, because until then it could be the last piece.
       if (used === bytes.length) {
         yield { bytes, isLast: false };
         bytes = Buffer.allocUnsafeSlow(sizeOf(++index));

@@ -19,7 +19,7 @@ const BACKENDS: Readonly<Record<string, RegExp>> = {
 };
 const GENERAL = /^RESTIC_(COMPRESSION|PACK_SIZE|KEY_HINT|READ_CONCURRENCY)$/;
 const FILES = ['RESTIC_CACERT', 'RESTIC_TLS_CLIENT_CERT', 'GOOGLE_APPLICATION_CREDENTIALS'];
-/** Without one of these, the backend's SDK asks the cloud's metadata service. */
+/** Without one of these variables, the backend's SDK asks the cloud's metadata service. */
 const EXPLICIT_CREDENTIALS: Readonly<Record<string, readonly string[]>> = {
   gs: ['GOOGLE_APPLICATION_CREDENTIALS', 'GOOGLE_ACCESS_TOKEN'],
   azure: ['AZURE_ACCOUNT_KEY', 'AZURE_ACCOUNT_SAS', 'AZURE_CLIENT_SECRET'],
@@ -76,7 +76,10 @@ async function passwordIn(env: Environment): Promise<string> {
   return new TextDecoder(encoding).decode(bytes).trim();
 }
 
-/** Null for a repository that only this host reaches: a directory, loopback, SFTP or rclone. */
+/**
+ * The settings with which a mover pod reaches the repository. Null for a repository that only this host reaches: a
+ * directory, loopback, SFTP or rclone.
+ */
 export async function moverAccessTo(repository: string, env: Environment): Promise<MoverAccess | null> {
   const address = env.PERDURE_MOVER_REPOSITORY || repository;
   const backend = backendOf(address);

@@ -9,7 +9,7 @@ import { RETRIES_FULL_STORE, resticErrors } from './restic-output.ts';
 /** restic exited with an error. */
 export class ResticFailed extends Error {
   readonly status: number | null;
-  /** It could not write its lock file. */
+  /** restic could not write its lock file. */
   readonly cannotLock: boolean;
 
   constructor(status: number | null, stderr: string) {
@@ -42,7 +42,8 @@ async function errorsOf(child: ChildProcessWithoutNullStreams): Promise<string> 
 }
 
 /**
- * Runs restic, and yields its output. If `input` fails, restic is stopped before it sees the end, so that it saves no snapshot.
+ * Runs restic, and yields its output. If `input` fails, restic is stopped before its stdin is closed, so that it saves
+ * no snapshot.
  * @throws ResticFailed, or the error of `input`
  */
 export async function* restic(
@@ -61,7 +62,7 @@ export async function* restic(
   });
   const closed = once(child, 'close');
   const stderr = errorsOf(child);
-  // A restic that has exited reports why through its status.
+  // Ignore write errors. If restic has exited, its exit status reports the cause.
   child.stdin.on('error', () => {});
   const feed = async (): Promise<void> => {
     for await (const chunk of input ?? []) {

@@ -9,7 +9,7 @@ import { resticErrors, resticPattern } from './restic-output.ts';
 import { type BackupStore, DESCRIPTION, type Draft, type MoverAccess, type Repository } from './store.ts';
 
 const TAG = 'perdure';
-/** Each run of restic derives its key for half a second, so a listing is reused for this long. */
+/** Each run of restic spends half a second deriving its key, so a listing is reused for this long. */
 const FRESH_MS = 5000;
 const LOCK_WAIT_MS = 10 * 60_000;
 const LOCK_RETRY_MS = 5000;
@@ -20,7 +20,10 @@ interface Entry {
   readonly id: string;
   readonly name: string;
   readonly file: string;
-  /** A description is replaced by a later revision, which needs neither a clock nor permission to delete. */
+  /**
+   * A description is updated by writing a snapshot with a higher revision. That needs neither a clock nor permission to
+   * delete.
+   */
   readonly revision: number;
   readonly bytes: number | undefined;
 }
@@ -86,7 +89,10 @@ export class ResticStore implements BackupStore, Repository {
     return this.#whenUnlocked(() => text(this.#stream(args)));
   }
 
-  /** Reads under a shared lock, which keeps `prune` from moving the data. A repository that cannot be locked is read without one. */
+  /**
+   * Reads under a shared lock, which keeps `prune` from moving the data. A repository that cannot be locked is read
+   * without a lock.
+   */
   async *#readLocked(...args: readonly string[]): AsyncGenerator<Buffer> {
     const start = async () => {
       const output = this.#stream([...args, ...(this.#canLock ? [] : ['--no-lock'])]);
@@ -197,7 +203,8 @@ export class ResticStore implements BackupStore, Repository {
       discard: async () => {
         const ids = (await this.#load(0)).filter((each) => each.name === name).map(({ id }) => id);
         let attempts = 0;
-        // Do not wait for a lock, which a mover that was just stopped may have left. Retention deletes what remains.
+        // Do not wait for a lock, because a mover that was just stopped may have left a stale lock. Retention later
+        // deletes any remaining snapshots.
         const forget = (): Promise<string> => text(this.#stream(['forget', ...ids]));
         if (ids.length > 0) await this.#whenUnlocked(forget, () => ++attempts < 2);
         this.#listedAt = Number.NEGATIVE_INFINITY;

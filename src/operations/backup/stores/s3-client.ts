@@ -71,7 +71,7 @@ export class Bucket {
     return bucket;
   }
 
-  /** @throws AccessDenied, or an Error whose `cause` is the SDK's */
+  /** @throws AccessDenied, or an Error whose `cause` is the SDK's error */
   async call<T>(key: string, request: (client: S3Client) => Promise<T>): Promise<T> {
     const region = this.#region;
     try {

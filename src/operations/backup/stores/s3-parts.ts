@@ -7,8 +7,9 @@ const GROWTH_MIB = 16;
 const PARTS_PER_STEP = 120;
 
 /**
- * The size of each part of an upload. Some stores (R2) need equal parts, so the expected size fits into parts of one size
- * with room to spare. Only an upload that outruns it gets growing parts, so that 1.7 TB always fit.
+ * Chooses the size of each part of an upload. Some stores, such as R2, need parts of equal size, so one size is chosen
+ * that fits the expected bytes with room to spare. Parts grow only if the upload turns out much larger, so that 1.7 TB
+ * always fit.
  */
 export function partSizes(expectedBytes = 0): (index: number) => number {
   const wantedMib = Math.ceil((1.5 * expectedBytes) / EQUAL_PARTS / MIB) || 0;

@@ -4,7 +4,9 @@ import { systemRandom } from '../../../base/random.ts';
 
 /** The pauses add up to between 43 and 85 s. */
 const ATTEMPTS = 10;
-/** An endpoint that has never answered is more likely wrong than busy. */
+/**
+ * Give up sooner on an endpoint that has never answered, because its address is more likely wrong than the server busy.
+ */
 const ATTEMPTS_BEFORE_ANY_ANSWER = 5;
 const FIRST_PAUSE_MS = 400;
 const LONGEST_PAUSE_MS = 20_000;
@@ -24,7 +26,10 @@ export const isNotImplemented = (error: Error | undefined): boolean =>
 
 const tokenAfter = (failures: number) => ({ getRetryCount: () => failures, getRetryDelay: () => 0 });
 
-/** The SDK decides which errors are transient. Its own strategy gives up within seconds, too early for a long upload. */
+/**
+ * Retries the errors that the SDK considers transient. The SDK's own strategy gives up within seconds, which is too
+ * early for a long upload.
+ */
 export function retryStrategy(
   clock: Clock,
   maxAttempts: number | undefined,

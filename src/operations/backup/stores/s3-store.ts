@@ -7,7 +7,10 @@ import { partSizes } from './s3-parts.ts';
 import { putObject, uploadObject } from './s3-upload.ts';
 import { type BackupStore, DESCRIPTION, type Draft, descriptionFirst } from './store.ts';
 
-/** Objects below a prefix of a bucket. The description is written last, and makes them a backup. */
+/**
+ * Stores backups as objects under a prefix in a bucket. A backup's description is written last, and marks the backup as
+ * complete.
+ */
 export class S3Store implements BackupStore {
   readonly #bucket: Bucket;
   readonly #prefix: string;
@@ -85,7 +88,7 @@ export class S3Store implements BackupStore {
       },
       read: (file) => this.read(name, file),
       finish: (description) => this.replace(name, DESCRIPTION, description),
-      // If nothing was written, whatever has this name belongs to another backup.
+      // If this draft wrote nothing, delete nothing: any objects under this name belong to another backup.
       discard: () => this.remove(name, written.length === 0 ? [] : [DESCRIPTION, ...written]),
     };
   }

@@ -19,11 +19,14 @@ const ABORT_MS = 10_000;
 
 const withChecksum = (Body: Buffer) => ({ Body, ContentMD5: createHash('md5').update(Body).digest('base64') });
 
-/** Stored with an object, to tell it from that of another upload. */
+/** A random ID that is stored with an object, to show which upload wrote it. */
 const newMetadata = () => ({ upload: uuid(systemRandom) });
 type UploadMetadata = ReturnType<typeof newMetadata>;
 
-/** Two backups that start in the same second have the same name; the second must not replace the first one's data. */
+/**
+ * Writes an object only if it does not exist. Two backups that start in the same second have the same name; the second
+ * must not replace the first one's data.
+ */
 function unlessItExists(
   bucket: Bucket,
   Key: string,

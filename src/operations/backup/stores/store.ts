@@ -1,6 +1,6 @@
 /** A backup is a few files under one name, and is complete once this file exists. */
 export const DESCRIPTION = 'backup.yaml';
-/** Exists in a backup once the user has accepted that the data changed after it. */
+/** This file is added to a backup once the user has accepted that the data changed after that backup. */
 export const ACCEPTED = 'accepted';
 
 /** The files under each name. */
@@ -31,7 +31,7 @@ export interface BackupStore {
   replace(name: string, file: string, text: string): Promise<void>;
   /** Deletes these files, the description first, so that a failure leaves nothing that looks like a backup. */
   remove(name: string, files: readonly string[]): Promise<void>;
-  /** True: its backups are compressed only on request. */
+  /** If true, backups in this store are compressed only on request. */
   readonly prefersPlain?: boolean;
   /** Set if the store is a restic repository, which compresses and encrypts by itself. */
   readonly repository?: Repository;
@@ -39,7 +39,10 @@ export interface BackupStore {
 
 /** What a restic repository offers beyond a store. */
 export interface Repository {
-  /** The variables and files with which restic reaches it from a pod. Null if it cannot, so that data must pass through this process. */
+  /**
+   * The variables and files with which restic reaches the repository from a pod. Null if pods cannot reach the
+   * repository, in which case the data must pass through this process.
+   */
   moverAccess(): Promise<MoverAccess | null>;
   /** The tags that make a snapshot a file of a backup. */
   tagsOf(name: string, file: string): readonly string[];

@@ -4,10 +4,13 @@ import { isRecord } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 
-/** Where a member's new volumes have to be. A node must match one term of each list. */
+/** The nodes on which a member's new volumes may be placed. A node must match one term of each list. */
 export interface Site {
   readonly required: readonly (readonly NodeTerm[])[];
-  /** The member already runs at this site, so its anti-affinity rules are met and it has its resources there. */
+  /**
+   * The member already runs at this site, so its anti-affinity rules are met and its resources are already reserved
+   * there.
+   */
   readonly isMembersOwn: boolean;
 }
 
@@ -59,13 +62,16 @@ function placementAt({ spec }: KubeObject, { required, isMembersOwn }: Site, set
   return { affinity: { nodeAffinity, podAffinity, podAntiAffinity } };
 }
 
-/** Zeroes a container's requests, because the member's node may not have room for them twice. */
+/**
+ * Zeroes a container's requests, because the member's node may not have room for a second pod with the member's
+ * requests.
+ */
 const withoutRequests = (container: { readonly resources?: { readonly requests?: object } }): object => ({
   ...container,
   resources: { ...container.resources, requests: { ...container.resources?.requests, cpu: '0', memory: '0' } },
 });
 
-/** Forms of the pod, in order of preference: a LimitRange may reject the first. */
+/** Variants of the pod, in order of preference. There are several because a LimitRange may reject the first. */
 export function besideWorkload(pod: KubeObject, surroundings: Surroundings): readonly KubeObject[] {
   const { set, standIns, unavailable, sites, hostnames } = surroundings;
   const mounted: readonly { name: string; persistentVolumeClaim?: { claimName: string } }[] = pod.spec.volumes ?? [];
@@ -74,7 +80,8 @@ export function besideWorkload(pod: KubeObject, surroundings: Surroundings): rea
   const volumes = mounted.map((each) =>
     unavailable.includes(claimOf(each)) ? { name: each.name, emptyDir: {} } : each,
   );
-  // To the init containers, the other members look stopped. They would otherwise copy or join them.
+  // Resolve the running members' names to loopback, so that they appear to be stopped. Otherwise the init containers
+  // would copy from those members or join them.
   const aliases = hostnames.length > 0 && pod.spec.initContainers?.length > 0 ? [{ ip: '127.0.0.1', hostnames }] : [];
   const spec = {
     ...(withStandIns({ ...pod.spec, volumes }, standIns) as KubeObject['spec']),

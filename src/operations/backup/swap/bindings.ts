@@ -20,7 +20,7 @@ const annotationsOf = ({ metadata }: KubeObject, except: RegExp): Record<string,
     Object.entries(metadata.annotations ?? {}).filter(([key]) => !except.test(key) && key !== RESTORE_ANNOTATION),
   );
 
-/** The owners that a StatefulSet's retention policy adds. They are deleted in a swap. */
+/** The owners that a StatefulSet's retention policy adds. A swap deletes these owners. */
 export const isWorkloadOwner = ({ kind }: { readonly kind: string }): boolean =>
   ['StatefulSet', 'Deployment', 'Pod'].includes(kind);
 
@@ -57,7 +57,8 @@ export function bindingOf(claim: KubeObject, volume: KubeObject | null): Binding
   const { capacity, persistentVolumeReclaimPolicy } = volume.spec;
   const reclaimPolicy = volume.metadata.annotations?.[POLICY_ANNOTATION] ?? persistentVolumeReclaimPolicy;
   const { resources } = claim.spec;
-  // After an expansion that has not finished, the claim asks for more than it could bind.
+  // Request no more than the volume's capacity. After an unfinished expansion the claim requests more, and could not
+  // bind the volume again.
   const [storage] = [resources.requests.storage, capacity.storage].sort(compareQuantity);
   return {
     claim: { ...claim, spec: { ...claim.spec, resources: { ...resources, requests: { storage } } } },
@@ -75,13 +76,13 @@ export function inheritingRetain(incoming: readonly Binding[], outgoing: readonl
   );
 }
 
-/** Whether a claim has to leave service when this set enters it. */
+/** Whether a claim has to leave service when this volume set is put into service. */
 export const displaces = ({ bindings, templates, workload }: VolumeSet, claim: string): boolean =>
   bindings.some((each) => nameOf(each.claim) === claim) ||
   templates.some((template) => isClaimOf(workload as unknown as StatefulSet, template, claim));
 
 /**
- * The outgoing set's bindings, with the volumes that have entered service since it was recorded.
+ * The bindings of the outgoing volume set, plus any volumes that have entered service since that set was recorded.
  * @throws OperationError if a volume belongs to neither set
  */
 export function withNewcomers({ outgoing, incoming }: Swap, inService: readonly Binding[]): readonly Binding[] {

@@ -20,7 +20,10 @@ export function detached({ status: _, metadata, ...rest }: KubeObject): KubeObje
   return { ...rest, metadata: { name, namespace, labels, annotations, ownerReferences, managedFields } } as KubeObject;
 }
 
-/** Without its former field managers, the next server-side apply by Helm or a GitOps controller would conflict. */
+/**
+ * Restores an object's former field managers. Without them, the next server-side apply by Helm or a GitOps controller
+ * would conflict.
+ */
 export async function restoreManagers({ client }: Context, namespace: string, object: KubeObject): Promise<void> {
   const { managedFields } = object.metadata;
   if (managedFields?.length)

@@ -1,4 +1,4 @@
-// What has to hold before a workload is stopped for a swap.
+// Checks that must pass before a workload is stopped for a volume swap.
 import {
   CONFIG_MAPS,
   PERSISTENT_VOLUME_CLAIMS,
@@ -30,7 +30,10 @@ export const classOf = async ({ client }: Context, { spec }: KubeObject): Promis
 
 type ClassParameters = Readonly<Record<string, string>>;
 
-/** NFS, SMB, EFS and local-path provisioners can derive a volume's directory from something other than its unique name. */
+/**
+ * Whether a StorageClass customizes the directories of its volumes. NFS, SMB, EFS and local-path provisioners can
+ * derive a volume's directory from something other than its unique name.
+ */
 const namesPaths = (parameters: ClassParameters): boolean =>
   parameters.reuseAccessPoint === 'true' ||
   parameters.ensureUniqueDirectory === 'false' ||
@@ -38,7 +41,7 @@ const namesPaths = (parameters: ClassParameters): boolean =>
     ([key, value]) => /^(pathPattern|subDir)$/i.test(key) && !/\bPVName\b|\bpv\.metadata\.name\b/.test(value),
   );
 
-/** Why these claims cannot be given new volumes, if that is so. */
+/** Why these claims cannot be given new volumes, if anything prevents it. */
 export async function whyNoNewVolumes(context: Context, namespace: string, claims: readonly KubeObject[]) {
   const missing = await missingPermission(context, namespace);
   if (missing !== undefined) return missing;
@@ -65,7 +68,10 @@ export function checkNotTerminating(workload: KubeObject | null, claims: readonl
     );
 }
 
-/** `isLeftOver`: pods that are deleted first. @throws OperationError if the swap of these claims would lose data or get stuck */
+/**
+ * `isLeftOver` identifies pods that will be deleted before the swap.
+ * @throws OperationError if the swap of these claims would lose data or get stuck
+ */
 export async function checkSwappable(
   context: Context,
   namespace: string,

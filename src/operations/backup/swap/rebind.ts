@@ -21,13 +21,13 @@ const volumeNamed = async ({ client }: Context, name: string | undefined): Promi
 const areBound = (claim: KubeObject | null | undefined, volume: KubeObject | null): boolean =>
   !!claim && !!volume && claim.spec.volumeName === nameOf(volume) && volume.spec.claimRef?.uid === claim.metadata.uid;
 
-/** Null if the claim is pending, or has lost its volume. */
+/** A claim's PersistentVolume. Null if the claim is pending, or has lost its volume. */
 export async function volumeOf(context: Context, claim: KubeObject): Promise<KubeObject | null> {
   const volume = await volumeNamed(context, claim.spec.volumeName);
   return areBound(claim, volume) ? volume : null;
 }
 
-/** Why a volume of the set is no longer its own, or null. */
+/** Why a volume no longer belongs to the volume set, or null if it still does. */
 export async function whyLost(context: Context, { namespace, id }: VolumeSet, { claim, volume }: Binding) {
   if (volume === undefined) return null;
   const live = await volumeNamed(context, volume.name);
@@ -52,7 +52,10 @@ export async function retain(context: Context, bindings: readonly Binding[]): Pr
   }
 }
 
-/** Undoes `retain`, for volumes whose claims will hold them. */
+/**
+ * Undoes `retain` by restoring the original reclaim policies. A volume is skipped if it is not bound to its claim, or
+ * if that claim is being deleted.
+ */
 export async function restorePolicies(
   context: Context,
   namespace: string,
@@ -104,7 +107,7 @@ async function bind(context: Context, namespace: string, { claim, volume }: Bind
     ));
   if (volume === undefined) return true;
   const live = await client.get<KubeObject>(PERSISTENT_VOLUMES, volume.name);
-  // The volume may have been bound again to the obsolete claim of the same name.
+  // Clear a stale claim UID. The volume may have been bound again to the deleted claim that had the same name.
   if (![undefined, holder.metadata.uid].includes(live.spec.claimRef?.uid))
     await client.patch(PERSISTENT_VOLUMES, volume.name, 'merge', { spec: { claimRef: { uid: null } } });
   return areBound(holder, live) && [holder, live].every(({ status }) => status?.phase === 'Bound');

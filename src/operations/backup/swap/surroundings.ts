@@ -1,4 +1,4 @@
-// Reads what a helper pod has to know about the workload that it runs beside.
+// Reads the facts about a running workload that are needed to start a helper pod beside it.
 import { matchesNodeTerms, type NodeTerm } from '../../../api/shared/node-selector.ts';
 import { NODES, SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -16,7 +16,7 @@ import { classOf } from './preflight.ts';
 import { claimsIn, volumeOf } from './rebind.ts';
 import { claimsOfWorkload } from './stop.ts';
 
-/** `nodes`: null if they may not be listed. */
+/** `nodes` is null if the user has no permission to list nodes. */
 async function siteOf(
   context: Context,
   claims: readonly KubeObject[],
@@ -59,7 +59,7 @@ async function hostnamesOf(context: Context, running: StatefulSet): Promise<read
   return names.flatMap((name) => [name, ...['', '.svc', ...domains].map((suffix) => `${name}.${namespace}${suffix}`)]);
 }
 
-/** `set`: the workload that will use the new volumes. `replaced`: the claims that get them. */
+/** `set`: the workload that will use the new volumes. `replaced`: the claims that get new volumes. */
 export async function surroundingsOf(
   context: Context,
   set: StatefulSet,

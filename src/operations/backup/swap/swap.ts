@@ -41,7 +41,10 @@ async function displacedBy(context: Context, incoming: VolumeSet): Promise<reado
   return Promise.all(claims.map(async (each) => bindingOf(successorOf(each), await volumeOf(context, each))));
 }
 
-/** Records what is in service as the set that `incoming` replaces. `objects`: those that will be overwritten. */
+/**
+ * Records the volumes now in service as the volume set that `incoming` replaces. `objects` are the objects that the
+ * swap will overwrite.
+ */
 export async function recordOutgoing(
   context: Context,
   incoming: VolumeSet,
@@ -78,7 +81,10 @@ export async function checkWhole(context: Context, set: VolumeSet): Promise<void
   }
 }
 
-/** The outgoing set as it is now. A volume that it has lost must not block the swap to the other set. */
+/**
+ * Brings the outgoing volume set up to date. If one of its volumes is gone, that must not block the swap to the
+ * incoming set.
+ */
 async function refreshed(context: Context, { outgoing, incoming }: Swap): Promise<VolumeSet> {
   const remaining: Binding[] = [];
   for (const each of outgoing.bindings)
@@ -87,13 +93,17 @@ async function refreshed(context: Context, { outgoing, incoming }: Swap): Promis
   return { ...outgoing, bindings: withNewcomers(swap, await displacedBy(context, incoming)) };
 }
 
-/** Stops and deletes the workload, and swaps its volumes. The caller starts it again, and forgets the incoming set. */
+/**
+ * Stops and deletes the workload, and swaps its volumes. The caller must start the workload again, and delete the
+ * record of the incoming set.
+ */
 export async function swapVolumes(context: Context, swap: Swap): Promise<VolumeSet> {
   const { incoming } = swap;
   const { namespace, workload } = incoming;
   await checkWhole(context, incoming);
   let outgoing = await refreshed(context, swap);
-  // A claim that is being deleted would take its volume with it as soon as its pod stops.
+  // Retain the volumes before stopping the workload. Otherwise the volume of a terminating claim would be deleted as
+  // soon as its pod stops.
   await retain(context, [...outgoing.bindings, ...inheritingRetain(incoming.bindings, outgoing.bindings)]);
   const current = await liveVersionOf(context, namespace, workload);
   if (current !== null) await stopWorkload(context, namespace, current);
@@ -111,7 +121,8 @@ export async function swapVolumes(context: Context, swap: Swap): Promise<VolumeS
   if (records.length > 0 && current !== null && current.metadata.uid === outgoing.workloadUid)
     outgoing = { ...outgoing, leaderRecords: records.map(({ object }) => detached(object)) };
   if (!deepEqual(outgoing, swap.outgoing)) await updateSet(context, outgoing);
-  // With a new UID, the workload never adds to the archived log of other data.
+  // Delete the workload so that it is recreated with a new UID. It then never appends to the archived log of the
+  // previous data.
   if (current !== null) await deleteWorkload(context, namespace, current);
   for (const { target, object } of records) await context.client.delete(target, nameOf(object)).catch(nullIfMissing);
   const keepStopped = async (): Promise<void> => {
@@ -121,12 +132,12 @@ export async function swapVolumes(context: Context, swap: Swap): Promise<VolumeS
     await deleteWorkload(context, namespace, recreated);
   };
   await rebind(context, namespace, bindings, keepStopped);
-  // What is left of the incoming set are the claims that never got a volume.
+  // Delete the incoming set's remaining claims, which never got a volume.
   await deleteClaims(context, incoming);
   return outgoing;
 }
 
-/** Deletes the claims that a set has out of service, and returns their names. */
+/** Deletes the out-of-service claims of a volume set, and returns their names. */
 async function deleteClaims(context: Context, { namespace, id }: VolumeSet): Promise<readonly string[]> {
   const claims = { ...PERSISTENT_VOLUME_CLAIMS, namespace };
   const { items } = await context.client.list<KubeObject>(claims, { labelSelector: `${VOLUME_SET_LABEL}=${id}` });
@@ -136,7 +147,7 @@ async function deleteClaims(context: Context, { namespace, id }: VolumeSet): Pro
   return items.map(nameOf);
 }
 
-/** Deletes a set that is not in service, and returns the names of its claims. */
+/** Deletes a volume set that is not in service, and returns the names of its claims. */
 export async function releaseSet(context: Context, set: VolumeSet): Promise<readonly string[]> {
   await restorePolicies(context, set.namespace, parkedBindings(set));
   const claims = await deleteClaims(context, set);
@@ -147,7 +158,7 @@ export async function releaseSet(context: Context, set: VolumeSet): Promise<read
   return claims;
 }
 
-/** Whether this set is still in service, meaning that a swap has done no more than scale its workload down. */
+/** Whether this volume set is still in service, meaning that a swap has done no more than scale its workload down. */
 async function isInPlace(
   context: Context,
   { namespace, workload, workloadUid, bindings }: VolumeSet,
@@ -161,7 +172,7 @@ async function isInPlace(
 async function scaleBack(context: Context, { outgoing, incoming }: Swap): Promise<void> {
   const { namespace, workload } = incoming;
   const { persistentVolumeClaimRetentionPolicy } = workload.spec;
-  // A user may have scaled it up since.
+  // A user may have scaled the workload up in the meantime.
   const replicas = (await liveVersionOf(context, namespace, workload))?.spec.replicas || workload.spec.replicas;
   await context.client.patch(addressOf(workload, namespace), nameOf(workload), 'merge', {
     spec: { replicas, persistentVolumeClaimRetentionPolicy },
@@ -171,8 +182,8 @@ async function scaleBack(context: Context, { outgoing, incoming }: Swap): Promis
 }
 
 /**
- * Puts a set into service, with the workload and configuration that it ran with, and returns the set that is kept in
- * its place. `reason` is recorded with the kept set. The caller holds the workload's lock.
+ * Puts a volume set into service, with the workload and configuration that it ran with, and returns the set that is
+ * kept in its place. `reason` is recorded with the kept set. The caller holds the workload's lock.
  */
 export async function useSet(context: Context, incoming: VolumeSet, reason: string): Promise<VolumeSet | undefined> {
   const { namespace, workload } = incoming;
@@ -186,7 +197,8 @@ export async function useSet(context: Context, incoming: VolumeSet, reason: stri
     others[0] ?? (await recordOutgoing(context, incoming, { reason, objects, id: newSetId(context, 'old') }));
   if (await isInPlace(context, incoming)) await scaleBack(context, { outgoing, incoming });
   else {
-    // Someone else has recreated the workload, which may have run on these volumes.
+    // If another client has recreated the workload, it may have run on these volumes, so they no longer count as
+    // unused.
     if (outgoing.isUnused && (await liveVersionOf(context, namespace, workload)) !== null)
       outgoing = await updateSet(context, { ...outgoing, isUnused: false });
     outgoing = await swapVolumes(context, { outgoing, incoming });

@@ -1,4 +1,5 @@
-// A volume set is one version of a workload's data that is not in service: its claims under other names, and a record of how it ran.
+// A volume set is one version of a workload's data that is not in service. It consists of the claims, under other
+// names, and a record of the workload and configuration that used them.
 import { parsedObject } from '../../../base/json.ts';
 import { CONFIG_MAPS, SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -12,11 +13,11 @@ const FORMAT = 1;
 
 export interface Binding {
   readonly claim: KubeObject;
-  /** Absent: the claim starts empty. */
+  /** If absent, the claim starts empty. */
   readonly volume?: { readonly name: string; readonly reclaimPolicy: string } | undefined;
 }
 
-/** Stored in users' clusters: later releases have to read it. */
+/** This record is stored in users' clusters, so later releases must be able to read it. */
 export interface VolumeSet {
   readonly namespace: string;
   /** Such as `x7k2m-old`. It ends in a letter, so that no StatefulSet takes a claim with this suffix for its own. */
@@ -26,27 +27,30 @@ export interface VolumeSet {
   readonly workload: KubeObject;
   /** Set if the volumes belong to this one member. The other members kept running. */
   readonly member?: string;
-  /** That member got empty volumes instead. */
+  /** True if `member` got empty volumes in place of these volumes. */
   readonly isRebuilt?: boolean;
   /** These volumes may hold data that the running database lacks. */
   readonly mayHaveMore?: boolean | undefined;
-  /** That member has since been healthy on other volumes. */
+  /** True if `member` has since been healthy on other volumes. */
   readonly isOutdated?: boolean;
   /** The UID of the workload that ran on these volumes. Absent if none existed. */
   readonly workloadUid?: string | undefined;
-  /** No workload has run on it, so it holds nothing of the user's. */
+  /** No workload has run on these volumes, so they hold no writes from the user. */
   readonly isUnused?: boolean;
   /** The claims here have the names that they use when in service. */
   readonly bindings: readonly Binding[];
-  /** The volumeClaimTemplates that hold a replicated database. No member may keep such a claim from another set. */
+  /**
+   * The volumeClaimTemplates that hold a replicated database. When this volume set enters service, no member may keep a
+   * claim of these templates from another volume set.
+   */
   readonly templates: readonly string[];
-  /** The ConfigMaps, Secrets and Services that its replacement overwrites. */
+  /** The ConfigMaps, Secrets and Services that are overwritten when this volume set is replaced. */
   readonly objects: readonly KubeObject[];
-  /** Where its members had recorded their leader when they stopped. */
+  /** The objects in which the members had recorded their leader when they stopped. */
   readonly leaderRecords?: readonly KubeObject[];
   /** The address of a backup with data that the volumes may lack. */
   readonly memoryCopy?: string | undefined;
-  /** The `id` of the set that replaces it. While both records exist, the swap is unfinished. */
+  /** The `id` of the volume set that replaces this set. While both records exist, the swap is unfinished. */
   readonly replacedBy?: string;
 }
 
@@ -63,7 +67,10 @@ export const commandFor = (verb: 'use' | 'release', set: VolumeSet): string =>
 
 const isSecret = ({ kind }: KubeObject): boolean => kind === 'Secret';
 
-/** The record names Secrets; their content is in a Secret with the record's name. */
+/**
+ * Builds the record of a volume set. The record holds only the names of Secrets. Their content is stored in a separate
+ * Secret that has the record's name.
+ */
 export function recordOf(set: VolumeSet): KubeObject {
   const objects = set.objects.map((each) =>
     isSecret(each) ? { apiVersion: 'v1', kind: 'Secret', metadata: { name: nameOf(each) } } : each,
@@ -99,7 +106,7 @@ export async function forgetSet({ client }: Context, set: VolumeSet): Promise<vo
     await client.delete({ ...resource, namespace: set.namespace }, recordName(set)).catch(nullIfMissing);
 }
 
-/** Its `objects`, with the content of Secrets. */
+/** The volume set's `objects`, with the content of Secrets. */
 export async function objectsOf({ client }: Context, set: VolumeSet): Promise<readonly KubeObject[]> {
   if (!set.objects.some(isSecret)) return set.objects;
   const { data } = await client.get<KubeObject>({ ...SECRETS, namespace: set.namespace }, recordName(set));

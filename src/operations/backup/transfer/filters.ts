@@ -1,11 +1,11 @@
-// Compression in the container: the API server is the slowest part of a transfer.
+// Compresses data inside the container, because the API server is the slowest part of a transfer.
 import type { Compression } from '../format.ts';
 import type { Member } from './member.ts';
 import { CommandFailed } from './transfer.ts';
 
 /**
- * One thread takes 4 MiB of the database's memory limit, and two take 21. gzip is not used for this,
- * because on data that it cannot shrink it is slower than the connection.
+ * zstd runs on one thread, which takes 4 MiB of the database's memory limit, whereas two threads take 21 MiB. gzip is
+ * not used in the container, because it is slower than the connection on incompressible data.
  */
 export const ZSTD = 'zstd -1 -qc --single-thread';
 

@@ -11,8 +11,8 @@ elif command -v sha256sum >/dev/null; then checksum() { sha256sum; }
 else report lacks sha256sum; exit 0; fi
 for perdure_program in cat tee wc; do command -v $perdure_program >/dev/null || { report lacks $perdure_program; exit 0; }; done
 
-# Copies stdin to stdout, and reports under the prefix $1.
-# tee writes to this shell's own pipes: the container's user may be unable to open the runtime's.
+# Copies stdin to stdout, and reports under the prefix $1. tee writes to this shell's own pipes, because the container's
+# user may be unable to open the pipes of the container runtime.
 measure() {
   {
     { { tee /proc/self/fd/4 /proc/self/fd/5 >&3 && report "$1copied"; } 4>&1 | report "$1sha256" "$(checksum)"; } 5>&1 | report "$1size" "$(wc -lc)"
@@ -31,7 +31,8 @@ if [ "$perdure_direction" = in ]; then
 fi
 [ "$perdure_direction" = out ] || exec >/dev/null
 { "$@" </dev/null; report exit $?; } | relay | cat &
-# A runtime may drop output that is unread when the process exits (kubernetes#124571), so this waits for the client's receipt.
+# A runtime may drop output that is unread when the process exits (kubernetes#124571), so wait until the client confirms
+# that it has all the output.
 if ! read -r _; then
   # The client is gone. containerd then keeps stdout open without reading it, so the command would block for ever.
   # The last `cat` may have exited, or not have been executed yet. So its PID is checked by its parent, not by its name.

@@ -6,18 +6,18 @@ import { commandIn, containerFor, credentialsIn, type DataProfile } from '../../
 import { Dialog } from './dialog.ts';
 import { type Secrets, type Streams, type Transferred, transfer } from './transfer.ts';
 
-/** For arguments such as `{from}`. */
+/** The values that replace placeholder arguments such as `{from}`. */
 export type Values = Readonly<Record<string, string | number>>;
 
 /** Runs commands in one container. */
 export interface Member {
   readonly name: string;
   run(command: readonly string[], values?: Values, streams?: Streams): Promise<Transferred>;
-  /** What a command prints. */
+  /** Runs a command, and returns its output. */
   text(command: readonly string[], values?: Values): Promise<string>;
   /** The JSON object that a command prints. */
   json(command: readonly string[], values?: Values): Promise<Record<string, unknown>>;
-  /** Starts a command that stays until its dialog is closed. */
+  /** Starts a command that keeps running until its dialog is closed. */
   open(command: readonly string[]): Promise<Dialog>;
 }
 

@@ -13,7 +13,7 @@ export interface Receipt {
   readonly sha256?: string;
   /** A program that the image lacks. */
   readonly lacks?: string;
-  /** How the filter exited, and what a compressor printed. */
+  /** The filter command's exit status and, for a compressor, the length and checksum of its output. */
   readonly wire?: Receipt;
 }
 

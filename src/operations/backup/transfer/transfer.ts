@@ -14,18 +14,18 @@ export interface Streams {
   readonly input?: AsyncIterable<Buffer> | undefined;
   /** Receives the command's output. The transfer does not end this stream. */
   readonly output?: Writable | undefined;
-  /** A command in the container that compresses the output, or decompresses the input. The latter needs `source`. */
+  /** A command in the container that compresses the output, or decompresses the input. Decompression needs `source`. */
   readonly filter?: string | undefined;
-  /** What the command must receive as its input. */
+  /** The length and checksum that the command's input must have. */
   readonly source?: Measured | undefined;
   /** Gets the end of the stderr of a command that has succeeded. */
   readonly onMessages?: ((text: string) => void) | undefined;
 }
 
-/** What the command itself printed or received. */
+/** The length and checksum of the uncompressed data that the command printed or received. */
 export interface Transferred extends Measured {
   readonly lines: number;
-  /** The output after its filter. */
+  /** The length and checksum of the output after the filter has compressed it. */
   readonly wire?: Measured;
 }
 
@@ -38,7 +38,7 @@ const BUFFER_BYTES = 1024 * 1024;
 /** How long to wait for the remaining output after the command has exited. */
 const TAIL_MS = 120_000;
 
-/** Splits stderr into the receipt and what the command wrote. */
+/** Splits stderr into the report of measure.sh and the command's own messages. */
 class Stderr extends Writable {
   receipt: Receipt = {};
   text = '';

@@ -1,4 +1,4 @@
-// What a mover does with one volume.
+// The commands that a mover pod runs on one volume.
 import { parsedObject } from '../../../base/json.ts';
 import { compact } from '../../databases/shell/script.ts';
 import type { ResticSnapshot } from '../format.ts';
@@ -63,7 +63,7 @@ interface SnapshotOrder {
   /** restic skips the files that have not changed since the last snapshot with this host and these paths. */
   readonly host: string;
   readonly tags: readonly string[];
-  /** Each starts with the name of a volume. */
+  /** Each path starts with the name of a volume. */
   readonly paths: readonly string[];
   readonly excludedPaths: readonly string[];
   /** Patterns for a name at any depth. */

@@ -17,7 +17,10 @@ interface FileLayout {
   readonly excludedPaths: readonly string[];
 }
 
-/** Null unless a mover can see all of the database's files, exactly as the database does. */
+/**
+ * Maps the database's files to paths in a mover pod. Returns null unless a mover can see all of the database's files,
+ * exactly as the database does.
+ */
 export function layoutOf(
   files: FileBackup,
   { data, mounts: seen }: Pick<Survey, 'data' | 'mounts'>,
@@ -78,7 +81,7 @@ export async function saveDatabaseFiles(
     const state = await backupMode.expect('stopped');
     onFixed();
     const both = [write('data', { member, command: files.rest, values: { state } }), readSnapshotsBack(mover)] as const;
-    // Both have to end before the backup is discarded.
+    // The write and the read-back must both end before the backup is discarded.
     await Promise.allSettled(both);
     const [data] = await Promise.all(both);
     return { data, databaseFiles: { ...snapshot, volumes: mounts.map(({ volume }) => volume) } };

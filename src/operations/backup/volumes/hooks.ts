@@ -19,7 +19,7 @@ const ANNOTATION_TIMEOUT = '30s';
 const DEFAULT_TIMEOUT_MS = 10 * 60_000;
 const DOMAINS = ['perdure.dev', 'velero.io'];
 
-/** A JSON array, or one word. */
+/** Parses a hook's command, which is a JSON array or a single word. */
 function commandOf(text: string, where: string): readonly string[] {
   if (!text.trimStart().startsWith('[')) return [text];
   try {
@@ -48,7 +48,10 @@ export function annotatedHook({ metadata, spec }: Pod, prefix: string): Hook | u
   };
 }
 
-/** Both hooks come from the first source that has either: the caller, Perdure's annotations, Velero's, the profile. */
+/**
+ * The pre and post hooks both come from the first source that defines either hook. The order is: the caller, Perdure's
+ * annotations, Velero's annotations, the profile.
+ */
 export function hooksFor(pod: Pod, container: string, given: HookCommands, ofProfile: HookCommands = {}): Hooks {
   const from = (commands: HookCommands) => (stage: Stage) => {
     const command = commands[stage];
@@ -62,7 +65,7 @@ export function hooksFor(pod: Pod, container: string, given: HookCommands, ofPro
   return {};
 }
 
-/** @throws Error with the end of its stderr */
+/** @throws Error with the end of the hook's stderr */
 export async function runHook(
   { client, clock, signal }: Pick<Context, 'client' | 'clock' | 'signal'>,
   namespace: string,

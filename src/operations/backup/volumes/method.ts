@@ -8,7 +8,7 @@ export interface ClaimState {
   readonly name: string;
   readonly users: readonly Pod[];
   readonly accessModes: readonly string[];
-  /** The VolumeSnapshotClass that can copy it. */
+  /** The VolumeSnapshotClass that can snapshot the claim. */
   readonly snapshotClass: string | undefined;
 }
 

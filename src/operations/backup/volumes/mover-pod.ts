@@ -24,11 +24,13 @@ export interface MoverSpec {
   readonly image: string;
   readonly mounts: readonly { readonly volume: string; readonly claim: string; readonly readOnly?: boolean }[];
   readonly readOnly: boolean;
-  /** False where only the `restricted` Pod Security level is admitted: it then runs as the workload's user. */
+  /**
+   * False if the namespace admits only the `restricted` Pod Security level. The mover then runs as the workload's user.
+   */
   readonly asRoot: boolean;
-  /** Where the volumes are attached. Without it, the scheduler chooses. */
+  /** The node to which the volumes are attached. If absent, the scheduler chooses a node. */
   readonly node?: string | undefined;
-  /** Where its volumes can be provisioned. The scheduler chooses a node that matches all of these. */
+  /** Where the mover's volumes can be provisioned. The scheduler chooses a node that matches all of these selectors. */
   readonly within?: readonly NodeSelector[] | undefined;
   /** Schedules the mover like a member, because its new volumes will stay on the node where it runs. */
   readonly placesMember?: boolean | undefined;
@@ -36,7 +38,7 @@ export interface MoverSpec {
 
 type PodRules = NonNullable<Pod['spec']['affinity']>['podAffinity'];
 
-/** Applies the rules that keep members apart to the movers of one operation. */
+/** Spreads the mover pods of one operation by the same rules that keep the members apart. */
 function spreadLike({ spec: { template } }: StatefulSet, token: string): object {
   const { affinity = {}, topologySpreadConstraints = [] } = template.spec;
   const labelSelector = { matchLabels: { [MOVER_LABEL]: token } };
@@ -82,7 +84,7 @@ function securityOf({ set, asRoot, readOnly }: MoverSpec) {
     containers.find(({ securityContext }) => securityContext?.runAsUser !== undefined) ?? containers[0]!;
   const { seLinuxOptions, seccompProfile, appArmorProfile } = { ...pod, ...own };
   const common = { seccompProfile: RESTRICTED.pod.seccompProfile, seLinuxOptions };
-  // Without fsGroup, so that the kubelet changes no owner or mode.
+  // Omit fsGroup, so that the kubelet does not change the owner or mode of any file.
   if (asRoot)
     return {
       pod: { ...common, runAsUser: 0, runAsGroup: 0 },
@@ -112,7 +114,7 @@ const intersection = (a: NodeSelector, b: NodeSelector): NodeSelector => ({
 });
 
 function placementOf({ set, token, node, within = [], placesMember }: MoverSpec): object {
-  // The node's labels may have changed since the member was scheduled.
+  // Drop the member's node constraints. The node's labels may have changed since the member was scheduled.
   if (node !== undefined) return { nodeName: node, nodeSelector: undefined, affinity: undefined };
   if (placesMember) return spreadLike(set, token);
   if (within.length === 0) return {};
@@ -128,7 +130,10 @@ function placementOf({ set, token, node, within = [], placesMember }: MoverSpec)
   };
 }
 
-/** Variants of an idle pod that mounts claims, the best first. Limits slow a copy down, so the first has none. */
+/**
+ * Variants of an idle pod that mounts claims, the best first. Limits slow a copy down, so the first variant has no
+ * limits.
+ */
 export function moverPods(mover: MoverSpec): readonly KubeObject[] {
   const member = memberResources(mover.set);
   const requests = mover.placesMember ? requestsOf(mover.set) : REQUESTS;

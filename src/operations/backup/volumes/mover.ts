@@ -20,7 +20,10 @@ const QUOTA_POLL_MS = 2000;
 export const PENDING_MS = 40_000;
 
 export interface MoverOptions {
-  /** Needs `sh`, and GNU tar or restic. Default: `debian:12-slim`, or `restic/restic` for a repository that pods reach. */
+  /**
+   * The image of the mover pods. It needs `sh`, and GNU tar or restic. Default: `debian:12-slim`, or `restic/restic`
+   * for a repository that pods reach.
+   */
   readonly moverImage?: string | undefined;
   /** How long a pod may be unschedulable, or lack its image or volume. Default: 40 s. */
   readonly pendingTimeoutMs?: number | undefined;
@@ -31,9 +34,9 @@ export class MoverUnavailable extends OperationError {}
 
 /** A running mover pod. */
 export interface Mover extends Member {
-  /** Waits for its IP address. */
+  /** Waits for the pod's IP address. */
   address(): Promise<string>;
-  /** `wait`: until it has released its volumes. */
+  /** With `wait`, resolves only when the pod has released its volumes. */
   stop(wait?: boolean): Promise<void>;
 }
 
@@ -51,7 +54,7 @@ export class Movers {
   readonly #options: MoverOptions;
   readonly #running = new Set<Mover>();
   #asRoot: boolean | undefined;
-  /** Null: the movers run tar. */
+  /** The settings with which the movers reach a restic repository. If null, the movers run tar. */
   readonly access: MoverAccess | null;
 
   constructor(run: Recorded, set: StatefulSet, options: MoverOptions, access: MoverAccess | null) {
@@ -61,7 +64,10 @@ export class Movers {
     this.access = access;
   }
 
-  /** The workload, without a ServiceAccount that a restore has yet to create. */
+  /**
+   * The workload that the movers are modelled on. Its ServiceAccount is left out if a restore has not created that
+   * account yet.
+   */
   async #workload(): Promise<StatefulSet> {
     const { metadata, spec } = this.#set;
     const { serviceAccountName: account, ...pod } = spec.template.spec;
@@ -97,7 +103,8 @@ export class Movers {
     const tryAs = (asRoot: boolean): Promise<boolean> =>
       this.#pod({ asRoot, mounts: [], readOnly: true }).then(() => asRoot);
     this.#asRoot ??= await tryAs(true).catch((error: Error) => {
-      // Quotas are checked last, so root itself was accepted.
+      // Admission checks quotas last, so a quota error means that running as root was accepted. Another user would not
+      // help.
       if (error.message.includes('exceeded quota')) throw error;
       return tryAs(false);
     });

@@ -16,7 +16,10 @@ import { type Group, type Selected, selectClaims, selectKeptClaims } from './sel
 import { snapshotClassFinder } from './snapshots.ts';
 
 export interface VolumeOptions extends MoverOptions {
-  /** Whether claims in use are copied from CSI snapshots. Default: `auto`, where their class has them. */
+  /**
+   * Whether claims in use are copied from CSI snapshots. Default: `auto`, which uses snapshots if the claim's
+   * StorageClass supports them.
+   */
   readonly snapshots?: 'auto' | 'require' | 'never' | undefined;
   /** Commands for each member, before and after its claims are copied. They replace those in annotations. */
   readonly preHook?: readonly string[] | undefined;
@@ -27,7 +30,10 @@ interface VolumeOrder {
   readonly set: StatefulSet;
   readonly profile: DataProfile | undefined;
   readonly options: VolumeOptions;
-  /** False if the database's own backup has its data, or the copy only preserves files that are about to be replaced. */
+  /**
+   * Whether this copy serves as the database's backup. False if a database-native backup has the data, or if the copy
+   * only preserves files that are about to be replaced.
+   */
   readonly isDatabaseBackup: boolean;
   /** If set, only these claims are copied. Maps their current names to the names that the workload used. */
   readonly keptClaims?: ReadonlyMap<string, string> | undefined;
@@ -45,7 +51,7 @@ export class CopyRefused extends OperationError {}
 
 export type Claim = Selected & ClaimState;
 
-/** The state of a group among these pods. @throws OperationError if it must not be copied */
+/** Finds the state of a group of claims, given these pods. @throws OperationError if the group must not be copied */
 export function inspect(plan: VolumePlan, group: Group, pods: readonly Pod[]) {
   const { set, profile, options, isDatabaseBackup, snapshotClasses } = plan;
   const claims = group.volumes.map((each): Claim => {

@@ -26,7 +26,7 @@ until_error() {
   done; } 3>&1
   [ -e /mover/saved ]
 }
-# The lock keeps a prune from moving the data. A repository that cannot be locked is read without one.
+# The lock keeps a prune from moving the data. A repository that cannot be locked is read without a lock.
 restore() {
   ! supports restore --retry-lock || set -- --retry-lock 10m "$@"
   until_error 'Save\(<lock/' restic restore --quiet "$@" 2>/mover/errors && return
@@ -49,10 +49,10 @@ case $action in
     ! supports backup --retry-lock || set -- --retry-lock 30m "$@"
     until_error "$full" restic backup --json --quiet "$@" ;;
   read-back)
-    # A pack is named after its SHA-256.
+    # Verify the new pack files. restic names each pack after its SHA-256.
     packs >/mover/packs-now
     comm -13 /mover/packs /mover/packs-now >/mover/packs-new
-    # Each run of restic first derives its key, so two run at once.
+    # Check two packs at a time, because each run of restic first spends time deriving its key.
     sed -n 'p;n' /mover/packs-new | check_packs &
     sed -n 'n;p' /mover/packs-new | check_packs
     wait $! ;;

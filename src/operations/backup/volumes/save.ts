@@ -49,7 +49,10 @@ async function copy({ context, movers }: Session, into: Into, mover: Mover, clai
 const restartsOf = ({ metadata, status }: Pod): string =>
   `${metadata.uid} ${(status.containerStatuses ?? []).map(({ restartCount }) => restartCount)}`;
 
-/** Checks that the pods did not change during the copy. Its consistency relies on their hooks, or on their absence. */
+/**
+ * Checks that the pods did not change during the copy. The copy is consistent only because hooks ran in those pods, or
+ * because no pod was using the claims.
+ */
 function checkUndisturbed(pods: readonly Pod[], claims: readonly Claim[], hooked: Pod | undefined): void {
   const started = claims.find((each) => each.users.length === 0 && usersOf(each.name, pods).length > 0);
   if (started !== undefined) throw new Error(`a pod started to use claim ${started.name} during its copy. Try again`);
@@ -107,7 +110,8 @@ async function saveGroup(
   if (clones.size > 0) {
     for (const [{ claim }, clone] of clones)
       await claimFromSnapshot(session, claim, clone).catch((error: unknown) => {
-        // Once some claims are written, the member cannot be copied again without snapshots.
+        // If some of the member's claims are already in the backup, fail: it is too late to start over without
+        // snapshots.
         if (direct.length > 0) failedTo(context, `the snapshot of claim ${claim.metadata.name} cannot be read`)(error);
         throw error;
       });

@@ -14,14 +14,14 @@ export interface Selected extends Pick<SavedVolume, 'volume' | 'ordinal' | 'moun
 
 /** Claims that are copied together, between the hooks of one pod. */
 export interface Group {
-  /** The member, or the workload for claims that no member is using. */
+  /** The member's name. For claims that no member is using, this is the workload's name. */
   readonly name: string;
   readonly volumes: readonly Selected[];
 }
 
 interface Selection {
   readonly groups: readonly Group[];
-  /** `name` is that of the volume. */
+  /** The volumes that are not copied. Each entry's `name` is a volume name. */
   readonly omitted: readonly Omission[];
 }
 

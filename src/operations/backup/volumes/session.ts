@@ -16,7 +16,7 @@ interface SessionState extends JournalState {
   readonly postHook?: { readonly pod: string; readonly uid: string; readonly hook: Hook } | undefined;
 }
 
-/** The pods, snapshots and hooks of one backup. A workload has one at a time. */
+/** The pods, snapshots and hooks of one backup. A workload has only one session at a time. */
 export interface Session extends Recorded {
   readonly journal: Journal<SessionState>;
   readonly movers: Movers;
@@ -48,7 +48,10 @@ async function finishAbandoned(context: Context, namespace: string, state: Sessi
   context.warn(`the backup of ${state.startedAt} ended before the post hook of ${pod} had succeeded; ${outcome}`);
 }
 
-/** Runs `work` under the workload's lock, and removes what it created, however it ends. @throws MoverUnavailable */
+/**
+ * Runs `work` under the workload's lock, and removes the temporary objects whether `work` succeeds or fails.
+ * @throws MoverUnavailable
+ */
 export async function inSession<T>(
   given: Context,
   set: StatefulSet,
@@ -81,7 +84,10 @@ export async function inSession<T>(
   }
 }
 
-/** Runs `work` between a pod's hooks, and returns whether they have quiesced it. The post hook runs whatever happens. */
+/**
+ * Runs `work` between a pod's hooks, and returns whether the hooks quiesced the pod. The post hook runs whatever
+ * happens.
+ */
 export async function betweenHooks(
   { context, journal }: Session,
   pod: { readonly namespace: string; readonly name: string; readonly uid: string },

@@ -14,9 +14,9 @@ const GROUP = 'snapshot.storage.k8s.io';
 const SNAPSHOTS: ResourceId = { group: GROUP, version: 'v1', resource: 'volumesnapshots' };
 const CLASSES: ResourceId = { ...SNAPSHOTS, resource: 'volumesnapshotclasses' };
 const IS_DEFAULT = 'snapshot.storage.kubernetes.io/is-default-class';
-/** The application may be frozen until the snapshot is cut. */
+/** The timeout for taking a snapshot. The application may be frozen until the snapshot is cut. */
 const CUT_MS = 10 * 60_000;
-/** Cloud providers upload a snapshot before it can be used. */
+/** The timeout for a snapshot to become ready. Cloud providers upload a snapshot before it can be used. */
 const READY_MS = 12 * 3_600_000;
 
 /** A quota or policy does not admit a snapshot or its temporary claim. */
@@ -39,10 +39,10 @@ export async function snapshotClassFinder({ client, warn }: Context) {
   const classes = (await client.list<KubeObject>(CLASSES).catch(unreadable))?.items ?? [];
   return async ({ spec: { storageClassName, volumeName } }: KubeObject): Promise<string | undefined> => {
     if (classes.length === 0 || !storageClassName) return undefined;
-    // A class may name its provisioner by an alias of the driver.
+    // Prefer the driver name in the volume, because a StorageClass may refer to the driver by an alias.
     const volume = await client.get<KubeObject>(PERSISTENT_VOLUMES, volumeName).catch(() => null);
     const storage = await client.get<KubeObject>(STORAGE_CLASSES, storageClassName).catch(unreadable);
-    // The node-local volumes of Perdure have no CSI source, and its driver still takes their snapshots.
+    // Perdure's node-local volumes have no CSI source, but Perdure's CSI driver can still snapshot them.
     const provisioner = storage?.provisioner === 'perdure.dev/local' ? DRIVER : storage?.provisioner;
     const own = classes.filter(({ driver }) => driver === (volume?.spec.csi?.driver ?? provisioner));
     const usable = own.filter(({ deletionPolicy }) => deletionPolicy === 'Delete');
@@ -66,7 +66,7 @@ async function untilSnapshot({ context }: Recorded, namespace: string, name: str
   return snapshot!;
 }
 
-/** Resolves once the snapshot's point in time has passed. */
+/** Creates a VolumeSnapshot, and resolves once the snapshot has been taken. It may not be ready to use yet. */
 export async function cutSnapshot(run: Recorded, { metadata }: KubeObject, className: string, name: string) {
   const { namespace = '' } = metadata;
   const spec = { volumeSnapshotClassName: className, source: { persistentVolumeClaimName: metadata.name } };
@@ -75,7 +75,7 @@ export async function cutSnapshot(run: Recorded, { metadata }: KubeObject, class
   await untilSnapshot(run, namespace, name, 'creationTime', CUT_MS);
 }
 
-/** Creates a claim with the name and the content of a snapshot of this claim. */
+/** Creates a temporary claim from a snapshot of this claim. The new claim is named after the snapshot. */
 export async function claimFromSnapshot(run: Recorded, { metadata, spec, status }: KubeObject, name: string) {
   const { namespace = '' } = metadata;
   const snapshot = await untilSnapshot(run, namespace, name, 'readyToUse', READY_MS);
@@ -90,8 +90,8 @@ export async function claimFromSnapshot(run: Recorded, { metadata, spec, status 
 }
 
 /**
- * Where a clone of this claim can be provisioned: drivers such as TopoLVM clone only beside the source. If its volume may not be read,
- * that is taken to be the `node` that uses it.
+ * Where a clone of this claim can be provisioned: drivers such as TopoLVM clone only beside the source. If the user may
+ * not read the PersistentVolume, the clone is placed on `node`, where the claim is in use.
  */
 export async function cloneTopology(
   { client }: Context,

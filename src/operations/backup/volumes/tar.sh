@@ -4,7 +4,8 @@ set -e
 tar --version 2>/dev/null | grep -q 'GNU tar' || { echo "the mover's image has no GNU tar" >&2; exit 1; }
 cd "/volumes/$2"
 export LC_ALL=C
-# The xattrs include ACLs and file capabilities. An SELinux label belongs to the pod that mounts the volume.
+# The xattrs include ACLs and file capabilities. SELinux labels are left out, because a label belongs to the pod that
+# mounts the volume.
 with_xattrs() { tar --numeric-owner --xattrs --xattrs-include='*' --xattrs-exclude=security.selinux "$@"; }
 fail_unless_empty() { [ -z "$1" ] || { printf '%s\n' "$1" | head -n 10 >&2; exit 1; }; }
 # Prints the number of entries in a long listing and, with awk, the size of its files.
