@@ -63,7 +63,7 @@ export interface TaskStatus {
   readonly active?: ActiveRun | undefined;
   readonly lastJob?: string;
   readonly lastSuccessTime?: string;
-  /** Set while its latest run has failed. */
+  /** Set while the task's latest run has failed. */
   readonly error?: string | undefined;
   readonly succeeded?: number;
   readonly failed?: number;

@@ -14,7 +14,7 @@ export interface Found {
   readonly override?: string;
   readonly rule?: Rule;
   readonly ways?: readonly Fix[];
-  /** These fixes replace those of deeper findings, except the read-only ones. */
+  /** These fixes replace those of deeper findings, except read-only fixes. */
   readonly instead?: boolean;
   /** The objects that explain this finding further. */
   readonly next?: readonly Subject[];

@@ -38,7 +38,7 @@ export interface ClusterFlags {
   readonly kubectl?: string;
   /** The options for `perdure up`, `down` and `image load`, with a leading space: ` --data-dir DIR`. */
   readonly dataDir?: string;
-  /** The options for the other perdure commands, likewise: ` --context prod`. */
+  /** The options for the other perdure commands, also with a leading space: ` --context prod`. */
   readonly reach?: string;
 }
 

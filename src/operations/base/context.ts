@@ -18,7 +18,7 @@ export interface OperationContext {
   readonly client: Client & PodExec & Partial<PodLogs>;
   /** Default: real time. */
   readonly clock?: Clock | undefined;
-  /** Default: the operating system's. */
+  /** Default: the operating system's random source. */
   readonly random?: Random | undefined;
   /** Cancels the operation: it cleans up, then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
@@ -34,7 +34,7 @@ export interface Context {
   readonly clock: Clock;
   readonly random: Random;
   readonly signal: AbortSignal;
-  /** All that `warn` was given. */
+  /** Every message that has been passed to `warn`. */
   readonly warnings: readonly string[];
   report(progress: Progress): void;
   warn(message: string): void;
@@ -85,7 +85,9 @@ export const failedTo =
     throw new OperationError(`${what}: ${(error as Error).message}`, { cause: error });
   };
 
-/** Rejects as soon as the operation is cancelled; the work itself changes nothing and is left to time out. */
+/**
+ * Rejects as soon as the operation is cancelled. `work` is left running until it times out, so it must be read-only.
+ */
 export function unlessCancelled<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const abort = (): void => reject(signal.reason);

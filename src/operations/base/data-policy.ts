@@ -11,7 +11,10 @@ export const DATA_POLICIES: ResourceId = { group: 'perdure.dev', version: 'v1alp
  */
 export const OVERRIDE_ANNOTATION = 'perdure.dev/let-go';
 
-/** The override that accepts the leader's present data in place of what the policy remembers. No object can have this name. */
+/**
+ * The override value that makes the policy accept the leader's current data in place of the recorded history. It is not
+ * a valid object name, so it cannot be confused with a pod or StatefulSet.
+ */
 export const ACCEPT_DATA = 'acceptData';
 
 /** The override that stops waiting for the member that holds the permit. */
@@ -53,7 +56,8 @@ export interface Connection {
  * - `beforeStop` prepares a running member for a restart, for example by moving its leadership.
  * - `afterStart` undoes that, once the member runs again or the restart was cancelled.
  * - `drain` moves the data off a member that is being scaled away, and takes it out of the membership.
- * - `cancelDrain` makes it a full member again, if the scale-down was taken back at any point before `afterLeave` was done.
+ * - `cancelDrain` makes the member a full member again, if the scale-down was taken back at any point before
+ * `afterLeave` was done.
  * - `afterLeave` cleans up once its pod is gone.
  * - `afterRollout` runs once all members are updated and healthy.
  */
@@ -62,7 +66,10 @@ export type ActionName = (typeof ACTION_NAMES)[number];
 
 export interface PolicySpec {
   readonly connection: Connection;
-  /** How often members are queried while nothing is to be done; 0: never. Undefined: as the profile says. */
+  /**
+   * How often members are queried while the policy is idle. 0 means never. If undefined, the profile's interval
+   * applies.
+   */
   readonly idleMs: number | undefined;
   readonly paused: boolean;
   /** Label pods with their role, for Services. */
@@ -102,7 +109,7 @@ export interface Permit {
 /** A long action. It is stored before its first step, and while it exists no other member is disrupted. */
 export interface ActionStatus {
   readonly name: ActionName;
-  /** The profile that runs it. */
+  /** The profile that runs the action. */
   readonly profile: string;
   /** Absent for `afterRollout`. */
   readonly member?: string;
@@ -111,7 +118,7 @@ export interface ActionStatus {
   /** The member's ID in the database. */
   readonly id?: string;
   readonly since: string;
-  /** For `beforeStop`: when a rollout, an eviction or a deletion last found the gates open. */
+  /** For `beforeStop`: when a rollout, an eviction or a deletion last passed the safety checks. */
   readonly wantedAt?: string;
   /** This field and those below hold the result of the last step. */
   readonly done?: boolean;
@@ -154,10 +161,13 @@ export interface KnownLeader {
   readonly shard?: string;
 }
 
-/** A message as data. All fields are absent if Perdure 0.1 wrote the status, or if the cluster still has the CRD of 0.1. */
+/**
+ * The structured form of a status message. All fields are absent if Perdure 0.1 wrote the status, or if the cluster
+ * still has the CRD of 0.1.
+ */
 export interface StoredReason {
   readonly reason?: string;
-  /** The name of the pod or StatefulSet that it is about. */
+  /** The name of the pod or StatefulSet that the message is about. */
   readonly subject?: string;
   readonly params?: Params;
   /** The command that overrides the hold once. */
@@ -183,7 +193,7 @@ export interface HealthStatus {
   readonly observedAt: string;
 }
 
-/** What the latest permit relied on. */
+/** The facts on which the latest permit was granted. */
 export interface Approval {
   readonly member: string;
   readonly reason: Permit['reason'];
@@ -204,7 +214,9 @@ export interface StatusCondition {
 }
 
 export interface PolicyStatus extends StoredReason {
-  /** Written only by the controller, never by the guard. -1 until it has seen the policy. */
+  /**
+   * Written only by the controller, never by the admission webhook. It is -1 until the controller has seen the policy.
+   */
   readonly observedGeneration?: number;
   readonly phase?: Phase;
   readonly message?: string;

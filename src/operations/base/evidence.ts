@@ -5,7 +5,7 @@ export type ContainerLog = {
   readonly namespace: string;
   readonly pod: string;
   readonly container: string;
-  /** The run before the last restart. */
+  /** True if the log is from the container's run before its last restart. */
   readonly previous: boolean;
 } & ({ readonly text: string } | { readonly error: string });
 

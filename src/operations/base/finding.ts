@@ -79,7 +79,7 @@ export interface Chain {
   readonly production?: { readonly worst: readonly Finding[]; readonly more: number };
   /** What the answer is based on. */
   readonly examined: readonly string[];
-  /** What no profile reports about the databases. */
+  /** The facts about the databases that were not checked, because their profiles do not report them. */
   readonly notChecked: readonly string[];
   /** What could not be read, and why. Causes that depend on it are not reported. */
   readonly unseen: readonly string[];

@@ -18,35 +18,39 @@ export const unless = (why: Reason | null | undefined): DatabaseVerdict => (why 
 export interface Identity {
   readonly id: string;
   /**
-   * What the ID names. `data`, the default: a data set, on all members and for life. `stream`: a replication stream, which the members
-   * share until their leader restarts (Redis). `server`: one member's data directory, so members differ (MySQL).
+   * What the ID names. `data`, the default: a data set, whose ID is the same on all members and never changes.
+   * `stream`: a replication stream, which the members share until their leader restarts (Redis). `server`: one member's
+   * data directory, so members differ (MySQL).
    */
   readonly of?: 'data' | 'stream' | 'server';
   /** A position that decreases only if writes are lost. */
   readonly position?: number;
-  /** The stream that this one continues, and the position at which it forked. */
+  /** The stream that this stream continues, and the position at which it forked. */
   readonly parent?: { readonly id: string; readonly until: number };
-  /** How many items without an expiry it holds. This shows a loss where the ID does not survive a restart. */
+  /**
+   * How many items without an expiry the member holds. This reveals data loss in databases where the ID does not
+   * survive a restart.
+   */
   readonly items?: number;
-  /** True only if it is known to hold no data at all. */
+  /** True only if the member is known to hold no data at all. */
   readonly empty?: boolean;
 }
 
 /** A follower's replication connection. */
 export interface Link {
-  /** The host that it replicates from, as the database names it. */
+  /** The host that the follower replicates from, as the database names it. */
   readonly source?: string;
-  /** The member that `source` refers to. Null if it is not a member; absent if the profile cannot tell. */
+  /** The member that `source` refers to. Null if the source is not a member; absent if the profile cannot tell. */
   readonly upstream?: string | null;
   readonly receiving: boolean;
   readonly applying: boolean;
-  /** It is configured to apply with a delay. */
+  /** The follower is configured to apply changes with a delay. */
   readonly delayed?: boolean;
-  /** The database's explanation, if it does not receive or apply. */
+  /** The database's explanation, if the follower is not receiving or applying changes. */
   readonly detail?: string;
 }
 
-/** Whether a member accepts writes now. It is read without writing. */
+/** Whether a member accepts writes now. This is determined without making a test write. */
 export interface Writes {
   /** Why the member refuses writes. Null if it accepts them. */
   readonly refusal: Reason | null;
@@ -59,19 +63,19 @@ export interface Commit {
   readonly needed: number;
   /** The replicas that can acknowledge a commit now: pod names, or free text for those outside the StatefulSets. */
   readonly by: readonly string[];
-  /** The setting that requires them. */
+  /** The database setting that makes commits wait for replicas. */
   readonly setting: string;
-  /** With too few, the leader soon continues asynchronously instead of blocking. */
+  /** With too few replicas, the leader soon continues asynchronously instead of blocking. */
   readonly fallsBack?: boolean;
 }
 
-/** What exists only on one member, such as queues or partitions. */
+/** Data that exists only on one member, such as queues or partitions. */
 export interface SoleCopies {
   readonly count: number;
   readonly examples: readonly string[];
   /** The data comes from writes that bypassed the leader, not from a deliberately unreplicated layout. */
   readonly errant?: boolean;
-  /** A restart discards them. */
+  /** A restart discards this data. */
   readonly volatile?: boolean;
 }
 
@@ -106,9 +110,15 @@ export interface KnownData {
   readonly position?: number;
   readonly items?: number;
   readonly observedAt: string;
-  /** Members from before a loss that was accepted. MariaDB reuses GTIDs, so they can replicate again and still have the lost data. */
+  /**
+   * Members that still have their data from before a loss that the user accepted. MariaDB reuses GTIDs, so these
+   * members can resume replication while still holding the lost data.
+   */
   readonly survivors?: readonly string[];
-  /** Set while the leader does not have this data. `leader` is its name, term and identity. `run` is dropped once it has written past the position. */
+  /**
+   * Set while the leader does not have this data. `leader` is the leader's name, term and identity. `run` is dropped
+   * once the leader has written past the recorded position.
+   */
   readonly lost?: Reason & { readonly leader: string; readonly run?: string };
 }
 
@@ -120,55 +130,70 @@ export interface MemberFacts extends SafetyFacts {
   readonly term: number | null;
   /** The end of the member's log. Anything that no other member has received would be lost with this member. */
   readonly received: number | null;
-  /** The position visible to queries. It must apply the rest before it can be promoted. */
+  /** The position visible to queries. The member must apply the rest of its log before it can be promoted. */
   readonly applied: number | null;
   readonly version: string | null;
   /** The on-disk format. */
   readonly format: string | null;
   readonly voters: number | null;
-  /** Its name inside the database, if that is not the pod's name. */
+  /** The member's name inside the database, if that is not the pod's name. */
   readonly id?: string | null;
-  /** True: it copies the log and has no vote. This and the next two are absent where the profile does not report them. */
+  /**
+   * True if the member copies the log and has no vote. This and the next two fields are absent where the profile does
+   * not report them.
+   */
   readonly learner?: boolean;
-  /** Whether it writes its data to disk. */
+  /** Whether the member writes its data to disk. */
   readonly persistent?: boolean | null;
-  /** For Redis: it keeps an append-only file. */
+  /** For Redis: whether the member keeps an append-only file. */
   readonly appends?: boolean;
   /** For Redis, in bytes. A limit of 0 means no limit. `configured` is the limit in its configuration file, as written there. */
   readonly memory?: { readonly used: number; readonly limit: number; readonly configured?: string };
-  /** Where it writes its data, as a path in its container. */
+  /** Where the member writes its data, as a path in its container. */
   readonly directory?: string;
-  /** How far it is behind its leader in the profile's unit, if positions cannot tell. */
+  /** How far the member is behind its leader in the profile's unit, if positions cannot tell. */
   readonly lag?: number;
   /** How far the member's log is ahead of its leader's, even though the leader was queried later. */
   readonly ahead?: number;
-  /** What the assessment should mention, although no gate depends on it. */
+  /** Problems that the health assessment should mention, although no gate depends on them. */
   readonly notices?: readonly { readonly severity: 'warning' | 'risk'; readonly why: Reason }[];
-  /** What makes it keep old log files: PostgreSQL's replication slots. */
+  /** The objects that make the member keep old log files, such as PostgreSQL's replication slots. */
   readonly retained?: readonly { readonly name: string; readonly bytes: number; readonly active: boolean }[];
-  /** The part of the data that it leads or follows, if the database has several leaders. */
+  /** The part of the data that the member leads or follows, if the database has several leaders. */
   readonly shard?: string;
-  /** It is part of the cluster, serves, and has caught up. It does not depend on the health of other members. */
+  /**
+   * The member is part of the cluster, serves, and has caught up. This verdict does not depend on the health of other
+   * members.
+   */
   readonly healthy?: DatabaseVerdict;
-  /** It is replaying its log or copying data, and a restart would make it start over. */
+  /** The member is replaying its log or copying data, and a restart would make it start over. */
   readonly recovering?: DatabaseVerdict;
-  /** The others would keep all data available and writable while it restarts, after the profile's `beforeStop`. */
+  /**
+   * The other members would keep all data available and writable while this member restarts, after the profile's
+   * `beforeStop`.
+   */
   readonly mayStop?: DatabaseVerdict;
-  /** Its pod can be deleted for good: it holds nothing that the others need. The profile's `drain` makes this true. */
+  /**
+   * The member's pod can be deleted for good, because the member holds nothing that the others need. The profile's
+   * `drain` makes this true.
+   */
   readonly mayLeave?: DatabaseVerdict;
-  /** The database would accept it as the candidate of a switchover. */
+  /** The database would accept the member as the candidate of a switchover. */
   readonly mayLead?: DatabaseVerdict;
-  /** A step of its drain was cut short. The next step only repairs that, and runs even while other members are unhealthy. */
+  /**
+   * A step of the member's drain was cut short. The next step only repairs the interrupted step, and runs even while
+   * other members are unhealthy.
+   */
   readonly interrupted?: boolean;
   /** The profile to use instead, for an image that runs in several modes. */
   readonly profile?: string;
-  /** Changes whenever its pod or one of its containers restarts. */
+  /** An ID that changes whenever the member's pod or one of its containers restarts. */
   readonly run?: string;
-  /** When it was queried, in milliseconds since the epoch. */
+  /** When the member was queried, in milliseconds since the epoch. */
   readonly at: number;
   /** Why the query failed. */
   readonly silent?: string;
-  /** Its own port or socket refused the connection, or its supervisor reports it stopped. */
+  /** The server's own port or socket refused the connection, or its supervisor reports the server as stopped. */
   readonly listening?: false;
 }
 
@@ -178,7 +203,10 @@ export interface SetDataFacts {
   readonly profile: string;
   readonly unit: string;
   readonly votes: boolean;
-  /** The members' own verdicts decide. Otherwise they are computed from roles and positions. */
+  /**
+   * If true, the database itself reports whether members are healthy and may stop. Otherwise Perdure computes that from
+   * roles and log positions.
+   */
   readonly verdicts?: boolean;
   /** The other StatefulSets of the same database, whose members are included. */
   readonly partners?: readonly string[];

@@ -135,7 +135,7 @@ export interface Referenced {
   readonly name: string;
   /** Null if the object does not exist. */
   readonly keys: readonly string[] | null;
-  /** When its data was last written, in milliseconds since the epoch. */
+  /** When the object's data was last written, in milliseconds since the epoch. */
   readonly writtenAt?: number | undefined;
 }
 

@@ -17,7 +17,7 @@ const VALUE = String.raw`(?:\\"[^"\n]*\\"|"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|[^\s"'][
 /** Words that follow `password:` or `token:` in an error message. */
 const PROSE = String.raw`(?!(?:no|not|yes|is|was|must|cannot|can't|could|unable|failed|error|invalid|missing|empty|expired|required|permission|open|read|secrets?)[\s):,]|(?:expired|required|missing|invalid|empty)$)`;
 
-/** In each, the first group is kept and the rest of the match is masked. */
+/** In each pattern, the first group is kept and the rest of the match is masked. */
 const PATTERNS: readonly RegExp[] = [
   /(-----BEGIN [A-Z ]{0,20}PRIVATE KEY-----)[\s\S]*?(?=-----END |$)/g,
   /(:\/\/[^\s:/@]{0,256}:)[^\s/]{1,512}(?=@)/g,
@@ -47,7 +47,7 @@ export function bounded(text: string, limit = MAX_QUOTE_LENGTH): string {
   return `${text.slice(0, half)}[… ${text.length - 2 * half} characters omitted …]${text.slice(-half)}`;
 }
 
-/** The values of Secrets, and of variables that are named like one, in the forms in which programs print them. */
+/** The values of Secrets, and of variables that are named like secrets, in the forms in which programs print them. */
 function secretsOf({ secretValues = [], pods }: Observed): readonly string[] {
   const containers = pods.flatMap(({ spec }) => [...(spec.initContainers ?? []), ...spec.containers]);
   const literals = containers.flatMap(({ env = [] }) =>
@@ -55,7 +55,8 @@ function secretsOf({ secretValues = [], pods }: Observed): readonly string[] {
       SECRET_VARIABLE.test(name) && !/^(true|false)$/.test(value ?? '') ? (value ?? []) : [],
     ),
   );
-  // A Secret often holds a user or database name such as "postgres", which the output shows anyway as an object's name.
+  // Do not mask values that are also object names. A Secret often holds a user or database name such as "postgres",
+  // which the output shows anyway as an object's name.
   const names = new Set(
     [
       ...pods.flatMap(({ metadata }) => [metadata.namespace, metadata.name, metadata.ownerReferences?.[0]?.name]),

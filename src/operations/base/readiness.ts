@@ -3,7 +3,10 @@ import { rfc3339 } from '../../base/time.ts';
 import type { StatusCondition } from './data-policy.ts';
 
 export interface Readiness {
-  /** `stalled` needs a person. `unknown` lacks the evidence for any other state. */
+  /**
+   * `stalled` means that a person must intervene. `unknown` means that there is too little evidence for any other
+   * state.
+   */
   readonly state: 'ready' | 'reconciling' | 'stalled' | 'suspended' | 'unknown';
   readonly reason: string;
   readonly message: string;

@@ -1,4 +1,4 @@
-// What operations record on the objects that they recreate.
+// The annotations and finalizers that operations put on the objects that they recreate.
 import type { KubeObject } from '../../schema/object.ts';
 
 /**

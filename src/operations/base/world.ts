@@ -67,7 +67,7 @@ export class World {
     return this.find({ kind, namespace, name }) as Kinds[K] | undefined;
   }
 
-  /** Text that Perdure did not write, made safe to print. Every such text in a finding goes through here. */
+  /** Makes text from outside Perdure safe to print. All such text in a finding must pass through this method. */
   quote(text: string): string {
     this.#quote ??= quoter(this.observed);
     return this.#quote(text);

@@ -33,7 +33,10 @@ export function autoscalerCaveat(
   return autoscaler && { kind: 'Autoscaler', name: `${autoscaler.kind} ${autoscaler.metadata.name}` };
 }
 
-/** The StatefulSet with `spec.replicas` within the bounds of its autoscaler. Charts omit the field when they have one. */
+/**
+ * The StatefulSet with `spec.replicas` within the bounds of its autoscaler. Charts omit the field when they include an
+ * autoscaler.
+ */
 export function autoscaled(set: StatefulSet, objects: readonly KubeObject[]): StatefulSet {
   const autoscaler = autoscalerOf(set, objects, HORIZONTAL);
   if (autoscaler === undefined) return set;

@@ -45,8 +45,9 @@ function removedAt({ set, namespace, name }: SetFacts, member: string, pod: Pod,
 }
 
 /**
- * When a scale-down removed the member, before its current pod was created; NaN if there is no record of one. A rollout also
- * deletes pods, but from the highest ordinal down: an older pod with a lower ordinal and the same revision rules it out.
+ * When a scale-down removed the member, before its current pod was created; NaN if there is no record of one. A rollout
+ * also deletes pods, but from the highest ordinal down. So a rollout is ruled out if an older pod with a lower ordinal
+ * has the same revision.
  */
 function scaledAwayAt(facts: SetFacts, { name, ordinal, pod }: Member, world: World): number {
   if (pod === null) return Number.NaN;
@@ -80,7 +81,10 @@ function rolledSince(facts: SetFacts, time: number, world: World): boolean {
   );
 }
 
-/** The members that the last change of `spec.replicas` added: the highest ordinals, the first of them created right away. */
+/**
+ * The members that the last change of `spec.replicas` added. They have the highest ordinals, and the first of their
+ * pods was created right after the change.
+ */
 function addedByScaleUp(facts: SetFacts, world: World): ReadonlySet<Member> {
   const scaledAt = replicasWrittenAt(facts.set);
   if (rolledSince(facts, scaledAt, world)) return new Set();
@@ -91,8 +95,9 @@ function addedByScaleUp(facts: SetFacts, world: World): ReadonlySet<Member> {
 }
 
 /**
- * Members that a scale-up restarted on an existing claim. A pod replaced by a rollout or an eviction also reuses its claim.
- * The StatefulSet's events tell the two apart; once they have expired, the time of the last change to `spec.replicas` does.
+ * Members that a scale-up restarted on an existing claim. A pod replaced by a rollout or an eviction also reuses its
+ * claim. The StatefulSet's events tell a scale-up from a replacement. Once the events have expired, the time of the
+ * last change to `spec.replicas` is used instead.
  */
 export function reusedClaims(facts: SetFacts, world: World): readonly ReusedClaim[] {
   const added = addedByScaleUp(facts, world);

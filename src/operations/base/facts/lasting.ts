@@ -22,7 +22,7 @@ export const isSamePath = (a: string, b: string): boolean => canonical(a) === ca
 
 export const overlaps = (a: string, b: string): boolean => isWithin(a, b) || isWithin(b, a);
 
-/** The mount that holds a path: the deepest one above it. */
+/** The mount that holds a path: the mount with the longest mount path that contains it. */
 export const mountHolding = (path: string, { volumeMounts = [] }: Container): Mount | undefined =>
   volumeMounts
     .filter(({ mountPath }) => isWithin(path, mountPath))
@@ -36,7 +36,10 @@ export const changesWithPod = ({ subPathExpr = '' }: Mount, { env = [] }: Contai
       /^(metadata\.uid|status\.podIPs?)$/.test(valueFrom?.fieldRef?.fieldPath ?? ''),
   );
 
-/** A StatefulSet whose template is one of its pods, which may be of an older revision or changed by admission. */
+/**
+ * A copy of the StatefulSet with this pod's spec as its template. The pod may differ from the real template, because it
+ * is at an older revision or admission changed it.
+ */
 export function withPodSpec(set: StatefulSet, { spec }: Pod): StatefulSet {
   const volumeClaimTemplates = (set.spec.volumeClaimTemplates ?? []).filter(({ metadata }) =>
     spec.volumes?.some(({ name, persistentVolumeClaim }) => name === metadata.name && persistentVolumeClaim),

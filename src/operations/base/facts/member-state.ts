@@ -1,14 +1,17 @@
 import { isFinished, isReady } from '../../../api/shared/pod-state.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 
-/** What a member of a StatefulSet is at one moment. `lost`: its node is unreachable, whatever the pod's status still says. */
+/**
+ * The state of a StatefulSet member at one moment. `lost`: its node is unreachable, whatever the pod's status still
+ * says.
+ */
 export type MemberState = 'absent' | 'pending' | 'starting' | 'not-ready' | 'crashing' | 'ready' | 'leaving' | 'lost';
 
 interface Status {
   readonly state?: { readonly waiting?: { readonly reason?: string }; readonly terminated?: object };
 }
 
-/** Whether a container of the pod waits to be restarted after a crash. A pod that has finished crashes no more. */
+/** Whether a container of the pod waits to be restarted after a crash. A pod that has finished does not count. */
 export function isCrashing(pod: KubeObject): boolean {
   if (isFinished(pod)) return false;
   const statuses: readonly Status[] = pod.status?.containerStatuses ?? [];

@@ -20,7 +20,7 @@ interface Port {
 
 type Direction = 'Ingress' | 'Egress';
 
-/** The policies that isolate one end of a connection. None of their rules allows it. */
+/** The policies that isolate one end of a connection. None of their rules allows the connection. */
 interface Denial {
   readonly direction: Direction;
   readonly policies: readonly string[];
@@ -141,8 +141,8 @@ export function deniedConnection(
 const DNS_PORTS: readonly number[] = [53, 5353];
 
 /**
- * The NetworkPolicies that keep a pod from cluster DNS. Clusters differ in where the resolver runs, so any rule that allows
- * a DNS port over UDP to something outside the pod's namespace counts as allowing it.
+ * The NetworkPolicies that keep a pod from cluster DNS. Clusters differ in where the resolver runs, so any rule that
+ * allows a DNS port over UDP to something outside the pod's namespace counts as allowing DNS.
  */
 export function deniedDns(policies: readonly KubeObject[], from: Endpoint): Denial | null {
   const isDnsPort = (each: PolicyPort): boolean =>

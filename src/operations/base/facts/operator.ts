@@ -5,7 +5,7 @@ import type { World } from '../world.ts';
 /** The name of the Lease that `perdure operator` holds, in whichever namespace it runs. */
 export const OPERATOR_LEASE = 'perdure-operator';
 
-/** Time for a standby replica to take over, and for clocks that differ. */
+/** The extra time allowed for a standby replica to take over the Lease, and for clock skew. */
 export const TAKEOVER_MS = 20_000;
 
 /** The expired Lease, and the time since it was last renewed. */
@@ -14,8 +14,8 @@ type StoppedOperator = { readonly namespace: string; readonly name: string; read
 const renewedAt = ({ spec }: Lease): number => parseTime(spec?.renewTime) || 0;
 
 /**
- * Set if the operator's Lease has expired. Without a Lease nothing is known: the user may not list Leases, or the cluster is
- * Perdure, whose built-in controller has none.
+ * Set if the operator's Lease has expired. Without a Lease nothing is known: the user may not list Leases, or the
+ * cluster is Perdure, whose built-in controller uses no Lease.
  */
 export function stoppedOperator({ observed, now }: World): StoppedOperator | undefined {
   const [lease] = (observed.operatorLeases ?? []).toSorted((a, b) => renewedAt(b) - renewedAt(a));

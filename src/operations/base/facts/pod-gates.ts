@@ -74,7 +74,7 @@ export function nodesText({ count, nodes }: Pick<Refused, 'count' | 'nodes'>): s
 /** The Job controller removes this finalizer by itself, as soon as it has counted the pod. */
 const JOB_TRACKING = 'batch.kubernetes.io/job-tracking';
 
-/** The pod was deleted, and finalizers rather than its node are what keeps it. */
+/** The pod was deleted, and is waiting for finalizers rather than for its node. */
 export function isHeldByFinalizers(pod: Pod, world: World): boolean {
   const finalizers = (pod.metadata.finalizers ?? []).filter((name) => name !== JOB_TRACKING || isDone(pod));
   return isTerminating(pod) && finalizers.length > 0 && (isDone(pod) || !nodeLost(pod, world));

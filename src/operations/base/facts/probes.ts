@@ -3,7 +3,7 @@ import type { Container, Pod, Probe } from '../observed.ts';
 import { bounded } from '../quote.ts';
 import type { World } from '../world.ts';
 
-/** Enough to recognise a probe's script. */
+/** Probe commands are shortened to this length, which is enough to recognise a script. */
 const MAX_COMMAND_LENGTH = 160;
 
 /** A probe's handler: `GET :8080/ready`, `tcp :5432`, `exec pg_isready`, `grpc :9090`. */

@@ -1,4 +1,4 @@
-/** What the kubelet, containerd, CRI-O and runc each put in front of an error while they pass it up. */
+/** The prefixes that the kubelet, containerd, CRI-O and runc each add to an error as they pass it up. */
 const WRAPPERS = new RegExp(
   `^(?:(?:${[
     'Error',

@@ -63,7 +63,7 @@ export function replicasFor(set: StatefulSet, ordinal: number): number | null {
   return index < 0 ? null : index + 1;
 }
 
-/** Cached per world. */
+/** Computes the facts about a StatefulSet. The result is cached for each `World`. */
 export function setFacts(set: StatefulSet, world: World): SetFacts {
   const ofWorld = known.get(world) ?? new Map<StatefulSet, SetFacts>();
   known.set(world, ofWorld);

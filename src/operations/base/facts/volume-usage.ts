@@ -71,7 +71,8 @@ export function shortageOf(claim: PersistentVolumeClaim, world: World): Shortage
   if (writers.length === 0) return null;
   const measured = usage === undefined ? null : measuredShortage(usage, claim);
   if (measured?.kind === 'full') return measured;
-  // A kubelet's figures can be a minute old, and a program may delete the file it failed to write, so the log still counts.
+  // A kubelet's figures can be a minute old, and a program may delete the file it failed to write, so also check the
+  // containers' logs.
   for (const { pod, view, mountPath } of writers) {
     if (view.status?.ready === true) continue;
     const line = lastOutput(pod, view, world).findLast((each) => NO_SPACE.test(each) && mayConcern(each, mountPath));

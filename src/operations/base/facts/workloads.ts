@@ -112,7 +112,7 @@ export function podsOfSubject(subject: Subject, world: World): readonly Pod[] {
   return isWorkload(subject) ? podsOfWorkload(subject, world) : [];
 }
 
-/** Whether a workload should have more pods than it has. A Job counts only if it has none. */
+/** Whether a workload should have more pods than it has. A Job counts only if it has no pods at all. */
 export function lacksPods(workload: Subject, world: World): boolean {
   const object = world.find(workload)!;
   if (!world.sees('pods') || workload.kind === 'CronJob' || object.metadata.deletionTimestamp !== undefined)
