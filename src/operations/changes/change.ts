@@ -21,9 +21,15 @@ export interface ChangeOptions {
   readonly timeoutMs?: number | undefined;
   /** Stops a member even if the database is unavailable without it. It never allows a loss of data. */
   readonly allowDowntime?: boolean | undefined;
-  /** Vouches that the members keep their roles across a restart, although the leader was chosen outside the set. */
+  /**
+   * The user confirms that the members keep their roles across a restart, although the leader was chosen outside the
+   * StatefulSet.
+   */
   readonly trustRoles?: boolean | undefined;
-  /** Restarts a member although it may not come back, or not with its present image, settings or paused data. */
+  /**
+   * Restarts a member even if it may fail to come back, may come back with another image or other settings, or may lose
+   * the state at which its replication was paused.
+   */
   readonly acceptRisks?: boolean | undefined;
 }
 
@@ -55,7 +61,7 @@ export interface ChangeResult extends ChangePlan {
   readonly warnings: readonly string[];
 }
 
-/** A member that may have been prepared, held or stopped. */
+/** A member that may have been prepared for a restart, held by a finalizer, or stopped. */
 export interface Disruption {
   readonly member: string;
   readonly uid: string;
@@ -66,10 +72,13 @@ export interface Disruption {
   readonly overrides?: string | undefined;
 }
 
-/** Stored in users' clusters: later releases have to read it. Each field is written before what it describes begins. */
+/**
+ * This state is stored in users' clusters, so later releases must be able to read it. Each field is written before the
+ * step that it describes begins.
+ */
 export interface ChangeState extends JournalState {
   readonly command: string;
-  /** What a DataPolicy would remember about the data. */
+  /** The facts about the data that a DataPolicy would keep in its status. */
   readonly memory?: Pick<PolicyStatus, 'history' | 'formats' | 'members'> | undefined;
   readonly disruption?: Disruption | undefined;
   /** The held member's volumes are being exchanged. */
@@ -77,9 +86,9 @@ export interface ChangeState extends JournalState {
   /** The leader that was asked to step down. */
   readonly formerLeader?: string;
   readonly keptVolumes?: readonly string[];
-  /** How the gate logs in while members have an outdated password in their environment. */
+  /** How the safety checks log in while members have an outdated password in their environment. */
   readonly login?: Pick<Connection, 'username' | 'secret'> | undefined;
-  /** The StatefulSet that the gate looks at, if the change reaches several of one database. */
+  /** The StatefulSet that the safety checks look at, if the change affects several StatefulSets of one database. */
   readonly focus?: string | undefined;
   /** The new password has been verified. */
   readonly isRotated?: boolean;
@@ -89,7 +98,10 @@ export interface ChangeState extends JournalState {
   readonly managedFields?: KubeObject['metadata']['managedFields'] | undefined;
   /** The address of the backup from before an upgrade. */
   readonly backup?: string | undefined;
-  /** All members are going to this volume set. Until that is committed, an interruption undoes it. */
+  /**
+   * All members are switching to this volume set. If the change is interrupted before the switch is committed, the
+   * switch is undone.
+   */
   readonly cutOver?: { readonly id: string; readonly isCommitted?: boolean } | undefined;
 }
 

@@ -32,7 +32,10 @@ export interface ListedVolume {
   readonly volume: string | null;
   readonly storageClass: string | null;
   readonly size: string;
-  /** `Orphaned`: its member is scaled away. `Kept`, `Filling`: by an operation. `Released`: its claim is gone. */
+  /**
+   * `Orphaned`: the claim's member was removed by a scale-down. `Kept`, `Filling`: an operation has kept the claim, or
+   * is filling it. `Released`: the volume's claim is gone.
+   */
   readonly state:
     | 'InUse'
     | 'Unused'
@@ -72,7 +75,10 @@ async function usageOf(
   return usage;
 }
 
-/** An average needs a claim that started empty, and has had a day to fill. */
+/**
+ * Estimates when a claim will be full. Its average growth is meaningful only if the claim started empty and is at least
+ * a day old.
+ */
 function daysUntilFull({ metadata, spec }: KubeObject, usage: ListedVolume['usage'], now: number): number | null {
   const days = (now - parseTime(metadata.creationTimestamp)) / DAY_MS;
   if (usage === null || usage.shared || days < 1 || spec.dataSource || metadata.annotations?.[FORMER_UIDS_ANNOTATION])
@@ -92,7 +98,7 @@ function stateOf(
   if (status?.phase !== 'Bound') return status?.phase ?? 'Pending';
   if (metadata.labels?.[VOLUME_SET_LABEL]) return keptAs === undefined ? 'Filling' : 'Kept';
   if (pod !== undefined) return 'InUse';
-  // A StatefulSet that is scaled to 0 is only stopped.
+  // A StatefulSet that is scaled to 0 is only stopped, so its claims are not orphaned.
   if (!set?.spec.replicas) return 'Unused';
   const needed = replicasFor(typed(set), Number(/\d+$/.exec(nameOf(claim))?.[0]));
   return needed !== null && needed <= set.spec.replicas ? 'Unused' : 'Orphaned';

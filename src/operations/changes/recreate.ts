@@ -31,9 +31,9 @@ import { planPods, restoreStrategy } from './set/update-pods.ts';
 import { capacityOf, planGrowth, requestOf } from './volumes/grow.ts';
 
 export interface RecreateOptions extends ChangeOptions {
-  /** The StatefulSet as it should be. Its name and replicas are ignored. */
+  /** The desired StatefulSet. Its name and replica count are ignored. */
   readonly manifest: KubeObject;
-  /** Accepts that the pods no longer mount some of their data where they did. The claims stay. */
+  /** Accepts that some data is no longer mounted at its current path. The claims are kept. */
   readonly allowUnmount?: boolean | undefined;
 }
 
@@ -87,7 +87,7 @@ async function serviceRisks(
   ];
 }
 
-/** Plans expanding claims to match a larger template. Any other change to a claim would require copying it. */
+/** Plans expanding claims to match a larger template. Any other change to a claim would require copying its data. */
 async function planClaims(run: Run, view: View, wanted: KubeObject): Promise<Work> {
   const all = (await claimsIn(run.context, run.options.namespace)).filter(({ status }) => status?.phase === 'Bound');
   const parts: Work[] = [];

@@ -76,7 +76,11 @@ async function plan(run: Run, view: View, options: ResizeOptions): Promise<Work>
   );
 }
 
-/** Gives every claim of a volumeClaimTemplate, and the template, a new size. It shrinks by moving. @throws OperationError */
+/**
+ * Gives every claim of a volumeClaimTemplate, and the template, a new size. To shrink a claim, the data is copied to a
+ * new volume.
+ * @throws OperationError
+ */
 export function resize(options: ResizeOptions, context: OperationContext): Promise<ChangeResult> {
   const { name, to, claim, move } = options;
   const command = commandLine(`resize sts/${name}`, options, { to, claim, move });

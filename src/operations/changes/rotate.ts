@@ -40,15 +40,18 @@ import { runChange } from './run.ts';
 export interface RotateOptions extends ChangeOptions {
   /** The account. Default: the administrator. */
   readonly user?: string | undefined;
-  /** Default: a generated one, or that of an unfinished rotation. */
+  /** The new password. Default: the password of an unfinished rotation, or else a generated password. */
   readonly password?: string | undefined;
-  /** Stops while both passwords are valid. A run without it finishes the rotation. */
+  /** Stops while both passwords are valid. A run without this option finishes the rotation. */
   readonly keepOld?: boolean | undefined;
   /** Also restarts the Deployments that use the Secret. */
   readonly restartClients?: boolean | undefined;
 }
 
-/** About 130 bits. It needs no quoting anywhere, and its ending satisfies the usual complexity rules. */
+/**
+ * Generates a password with about 130 bits of entropy. The password needs no quoting anywhere, and its ending satisfies
+ * the usual complexity rules.
+ */
 const generate = (random: Random): string => `${nameSuffix(random, 28)}_Pw1`;
 
 const finishing = ({ options }: Run, { sets, user }: Rotation): string =>

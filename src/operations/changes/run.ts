@@ -1,5 +1,5 @@
-// Runs a change under the StatefulSet's lock. A plan follows from the cluster's state alone, so a second run needs no list of
-// finished steps: it settles what the first left half done, and plans what remains.
+// Runs a change under the StatefulSet's lock. A plan follows from the cluster's state alone, so a second run needs no
+// list of finished steps. It finishes or undoes the first run's interrupted step, and then plans the remaining work.
 import { nameSuffix } from '../../base/random.ts';
 import { rfc3339, rfc3339Micro } from '../../base/time.ts';
 import { CONFIG_MAPS, EVENTS, STATEFUL_SETS } from '../../client/resources.ts';
@@ -29,7 +29,11 @@ export interface Change {
   readonly isRepair?: boolean;
   /** Like `isRepair`, but only if the interrupted change was a different command, which this change may be undoing. */
   readonly mayUndo?: boolean;
-  /** Changes nothing. `earlier`: the final state of an interrupted run of the same command. @throws OperationError */
+  /**
+   * Plans the change without modifying anything. `earlier` is the final state of an interrupted run of the same
+   * command.
+   * @throws OperationError
+   */
   plan(run: Run, view: View, earlier: ChangeState | undefined): Promise<Work>;
 }
 

@@ -84,7 +84,8 @@ function checkPath(snapshot: PolicySnapshot, { image, version }: Rollout['to'], 
     seriesOf(version, rules) ??
     refuse(`the release series of ${image} is not known. Use a more exact tag, or pass --to-version`);
   const reports = reportsOf(snapshot);
-  // A deferred format is that of the whole database, and an arbiter reports none.
+  // If the data format changes only when an upgrade is finalized, all members share that format. Take it from any
+  // member, because an arbiter reports no format.
   const shared = reports.find(({ format }) => format !== null)?.format ?? null;
   const [why] = reports.flatMap(
     (report) => whyNoPath({ ...report, format: report.format ?? shared }, version, rules) ?? [],

@@ -15,7 +15,7 @@ import { checkSwap } from './volumes/swap.ts';
 
 async function plan(run: Run, view: View, kept: VolumeSet): Promise<Work> {
   const { snapshot, set } = view;
-  // An interrupted swap has just been settled.
+  // If the volume set is gone, this run has just finished an interrupted swap, and nothing is left to do.
   if (!(await setsIn(run.context, kept.namespace)).some(({ id }) => id === kept.id)) return NO_WORK;
   const member = memberOf(snapshot.facts, kept.member!);
   const parked = parkedBindings(kept).map(({ claim }) => nameOf(claim));

@@ -11,7 +11,10 @@ const isTransient = (error: unknown): boolean =>
     ? error.code >= 500 || [409, 429].includes(error.code)
     : typeof (error as NodeJS.ErrnoException).code === 'string';
 
-/** Calls `obstacle` until it returns null, and shows what it returns meanwhile. @throws OperationError when time is up */
+/**
+ * Calls `obstacle` until it returns null. Any text that it returns is shown as the reason for waiting.
+ * @throws OperationError when time is up
+ */
 export async function waitUntil(
   { context, options }: Pick<Run, 'context'> & { readonly options: Pick<Run['options'], 'timeoutMs'> },
   what: string,

@@ -29,13 +29,15 @@ export const untilSucceeded = (run: Run, from: string, error?: string): Promise<
 
 export async function requestSwitchover(run: Run, view: View, switchover: Switchover): Promise<void> {
   const { client, clock } = run.context;
-  // Without this entry, the policy reports a failover.
+  // Record the switchover in the DataPolicy's timeline. Otherwise the policy would report the new leader as a failover.
   if (hasPolicy(view))
     await storeEvent(client, view.policy, switchoverRequested(switchover), clock.now()).catch(() => {});
   await untilSucceeded(run, switchover.from, await databaseOf(run).requestSwitchover(view, switchover));
 }
 
-/** Runs one step of an action for the journal's disruption. Returns what is left to do, or null. */
+/**
+ * Runs one step of an action for the disrupted member that the journal records. Returns what is left to do, or null.
+ */
 export async function advance(run: Run, view: View, action: ActionStatus): Promise<string | null> {
   const { journal } = run;
   const disruption = journal.state.disruption!;

@@ -134,7 +134,10 @@ async function recordDisruption(run: Run, member: Member, { snapshot }: View): P
     });
 }
 
-/** Waits for the gate, and evicts a member. With `holds`, its pod stays until it is released. */
+/**
+ * Waits until a member may safely stop, and evicts it. With `holds`, a finalizer keeps the pod object until `release`
+ * is called.
+ */
 export async function evictMember(
   run: Run,
   name: string,
@@ -148,9 +151,10 @@ export async function evictMember(
     await release(run);
     const view = await look(run, { member: name });
     const { spec, facts } = view.snapshot;
-    // The view is outdated after a wait.
+    // If `soak` had to wait, the cluster state that was read before is outdated, so check again.
     if (await soak(run, spec.soakMs)) return `checking that ${name} may stop`;
-    // A repair overrides refusals, and may be the cure for the other members' crashes.
+    // Ignore the other members' crashes during a repair, which overrides refusals and may be the cure for those
+    // crashes.
     const others = spec.allowDowntime || answers.length > 0 ? [] : facts.members.filter((each) => each.name !== name);
     const [unsteady] = others.flatMap((each) => whyUnsteady(each, run.context.clock.now()) ?? []);
     if (unsteady !== undefined && whyNotBack(memberIn(view, name), view.snapshot) === null) return unsteady;
@@ -166,7 +170,8 @@ export async function evictMember(
     const pod = member.pod!;
     await recordDisruption(run, member, view);
     const expected = verdict.kind === 'prepare' || answers.length > 0 ? await evict(run, pod, true) : null;
-    // A DataPolicy prepares the member itself, when it refuses the first eviction, unless it is overridden.
+    // A DataPolicy prepares the member when it refuses the first eviction. Prepare the member here only if no policy
+    // will do so, or if the policy is overridden.
     if (verdict.kind === 'prepare' && (expected === null || answers.includes(expected.reason)))
       return (await advance(run, view, verdict.action)) ?? `${name} is prepared`;
     if (expected !== null && answers.includes(expected.reason)) {

@@ -21,7 +21,7 @@ const patchMetadata = (
 
 export const hold = (run: Run, pod: Pod): Promise<unknown> => patchMetadata(run, pod, { finalizers: [HOLD_FINALIZER] });
 
-/** The pod of the journal's disruption, if it is held. */
+/** The pod of the disrupted member that the journal records, if our finalizer holds that pod. */
 export async function heldPod(run: Run): Promise<Pod | null> {
   const { disruption } = run.journal.state;
   const pod = disruption && (await podNamed(run, disruption.member));
@@ -35,8 +35,8 @@ export async function release(run: Run): Promise<void> {
 }
 
 /**
- * Whether the pod's containers have exited. A grace period of zero is not proof: the kubelet sets it after they exit,
- * but a forced deletion sets it while they still run.
+ * Whether the pod's containers have exited. A grace period of zero is not proof: the kubelet sets zero after the
+ * containers exit, but a forced deletion sets zero while they still run.
  */
 const hasStopped = (pod: Pod): boolean =>
   pod.metadata.deletionGracePeriodSeconds === 0 &&

@@ -54,7 +54,8 @@ function whyUnproven(
   const { name, term } = report;
   if (data.history?.some(({ survivors }) => survivors?.includes(name)))
     return rebuilding.RebuildDiscards({ cause: gate.MayHoldLostData({}).message });
-  // Healthy followers prove nothing here: they copy a leader that has lost its data, and this member may have led on its own.
+  // If this member does not respond, healthy followers do not prove that its data is safe. Followers also copy a leader
+  // that has lost its data, and this member may have accepted writes as a separate leader.
   if (!responds(report))
     return rebuilding.RebuildDiscards({
       cause: `it does not answer, so its data was not examined${detail(errorOf(report).error)}`,
@@ -65,7 +66,8 @@ function whyUnproven(
   const cause = whyDiverged(report, data) ?? whyUnique(report) ?? outdated;
   if (cause !== null) return rebuilding.RebuildDiscards({ cause: cause.message });
   if (isFollowing(report) || whyUnhealthy(member, snapshot) === null) return null;
-  // A leader that was rewound overtakes a stopped follower, so a lower position is no proof.
+  // A lower log position does not prove that the leader has this member's data. A leader that has lost writes soon
+  // passes a stopped follower's position with new writes.
   const isConfirmed = allMembers(snapshot).some(
     (each) => ![name, leader.name].includes(each.name) && whyUnhealthy(each, snapshot) === null,
   );

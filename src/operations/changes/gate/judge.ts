@@ -26,7 +26,8 @@ const roles = reasons({
 });
 
 /**
- * Why a restart could revert the roles: startup scripts often make the first member the leader, even after a failover.
+ * Why a restart could revert the members' roles: startup scripts often make the first member the leader, even after a
+ * failover.
  */
 export function whyRolesMayRevert(snapshot: PolicySnapshot): Reason | null {
   const { data, facts } = snapshot;
@@ -43,7 +44,7 @@ export type Judge = (member: Member, snapshot: PolicySnapshot) => Verdict;
 export const verdictFrom = (why: Reason | null | undefined): Verdict =>
   why ? { kind: 'refused', why } : { kind: 'allowed' };
 
-/** Why the StatefulSet controller could take a member away at any moment. */
+/** Why the StatefulSet controller could delete a member's pod at any moment. */
 export function whyBusy(snapshot: PolicySnapshot): Reason | null {
   for (const facts of governedSets(snapshot)) {
     const { name, condemned, onDelete } = facts;

@@ -54,7 +54,7 @@ export async function podRejection(
     spec: { ...spec, volumes: volumesOf(set, name) },
   };
   // Name and quota conflicts are expected: names are checked after admission, and a quota counts this pod in addition
-  // to the one that it replaces.
+  // to the pod that it replaces.
   const error = await context.client.create(pods, pod as KubeObject, { dryRun: true }).catch((each: unknown) => each);
   return isRejection(error) && !error.message.includes('exceeded quota')
     ? `a new pod would be rejected: ${error.message}`

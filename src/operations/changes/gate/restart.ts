@@ -66,7 +66,10 @@ export async function untilHealthy(run: Run, name: string): Promise<void> {
     if (kept.member === name && !kept.isOutdated) await updateSet(run.context, { ...kept, isOutdated: true });
 }
 
-/** Watches the restarted members stay up, and checks the last one again. The gate of its restart checked the others. */
+/**
+ * Watches the restarted members stay up, and checks the last member's health again. The other members were checked just
+ * before that member restarted.
+ */
 export async function confirmRestarts(run: Run, soakMs: number): Promise<void> {
   if (!(await soak(run, soakMs))) return;
   const { member } = run.restarts.at(-1)!;
@@ -74,12 +77,13 @@ export async function confirmRestarts(run: Run, soakMs: number): Promise<void> {
   if (snapshot.facts.members.some(({ name }) => name === member)) await untilHealthy(run, member);
 }
 
-/** Undoes what was done to let the journal's member stop. */
+/** Undoes the preparations for stopping the member that the journal records. */
 export async function endDisruption(run: Run): Promise<void> {
   const { disruption } = run.journal.state;
   if (disruption === undefined) return;
   await withdrawOverride(run);
-  // A member that stays down must not keep the StatefulSet locked against its repair.
+  // Only warn if the undo fails. Otherwise a member that stays down would keep the StatefulSet locked, and block the
+  // command that repairs it.
   if (disruption.action !== undefined)
     await complete(run, 'afterStart').catch((error: Error) => {
       run.context.signal.throwIfAborted();

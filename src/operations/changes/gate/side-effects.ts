@@ -1,4 +1,4 @@
-// What restarting a member does besides the change that was asked for.
+// Finds the effects of restarting a member, other than the requested change.
 import { isReady, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
@@ -10,7 +10,7 @@ import { lackOfNode, missingReference, podRejection } from './next-pod.ts';
 import { SETTINGS_CHECKS, type SideEffects } from './settings.ts';
 import { databaseOf, type View } from './view.ts';
 
-/** What the change itself gives the members. */
+/** The intended effects of the change on the members. */
 export interface Intent {
   /** The StatefulSet after the change. Default: the members keep their template. */
   readonly set?: StatefulSet;

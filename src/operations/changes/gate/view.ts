@@ -1,4 +1,4 @@
-// Reads a database as its DataPolicy would, whether or not it has one.
+// Reads a database as its DataPolicy would, even if the database has no policy.
 
 import { unlessForbidden } from '../../backup/manifests.ts';
 import { OperationError } from '../../base/context.ts';
@@ -14,7 +14,7 @@ import { dataImage, imageOf, isObserved, type PolicySnapshot } from '../../polic
 import { withAnswers } from '../../policy/status.ts';
 import type { ChangeState, Run } from '../change.ts';
 
-/** Without a DataPolicy, `policy` stands in for one, and has no UID. */
+/** If the StatefulSet has no DataPolicy, `policy` is a placeholder without a UID. */
 export type View = Observation;
 
 export const hasPolicy = ({ policy }: View): boolean => policy.metadata.uid !== undefined;
@@ -35,7 +35,10 @@ function withLogin(policy: DataPolicy, login: ChangeState['login']): DataPolicy 
   return { ...policy, spec: { ...policy.spec, connection: { ...rest, ...login } } };
 }
 
-/** `member`: whose claims are checked. With `query` false, the members are not asked. */
+/**
+ * Reads the database's current state. `member` names the pod whose claims are checked. If `query` is false, the members
+ * are not queried.
+ */
 export async function look(run: Run, { member = '', query = true } = {}): Promise<View> {
   const { context, options, journal } = run;
   const { client, clock } = context;
@@ -66,7 +69,7 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
     spec,
     status: { history, formats, members },
   } = answered;
-  // Stored with the journal's next write.
+  // This state is stored with the journal's next write.
   journal.state = {
     ...journal.state,
     memory: { ...(history && { history }), ...(formats && { formats }), ...(members && { members }) },
@@ -79,7 +82,10 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
   return { ...target, snapshot: { ...answered, spec: { ...spec, allowDowntime } } };
 }
 
-/** The database image that a member was given. Its pod may name another, if a webhook redirects images to a mirror. */
+/**
+ * The database image that a member was given. Its pod may name another image, if a webhook redirects images to a
+ * mirror.
+ */
 export const givenImage = (member: Member, snapshot: PolicySnapshot): string | undefined =>
   member.pod !== null && isObserved(snapshot.facts) && revisionLabel(member.pod) === snapshot.facts.updateRevision
     ? dataImage(snapshot.facts.set, snapshot)

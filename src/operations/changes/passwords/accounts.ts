@@ -1,4 +1,4 @@
-// Finds the accounts whose passwords a pod is given.
+// Finds the database accounts whose passwords are passed to a pod.
 import { commandLine } from '../../base/facts/settings.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';

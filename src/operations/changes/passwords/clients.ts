@@ -56,8 +56,8 @@ export async function consumersOf(
 }
 
 /**
- * Refuses if another database uses the same password, because it would keep the old one, which no Secret would hold any
- * longer.
+ * Refuses if another database uses the same password. That database would keep the old password, and no Secret would
+ * hold it any longer.
  * @throws OperationError
  */
 export async function checkNoOtherDatabase(

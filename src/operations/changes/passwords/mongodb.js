@@ -1,4 +1,4 @@
-// Follows connect.js. The server hashes the password, and redacts it in its log.
+// This script is appended to connect.js. The server hashes the password, and redacts it in its log.
 const AUTHENTICATION_FAILED = 18;
 const { admin, hello } = open(LOCAL);
 

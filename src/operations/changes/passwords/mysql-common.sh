@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154,SC2034,SC2030,SC2031
-# What MySQL and MariaDB share.
+# Functions shared by MySQL and MariaDB.
 as_admin
 quoted() { printf "'%s'" "$(printf '%s\n' "$1" | LC_ALL=C sed "s/[\\\\']/&&/g")"; }
 user=$(quoted "$account")

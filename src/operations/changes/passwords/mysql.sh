@@ -14,7 +14,7 @@ inspect() {
     SELECT CONCAT('obstacle ', user, '@', host, ' already has a secondary password') $rows AND user_attributes LIKE '%additional_password%'"
 }
 
-# One statement, so that all hosts change or none.
+# Uses a single statement, so that the account changes for all of its hosts or for none.
 alter() {
   names=$(execute "SELECT CONCAT(QUOTE(user), '@', QUOTE(host)) $rows") || exit
   clauses=$(printf '%s\n' "$names" | while IFS= read -r name; do printf ', %s %s' "$name" "$1"; done)

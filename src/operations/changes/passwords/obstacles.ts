@@ -43,7 +43,7 @@ export function whySecretIsFixed(secret: KubeObject): string | undefined {
   );
 }
 
-/** What in a pod would break while it has the old password, or when it starts with the new one. */
+/** Why a pod would break, either while it still has the old password or when it starts with the new password. */
 export function whyPodDepends(
   spec: Pod['spec'],
   sources: Sources,
@@ -90,7 +90,10 @@ export function whyServersObject(
     : undefined;
 }
 
-/** A server that stores its accounts needs no restart for a file that the kubelet updates. A sidecar may have read the file only once. */
+/**
+ * Whether a pod must restart to use the new password. If the password is in a file that the kubelet updates, a server
+ * that stores its own accounts needs no restart. A sidecar does, because it may have read the file only once.
+ */
 export function needsRestart(
   spec: Pod['spec'],
   server: string | undefined,

@@ -17,7 +17,8 @@ inspect() {
     from pg_stat_replication where usename = :'account'" | sql
 }
 
-# psql hashes the password, so the server cannot log it. The kind of hash stays, because pg_hba.conf and clients depend on it.
+# psql hashes the password, so the server cannot log it. The hash algorithm is kept, because pg_hba.conf and clients
+# depend on it.
 add() {
   method=$(echo "select case when rolpassword like 'md5%' then 'md5' else 'scram-sha-256' end
     from pg_authid where rolname = :'account'" | sql 2>/dev/null)

@@ -31,7 +31,10 @@ async function checkPolicyLogin({ context, options }: Run, rotation: Rotation, {
     );
 }
 
-/** Checks all that could stop a rotation once the database has the new password. @throws OperationError */
+/**
+ * Checks in advance for anything that could stop a rotation after the database has got the new password.
+ * @throws OperationError
+ */
 export async function preflight(
   run: Run,
   rotation: Rotation,

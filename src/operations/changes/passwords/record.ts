@@ -7,7 +7,7 @@ import { type Run, refuse } from '../change.ts';
 import type { Account } from './accounts.ts';
 import { decoded, type SecretKey } from './sources.ts';
 
-/** Stored in users' clusters: later releases have to read it. */
+/** This record is stored in users' clusters, so later releases must be able to read it. */
 export interface Rotation extends Account {
   readonly profile: string;
   /** The StatefulSets of the database. The first was named in the command. */

@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Passwords are neither replicated nor stored: each server gets the new one, and forgets the old one when it restarts.
+# Redis neither replicates nor persists passwords. Each server is given the new password, and forgets the old password
+# when it restarts.
 as_admin
 setting() { cli CONFIG GET "$1" | sed -n 2p; }
 

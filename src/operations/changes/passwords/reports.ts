@@ -1,11 +1,14 @@
 // What a member's `inspect` script found.
 
 export interface Report {
-  /** Which passwords log in, on the routes that check passwords. `mixed`: the routes disagree. */
+  /**
+   * Which passwords the server accepts, over the connection methods that check passwords. `mixed` means that the
+   * methods disagree.
+   */
   readonly accepts: 'old' | 'new' | 'both' | 'neither' | 'mixed' | 'unknown';
   /** The password must be changed on this member. Other members get it by replication. */
   readonly isWritable: boolean;
-  /** Its replication settings hold the account's password. */
+  /** The member's replication settings hold the account's password. */
   readonly follows: boolean;
   /** How many replicas are logged in as the account. */
   readonly replicas: number;
@@ -35,7 +38,7 @@ export function parseReport(text: string): Report | null {
   const lines = text.split('\n');
   if (lines.includes('arbiter')) return null;
   const after = (word: string) => lines.flatMap((line) => (line.startsWith(word) ? line.slice(word.length) : []));
-  // A route may be closed to everybody, or to this account.
+  // Ignore inconclusive logins, because a connection method may be closed to everybody or to this account.
   const open = after('login ').filter((outcome) => outcome !== 'unknown unknown');
   const outcomes = new Set(open.map((outcome) => OUTCOMES[outcome] ?? 'unknown'));
   if (outcomes.size > 1) outcomes.delete('neither');

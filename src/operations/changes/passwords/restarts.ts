@@ -23,7 +23,7 @@ import { expectInSecret } from './steps.ts';
  */
 const LOCKED_OUT = ['ReadyButStateUnknown', 'RunningButStateUnknown', 'MemberStateUnknown', 'StopUnknown'];
 
-/** The login that the gate needs once the database has dropped the password in the containers' environment. */
+/** The login that the safety checks need once the database has dropped the password in the containers' environment. */
 export const gateLogin = ({ isAdmin, profile, user, secret }: Rotation): ChangeState['login'] =>
   isAdmin && ENGINES.get(profile)?.overlap === 'none'
     ? { username: user, secret: { name: recordName(secret), passwordKey: 'new' } }
@@ -54,7 +54,8 @@ async function planSet(run: Run, rotation: Rotation, view: View, hasBegun: boole
       },
     }),
   );
-  // A closed gate must not keep the Secret from getting the password that the database already has.
+  // Once the rotation has begun, a member that may not restart must not block it. The Secret still has to get the
+  // password that the database already has.
   const stops = hasBegun
     ? {
         steps: [],

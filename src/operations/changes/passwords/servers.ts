@@ -28,7 +28,7 @@ export interface Server extends Peer {
   outdatedAmong(holders: readonly string[]): Promise<string>;
 }
 
-/** Runs `work` with the gate looking at one of the database's StatefulSets. */
+/** Runs `work` with the safety checks directed at one of the database's StatefulSets. */
 export async function inSet<T>({ journal }: Run, focus: string, work: () => Promise<T>): Promise<T> {
   journal.state = { ...journal.state, focus };
   const result = await work();

@@ -13,10 +13,10 @@ export interface SecretKey {
 }
 
 export interface Value {
-  /** Undefined if only the running container knows it. */
+  /** Undefined if only the running container knows the value. */
   readonly text?: string | undefined;
   readonly secret?: SecretKey;
-  /** The kubelet updates it in a running container. */
+  /** The kubelet updates the value in a running container. */
   readonly isLive?: boolean;
 }
 

@@ -92,7 +92,10 @@ export async function publish(run: Run, rotation: Rotation): Promise<void> {
   await updateRecord(run, { ...rotation, published: { at: rfc3339(run.context.clock.now()), pods } });
 }
 
-/** Where the old password stops working at once, neither a follower nor a cancellation may delay the Secret's update. */
+/**
+ * Changes the password in a database where the old password stops working at once. Neither a follower nor a
+ * cancellation may then delay the update of the Secret.
+ */
 export async function replacePassword(run: Run, rotation: Rotation): Promise<void> {
   if (!(await leaderHasChanged(run, rotation)))
     await addOnLeaders(run, rotation).catch(async (error: unknown) => {

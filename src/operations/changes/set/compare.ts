@@ -19,7 +19,10 @@ const OURS: readonly string[] = [ORIGINAL_UID_ANNOTATION, PARTITION_ANNOTATION, 
 export const changedFields = (live: KubeObject, wanted: KubeObject): readonly string[] =>
   IMMUTABLE.filter((field) => !deepEqual(live.spec[field], wanted.spec[field]));
 
-/** The new manifest, with what other clients have added to the live one: the replicas, metadata, a restart, a DataPolicy's partition. */
+/**
+ * The new manifest, plus the fields that other clients set on the live StatefulSet: replicas, metadata, the restart
+ * annotation, and a DataPolicy's partition.
+ */
 export function merged(live: KubeObject, wanted: KubeObject): KubeObject {
   const { template, updateStrategy } = wanted.spec;
   const restartedAt = live.spec.template.metadata?.annotations?.[RESTARTED_AT];
@@ -51,7 +54,7 @@ export function merged(live: KubeObject, wanted: KubeObject): KubeObject {
   };
 }
 
-/** The fields in which two pod templates differ, apart from labels, which a running pod can be given. */
+/** The fields in which two pod templates differ. Labels are ignored, because they can be changed without a restart. */
 export const restartingChanges = (before: unknown, after: unknown): readonly string[] =>
   templateChanges(before, after, (text) => text)
     .map(({ path }) => path)

@@ -59,7 +59,10 @@ const untilDeleted = (run: Run): Promise<void> =>
 const ignoringExisting = (error: unknown): Promise<null> =>
   isStatus(error, 'AlreadyExists') ? Promise.resolve(null) : Promise.reject(error);
 
-/** Labels the former StatefulSet's pods and revisions so that this one adopts them, and waits until it has the pods. */
+/**
+ * Labels the former StatefulSet's pods and revisions so that the new StatefulSet adopts them, and waits until it owns
+ * the pods.
+ */
 async function adopt(run: Run, set: KubeObject, before: KubeObject): Promise<void> {
   const {
     context: { client },
@@ -79,7 +82,8 @@ async function adopt(run: Run, set: KubeObject, before: KubeObject): Promise<voi
         await client
           .patch({ ...resource, namespace }, nameOf(object), 'merge', { metadata: { labels } })
           .catch((error: unknown) =>
-            // Namespace administrators may only read revisions. The StatefulSet then starts a new history.
+            // Tolerate Forbidden, because namespace administrators may only read ControllerRevisions. The StatefulSet
+            // then starts a new revision history.
             resource === CONTROLLER_REVISIONS && isStatus(error, 'Forbidden') ? null : nullIfMissing(error),
           );
   await waitUntil(run, `sts/${name} has adopted its pods`, async () => {
@@ -89,7 +93,10 @@ async function adopt(run: Run, set: KubeObject, before: KubeObject): Promise<voi
   });
 }
 
-/** Leaves a StatefulSet that owns the pods: the new one if it exists, else the old one again. */
+/**
+ * Ensures that a StatefulSet owns the pods. If the new StatefulSet does not exist, the old StatefulSet is created
+ * again.
+ */
 export async function settleSet(run: Run): Promise<void> {
   const {
     context,
@@ -135,7 +142,8 @@ export async function replaceSet(run: Run, change: (manifest: KubeObject) => Kub
   const before = detached({ ...live, metadata: { ...live.metadata, annotations } });
   const after = change(before);
   await journal.save({ replacing: { uid, before } });
-  // The garbage collector could miss an owner reference that was just added, and would then delete that claim.
+  // Remove the claims' owner references first. The garbage collector could miss an owner reference that was just added,
+  // and would then delete that claim.
   await disownClaims(context, namespace, live);
   await waitUntil(run, `sts/${name} can be deleted`, async () => {
     const latest = await liveSet(run);

@@ -8,7 +8,9 @@ import type { View } from '../gate/view.ts';
 import { type Storage, withStorage } from '../volumes/plan-moves.ts';
 import { admitted, permissionsToReplace, replaceSet, whyNotReplaceable } from './replace.ts';
 
-/** Gives volumeClaimTemplates the class or size that their claims get, so that new members have it too. */
+/**
+ * Gives volumeClaimTemplates the class or size that their claims get, so that new members get the same class or size.
+ */
 export async function planTemplates(
   run: Run,
   { set, snapshot }: View,
@@ -24,7 +26,7 @@ export async function planTemplates(
   if (deepEqual(change(set).spec, set.spec)) return NO_WORK;
   const value = storage.size ?? `class ${storage.storageClass}`;
   const busy = whyBusy(snapshot);
-  // A full volume has to grow even while a rollout is stuck on it.
+  // A full volume has to grow even while a rollout is stuck because of that volume.
   const obstacle = whyNotReplaceable(set) ?? (busy?.reason === 'StatefulSetNotObserved' ? undefined : busy?.message);
   if (obstacle !== undefined) {
     run.context.warn(`the volumeClaimTemplate does not get ${value}, because ${obstacle}`);

@@ -17,7 +17,7 @@ import { look, type View } from '../gate/view.ts';
 import { hasOtherService, lacksClaims, restartingChanges } from './compare.ts';
 import { setsOf } from './replace.ts';
 
-/** What a member can get only by a restart. */
+/** The changes that a member can get only by restarting. */
 async function missingFrom(
   { pod }: Member,
   { context, options }: Run,
@@ -63,7 +63,10 @@ export async function restoreStrategy(run: Run, wanted: KubeObject): Promise<voi
   await restoreManagers(context, namespace, detached(before));
 }
 
-/** The steps run under `OnDelete`, which keeps the StatefulSet controller from restarting pods ungated. */
+/**
+ * The steps run under `OnDelete`, which keeps the StatefulSet controller from restarting pods without the safety
+ * checks.
+ */
 export async function planPods(run: Run, view: View, wanted: KubeObject): Promise<Work> {
   const { set, snapshot } = view;
   const { members, updateRevision } = snapshot.facts;
@@ -75,7 +78,8 @@ export async function planPods(run: Run, view: View, wanted: KubeObject): Promis
   const relabelled = members.filter(
     (each) => each.pod && !stale.includes(each) && (isNewTemplate || revisionLabel(each.pod) !== updateRevision),
   );
-  // The controller fails on the first pod that lacks a claim, and creates no pod above it.
+  // The order matters: the StatefulSet controller fails on the first pod that lacks a claim, and creates no pod with a
+  // higher ordinal.
   const ordered = stale.some(({ pod }) => lacksClaims(pod!, wanted)) ? stale : restartOrder(stale, snapshot);
   const steps = ordered.map(
     (member): Step => ({

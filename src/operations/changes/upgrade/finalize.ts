@@ -1,4 +1,4 @@
-// What a database needs once all of its members run a new release series.
+// The steps that finalize an upgrade once all members run the new release series.
 import { podsIn } from '../../backup/pods/claims.ts';
 import { type Context, failedTo } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
@@ -13,7 +13,7 @@ import { compare } from './versions.ts';
 
 interface Finalizer {
   readonly description: string;
-  /** The next series refuses to start unless this has run in the present one. */
+  /** The next release series refuses to start unless this step has run on the current series. */
   readonly isPrerequisite?: boolean;
   /** Idempotent. */
   run(session: Session, series: string): Promise<unknown>;

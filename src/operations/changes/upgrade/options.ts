@@ -3,9 +3,9 @@ import type { ChangeOptions } from '../change.ts';
 import type { CopyOptions } from '../volumes/relocate.ts';
 
 export interface UpgradeOptions extends ChangeOptions, CopyOptions {
-  /** Every container that runs the database's image gets this one. */
+  /** The new image. It replaces the database's image in every container that uses it. */
   readonly image: string;
-  /** The database's version in that image. Default: what its tag says. */
+  /** The database's version in that image. Default: the version in the image's tag. */
   readonly toVersion?: string | undefined;
   /** Where the backup goes. False: no backup, and so no rehearsal. */
   readonly store: string | BackupStore | false;
@@ -13,7 +13,10 @@ export interface UpgradeOptions extends ChangeOptions, CopyOptions {
   readonly keyFile?: string | undefined;
   /** False: does not try the upgrade on a restored copy first. */
   readonly rehearsal?: boolean | undefined;
-  /** False: leaves out the last step, after which the former version cannot read the data. A later call runs it. */
+  /**
+   * If false, skips the finalization step, which makes the data unreadable for the former version. A later call runs
+   * that step.
+   */
   readonly finalize?: boolean | undefined;
   /** Where a new major version of PostgreSQL keeps its data. */
   readonly pgdata?: string | undefined;

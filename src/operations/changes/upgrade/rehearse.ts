@@ -1,4 +1,5 @@
-// Backs a workload up, and tries its upgrade on a copy: a restore test that is loaded by the old image, and started by the new one.
+// Backs a workload up, and tries its upgrade on a copy. The copy is a restore test in which the old image loads the
+// data and the new image starts on it.
 
 import { NAMESPACES, SECRETS, STATEFUL_SETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -28,7 +29,7 @@ interface Rehearsal {
   convert?(run: Restore): Promise<void>;
 }
 
-/** The steps of a backup or restore are details of one step of the upgrade. */
+/** Reports the progress of a backup or restore as details of a single upgrade step. */
 const asDetail =
   (context: Context) =>
   (progress: Progress): void => {

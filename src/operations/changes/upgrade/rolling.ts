@@ -1,4 +1,5 @@
-// Upgrades one member at a time, under `OnDelete`. That strategy stays after a failure, so that no other member follows.
+// Upgrades one member at a time, under `OnDelete`. That strategy stays after a failure, so that no further member is
+// upgraded.
 import type { KubeObject } from '../../../schema/object.ts';
 import { nullIfMissing } from '../../backup/manifests.ts';
 import { permissions } from '../../backup/permissions.ts';
@@ -82,7 +83,8 @@ function checkTemplate(run: Run, view: View, { image, series }: Target): void {
   const { snapshot } = view;
   const { set, members } = snapshot.facts;
   const next = { ...snapshot, facts: { ...snapshot.facts, set: withImage(set, dataImage(set, snapshot), image) } };
-  // Without a policy's history, the version path is the evidence that the image reads the data.
+  // Without a DataPolicy's record of data formats, a supported upgrade path is the evidence that the new image can read
+  // the data.
   const isVouchedFor = series !== undefined && !hasPolicy(view);
   const [why] = [
     ...members.map(({ pod }) => pod && lossByTemplate(pod, next)),
@@ -136,7 +138,7 @@ export function planFinalizing({ snapshot }: View, series: string, rules: Releas
   return { steps: [{ name: 'finalize', description, run: (run) => finalizeAll(run, series, rules) }] };
 }
 
-/** What a DataPolicy does after a rollout, such as a rebalance of leaders. */
+/** Runs the action that a DataPolicy would run after a rollout, such as a rebalance of leaders. */
 function afterRollout(run: Run): Promise<void> {
   let action = { name: 'afterRollout' } as ActionStatus;
   return waitUntil(run, "the profile's afterRollout is done", async () => {
@@ -193,7 +195,7 @@ export async function planRollout(
   const check: Step = {
     ...{ name: 'check', description: 'check that all members are healthy on the new image' },
     async run(within) {
-      // The steps after this one cannot be undone.
+      // Check that the members stay healthy, because the following steps cannot be undone.
       await confirmRestarts(within, snapshot.spec.soakMs);
       // List the members again, because an autoscaler may have added some.
       for (const each of (await look(within, { query: false })).snapshot.facts.members)

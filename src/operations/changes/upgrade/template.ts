@@ -7,7 +7,7 @@ import type { Container, StatefulSet } from '../../base/observed.ts';
 /** Marks a StatefulSet whose members are being upgraded. The value is a `Rollout`. */
 export const UPGRADE_ANNOTATION = 'perdure.dev/upgrade';
 
-/** Stored in users' clusters: later releases have to read it. */
+/** This record is stored in users' clusters, so later releases must be able to read it. */
 export interface Rollout {
   readonly from: { readonly image: string; readonly version: string };
   readonly to: { readonly image: string; readonly version: string };
@@ -18,7 +18,7 @@ export interface Rollout {
 
 /** The unfinished upgrade of a StatefulSet whose template has this image. */
 export function rolloutOf({ metadata, spec }: KubeObject, image: string): Rollout | undefined {
-  // Another client has taken the rollout over.
+  // If the strategy is no longer OnDelete, another client has taken over the rollout.
   if (spec.updateStrategy?.type !== 'OnDelete') return undefined;
   const found = parsedObject<Rollout>(metadata.annotations?.[UPGRADE_ANNOTATION] ?? '') as Rollout | null;
   return found && [found.from?.image, found.to?.image].includes(image) ? found : undefined;

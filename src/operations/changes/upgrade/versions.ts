@@ -1,4 +1,4 @@
-// Which version of a database may follow which.
+// The upgrade paths that each database supports.
 import type { MemberFacts } from '../../base/member-facts.ts';
 import { imageName } from '../../databases/image-name.ts';
 
@@ -53,13 +53,16 @@ export function compare(one: string, other: string): number {
   return a.map((number, index) => number - (b[index] ?? number)).find((difference) => difference !== 0) ?? 0;
 }
 
-/** Undefined if the version is too vague to tell. */
+/** The release series of a version. Undefined if the version is too vague to tell. */
 export function seriesOf(version: string | null | undefined, { parts }: ReleaseRules): string | undefined {
   const numbers = numbersIn(version ?? '');
   return numbers.length < parts ? undefined : numbers.slice(0, parts).join('.');
 }
 
-/** Empty for `latest` and the like. Images of PostgreSQL extensions have tags such as `2.17.2-pg16`. */
+/**
+ * The database version in an image's tag. Empty for `latest` and the like. Images of PostgreSQL extensions have tags
+ * such as `2.17.2-pg16`.
+ */
 export function versionIn(image: string): string {
   const { tag } = imageName(image);
   return numbersIn(/(?:^|-)pg(\d.*)/.exec(tag)?.[1] ?? tag).join('.');

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Runs in a mover pod, and copies a volume in passes. Arguments: what to do, the volume's directory, and what that action needs.
-# patch_pl, link_pl and clear_xattrs_pl hold those Perl scripts.
+# Runs in a mover pod, and copies a volume in passes. Arguments: the action, the volume's directory, and the action's
+# own arguments. patch_pl, link_pl and clear_xattrs_pl hold those Perl scripts.
 set -e
 tar --version 2>/dev/null | grep -q 'GNU tar' || { echo "the mover's image has no GNU tar" >&2; exit 1; }
 export LC_ALL=C
@@ -11,7 +11,8 @@ with_xattrs() { tar --numeric-owner --blocking-factor=128 --xattrs --xattrs-incl
 entries() { find . -path ./lost+found -type d \( ! -readable -o -empty \) -prune -o ! -type s "$@"; }
 fields() { cut -z -d ' ' -f "$@"; }
 
-# Runs a command, and fails on any message. While the member runs, files may change or go: the next pass sees that.
+# Runs a command, and fails on any message. While the member runs, files may change or disappear. That is tolerated,
+# because the next pass picks it up.
 strictly() {
   tolerated=$1 status=0
   shift
@@ -27,7 +28,8 @@ scan() {
   mv "$work.now" "$work.before"
   strictly "$1" entries -printf '%y %s %i/%C@/%T@ %p\0' >"$work.now"
   sort -z -o "$work.now" "$work.now"
-  # Any write from here on must change a ctime. The pause outlasts a coarse clock, and the sync write-protects mapped pages.
+  # The next scan detects changes by ctime, so every later write must change a ctime. The pause lets a coarse file
+  # system clock advance. The sync write-protects memory-mapped pages, so that writes to them also update the ctime.
   if [ "$1" = live ]; then
     if fields 3 "$work.now" | grep -zq '^[0-9]*/[0-9]*\.0*[1-9]'; then sleep 0.1; else sleep 1; fi
     sync -f .
@@ -45,14 +47,15 @@ pack() { with_xattrs -cf - --format=pax --sparse --no-recursion --null --files-f
 has_perl() { perl -MConfig -MFcntl -e 1 2>/dev/null; }
 
 unpack() {
-  # tar only adds attributes to a directory that exists, and every directory is about to be sent again.
+  # Clear the directories' attributes, because tar never removes attributes from an existing directory. Every directory
+  # is about to be sent again with its current attributes.
   if has_perl; then entries -type d ! -name . -print0 | perl -e "$clear_xattrs_pl" || return; fi
   # Only root can set owners, and the mode of the mount point.
   if [ "$(id -u)" = 0 ]; then set -- --same-owner; else set -- --no-same-owner --strip-components=1; fi
   with_xattrs -xpf - --delay-directory-restore --warning=no-timestamp "$@" && sync -f .
 }
 
-# Takes the files that can be updated in place off the list for tar.
+# Updates files in place where possible, and removes those files from tar's list.
 patch_files() {
   has_perl || return 0
   perl -e "$patch_pl" "$1" <"$work.send" >"$work.rest" && mv "$work.rest" "$work.send"

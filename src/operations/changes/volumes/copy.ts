@@ -32,7 +32,7 @@ export interface Copy {
   readonly claim: string;
   readonly from: Side;
   readonly to: Side;
-  /** The IP address of the second mover, if the first is to send to it directly. */
+  /** The IP address of the receiving mover, if the sending mover connects to it directly. */
   readonly address?: string | undefined;
 }
 
@@ -100,14 +100,17 @@ async function pass(context: Context, copy: Copy, mode: Mode): Promise<number> {
   return bytes;
 }
 
-/** `capacity`: what the new claim may hold, which not every file system enforces. @throws OperationError */
+/**
+ * Checks that the data fits. `capacity` is the size of the new claim, which not every file system enforces.
+ * @throws OperationError
+ */
 export async function checkRoom({ claim, from, to }: Copy, capacity: number): Promise<void> {
   const [used, copied, free] = await Promise.all([measure(from, 'used'), measure(to, 'used'), measure(to, 'free')]);
   const why = whyTooFull(claim, used, Math.min(copied + free, capacity));
   if (why !== undefined) throw new OperationError(why);
 }
 
-/** Copies while the member writes, for as long as each pass halves what is left. */
+/** Copies while the member writes, for as long as each pass halves the amount left to copy. */
 export async function copyLive(context: Context, copy: Copy): Promise<void> {
   for (let passes = 0, before = Number.POSITIVE_INFINITY; passes < MAX_LIVE_PASSES; passes++) {
     const bytes = await pass(context, copy, 'live');
@@ -120,7 +123,10 @@ export async function copyLive(context: Context, copy: Copy): Promise<void> {
 export const digestOf = (side: Side, ofContents: boolean): Promise<string> =>
   side.mover.text(command(side, 'digest', ofContents ? 'contents' : 'listing'));
 
-/** Copies the rest of a volume that nothing writes to, and returns its digest. @throws OperationError unless both are then equal */
+/**
+ * Copies the rest of a volume that nothing writes to, and returns its digest.
+ * @throws OperationError unless both volumes are then equal
+ */
 export async function finishCopy(context: Context, copy: Copy, comparesContents: boolean): Promise<string> {
   await pass(context, copy, 'exact');
   const [source, target] = await Promise.all([

@@ -21,7 +21,7 @@ const ONLINE_MS = 3 * 60_000;
 export const requestOf = ({ spec }: KubeObject): string => spec.resources.requests.storage;
 export const capacityOf = (claim: KubeObject): string => claim.status?.capacity?.storage ?? requestOf(claim);
 
-/** `node`: the volume has grown, and its file system has not. */
+/** How far a claim's expansion has got. `node` means that the volume has grown, but its file system has not. */
 function growthOf(
   claim: KubeObject,
   size: string,

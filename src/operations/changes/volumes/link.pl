@@ -42,7 +42,7 @@ sub write_all {
 }
 
 my ($from, $to) = $role eq 'listen' ? (accepted(), \*STDOUT) : (\*STDIN, connected());
-# SHA-256 would take longer than the copy.
+# Use a CRC, because computing SHA-256 would take longer than the copy.
 open my $sum, '|-', 'sh', '-c', 'exec cksum >"$0"', $sum_file or die "cannot run cksum: $!\n";
 # Larger pipes save context switches. The call has no effect on the socket.
 fcntl $_, $F_SETPIPE_SZ, $BUFFER for $from, $to, $sum;

@@ -13,7 +13,8 @@ sub may_have_xattrs {
   return $length < 0 || substr($names, 0, $length) !~ /\A(security\.selinux\0)?\z/;
 }
 
-# Only tar keeps hard links and extended attributes, and skips holes. A write would clear a set-user-ID bit.
+# Opens a file only if it can safely be updated in place. Files with hard links, extended attributes or holes are left
+# to tar, which preserves them. So are set-user-ID files, because a write would clear that bit.
 sub open_plain {
   my ($path, $access) = @_;
   my ($mode, $links, $user, $group, $size, $blocks) = (lstat $path)[2 .. 5, 7, 12];
@@ -36,7 +37,7 @@ sub patch {
     sysseek($to, $offset, 0) && syswrite($to, $new) == length $new or die "cannot write the copy of $path: $!\n";
   }
   close $to or die "$path: $!\n";
-  # Perl's utime drops fractions of a second.
+  # Use touch, because Perl's utime drops fractions of a second.
   return system('touch', '-r', $path, "$copy/$path") == 0;
 }
 

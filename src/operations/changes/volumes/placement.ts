@@ -76,8 +76,9 @@ export function placedLike(
 }
 
 /**
- * The topology key of a hard spread constraint that keeps a member from the destination. A mover cannot find that out: without the
- * members' labels, it does not count itself. `others`: the namespace's other pods.
+ * The topology key of a hard spread constraint that keeps a member from the destination. Scheduling a mover would not
+ * reveal the conflict, because the mover lacks the members' labels and so does not count towards the skew. `others` are
+ * the namespace's other pods.
  */
 export function spreadAgainst(
   { spec: { template } }: StatefulSet,

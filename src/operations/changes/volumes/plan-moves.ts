@@ -35,7 +35,7 @@ export function withStorage(claim: KubeObject, { storageClass, size }: Storage):
   };
 }
 
-/** The claim that takes over the data of this one. @throws OperationError if that cannot be copied */
+/** Builds the new claim that receives this claim's data. @throws OperationError if the data cannot be copied */
 export function copyOf(claim: KubeObject, storage: Storage): KubeObject {
   if (claim.spec.volumeMode === 'Block') refuse(`claim ${nameOf(claim)} is a block device, and only files are copied`);
   if (claim.status?.phase !== 'Bound') refuse(`claim ${nameOf(claim)} has no volume to copy`);

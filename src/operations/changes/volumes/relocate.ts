@@ -42,7 +42,7 @@ export const isExclusive = ({ claims }: Pick<Relocation, 'claims'>): boolean =>
 const volumesOf = (run: Run, claims: readonly string[]): Promise<readonly (KubeObject | null)[]> =>
   Promise.all(claims.map(async (name) => volumeOf(run.context, await claimInService(run, name))));
 
-/** Whether the new volumes can be provisioned on the member's own node, so that it stays where it is. */
+/** Whether the new volumes can be provisioned on the member's own node, so that the member stays where it is. */
 async function staysPut({ context }: Run, { claims, to }: Relocation): Promise<boolean> {
   const classes = await Promise.all(claims.map((claim) => classOf(context, claim)));
   return (
@@ -70,11 +70,11 @@ async function checkAllFit(copies: readonly Copy[], volumes: readonly (KubeObjec
 /** A member's new volumes, still empty. */
 interface Copies {
   readonly incoming: Pick<VolumeSet, 'id' | 'bindings'>;
-  /** The pod that has mounted them. */
+  /** The pod that has mounted the new volumes. */
   readonly mover: string;
   /** Copies while the member runs. */
   begin(): Promise<void>;
-  /** Copies the rest once it has stopped, stops the movers, and returns each volume's digest. */
+  /** Copies the rest once the member has stopped, stops the movers, and returns each volume's digest. */
   finish(): Promise<readonly string[]>;
 }
 
@@ -145,7 +145,7 @@ export async function withCopies(
         for (const copy of early ?? []) await copyLive(context, copy);
       },
       async finish() {
-        // The data may have grown since, for example by a dump at shutdown.
+        // Check the size again. The data may have grown since the first check, for example by a dump at shutdown.
         await checkAllFit(early ?? [], volumes);
         const digests: string[] = [];
         for (const copy of early ?? (await connect(target, volumes)))

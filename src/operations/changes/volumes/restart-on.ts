@@ -38,8 +38,8 @@ export const gateBackTo = ({ isRebuilt = false }: VolumeSet): Gate => ({
 });
 
 /**
- * Returns a member that was never scheduled to its old volumes. Only this case is rolled back automatically, because a
- * member that has run on the copy may have accepted writes.
+ * Puts a member back on its old volumes if its new pod could not be scheduled. Only this case is rolled back
+ * automatically, because a member that has run on the copy may have accepted writes.
  */
 const returnUnscheduled = (run: Run, { set, member }: Exchange, kept: VolumeSet): Promise<void> =>
   restart(run, member, { ...gateBackTo(kept), staysBroken: !run.journal.state.disruption?.wasHealthy }, async () => {

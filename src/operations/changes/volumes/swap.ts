@@ -23,7 +23,7 @@ import type { View } from '../gate/view.ts';
 
 export const KEEPS_VOLUMES = 'the old volumes are kept, and cost storage, until you release them';
 
-/** The volumeClaimTemplate with this name, or all. */
+/** The volumeClaimTemplate with this name, or all templates if no name is given. */
 export function templatesOf({ snapshot: { facts } }: View, wanted: string | undefined): readonly string[] {
   const all = templateNames(facts.set);
   if (all.length === 0) refuse(`sts/${facts.name} has no volumeClaimTemplates`);
@@ -32,7 +32,7 @@ export function templatesOf({ snapshot: { facts } }: View, wanted: string | unde
   return wanted === undefined ? all : [wanted];
 }
 
-/** @throws OperationError if it is missing or being deleted */
+/** @throws OperationError if the claim is missing or being deleted */
 export async function claimInService({ context, options: { namespace } }: Run, name: string): Promise<KubeObject> {
   const claim = await claimIn(context, namespace, name);
   if (claim !== null && !claim.metadata.deletionTimestamp) return claim;
@@ -92,8 +92,8 @@ export async function swapMember(
 }
 
 /**
- * Lets the deleted claims disappear. The stopped pod blocks their deletion, but must stay until their replacements
- * exist.
+ * Lets the deleted claims disappear. The stopped pod blocks their deletion, but the pod must stay until the replacement
+ * claims exist.
  */
 async function freeClaims({ context }: Run, { namespace, member, bindings }: VolumeSet): Promise<void> {
   const others = (await podsIn(context, namespace)).filter(({ metadata }) => metadata.name !== member);
@@ -115,7 +115,10 @@ async function isInService({ context }: Run, { namespace, bindings }: VolumeSet)
   return true;
 }
 
-/** Completes the journal's swap. Abandons it, and returns false, if the member may have run on its old volumes since. */
+/**
+ * Completes the swap that the journal records. If the member may have run on its old volumes since the swap was
+ * recorded, abandons the swap and returns false.
+ */
 export async function settleSwap(run: Run): Promise<boolean> {
   const { context, journal } = run;
   const { swap, keptVolumes = [] } = journal.state;

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154,SC2086
-# Upgrades a copy of a data directory in place. Arguments: the new major version, the directory, where it ends up, the bootstrap
-# superuser, and the settings that both servers need.
+# Upgrades a copy of a data directory in place. Arguments: the new major version, the directory, its final path, the
+# bootstrap superuser, and the settings that both servers need.
 major=$1 data=$2 final=$3 settings=$5
 old=$data/.perdure-old new=$data/.perdure-new own=$data/.perdure-own
 export PGUSER="$4" PGHOST="$work" PGPORT=50432 PERDURE_OLD_DATA="$old"
@@ -49,11 +49,12 @@ everywhere() {
     from pg_database where datallowconn order by 1") || return
   for database in $all; do printf '%s\n' "$1" | sql -d "$database" || return; done
 }
-# Without workers, no scheduled job or subscription runs.
+# Background workers are turned off, so that no scheduled job or subscription runs.
 start() { attempt "starting version $(cat "$2/PG_VERSION")" $as "$1" start -w -t 86400 -D "$2" -l server.log -o '-c max_worker_processes=0 -c autovacuum=off'; }
 stop() { attempt 'stopping the server' $as "$1" stop -w -t 86400 -m fast -D "$2"; }
 
-# The user's configuration may archive, replicate or name files that only a member has, so it is set aside with their other files.
+# Move the user's configuration and other files aside. The configuration may turn on archiving or replication, or name
+# files that exist only in a member's pod.
 wal=$(readlink -f "$data/pg_wal")
 mkdir -m 700 "$old" "$new" "$own"
 own "$data" "$old" "$new"

@@ -25,7 +25,7 @@ import { type Conversion, startConverter } from './converter.ts';
 interface CutOver {
   readonly planned: View;
   readonly conversion: Conversion;
-  /** The primary's claims, in the order of the conversion's volumes, and the replicas'. */
+  /** The primary's claims, in the order of the conversion's volumes, and the replicas' claims. */
   readonly claims: readonly KubeObject[];
   readonly emptyClaims: readonly KubeObject[];
   upgraded(set: StatefulSet): StatefulSet;
@@ -36,7 +36,7 @@ const startedAgain = ({ options }: Run): OperationError =>
     `another client changed sts/${options.name} while it was stopped. Suspend its autoscaler or GitOps controller, and run the command again`,
   );
 
-/** Once the old volumes are out of service, this proves that no member has run on them since they were copied. */
+/** Once the old volumes are out of service, checks that no member has run on them since they were copied. */
 async function checkUntouched(
   run: Run,
   kept: VolumeSet,
@@ -115,7 +115,7 @@ export async function cutOver(
   });
 }
 
-/** Starts the new version if the journal's cut-over is committed, and otherwise the old one on its own volumes. */
+/** Starts the new version if the journal's cut-over is committed, and otherwise the old version on the old volumes. */
 export async function settleCutOver({ context, options: { namespace, name }, journal }: Run): Promise<void> {
   const { cutOver, created, token } = journal.state;
   if (cutOver === undefined) return;

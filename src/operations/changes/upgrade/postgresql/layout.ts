@@ -12,9 +12,9 @@ export interface Layout {
   readonly volume: string;
   readonly before: { readonly mount: string; readonly data: string };
   readonly after: { readonly mount: string; readonly data: string };
-  /** The new directory, as the old mount shows it. */
+  /** The path of the new data directory under the old mount point. */
   readonly final: string;
-  /** The new image's own PGDATA may differ, so the template has to set it. */
+  /** The new image's own PGDATA may differ, so the template has to set PGDATA explicitly. */
   readonly isPinned: boolean;
 }
 

@@ -54,7 +54,9 @@ async function clonesPrimary({ context, options: { namespace } }: Run, set: Stat
   return CLONES_PRIMARY.test(JSON.stringify([set.spec.template.spec, await Promise.all(scripts)]));
 }
 
-/** @throws OperationError unless the first member is the primary, and all replicas will copy it again */
+/**
+ * @throws OperationError unless the first member is the primary, and all replicas will copy the primary's data again
+ */
 async function checkTopology(run: Run, view: View): Promise<void> {
   const { snapshot } = view;
   const { set, members, name } = snapshot.facts;

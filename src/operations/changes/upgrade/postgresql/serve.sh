@@ -1,6 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# The old image's container. pg_upgrade needs the programs of both versions, so this runs the old ones on request, where they have
-# their own libraries, locales and extensions. A request has the data directory, the program and its arguments, one on each line.
+# This script runs in the old image's container. pg_upgrade needs the programs of both versions, so this script runs the
+# old programs on request, where they have their own libraries, locales and extensions. A request has the data
+# directory, the program and its arguments, one on each line.
 trap 'exit 1' TERM
 cd "$work" || exit 1
 umask 022

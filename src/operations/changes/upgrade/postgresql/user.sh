@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2034
-# Starts the scripts of both containers. `as_owner DIRECTORY` sets $as, which runs a command as the owner of a data directory.
+# This file is prepended to the scripts of both containers. `as_owner DIRECTORY` sets $as, which runs a command as the
+# owner of a data directory.
 work=/perdure-upgrade
 unset PGHOST PGHOSTADDR PGPORT PGUSER PGDATABASE PGOPTIONS PGSERVICE PGCLIENTENCODING
 PATH=/usr/lib/postgresql/$1/bin:/usr/pgsql-$1/bin:$PATH
@@ -9,7 +10,7 @@ as_owner() {
   if as=$(command -v gosu || command -v su-exec); then as="$as $user:$group"
   else as="setpriv --reuid $user --regid $group --clear-groups"; fi
 }
-# What decides how text sorts. Empty if that is not known.
+# Identifies the collation libraries, which decide how text sorts. Prints nothing if they are unknown.
 libraries() {
   { getconf GNU_LIBC_VERSION || ldd --version 2>&1 | grep -A 1 ^musl; } 2>/dev/null || return 0
   ldd "$(command -v postgres)" | grep -o 'libicuuc\.so\.[0-9]*' | sort -u
