@@ -4,11 +4,11 @@ import { CHECKS } from './rules/index.ts';
 
 interface CatalogEntry {
   readonly id: string;
-  /** The default. A single finding may be more or less severe. */
+  /** The check's default severity. A single finding may be more or less severe. */
   readonly severity: CheckSeverity;
   /** One line, without a full stop. */
   readonly summary: string;
-  /** Causes of `why` choose their rule per finding, so they have none here. */
+  /** Absent for the causes of `perdure why`, which choose a rule for each finding. */
   readonly rule?: Rule;
   readonly from: 'check' | 'why';
 }

@@ -55,7 +55,10 @@ function subjectsOf(names: readonly string[], observed: Observed, namespace: str
 const podsOf = (sets: readonly StatefulSet[], world: World): readonly Pod[] =>
   sets.flatMap((set) => setFacts(set, world).members.flatMap(({ pod }) => pod ?? []));
 
-/** Adds what `why` reads besides lists: the members' reports, volume usage, and what the pods need to start. */
+/**
+ * Adds the facts that `perdure why` reads in addition to object lists: the members' reports, volume usage, and what the
+ * pods need to start.
+ */
 async function withLiveFacts(sets: readonly StatefulSet[], world: World, context: Context): Promise<Observed> {
   const { client, clock, signal } = context;
   const pods = podsOf(sets, world);

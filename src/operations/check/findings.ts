@@ -29,7 +29,7 @@ export const INFRASTRUCTURE_CAUSES: ReadonlySet<string> = new Set([
 /** Causes that an autoscaler or an operator may resolve, by scaling or by moving pods itself. */
 const MANAGED_CAUSES: ReadonlySet<string> = new Set(['budget-zero']);
 
-/** A wait resolves by itself, so it is not reported. */
+/** Maps the severities of `why` to those of `check`. A wait resolves by itself, so it is not reported. */
 const AS_CHECK_SEVERITY: Readonly<Record<Severity, CheckSeverity | null>> = {
   blocks: 'warning',
   waits: null,
@@ -38,7 +38,7 @@ const AS_CHECK_SEVERITY: Readonly<Record<Severity, CheckSeverity | null>> = {
   note: 'note',
 };
 
-/** Causes that only lead to findings about claims and budgets, which `check` lists themselves. */
+/** Causes that only lead to findings about claims and budgets. `check` lists those findings directly. */
 export const POINTER_CAUSES: ReadonlySet<string> = new Set(['claims-unhealthy', 'budget-broken']);
 
 type Rated = Finding & { readonly severity: CheckSeverity };

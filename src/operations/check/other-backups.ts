@@ -1,4 +1,5 @@
-// Signs that a tool other than Perdure backs a StatefulSet up. They show that it is configured, not that it works.
+// Signs that a tool other than Perdure backs a StatefulSet up. They show that the tool is configured, not that its
+// backups work.
 import type { KubeObject } from '../../schema/object.ts';
 import { selects } from '../base/facts/selects.ts';
 import { commandLine, mountedFiles, variablesOf } from '../base/facts/settings.ts';

@@ -31,7 +31,9 @@ interface Metadata {
 export type Check = Cause & Metadata;
 
 interface Declaration extends Metadata {
-  /** What else may set the fields that the check reads. If it is present, the result gets a caveat. */
+  /**
+   * The other things that may set the fields that the check reads. If one of them is present, the result gets a caveat.
+   */
   readonly overriddenBy?: readonly (keyof typeof OVERRIDES)[];
   /** The check predicts that pods do not start, so a Ready pod of the current template disproves it. */
   readonly predictsStartFailure?: true;
@@ -58,7 +60,10 @@ const OVERRIDES = {
 
   operator: ({ set }: Target) => operatorCaveat(set),
 
-  /** A running pod shows what admission did to the template. Without one, only an annotation can hint at it. */
+  /**
+   * A running pod shows what admission did to the template. If no pod runs, only an annotation can hint that admission
+   * changes the pods.
+   */
   admission(target: Target, { find }: Pick<Declaration, 'find'>): Caveat | undefined {
     const [pod] = currentPods(target);
     if (pod !== undefined) {
@@ -74,7 +79,7 @@ const OVERRIDES = {
   },
 };
 
-/** Adds a caveat to a finding and lowers its severity, so that what is not proven does not fail a build by default. */
+/** Adds a caveat to a finding and lowers its severity, so that an unproven finding does not fail a build by default. */
 export function withCaveat(
   severity: CheckSeverity,
   says: Reason,

@@ -35,7 +35,9 @@ interface Survey {
   readonly ignored: number;
 }
 
-/** Checks every StatefulSet, or `only` some. `reports` is what their members reported, if they were queried. */
+/**
+ * Checks every StatefulSet, or just those in `only`. `reports` is what their members reported, if they were queried.
+ */
 export function survey(
   observed: Observed,
   now: number,

@@ -29,7 +29,7 @@ export function sarifReport(report: Report, version: string): string {
           locations: [locationOf(finding, report)],
           partialFingerprints: {
             'perdure/v1': keyOf(finding),
-            // The only fingerprint that GitHub reads. It cannot compute one for a file that does not exist.
+            // This is the only fingerprint that GitHub reads. GitHub cannot compute it for a file that does not exist.
             primaryLocationLineHash: `${createHash('sha256').update(keyOf(finding)).digest('hex').slice(0, 16)}:1`,
           },
         })),

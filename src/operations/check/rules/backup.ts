@@ -159,7 +159,7 @@ export const backupBesideData = check({
       const claims = (podSpecOf(each).volumes ?? []).flatMap(
         ({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? [],
       );
-      // A job that uploads mounts the member's volume only to read it.
+      // Skip a job that uploads its backup, because it mounts the member's volume only to read the data.
       if (claims.length === 0 || UPLOADS.test(JSON.stringify(each.spec))) return false;
       return claims.every((claim) => prefixes.some((prefix) => claim.startsWith(prefix)));
     });

@@ -189,7 +189,7 @@ export const classUnnamed = check({
       .filter(({ spec }) => spec?.storageClassName === undefined)
       .map(({ metadata }) => metadata.name ?? '');
     if (target.database === null || templates.length === 0) return null;
-    // A patch replaces the whole list.
+    // Include every template, because a patch replaces the whole list.
     const volumeClaimTemplates = all.map(({ metadata, spec }) => ({
       metadata,
       spec: { storageClassName: 'CLASS', ...spec },
@@ -220,7 +220,8 @@ export const classGone = check({
     const storageClass = (set.spec.volumeClaimTemplates ?? [])
       .flatMap(({ spec }) => spec?.storageClassName || [])
       .filter((name) => !classes.some(({ metadata }) => metadata.name === name))
-      // Statically provisioned volumes need no StorageClass object.
+      // Report a missing class only if it provisioned a volume. Statically provisioned volumes need no StorageClass
+      // object.
       .find((name) =>
         volumes.some(
           ({ metadata, spec }) =>

@@ -6,7 +6,7 @@ import { check } from '../rule.ts';
 /** Ignores case and a plural, the usual ways to misspell a field. */
 const stem = (name: string): string => name.toLowerCase().replace(/s$/, '');
 
-/** Whether the API has a field of this name anywhere. If not, it may belong to a newer version of Kubernetes. */
+/** Whether the API has a field of this name anywhere. If not, the field may belong to a newer version of Kubernetes. */
 function isMisplacedOrMisspelled(path: string): boolean {
   const name = stem(path.slice(path.lastIndexOf('.') + 1));
   return structNames()

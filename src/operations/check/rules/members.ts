@@ -101,7 +101,7 @@ function mayConfigureReplication(target: Target, settings: RegExp): boolean {
   );
 }
 
-/** What may set up replication outside the pod template. */
+/** Returns a caveat if something outside the pod template may set up replication. */
 function replicationCaveat(target: Target): Caveat | undefined {
   const { database, main, image, name, world } = target;
   const job = neighbors(target, 'Job').find(({ spec }) => JSON.stringify(spec ?? {}).includes(`${name}-`));
@@ -160,7 +160,8 @@ export const parallelLeader = check({
     const { database, set, replicas, world, spec } = target;
     if (set.spec.podManagementPolicy !== 'Parallel' || replicas < 2 || !database?.hasLeader || database.votes)
       return null;
-    // If any member can be the leader, OrderedReady would wait forever when it is not the first.
+    // Parallel is correct if any member can be the leader. OrderedReady would wait forever whenever the leader is not
+    // the first pod.
     if (runsPatroni(set) || ELECTS_LEADER.test(JSON.stringify(spec))) return null;
     const leader = reportsOf(set, world)?.members.find(({ role }) => role === 'leader');
     if (leader !== undefined && leader.name !== firstPod(target)) return null;

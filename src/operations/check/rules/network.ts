@@ -23,7 +23,10 @@ function endpointOf({ metadata, spec }: StatefulSet, index: number): Endpoint {
   };
 }
 
-/** The policies that keep the members apart: on every port, or on one of the database's peer ports. */
+/**
+ * The NetworkPolicies that block connections between the members, on every port, or on one of the database's peer
+ * ports.
+ */
 function peerDenial(target: Target) {
   const { set, world, replicas, database } = target;
   const policies = neighbors(target, 'NetworkPolicy');
@@ -34,7 +37,7 @@ function peerDenial(target: Target) {
   for (const port of [undefined, ...(database?.peerPorts ?? [])])
     for (const peer of peers) {
       const denials = deniedConnection(policies, peer, endpointOf(set, 0), port === undefined ? undefined : { port });
-      // Between StatefulSets, one direction may be all that replication needs.
+      // Report only if both directions are blocked. Replication between StatefulSets may need just one direction.
       const reverse = deniedConnection(policies, endpointOf(set, 0), peer, port === undefined ? undefined : { port });
       if (denials.length > 0 && reverse.length > 0)
         return { policies: [...new Set(denials.flatMap((denial) => denial.policies))], port };
@@ -79,7 +82,8 @@ export const networkPolicyBlocks = check({
     const { policies, port } = peers;
     const needsPeers = database !== null && (database.votes || database.hasLeader || database.peerPorts !== undefined);
     const usesPort = port === undefined || main.ports?.some(({ containerPort }) => containerPort === port);
-    // If the pods are Ready, the network plugin may not enforce the policy, or one of its own policies may allow the traffic.
+    // If the pods are Ready, the network plugin may not enforce the policy, or a plugin-specific policy may allow the
+    // traffic.
     const seemsToWork = !world.observed.written && setFacts(set, world).ready === replicas;
     return {
       severity: needsPeers && usesPort && !seemsToWork ? 'warning' : 'risk',

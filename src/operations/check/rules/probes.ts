@@ -19,7 +19,7 @@ const PROBES = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;
 const actionOf = ({ exec, httpGet }: Probe): string => [...(exec?.command ?? []), httpGet?.path ?? ''].join(' ').trim();
 
 function needsQuorum({ database }: Target, probe: Probe): boolean {
-  // Commands identify their database in any image. A bare path such as /health does not.
+  // A probe's command identifies the database, whatever the image is. A generic HTTP path such as /health does not.
   const candidates = database !== null ? [database] : /^\/\w+$/.test(actionOf(probe)) ? [] : DATABASES;
   return candidates.some(({ quorumProbes }) => quorumProbes?.test(actionOf(probe)));
 }

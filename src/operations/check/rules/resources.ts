@@ -60,7 +60,8 @@ export const heapTooLarge = check({
     for (const container of target.spec.containers) {
       const limit = container.resources?.limits?.memory;
       const variables = [...variablesOf(container, target.set, target.world)].map((pair) => pair.join('='));
-      // Which of several settings wins depends on the start script, so only the smallest proves anything.
+      // Use the smallest heap setting. The start script decides which setting applies, so only the smallest is a
+      // certain lower bound.
       const [heap] = [...[commandLine(container), ...variables].join(' ').matchAll(HEAP)]
         // Start scripts count in megabytes, the JVM in bytes.
         .map(([, setting, size, unit = setting === '-Xmx' ? '' : 'm']) => ({
@@ -87,7 +88,7 @@ export const heapTooLarge = check({
 
 /** The least memory with which a runtime can start a container. */
 const MIN_BYTES = 4 * 2 ** 20;
-/** More than any node has. */
+/** More CPUs than any node has. */
 const MAX_CPUS = 1000;
 
 function isImplausible(resource: string, quantity: string): boolean {
@@ -123,7 +124,8 @@ export const quantityUnit = check({
           .filter(({ resource, quantity }) => isImplausible(resource, quantity)),
       ),
     );
-    // A tiny request or a huge limit merely has no effect.
+    // A huge CPU request or a tiny memory limit keeps the pod from starting. A tiny request or a huge limit merely has
+    // no effect.
     const fatal = mistakes.find(({ field, resource }) => field === (resource === 'cpu' ? 'requests' : 'limits'));
     const mistake = fatal ?? mistakes[0];
     if (mistake === undefined) return null;

@@ -48,7 +48,10 @@ export const envOrder = check({
 });
 
 const SECRET_NAME = /(PASSWORD|PASSWD|SECRET_KEY|ACCESS_KEY|(?<!CLUSTER_|INITIAL_)TOKEN)$/i;
-/** A reference, a path, a switch, a list of options, or a placeholder that an injector replaces. */
+/**
+ * Matches values that are not secrets: a reference, a path, a switch, a list of options, or a placeholder that an
+ * injector replaces.
+ */
 const NOT_A_SECRET = /^(\$\(|\/|(yes|no|true|false|simple)?$|\w+,[\w-]+=|vault:)/i;
 
 export const passwordWritten = check({

@@ -26,7 +26,8 @@ function spreadTerms({ spec }: Target): readonly Term[] {
 }
 
 /**
- * Whether a term applies to the namespace. Only the name label is known, so selectors on others are assumed to match.
+ * Whether a term applies to the namespace. Only the name label is known, so selectors on other labels are assumed to
+ * match.
  */
 function coversNamespace({ namespaces = [], namespaceSelector }: Term, namespace: string): boolean {
   if (namespaces.includes(namespace)) return true;
@@ -53,7 +54,7 @@ export const noSpread = check({
       labelSelector: set.spec.selector,
     }));
     return {
-      // In a cluster, replicas-together reports the actual placement.
+      // In a cluster this is only a note, because the check `replicas-together` reports the actual placement.
       severity: world.observed.written ? 'risk' : 'note',
       says: reason(
         'NoSpreadConstraints',
@@ -92,7 +93,7 @@ export const spreadOfOthers = check({
             ),
           }
         : {
-            // Keeping away from another workload may be deliberate.
+            // Anti-affinity to another workload may be deliberate.
             severity: 'risk',
             says: reason(
               'AntiAffinitySelectsOtherPods',

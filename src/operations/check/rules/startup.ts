@@ -94,7 +94,7 @@ export const readOnlyRoot = check({
     const { database, main, image, set, world } = target;
     if (database === null || !main.securityContext?.readOnlyRootFilesystem) return null;
     const settings = settingsOf(main, set, world);
-    // A mount below the directory provides the one file that would be written there.
+    // A mount inside the directory also counts, because it provides the only file that the server would write there.
     const isMounted = (path: string) =>
       mountHolding(path, main) !== undefined ||
       main.volumeMounts?.some(
@@ -124,7 +124,10 @@ export const readOnlyRoot = check({
   },
 });
 
-/** What an entrypoint needs to change the owner of the data directory and to switch to the server's user. */
+/**
+ * The capabilities that an entrypoint needs to change the owner of the data directory and to switch to the server's
+ * user.
+ */
 const ENTRYPOINT_CAPABILITIES = ['CHOWN', 'SETGID', 'SETUID'];
 
 function droppedCapabilities({ securityContext }: Container): readonly string[] {
@@ -268,7 +271,10 @@ export const configKeyMissing = check({
 
 /** A label value has at most 63 characters, and the revision label is the name, a hyphen and a hash of up to 10. */
 const MAX_NAME_LENGTH = 52;
-/** The hash is shorter than 8 characters for about one template in 400. */
+/**
+ * Names of this length or more almost always fail, because the revision hash is shorter than 8 characters for only
+ * about one template in 400.
+ */
 const HOPELESS_NAME_LENGTH = 55;
 
 export const nameTooLong = check({

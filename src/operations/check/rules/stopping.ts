@@ -63,7 +63,7 @@ export const signalLost = check({
   find(target) {
     const { main } = target;
     const script = inlineScript(main)?.trim() ?? '';
-    // A shell execs a single command by itself.
+    // If the script is a single command, the shell execs it, so the command receives signals directly.
     if (!SEPARATOR.test(script) || /\b(exec|trap)\s/.test(script)) return null;
     // Since 5.1, bash also execs the last command if it is a simple one.
     const last = script.split(SEPARATOR).at(-1)?.trim() ?? '';
