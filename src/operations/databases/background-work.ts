@@ -1,4 +1,4 @@
-// What a database does by itself, and how a restore test turns that off.
+// The background work that a database starts by itself, such as scheduled jobs, and how a restore test turns it off.
 import type { BackupProfile } from './backup-profile.ts';
 import postgresqlTarget from './postgresql/target.sh?raw' with { type: 'text' };
 import { ROWS, shell } from './shell/script.ts';
@@ -19,8 +19,8 @@ const onFiles = (...scripts: readonly string[]): readonly string[] =>
 const VALUE = String.raw`(?:\$\([^()]*\)|\$\{[^{}]*\}|\$?[\w.-]+)`;
 
 /**
- * Every restore turns off archiving and standby mode. Setting these to 0 also stops subscriptions, pg_cron and
- * TimescaleDB's jobs.
+ * Every restore turns off archiving and standby mode. Setting these parameters to 0 also stops subscriptions, pg_cron
+ * and TimescaleDB's jobs.
  */
 const WORKERS = ['max_logical_replication_workers', 'cron.launch_active_jobs', 'timescaledb.max_background_workers'];
 const postgresql: Quiet = {
@@ -39,7 +39,10 @@ const mariadb: Quiet = {
   ],
 };
 
-/** MySQL runs events by default. It reads persisted static options as if they ended its command line, and rejects a small timestamp. */
+/**
+ * MySQL runs scheduled events by default. Persisted static options can turn them off, because MySQL reads those as if
+ * they came last on its command line. It rejects an entry whose timestamp is too small.
+ */
 const NO_EVENTS = {
   event_scheduler: { Value: 'OFF', Metadata: { Timestamp: 1e15, User: 'perdure', Host: 'localhost' } },
 };

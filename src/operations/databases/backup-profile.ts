@@ -13,7 +13,7 @@ export interface FileBackup {
   readonly hold: Command;
   /** Prints what `load` needs besides the files. `{state}` is the STATE that `hold` printed. */
   readonly rest: Command;
-  /** The survey's locations that `rest` covers. */
+  /** The roles of the data locations that the `rest` command saves, and that restic therefore skips. */
   readonly exceptRoles: readonly string[];
   /** The top-level entries to skip in each location, keyed by the location's role. */
   readonly exclude: Readonly<Record<string, readonly string[]>>;
@@ -24,7 +24,7 @@ export interface FileBackup {
 export interface LogCommands {
   /** Writes a timestamp to the log, and prints its position as JSON. */
   readonly mark: Command;
-  /** Prints the log from `{from}` of `{fromTerm}` to `{to}` of `{term}`. */
+  /** Prints the log from position `{from}` in term `{fromTerm}` to position `{to}` in term `{term}`. */
   readonly save: Command;
   /** Reads the pieces that `save` printed, in order. They may overlap. */
   readonly load: Command;
@@ -37,8 +37,8 @@ export interface BackupProfile {
   /** Prints where the running database keeps its data, and what `save` leaves out. */
   readonly survey?: Command;
   /**
-   * Built-in profiles only: asks whatever elects the leader from outside the database. Rejects if that names another member, and
-   * returns a warning if it confirms none.
+   * Built-in profiles only: confirms the leader with the external service that elects it, such as Redis Sentinel.
+   * Rejects if that service names another member. Returns a warning if it confirms no leader.
    */
   readonly confirmLeader?: (session: Session, leader: string) => Promise<string | undefined>;
   /** Prints the data. */
@@ -48,22 +48,26 @@ export interface BackupProfile {
   /** True if `save` prints values as they are stored, and `load` converts none. The backup's checksums then prove the values. */
   readonly verbatim?: boolean;
   /**
-   * Prints how much the database holds: after `save` with the survey's `{state}`, after a restore without it.
-   * `{checksums}` is `true` if checksums of the values are wanted even where they are costly.
+   * Prints how much data the database holds. It runs after `save`, with the `{state}` that `survey` printed, and again
+   * after a restore, without `{state}`. `{checksums}` is `true` if checksums of the values are wanted even where they
+   * are costly.
    */
   readonly count?: Command;
   /** Puts what `save` printed on new volumes, at the survey's `{locations}`. */
   readonly load: Command;
   /**
-   * True if members cannot copy the data from the first one: `load` runs for each, and all start together.
-   * It also gets `{members}`, their pod names, and `{token}`, which identifies the restore.
+   * True if members cannot copy the data from the first member. `load` then runs for each member, and all start
+   * together. `load` also gets `{members}`, their pod names, and `{token}`, which identifies the restore.
    */
   readonly loadsEveryMember?: boolean;
   /** True if `load` looks up the member's DNS name, which does not exist yet. */
   readonly resolvesOwnName?: boolean;
-  /** Replays what was loaded, along `{term}` and until `{at}`, before any member runs. Prints what it found as JSON. */
+  /**
+   * Replays the loaded log before any member runs. It follows the term `{term}`, stops at the time `{at}`, and prints
+   * the result as JSON.
+   */
   readonly recover?: Command;
-  /** Removes what only the first start needed. */
+  /** Removes the files that only the first start needed. */
   readonly finish?: Command;
   /** Reads and prints all data of a running database. */
   readonly read: Command;
@@ -73,7 +77,10 @@ export interface BackupProfile {
   readonly query?: Command;
   /** False if a restored database does not report the position that its source had. */
   readonly keepsPosition?: boolean;
-  /** Only a built-in profile can have a driver, which needs no `recover`. */
+  /**
+   * How the log is archived and replayed. Only a built-in profile can have a log driver, and it then needs no `recover`
+   * command.
+   */
   readonly log?: LogCommands | LogDriver;
   /** Replacements to apply to the commands, variables and configuration of a restored set. */
   readonly rewrite?: readonly { readonly match: string; readonly to: string }[];

@@ -10,7 +10,7 @@ type Values = Readonly<Record<string, string | number>>;
 /** What `count` prints for one object, as in docs/backup-profiles.md: `NAME [COUNT [AT-LEAST [exact|unread [CHECKSUM]]]]`. */
 export type CountRow = readonly string[];
 
-/** Access to the running members. Unlike those of a `Session`, its commands have no time limit. */
+/** Access to the running members. Unlike in a `Session`, commands have no time limit. */
 export interface ClusterAccess {
   readonly set: StatefulSet;
   /** A session with the pods that are running now, for the profile's own client. */
@@ -28,13 +28,16 @@ export interface ClusterAccess {
 export interface SaveAccess extends ClusterAccess {
   /** The name of the backup, for snapshots and other temporary objects. */
   readonly name: string;
-  /** What the members reported just before. */
+  /** What the members reported just before the backup. */
   readonly data: SetDataFacts;
   /** `counts` is false with `--no-counts`. `checksums` is true if checksums are wanted even where they are costly. */
   readonly wants: { readonly counts: boolean; readonly checksums: boolean };
   /** Stores what a command prints. The file name has only letters, digits, dots and hyphens, and is not encrypted. */
   save(file: string, member: string, command: Command, values?: Values): Promise<void>;
-  /** Registers a clean-up that runs after `save`, even if the backup fails or is cancelled. The last one runs first. */
+  /**
+   * Registers a clean-up that runs after `save`, even if the backup fails or is cancelled. Clean-ups run in reverse
+   * order of registration.
+   */
   defer(what: string, cleanUp: (access: ClusterAccess) => Promise<unknown>): void;
 }
 
@@ -43,11 +46,11 @@ export interface Saved<Index> {
   readonly index: Index;
   /** A member that answered. The survey runs there. */
   readonly member: string;
-  /** One sentence for the report: what is consistent with what. */
+  /** One sentence for the report, which says which parts of the data are consistent with each other. */
   readonly guarantee: string;
   /** False if some data was read while it could change. */
   readonly isConsistent: boolean;
-  /** What the source held. Omit it only if counts are not wanted. */
+  /** The row or key counts of the source. Omit them only if counts are not wanted. */
   readonly counts?: readonly CountRow[] | undefined;
   /** What the backup leaves out. With `altered`, a restore changes or drops that data, and the backup is never verified. */
   readonly missing?: readonly { readonly name: string; readonly reason: string; readonly altered?: true }[];
@@ -77,13 +80,19 @@ export interface RestoreAccess<Index> extends ClusterAccess, Restoring<Index> {
 }
 
 export interface BackupDriver<Index = unknown> {
-  /** Rejects with the reason unless the members prove that the backup has every acknowledged write, or `missing` says otherwise. */
+  /**
+   * Takes the backup. Rejects with the reason if the members cannot prove that the backup has every acknowledged write,
+   * apart from the data listed in `missing`.
+   */
   save(access: SaveAccess): Promise<Saved<Index>>;
-  /** Why this set cannot take the backup, for example because it has too few members. Called before anything is created. */
+  /**
+   * Why the backup cannot be restored into this StatefulSet, for example because the set has too few members. Called
+   * before anything is created.
+   */
   whyUnfit?(index: Index, set: StatefulSet): string | null;
   /** Runs for each member before any starts. */
   load?(access: LoadAccess<Index>): Promise<void>;
-  /** True if members may become Ready only after `restore`. It then starts as soon as their containers run. */
+  /** True if members may become Ready only after `restore`. `restore` then starts as soon as their containers run. */
   readonly restoresUnready?: boolean;
   /**
    * Runs once all members have started, and returns when the database serves the data. It runs again after an interruption, when
@@ -94,20 +103,29 @@ export interface BackupDriver<Index = unknown> {
   count(access: RestoreAccess<Index>, checksums: boolean): Promise<readonly CountRow[]>;
 }
 
-/** Both are plural nouns, such as `definitions` and `messages`. */
+/** What a partial backup holds and omits. Both fields are plural nouns, such as `definitions` and `messages`. */
 export interface PartialScope {
   readonly has: string;
   readonly lacks: string;
 }
 
-/** For built-in profiles only. Its backups have format 4, and every member starts in a restore or restore test. */
+/**
+ * Describes backups that use a driver, for built-in profiles only. Such backups have format 4, and every member starts
+ * in a restore or restore test.
+ */
 export interface ClusterBackup
   extends Omit<BackupProfile, 'save' | 'load' | 'read' | 'count' | 'files' | 'loadsEveryMember'> {
   readonly survey: Command;
   readonly driver: BackupDriver;
-  /** True if its files may lack what it has in memory. A restore in place then backs up the running database first. */
+  /**
+   * True if the database may hold data in memory that its files lack. A restore in place then backs up the running
+   * database first.
+   */
   readonly isInMemory?: boolean;
-  /** Set if the backup leaves out the database's main data. It is then never a way back, and is not restored in place. */
+  /**
+   * Set if the backup leaves out the database's main data. Such a backup cannot be used to roll back a change, and is
+   * not restored in place.
+   */
   readonly partial?: PartialScope;
 }
 

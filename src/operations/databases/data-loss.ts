@@ -10,14 +10,14 @@ import { databaseOf, knownImageOf } from './identify.ts';
 import { scriptCaveat, serverCommands } from './launch.ts';
 import { roleCaveat, roleOf } from './roles.ts';
 
-/** Data that does not survive the replacement of its pod. Certain unless it has a caveat. */
+/** Data that does not survive the replacement of its pod. The loss is certain unless it has a caveat. */
 export interface DataLoss extends Directory {
   /**
    * Where the directory is. `image-volume`: on the anonymous volume that the runtime mounts for a VOLUME instruction.
    * `per-pod-path`: on a persistent volume, under a subPathExpr that changes with every pod. `unknown`: it may be safe.
    */
   readonly storage: 'container' | 'ephemeral-volume' | 'image-volume' | 'per-pod-path' | 'unknown';
-  /** The mount above the directory. */
+  /** The mount that contains the directory. */
   readonly mount?: Mount | undefined;
   readonly imageVolume?: string | undefined;
   /** A persistent volume that was evidently meant to hold the directory. */
@@ -38,7 +38,10 @@ function directoriesIn(database: Database, container: Container, set: StatefulSe
 const atUsualPaths = ({ storage }: Database, { volumeMounts = [] }: Container): readonly Mount[] =>
   volumeMounts.filter(({ mountPath }) => [...storage.usualPaths, BITNAMI].some((path) => overlaps(path, mountPath)));
 
-/** The mounts that hold the database's directories, or that are at its usual paths if those are not known. */
+/**
+ * The mounts that hold the database's directories. If the directories are unknown, returns the mounts at the database's
+ * usual paths.
+ */
 export function dataMountsOf(set: StatefulSet, world: World): readonly Mount[] {
   const known = databaseOf(set);
   if (known === null || roleOf(set, world)?.storesData !== true) return [];
@@ -75,7 +78,8 @@ function lossOf(
 
   if (mount !== undefined && persistent.includes(mount)) {
     if (changesWithPod(mount, container)) return { ...directory, storage: 'per-pod-path', mount };
-    // The runtime omits an image's volume only if the container has a mount at that very path.
+    // The runtime mounts an anonymous volume for an image's VOLUME, unless the container has a mount at exactly that
+    // path.
     if (imageVolume === undefined || isWithin(mount.mountPath, imageVolume)) return null;
     const caveat = directory.caveat ?? (image?.exact ? undefined : { kind: 'Image', name: container.image ?? '' });
     return { ...directory, caveat, storage: 'image-volume', mount, imageVolume, misplaced: mount };
@@ -90,7 +94,10 @@ function lossOf(
   return { ...directory, caveat, storage: 'container', misplaced };
 }
 
-/** For an image whose data directory is not known. A persistent volume counts if it is at a usual path, or if a setting names it. */
+/**
+ * Checks for data loss when the image's data directory is not known. A persistent volume counts if it is at a usual
+ * path, or if a setting names it.
+ */
 function lossAtUsualPaths(database: Database, container: Container, set: StatefulSet, world: World): DataLoss | null {
   const usual = atUsualPaths(database, container);
   const settings = settingsOf(container, set, world);

@@ -13,20 +13,23 @@ export interface Database {
   readonly hasLeader: boolean;
   /** The database needs a majority of its members. */
   readonly votes: boolean;
-  /** How a container's role differs from the default. `settings` has one variable, command line or file line per line. */
+  /**
+   * How a container's role differs from the default. `settings` has one line for each variable, for the command line,
+   * and for each line of a configuration file.
+   */
   readonly role?: (container: Container, settings: string, setName: string) => Partial<Role>;
   /** The other database that a container runs, for images that ship two. */
   readonly runsInstead?: (container: Container) => Database | undefined;
-  /** It also runs stateless, so it counts as a database only in a StatefulSet with volumeClaimTemplates. */
+  /** The program can also run stateless, so it counts as a database only in a StatefulSet with volumeClaimTemplates. */
   readonly needsClaims?: true;
   readonly storage: Storage;
   /** What a particular image does, where that is known. */
   readonly knownImage?: (image: ImageName, settings: string) => KnownImage | undefined;
   /** The default ports on which members connect to each other. */
   readonly peerPorts?: readonly number[];
-  /** Replication needs an argument or variable that matches. */
+  /** Replication is set up only if an argument or variable matches this pattern. */
   readonly replicationSettings?: RegExp;
-  /** It has nothing to flush at shutdown. */
+  /** The server has nothing to flush at shutdown. */
   readonly stopsQuickly?: true;
   /** The server answers probes during crash recovery, or needs no crash recovery. */
   readonly respondsDuringRecovery?: true;
@@ -42,9 +45,12 @@ export interface Database {
   readonly versionParts?: 2;
   readonly removedOptions?: { readonly since: number; readonly options: readonly string[] };
   readonly removedClient?: { readonly since: number; readonly name: string; readonly replacement: string };
-  /** How to query and back it up. Only for databases that were tested with the real server. */
+  /** How to query and back up the database. Only for databases that were tested with the real server. */
   readonly profile?: DataProfile;
-  /** Profiles for other modes of the same images. They are matched before `profile`, and a member may name one in its facts. */
+  /**
+   * Profiles for other modes of the same images. They are matched before `profile`, and a member may report that one of
+   * them applies.
+   */
   readonly variants?: readonly DataProfile[];
   /** What `perdure simulate` assumes about a StatefulSet with that profile. */
   readonly failover?: FailoverAssumptions;
@@ -61,13 +67,13 @@ interface Storage {
   readonly data: DirectorySettings;
   /** The write-ahead log, if it can have a separate directory. */
   readonly log?: DirectorySettings;
-  /** Where images of this database commonly keep data. Used when the image is not a known one. */
+  /** Where images of this database commonly keep data. Used when the image is not recognized. */
   readonly usualPaths: readonly string[];
   /** Configuration files and directories that the server reads without being told to. */
   readonly configPaths?: readonly string[];
   /** The server rejects a data directory that contains lost+found. */
   readonly rejectsLostAndFound?: true;
-  /** It is often deployed as a cache, with no volume on purpose. */
+  /** The database is often deployed as a cache, with no volume on purpose. */
   readonly oftenEphemeral?: true;
   /** A variable or file can give a member a role without data. */
   readonly optional?: true;
@@ -83,7 +89,7 @@ export interface DirectorySettings {
   readonly file?: RegExp;
   /**
    * By default, variables take precedence over files. `file-only`: the image writes its variables and defaults into a
-   * configuration file, unless one is mounted.
+   * configuration file, unless such a file is mounted.
    */
   readonly precedence?: 'file-first' | 'file-only';
 }
@@ -96,7 +102,7 @@ export interface KnownImage {
   readonly data: string;
   readonly log?: string;
   readonly workingDir?: string;
-  /** Its VOLUME instructions. */
+  /** The image's VOLUME instructions. */
   readonly volumes?: readonly string[];
   readonly user?: 'root' | 'non-root';
   /** Other directories that the server must write to, each with the settings that move it elsewhere. */
@@ -105,13 +111,13 @@ export interface KnownImage {
   readonly entrypoint?: {
     /** The variables that only the entrypoint reads. */
     readonly variables: RegExp;
-    /** It exits unless a variable that matches `anyOf` is set. `variable` is the one to suggest. */
+    /** The entrypoint exits unless a variable that matches `anyOf` is set. `variable` is the variable to suggest. */
     readonly password?: { readonly variable: string; readonly anyOf: RegExp };
   };
 }
 
 interface FailoverAssumptions {
-  /** The leader can change only if the pod template, as JSON, matches. */
+  /** The leader can change only if the pod template, as JSON, matches this pattern. */
   readonly enabledBy?: RegExp;
   /** Infinity if only a switchover changes the leader. */
   readonly afterMs?: number;

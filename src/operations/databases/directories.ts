@@ -9,14 +9,14 @@ import { knownImageOf } from './identify.ts';
 import { scriptCaveat, serverCommandLine } from './launch.ts';
 import { option } from './patterns.ts';
 
-/** A directory in which a database stores something that it cannot do without. */
+/** A directory in which a database stores essential data. */
 export interface Directory {
   readonly holds: 'data' | 'log';
   /** Absolute, though later segments may contain `$` references. Undefined if a setting's value is not known. */
   readonly path: string | undefined;
   /** Why the directory may be somewhere other than `path`. */
   readonly caveat: Caveat | undefined;
-  /** No setting was found for it, so the path is the image's default. */
+  /** No setting was found for the directory, so the path is the image's default. */
   readonly isDefault?: true;
 }
 

@@ -1,4 +1,5 @@
-// A built-in profile whose queries or actions need logic is a driver. DataProfile objects are compiled to the same interface.
+// A driver is the code of a built-in profile whose queries or actions need logic. DataProfile objects are compiled to
+// the same interface.
 import type { ActionName, Connection } from '../base/data-policy.ts';
 import { type Unknown, unknown } from '../base/fact.ts';
 import type { MemberFacts, SafetyFact, SafetyValues } from '../base/member-facts.ts';
@@ -12,9 +13,9 @@ export interface Peer {
   /** The database's container. */
   readonly container: Container;
   readonly ready: boolean;
-  /** It is being scaled away, now or after others. No data may be moved to it. */
+  /** A scale-down will remove this member, now or after other members. No data may be moved to it. */
   readonly leaving: boolean;
-  /** A rollout will restart it. */
+  /** A rollout will restart this member. */
   readonly outdated: boolean;
 }
 
@@ -37,7 +38,7 @@ export interface Session {
   readonly absent: readonly string[];
   /** The policy's overrides. The driver discovers whatever they leave out. */
   readonly connection: Connection;
-  /** From `connection.secret`. Only for the standard input of a `bare` command. */
+  /** The credentials from `connection.secret`. Use them only on the standard input of a `bare` command. */
   readonly credentials: { readonly username?: string; readonly password?: string };
   /** The lag that counts as caught up, in the profile's unit. */
   readonly maxLag: number;
@@ -69,9 +70,12 @@ export const outside = (why: string): Report => ({ identity: null, writes: null,
 export interface Task {
   /** The pod's name. It may not be running, and for `afterLeave` it is gone. Empty for `afterRollout`. */
   readonly member: string;
-  /** Its `id` fact from before the first step. */
+  /** The member's ID in the database, as reported before the first step. */
   readonly id?: string;
-  /** What the last step returned as `state`, also across `beforeStop` → `afterStart` and `drain` → `cancelDrain` or `afterLeave`. */
+  /**
+   * The `state` that the previous step returned. It is also passed from `beforeStop` to `afterStart`, and from `drain`
+   * to `cancelDrain` or `afterLeave`.
+   */
   readonly state?: string;
 }
 
@@ -81,22 +85,32 @@ export interface Step {
   readonly done: boolean;
   /** What is still to do or, with `blocked`, why it cannot be done. */
   readonly why?: Reason;
-  /** It cannot advance until a person or the database changes something. The policy is then Held, and keeps trying. */
+  /**
+   * The action cannot advance until a person or the database changes something. The policy is then Held, and keeps
+   * trying.
+   */
   readonly blocked?: boolean;
   /** How many partitions, shards or slots are left. */
   readonly remaining?: number;
-  /** Stored before the next step; at most 4 KiB, and never a credential. Return what an undo needs before you change it. */
+  /**
+   * State that is stored before the next step. It may have at most 4 KiB, and must never contain a credential. Return
+   * the values that an undo needs in one step, and change them only in a later step.
+   */
   readonly state?: string;
 }
 
 /**
- * Reads the database's state, advances it a little, and returns within a minute or so. It is called again until it is done, and
- * perhaps after that, so it must be idempotent. An undo must also succeed if the action before it never changed anything.
+ * One step of an action. It reads the database's state, makes some progress, and returns within a minute or so. It is
+ * called repeatedly until it reports `done`, and perhaps afterwards, so it must be idempotent. An undo action must
+ * succeed even if the original action changed nothing.
  */
 export type Action = (session: Session, task: Task) => Promise<Step>;
 
 export interface Driver {
-  /** Reports by pod name. It changes nothing. If it rejects, the state of every member is unknown. */
+  /**
+   * Returns the members' reports, keyed by pod name. It changes nothing. If it rejects, the state of every member is
+   * unknown.
+   */
   observe(session: Session): Promise<Readonly<Record<string, Report>>>;
   readonly actions?: Readonly<Partial<Record<ActionName, Action>>>;
 }
@@ -107,7 +121,7 @@ export interface Responses {
   readonly answers: readonly unknown[];
 }
 
-/** Whether a host name or address is that of a member's pod. A Service's is not. */
+/** Whether a host name or address is that of a member's pod. A Service's name or address does not count. */
 export const isHostOf = (host: string, { name, pod }: Peer): boolean =>
   host.split('.')[0] === name || host === pod.status?.podIP;
 

@@ -4,7 +4,10 @@ import { type DataProfile, ownBackupOf } from './profile.ts';
 
 /** The conditions under which a copy of a database's files is a valid backup, according to the database's manual. */
 export interface FileCopyRule {
-  /** `stopped`: while no member runs. `atomic`: also from a snapshot of a member's only claim. */
+  /**
+   * `stopped`: the copy is valid only if no member is running. `atomic`: a snapshot is valid too, if the member has
+   * only one claim.
+   */
   readonly needs: 'never' | 'stopped' | 'atomic';
   readonly because: string;
   readonly instead?: string;
@@ -59,7 +62,10 @@ export function fileCopyRuleFor(set: StatefulSet, profile: DataProfile | undefin
   return database === undefined ? undefined : { database, ...RULES[database]! };
 }
 
-/** Whether a copy of its files that starts under other addresses could connect to its source. Only a database's own backup is isolated on restore. */
+/**
+ * Whether a database that starts on copied files, under other addresses, could connect to the source database. Only a
+ * database's own backup is isolated on restore.
+ */
 export const storesPeers = (set: StatefulSet, profile: DataProfile | undefined): boolean =>
   ownBackupOf(profile) !== undefined ||
   profile?.votes === true ||

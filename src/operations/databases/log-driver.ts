@@ -1,7 +1,10 @@
 // Point-in-time recovery for a log whose positions are not integers, or that must be parsed to be replayed.
 import type { Command } from './backup-profile.ts';
 
-/** A place in the log that only its driver can interpret. It is stored, so every later release must be able to read it. */
+/**
+ * A place in the log that only the log driver can interpret. It is stored, so every later release must be able to read
+ * it.
+ */
 export type Cursor = string;
 
 /** The leader's container. */
@@ -11,30 +14,30 @@ export interface LogSource {
   stream(command: Command): AsyncIterable<Buffer>;
 }
 
-/** The log cannot be continued from a cursor, however often that is tried. */
+/** The log cannot be continued from a cursor, and retrying will not help. */
 export class LogBroken extends Error {}
 
 /** The end of the leader's log. */
 export interface LogEnd {
-  /** Letters and digits. Logs with different values never continue each other. */
+  /** The database's ID, in letters and digits. A log never continues a log with a different ID. */
   readonly database: string;
-  /** The log up to `cursor` has every write that was acknowledged by then. */
+  /** The log up to `cursor` has every write that was acknowledged by this time. */
   readonly time: string;
   readonly cursor: Cursor;
-  /** Those of the earlier cursors that are not part of the leader's history. */
+  /** The earlier cursors that are not part of the leader's history. */
   readonly diverged: readonly Cursor[];
   /** Yields the log after one of the earlier cursors, and returns the cursor of its end. @throws LogBroken */
   read(from: Cursor): AsyncGenerator<Buffer, Cursor>;
 }
 
-/** The loader, after the backup has been loaded. Its commands get `{locations}`. */
+/** Access to the loader pod, after the backup has been loaded. Its commands get `{locations}`. */
 export interface ReplayAccess {
-  /** From just before the backup. The backup itself has the exact place. */
+  /** The cursor from just before the backup. The exact start position is recorded in the backup's data. */
   readonly from: Cursor;
   /** The end of the last piece. */
   readonly to: Cursor;
   readonly at: string | undefined;
-  /** In order. They may overlap each other and the backup. */
+  /** The log pieces, in order. They may overlap each other and the backup. */
   readonly pieces: readonly (() => AsyncIterable<Buffer>)[];
   backup(): AsyncIterable<Buffer>;
   text(command: Command): Promise<string>;
@@ -50,7 +53,10 @@ export interface Replayed {
 }
 
 export interface LogDriver {
-  /** Writes nothing to the database. `unavailable` says how a server that keeps no usable log must be configured. */
+  /**
+   * Finds the end of the log, without writing to the database. If the server keeps no usable log, `unavailable` says
+   * how to configure it.
+   */
   end(
     source: LogSource,
     earlier: readonly Cursor[],
@@ -58,7 +64,7 @@ export interface LogDriver {
   ): Promise<LogEnd | { readonly unavailable: string }>;
   /** Why the log cannot be replayed onto a backup whose `save` wrote this to stderr. */
   whyNoBase?(messages: string): string | null;
-  /** Rejects unless it has applied everything up to `at`, or else up to `to`. */
+  /** Replays the log up to `at` if that is set, and otherwise up to `to`. Rejects if the replay ends early. */
   replay(access: ReplayAccess): Promise<Replayed>;
 }
 

@@ -69,7 +69,7 @@ interface Observation extends Request {
 export interface DeclaredAction extends Request {
   /** Default: any member that is not leaving. */
   readonly sendTo?: 'member' | 'any';
-  /** `true` when the action is complete. Without it, a request that succeeds completes it. */
+  /** `true` when the action is complete. Without this field, the action is complete once a request succeeds. */
   readonly until?: Extraction;
   readonly blocked?: Extraction;
   readonly progress?: Extraction;
@@ -85,7 +85,10 @@ export interface DataProfile {
   readonly unit: string;
   /** True if writes need a majority. False if one leader writes and the others replicate it. */
   readonly votes: boolean;
-  /** Environment variables for the profile's commands: the first group of each expression, in the container's command line. */
+  /**
+   * Environment variables for the profile's commands. Each regular expression is matched against the container's
+   * command line, and its first group becomes the value.
+   */
   readonly discover?: Readonly<Record<string, string>>;
   /** Empty if there is a driver. */
   readonly observe: readonly Observation[];
@@ -93,11 +96,16 @@ export interface DataProfile {
   readonly driver?: Driver;
   /** Built-in profiles only: adds the facts that `observe` cannot extract. It gets the members that answered the first query. */
   readonly derive?: (own: Responses, all: readonly Responses[]) => Report;
-  /** Built-in profiles only: the safety facts that `driver` or `derive` reports. If one is then missing, it is unknown. */
+  /**
+   * Built-in profiles only: the safety facts that `driver` or `derive` reports. A listed fact that is missing from a
+   * report counts as unknown.
+   */
   readonly reports?: readonly SafetyFact[];
-  /** Built-in profiles only: an answer that has a role, but lacks one of these, counts as no answer. */
+  /** Built-in profiles only: an answer that has a role, but lacks one of these facts, counts as no answer. */
   readonly requires?: readonly ('term' | 'received' | 'voters')[];
-  /** Built-in profiles only: why a member would not load its files if its container changed like this. */
+  /**
+   * Built-in profiles only: why a member would not load its files if its container changed from `before` to `after`.
+   */
   readonly whyUnreadable?: (report: MemberFacts, before: Container, after: Container) => Reason | null;
   /** Built-in profiles only: why a member would discard data that it has loaded, if it started in this container. */
   readonly whyDiscarded?: (report: MemberFacts, next: Container) => Reason | null;
@@ -109,8 +117,9 @@ export interface DataProfile {
   /** Built-in profiles only: runs beside `observe`, and names the profile to use instead, if any. It must not reject. */
   readonly detect?: (session: Session) => Promise<string | undefined>;
   /**
-   * True if the members report `healthy`, `mayStop` and `mayLeave`, and roles are only for display. Otherwise those are computed
-   * from roles and positions, and a verdict that a member does report can only object.
+   * True if the members report `healthy`, `mayStop` and `mayLeave`, and roles are only for display. Otherwise these
+   * verdicts are computed from roles and positions, and a verdict that a member does report can block a disruption but
+   * never allow it.
    */
   readonly verdicts?: boolean;
   /** How long a query may take. Default: 5. */
@@ -124,13 +133,16 @@ export interface DataProfile {
   readonly handOver?: Request;
   /** Sent to a remaining member to remove another from the membership. `{leaving}` is that pod, and `{id}` its ID. */
   readonly leave?: Request;
-  /** If each member keeps its own membership list: sent to each after `{leaving}` is gone, until it reports fewer `voters`. */
+  /**
+   * For databases in which each member keeps its own membership list. After `{leaving}` is gone, this is sent to each
+   * remaining member until that member reports fewer `voters`.
+   */
   readonly forget?: Request;
   readonly actions?: Readonly<Partial<Record<ActionName, DeclaredAction>>>;
   readonly backup?: BackupProfile;
   /** Built-in profiles only: replaces `backup` with `--physical`. */
   readonly physicalBackup?: BackupProfile;
-  /** Built-in profiles only: replaces `backup` where that needs several members, or logic. */
+  /** Built-in profiles only: replaces `backup` if a backup needs several members, or custom code. */
   readonly clusterBackup?: ClusterBackup;
   /** Run in the database's container before and after a member's claims are copied. */
   readonly hooks?: { readonly pre?: readonly string[]; readonly post?: readonly string[] };

@@ -65,7 +65,7 @@ async function undo(context: Context): Promise<Step> {
   const { enable, excluded, votes } = changes;
   if (enable !== undefined && state.settings[enable.level][ENABLE] === 'primaries') {
     await set(context, enable.level, ENABLE, enable.value);
-    // The replicas must be initializing before anything judges the cluster again.
+    // Trigger shard allocation now, so that the replicas are initializing before the cluster's health is checked again.
     await request('POST', '_cluster/reroute?filter_path=acknowledged');
     return changing(ENABLE);
   }
@@ -94,7 +94,7 @@ async function beforeStop(context: Context): Promise<Step> {
     return changes.enable === undefined
       ? storing({ ...changes, enable }, ENABLE)
       : set(context, enable.level, ENABLE, 'primaries');
-  // The flush may fail, because it only shortens the recovery: acknowledged writes are in the translog.
+  // Ignore a failed flush. Flushing only shortens the recovery: acknowledged writes are in the translog.
   await request('POST', '_flush?filter_path=_shards.failed').catch(() => undefined);
   return DONE;
 }
@@ -103,7 +103,8 @@ async function afterStart(context: Context): Promise<Step> {
   const { session, task, state } = context;
   const member = session.members.find(({ name }) => name === task.member);
   const [id] = await context.ids((each) => each === member);
-  // A node that crashes may never join, and the cluster must then be free to rebuild its replicas.
+  // Do not wait for a node that has crashed. It may never join, and the cluster must then be free to rebuild its
+  // replicas.
   const hasCrashed = member?.pod.status?.containerStatuses?.some(
     ({ name, restartCount = 0 }) => name === member.container.name && restartCount > 0,
   );
@@ -147,7 +148,7 @@ async function drain(context: Context): Promise<Step> {
     return { done: false, why: objection, blocked: objection.reason === 'PrimaryUnassigned' };
   if (!state.nodes.some((node) => node.canLead && !leaving.includes(node.id)))
     return { done: false, blocked: true, why: why.LastMasterEligible({}) };
-  // A master-eligible node without a vote could get one at any time.
+  // Exclude a master-eligible node from voting even if it has no vote now, because it could get a vote at any time.
   return takeVotes(context, objection === undefined ? [id!] : votesOf(id, state));
 }
 

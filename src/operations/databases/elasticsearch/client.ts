@@ -35,7 +35,7 @@ export function responsesIn(output: string): readonly unknown[] {
   });
 }
 
-/** Sends one method to several paths of a member. */
+/** Sends requests with the same HTTP method to several paths on a member. */
 export type Send = (
   member: Peer,
   method: string,

@@ -5,7 +5,7 @@ import { searchBackup } from './backup/index.ts';
 import { sender } from './client.ts';
 import { observe } from './survey.ts';
 
-/** Elasticsearch and OpenSearch share every API that this uses. `user` is the built-in administrator. */
+/** Elasticsearch and OpenSearch share every API that this profile uses. `user` is the built-in administrator. */
 function searchProfile(name: string, images: readonly string[], user: string): DataProfile {
   const senderFor = (session: Session) => sender(session, user);
   return {

@@ -35,9 +35,9 @@ send() {
 
 host=127.0.0.1
 reply=$(send $scheme $host "$@"); status=$?
-# Connection refused: it may listen only on the pod's address.
+# Connection refused: the node may listen only on the pod's address.
 [ $status != 7 ] || [ -z "$address" ] || { host=$address; reply=$(send $scheme "$host" "$@"); status=$?; }
-# A failed handshake or an empty reply: it speaks the other protocol.
+# A failed handshake or an empty reply means that the node uses the other protocol, so switch between HTTP and HTTPS.
 case ${PERDURE_TLS:-}$status in 1 | 35 | 52 | 56) reply=$(send $other "$host" "$@"); status=$? ;; esac
 [ $status = 0 ] || { printf '%s\n' "$reply" | grep -m 1 'curl' >&2; exit 1; }
 printf '%s\n' "$reply"

@@ -10,7 +10,7 @@ interface ClusterNode {
   readonly holdsData: boolean;
 }
 
-/** A primary or replica shard, in the API's own words. */
+/** A primary or replica shard, in the API's own field names. */
 export interface Copy {
   readonly state: 'STARTED' | 'RELOCATING' | 'INITIALIZING' | 'UNASSIGNED';
   readonly primary: boolean;
@@ -129,7 +129,9 @@ export function localOf(response: unknown): { readonly id: string; readonly vers
   return { id: found[0], version: found[1].version };
 }
 
-/** The level whose value of a setting is in effect, and that value. A transient one overrides a persistent one. */
+/**
+ * The level whose value of a setting is in effect, and that value. A transient setting overrides a persistent setting.
+ */
 export function settingIn(
   { settings }: ClusterState,
   name: string,

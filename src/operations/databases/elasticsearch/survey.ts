@@ -40,14 +40,15 @@ function reportOf(id: string, state: ClusterState, speaks: boolean): Report {
 export async function observe(session: Session, send: Send): Promise<Record<string, Report>> {
   const locals = await identify(session, send);
   const responding = session.members.filter(({ name }) => locals[name]?.id != null);
-  // Without an elected master each attempt takes seconds, and an eviction cannot wait for all members.
+  // Ask at most two members. Without an elected master each attempt takes seconds, and an eviction cannot wait for all
+  // members.
   const asked = responding.toSorted(
     (a, b) => Number(b.ready) - Number(a.ready) || Number(a.leaving) - Number(b.leaving),
   );
   const found = await readState(asked.slice(0, 2), send).catch((error: Error) => error);
   const report = (member: Peer): Report => {
     const local = locals[member.name] ?? {};
-    // A node refuses to start on the data of any later version.
+    // Use the version as the data format, because a node refuses to start on data from any later version.
     const own = local.id == null ? local : { ...local, format: local.version ?? null };
     if (found instanceof Error)
       return local.id == null

@@ -18,11 +18,11 @@ const isRecovering = ({ state, unassigned_info: info }: Copy): boolean =>
   (state === 'UNASSIGNED' &&
     (info?.delayed === true || /^(fetching|throttled|deciders_throttled|delayed)/.test(info?.allocation_status ?? '')));
 
-/** The shards that have a copy on a node, or on their way to it. */
+/** The shards that have a copy on a node, or a copy that is relocating to that node. */
 export const shardsOn = (id: string, { shards }: ClusterState): readonly Shard[] =>
   shards.filter(({ copies }) => copies.some(({ node, relocating_node }) => node === id || relocating_node === id));
 
-/** The target of a relocation is not recovering: the source still serves that copy. */
+/** The target of a relocation does not count as recovering, because the source node still serves that copy. */
 export function whyRecovering(id: string, { shards }: ClusterState): Reason | undefined {
   const { length } = shards.filter(({ copies }) =>
     copies.some(({ node, state }) => node === id && state === 'INITIALIZING'),
@@ -116,7 +116,7 @@ export function whyStuck(shard: Shard, answer: unknown): Reason | undefined {
   const objections = node_allocation_decisions
     .flatMap(({ deciders = [] }) => deciders)
     .filter(({ decision }) => decision === 'NO');
-  // Every node that has a copy says same_shard, so any other objection tells more.
+  // Prefer any decider other than same_shard, which every node that already has a copy reports.
   const { decider = 'none', explanation = 'there is no other data node' } =
     objections.find((each) => !['same_shard', 'filter'].includes(each.decider)) ?? objections[0] ?? {};
   return why.ShardCannotMove({ ...named(shard), decider, explanation: explanation.slice(0, 200) });

@@ -19,7 +19,7 @@ interface GatewayStatus {
   readonly errors?: readonly string[];
 }
 
-/** For the JSON gateway, which omits empty fields. */
+/** Derives facts from the responses of etcd's JSON gateway, which omits empty fields. */
 export function derive({ peer: { name: member }, answers }: Responses): Report {
   const { header: { member_id: id } = {}, leader, errors = [] } = answers[0] as GatewayStatus;
   if (id === undefined) return {};

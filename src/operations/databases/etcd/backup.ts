@@ -25,11 +25,11 @@ export const discover = Object.fromEntries(
   Object.entries(FLAGS).map(([name, flag]) => [`PERDURE_ETCD_${name}`, `(?:^|\\s)--?${flag}[= ]\\s*["']?([^\\s"']+)`]),
 );
 
-/** Runs beside the server. */
+/** Builds a command that runs in the container of the running server. */
 const inServer = (script: string, ...args: readonly string[]): readonly string[] =>
   shell([ROWS, CREDENTIALS, login, settings, connect, 'set -e', script], ...args);
 
-/** Runs on the restored files. */
+/** Builds a command that runs on the restored files. */
 const onFiles = (script: string, ...args: readonly string[]): readonly string[] =>
   shell(['set -e; LOCATIONS=$1', ROWS, settings, script], '{locations}', ...args);
 

@@ -13,7 +13,10 @@ function rethrow(error: Error): never {
   throw new Error(/^(?:Error:|Failed to) .*/m.exec(error.message)?.[0] ?? error.message);
 }
 
-/** Runs etcdctl against one member. Only a password needs a shell, because etcdctl takes none from its standard input. */
+/**
+ * Runs etcdctl against one member. A shell is needed only to pass a password, because etcdctl does not read a password
+ * from its standard input.
+ */
 export async function etcdctl(session: Session, member: Peer, ...args: readonly string[]): Promise<string> {
   const { connection } = session;
   const words = [...flagsFor(member, connection), ...args];
@@ -37,7 +40,7 @@ const parse = (text: string) => JSON.parse(text.replace(/("(?:ID|cluster_id|memb
 /** From `etcdctl endpoint status`. */
 export interface Status {
   readonly id: string;
-  /** Null if it knows of no leader. */
+  /** Null if the member knows of no leader. */
   readonly leader: string | null;
   readonly term: number;
   readonly received: number;
@@ -66,7 +69,7 @@ export function parseStatus(text: string): Status {
 /** From `etcdctl member list`. */
 export interface Entry {
   readonly id: string;
-  /** Empty until it has started. */
+  /** Empty until the member has started. */
   readonly name: string;
   readonly isLearner: boolean;
 }

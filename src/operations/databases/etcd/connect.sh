@@ -12,8 +12,8 @@ case $ETCDCTL_ENDPOINTS in https:*)
   [ -z "$certificate" ] || export ETCDCTL_CERT="$certificate" ETCDCTL_KEY="$key"
   ;;
 esac
-# field NAME: its first value in the output of --write-out=fields.
+# field NAME: prints the field's first value in the output of --write-out=fields.
 field() { sed -n "s/^\"$1\" : //p" | sed -n 1p; }
-# A linearizable read, so this member has applied every write that was acknowledged before.
+# Prints the revision. The read is linearizable, so this member has applied every write that was acknowledged before.
 revision() { answer=$(etcdctl get perdure --keys-only --write-out=fields) && printf '%s\n' "$answer" | field Revision; }
 size() { answer=$(etcdctl endpoint status --write-out=fields) && printf '%s\n' "$answer" | field DBSize; }

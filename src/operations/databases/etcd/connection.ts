@@ -40,8 +40,8 @@ function expanded(text: string, { pod, container }: Peer, depth = 0): string {
 }
 
 /**
- * The flags for etcdctl. The connection stays inside the pod, so the server's certificate is verified only if the policy names a
- * CA. A server that asks for a client certificate is given its own.
+ * The flags for etcdctl. The connection stays inside the pod, so the server's certificate is verified only if the
+ * policy names a CA. If the server requires a client certificate, etcdctl presents the server's own certificate.
  */
 export function flagsFor(member: Peer, { port, tls }: Connection): readonly string[] {
   const { container, name } = member;

@@ -7,7 +7,7 @@ pod=${host%%.*} domain=${host#*.}
 service=${domain%%.*} namespace=${domain#*.}
 namespace=${namespace%.svc}
 
-# Any other address could be a member of the source.
+# Accept only peer addresses of the new cluster. Any other address could belong to a member of the source cluster.
 for url in $(printf '%s\n' "$peer,$(expand "${PERDURE_ETCD_CLUSTER:-${ETCD_INITIAL_CLUSTER:-}}")" | tr ',' ' '); do
   address=${url#*://}
   address=${address%:*}
@@ -27,7 +27,7 @@ for each in $pods; do
   cluster=$cluster$(printf '%s\n' "$peer" | tr ',' '\n' | sed "s|^|,$name=|; s|$pod|$each|g" | tr -d '\n')
 done
 
-# The data directory may be the root of its volume, and the tool wants one that does not exist.
+# The data directory may be the root of its volume, but the restore tool needs a directory that does not exist yet.
 mkdir -p "$data"
 work=$data/.perdure-restore
 rm -rf "$work" "$data/member"

@@ -22,8 +22,8 @@ export const etcdSecure: DataProfile = {
 };
 
 /**
- * Authentication is a setting in etcd's data, so the pod does not show it. It is detected with a read, because before
- * 3.6 the status queries succeed without a login.
+ * Authentication is a setting in etcd's data, so the pod does not show it. Authentication is detected by reading a key,
+ * because before 3.6 the status queries succeed without a login.
  */
 async function detect({ members, connection, http }: Session): Promise<string | undefined> {
   const { tls, username, secret, passwordFile, passwordVariable } = connection;

@@ -65,7 +65,10 @@ const observe: Driver['observe'] = async (session) => {
 
 const DONE: Step = { done: true };
 
-/** Null if the member does not lead, or no other can take over. */
+/**
+ * Moves the leadership away from a member. Returns null if the member is not the leader, or no other member can take
+ * over.
+ */
 async function moveLeader(session: Session, member: string, cluster: Cluster): Promise<Step | null> {
   const from = session.members.find(({ name }) => name === member);
   if (from === undefined || leaderIn(cluster.statuses) !== cluster.statuses.get(member)) return null;
@@ -100,7 +103,7 @@ const drain: Action = async (session, { member, id, state }) => {
   return pending;
 };
 
-/** A removal cannot be undone: the ID is never accepted again, and a new one needs an empty volume. */
+/** A removal cannot be undone: the ID is never accepted again, and a new ID needs an empty volume. */
 const cancelDrain: Action = async (session, { member, id, state }) => {
   if (state !== REMOVING || entryOf(member, await clusterOf(session), id)) return DONE;
   return { done: false, blocked: true, why: WHY.EtcdAlreadyRemoved({ member }) };

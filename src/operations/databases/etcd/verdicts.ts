@@ -38,7 +38,7 @@ export const healthyVoters = (cluster: Cluster): readonly string[] =>
 
 const votersIn = ({ entries }: Cluster): number => entries.filter(({ isLearner }) => !isLearner).length;
 
-/** Whether the others are a majority, while this voter restarts or once it is removed. */
+/** Checks that the other voters form a majority while this voter restarts, or after it is removed. */
 export function whyQuorumNeeds(member: string, cluster: Cluster, purpose: 'restart' | 'removal'): Reason | null {
   const voters = votersIn(cluster) - (purpose === 'removal' ? 1 : 0);
   const caughtUp = healthyVoters(cluster).filter((name) => name !== member).length;
@@ -47,8 +47,9 @@ export function whyQuorumNeeds(member: string, cluster: Cluster, purpose: 'resta
 }
 
 /**
- * The entry of a pod: null if it has none, and undefined if that is unknown. A start script may add a removed member again under
- * a new ID, so names count too, where members are named after their pods.
+ * A pod's entry in etcd's member list. Null if the pod has no entry, and undefined if that is unknown. A start script
+ * may add a removed member again under a new ID, so entries are also matched by name if members are named after their
+ * pods.
  */
 export function entryOf(member: string, { statuses, entries }: Cluster, known?: string): Entry | null | undefined {
   const id = statuses.get(member)?.id ?? known;

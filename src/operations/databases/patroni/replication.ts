@@ -23,7 +23,7 @@ interface Status {
   readonly state?: string;
   /** Maintenance mode. */
   readonly pause?: boolean;
-  /** Since Patroni 3.0.4, and only while it streams or restores from the archive. */
+  /** Reported since Patroni 3.0.4, and only while the member streams WAL or restores it from the archive. */
   readonly replication_state?: string;
   readonly xlog?: { readonly paused?: boolean };
   readonly replication?: readonly Sender[];
@@ -62,7 +62,10 @@ function serverOf(each: Responses): Server {
   return { peer: each.peer, senders: status.replication ?? [], receiver };
 }
 
-/** In synchronous mode Patroni replaces a lost standby. If no other is available, commits wait only in strict mode. */
+/**
+ * In synchronous mode Patroni replaces a lost standby. If no other standby is available, commits wait only in strict
+ * mode.
+ */
 function commitIn(own: Responses, all: readonly Responses[], config: Config, row: Row | undefined): Commit {
   const { senders } = serverOf(own);
   const servers = all.map(serverOf);

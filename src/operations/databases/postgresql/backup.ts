@@ -27,11 +27,11 @@ import surveyServerSql from './survey-server.sql?raw' with { type: 'text' };
 import target from './target.sh?raw' with { type: 'text' };
 import verifyFiles from './verify-files.sh?raw' with { type: 'text' };
 
-/** Runs beside the server. */
+/** Builds a command that runs in the container of the running server. */
 const inServer = (scripts: readonly string[], ...args: readonly string[]): readonly string[] =>
   shell(['set -e', ROWS, ...LOGIN, source, programs, ...scripts], ...args);
 
-/** Runs on the restored files. */
+/** Builds a command that runs on the restored files. */
 const onFiles = (scripts: readonly string[], ...args: readonly string[]): readonly string[] =>
   shell(['set -e; LOCATIONS=$1; shift', ROWS, target, ...scripts], '{locations}', ...args);
 
@@ -53,7 +53,7 @@ export const postgresqlBackup: BackupProfile = {
   save: inServer([inBackupMode(saveSql), COPY, save]),
   files: {
     hold: shell([
-      // Logging in must not consume what the client sends.
+      // Move stdin aside, so that the login does not consume the input that the client sends.
       'exec 3<&0 </dev/null; set -e',
       ...[ROWS, ...LOGIN, source, inBackupMode(holdSql)],
       `printf '%s\\n' "$SAVE_SQL" | sql -d postgres`,

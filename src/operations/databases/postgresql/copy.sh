@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# The parts of the archive, called by save.sql in the data directory. Nothing is written to a disk.
+# Prints the parts of the backup archive. save.sql calls this script in the data directory. Nothing is written to a
+# disk.
 set -e
 
 zeros() { printf "%$1s" '' | tr ' ' '\000'; }
@@ -14,7 +15,7 @@ entry() {
   for byte in $(header "$@" '' | od -An -v -tu1); do sum=$((sum + byte)); done
   header "$@" "$(printf '%07o ' "$sum")"
 }
-# The header has room for seven octal digits; load.sh sets the owner anyway.
+# Truncate the user and group IDs to the seven octal digits that a tar header allows. load.sh sets the owner anyway.
 uid=$(($(stat -c %u PG_VERSION) % 2097152)) gid=$(($(stat -c %g PG_VERSION) % 2097152)) now=$(date +%s)
 
 # A file that changes or vanishes meanwhile is no error: replaying the WAL repairs it.
@@ -35,7 +36,8 @@ files() {
     case " $EMPTY $SKIPPED lost+found " in *" $name "*) continue ;; esac
     if [ -e "$name" ] || [ -L "$name" ]; then set -- "$@" "./$name"; fi
   done
-  # The server deletes these when it starts. Some builds of BusyBox cannot leave them out.
+  # Exclude temporary files if tar supports it, which some builds of BusyBox do not. The server deletes these files at
+  # startup anyway.
   if tar --help 2>&1 | grep -q -e --exclude; then set -- --exclude='pgsql_tmp*' --exclude='pg_internal.init*' "$@"; fi
   # head removes the two blocks that end an archive.
   { failed=$({
@@ -68,7 +70,8 @@ case $1 in
     # shellcheck disable=SC2086
     wal $PERDURE_SEGMENTS ;;
   rest)
-    # All but the files that restic has copied. $2 is what hold.sql printed. load.sh takes the owner from PG_VERSION.
+    # Prints everything except the files that restic has copied. $2 is what hold.sql printed. load.sh takes the owner
+    # from PG_VERSION.
     PERDURE_LABEL=$(printf '%s.' "${2#*|}" | tr '|' '\n')
     PERDURE_LABEL=${PERDURE_LABEL%.}
     for name in $EMPTY; do entry "$name/" 5 700 0; done

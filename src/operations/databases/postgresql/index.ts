@@ -39,7 +39,10 @@ function knownImage(image: ImageName): KnownImage | undefined {
   };
 }
 
-/** Signs that something copies the primary's data directory. No setting alone makes a standby. */
+/**
+ * Signs that something copies the primary's data directory. A standby needs such a copy, and cannot be created by
+ * settings alone.
+ */
 export const CLONES_PRIMARY =
   /basebackup|standby\.signal|recovery\.conf|primary_(conninfo|slot)|repmgr|pgbackrest|wal-g|rsync/;
 

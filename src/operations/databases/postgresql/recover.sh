@@ -30,8 +30,8 @@ if ! $as id -un >/dev/null 2>&1; then
   done
 fi
 
-# In single-user mode nothing listens, archives or subscribes. The configuration may name files that only a member has,
-# so the settings that recovery needs are taken from the control file.
+# In single-user mode the server accepts no connections, archives no WAL and runs no subscriptions. The configuration
+# may name files that exist only in a member's pod, so the settings that recovery needs are taken from the control file.
 control() { LC_ALL=C TZ=UTC pg_controldata . | sed -n "s/^$1: *//p"; }
 checkpoint=$(control 'Time of latest checkpoint')
 position=$([ -z "$2" ] || last_commit_by "$1" "$2")

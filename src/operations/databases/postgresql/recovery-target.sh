@@ -1,12 +1,13 @@
 # shellcheck shell=sh
-# last_commit_by TIMELINE TIME: if the WAL drops a database or tablespace, prints the position of the last commit by that time.
-# Recovery to a time stops only at the first later commit, and those statements delete their files before they commit.
+# last_commit_by TIMELINE TIME: if the WAL drops a database or tablespace, prints the position of the last commit by
+# that time. Recovery must stop at that position. Recovery to a time would run until the first later commit, and a DROP
+# deletes its files before it commits.
 last_commit_by() {
   until=$2
   set -- "pg_wal/$(printf %08X "$1")"????????????????
   for last; do :; done
   dump() { LC_ALL=C TZ=UTC pg_waldump "$@" "${last#*/}" 2>/dev/null || :; }
-  # A log piece may hold only the end of a segment from before the backup.
+  # Skip leading segments that cannot be read. A log piece may hold only the end of a segment from before the backup.
   while [ $# -gt 1 ] && [ -z "$(dump -n 1 "$1")" ]; do shift; done
   { dump -r Database "$1"; dump -r Tablespace "$1"; } | grep -q 'desc: DROP' || return 0
   dump "$1" | awk -v until="$until" '

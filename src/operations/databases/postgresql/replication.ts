@@ -14,7 +14,7 @@ export interface Sender {
 
 export interface Row {
   readonly role: 'leader' | 'follower';
-  /** Null unless it is connected. A user without pg_monitor sees none of its fields. */
+  /** Null unless the WAL receiver is connected. A user without pg_monitor sees none of its fields. */
   readonly receiver: {
     readonly status: string | null;
     readonly host: string | null;
@@ -66,13 +66,14 @@ export const isRow = (answer: unknown): answer is Row =>
 export interface Server {
   readonly peer: Peer;
   readonly senders: readonly Sender[];
-  /** Present while it may be connected to an upstream. */
+  /** Present while the server may be connected to an upstream. */
   readonly receiver: { readonly name: string | null } | null;
 }
 
 /**
- * Pairs each standby with the WAL sender that serves it. The host in primary_conninfo may be a Service, so only the sending side
- * shows whom a standby follows. A proxy hides addresses and names need not be unique, so the surest match goes first.
+ * Pairs each standby with the WAL sender that serves it. The host in primary_conninfo may be a Service, so only the
+ * sending side shows which server a standby follows. A proxy hides addresses and names need not be unique, so the most
+ * reliable way of matching is tried first.
  */
 export function sendersOf(
   servers: readonly Server[],
@@ -100,7 +101,9 @@ export function sendersOf(
   return pairs;
 }
 
-/** `standbyNames` is `[FIRST|ANY] n (a, b)`, or `a, b`, which needs one of them. */
+/**
+ * `standbyNames` has the form `[FIRST|ANY] n (a, b)` or `a, b`. The second form requires one of the listed standbys.
+ */
 export function commitOf(standbyNames: string, senders: readonly Sender[], servers: readonly Server[]): Commit {
   const [, count = '1', list = standbyNames] = /^\s*(?:first|any)?\s*(\d+)\s*\((.*)\)\s*$/is.exec(standbyNames) ?? [];
   const names = [...list.toLowerCase().matchAll(/"((?:[^"]|"")*)"|[^\s,]+/g)].map(

@@ -1,6 +1,7 @@
 # shellcheck shell=sh
-# Prints pages of pg_wal, each run after a line "FILE FILE-SIZE BLOCK-SIZE FIRST-BLOCK BLOCKS". No segment is switched for it, so an idle
-# database writes almost nothing. The first segment of a timeline begins with a copy of its parent's, and is sent from its start.
+# Prints pages of pg_wal, with each range of pages preceded by a line "FILE FILE-SIZE BLOCK-SIZE FIRST-BLOCK BLOCKS".
+# The script forces no segment switch, so an idle database writes almost nothing. The first segment of a timeline begins
+# with a copy of the parent timeline's segment, and is sent from its start.
 had=$1 at=$2 term=$3 to=$4
 size=$(sql -d postgres -c "select pg_size_bytes(current_setting('wal_segment_size'))")
 cd pg_wal || exit 1

@@ -1,11 +1,12 @@
 # shellcheck shell=sh disable=SC2154
-# Starts every script that runs beside the server: logs in, and goes to the data directory.
+# This file is prepended to every script that runs in the server's container. It logs in, and changes to the data
+# directory.
 login 'show data_directory'
 cd -P "$answer" || exit 1
 export PGDATA="$PWD" PGAPPNAME=perdure
 export PGOPTIONS="${PGOPTIONS:-} -c statement_timeout=0 -c idle_in_transaction_session_timeout=0 -c search_path=pg_catalog"
 sql() { psql -XAtqw -F "$tab" -v ON_ERROR_STOP=1 "$@"; }
-# Each database that accepts connections, as a URI. A connection limit of -2 marks one that was half dropped.
+# Each database that accepts connections, as a URI. A connection limit of -2 marks a database that was half dropped.
 databases() {
   sql -d postgres -c "select 'postgresql:///' || regexp_replace(encode(convert_to(datname, getdatabaseencoding()), 'hex'), '..', '%\&', 'g')
     from pg_database where datallowconn and datconnlimit <> -2 order by datname"

@@ -1,4 +1,5 @@
 # shellcheck shell=sh
-# Starts every script that runs on restored files, before any server. A backup of format 1 names no locations.
+# This file is prepended to every script that runs on restored files, before a server starts. Backups in format 1 do not
+# record data locations.
 data=$(location data)
 export PGDATA="${data:-${PATRONI_POSTGRESQL_DATA_DIR:-${PGDATA:?set PGDATA in the container}}}"

@@ -1,7 +1,7 @@
 // What survey.erl reports.
 import type { Peer } from '../driver.ts';
 
-/** A member of the cluster. One that cannot be reached has only its name. */
+/** A member of the cluster. A member that cannot be reached has only its name. */
 export interface Broker {
   readonly node: string;
   readonly host?: string;
@@ -16,7 +16,7 @@ export interface Replica {
   /** `leader`, `follower`, `down`, or another state of Raft such as `recover`. */
   readonly state: string;
   readonly voter?: boolean;
-  /** In log entries. Null without a leader. */
+  /** The lag in log entries. Null if there is no leader. */
   readonly lag?: number | null;
 }
 
@@ -25,13 +25,13 @@ export interface Group {
   readonly kind: 'quorum' | 'stream' | 'classic' | 'internal';
   readonly vhost: string;
   readonly name: string;
-  /** How many replicas it was declared with. */
+  /** How many replicas the group was declared with. */
   readonly size: number;
   readonly replicas: readonly Replica[];
 }
 
 export interface Cluster {
-  /** Null if the cluster has not stored one. */
+  /** Null if the cluster has not stored an ID. */
   readonly id: string | null;
   readonly alarms: readonly { readonly node: string; readonly resource: string }[];
   readonly nodes: readonly Broker[];

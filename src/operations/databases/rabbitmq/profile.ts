@@ -19,7 +19,7 @@ import {
 } from './verdicts.ts';
 
 const CHANGES_PER_STEP = 20;
-/** A node that the others cannot reach may hang. */
+/** The timeout for querying a node that the other nodes cannot reach, because such a node may hang. */
 const UNREACHABLE_TIMEOUT_MS = 10_000;
 
 /** A node that the cluster still lists, but cannot reach, may be serving clients in another cluster. */
@@ -72,7 +72,7 @@ async function observe(session: Session): Promise<Record<string, Report>> {
   return askEach(session.members, report);
 }
 
-/** An action that knows the cluster, and its member's pod and node if they exist. */
+/** Wraps an action, and passes it the cluster's state, plus the member's pod and RabbitMQ node if they exist. */
 const action =
   (
     step: (context: {
@@ -91,7 +91,9 @@ const action =
     return step({ session, state, cluster, via, peer, broker });
   };
 
-/** The state of a task that put its member into maintenance mode. Maintenance that the user began is not ours to end. */
+/**
+ * The state of a task that put its member into maintenance mode. Perdure must not end maintenance that the user began.
+ */
 const OURS = 'maintenance';
 
 async function enterMaintenance(
@@ -110,7 +112,10 @@ const beforeStop = action(async ({ session, peer, broker, state, cluster }) =>
   cluster.nodes.length === 1 ? { done: true } : enterMaintenance(session, peer, broker, state),
 );
 
-/** A node that restarts leaves maintenance mode by itself; one whose restart was cancelled does not. */
+/**
+ * A node that restarts leaves maintenance mode by itself. If the restart was cancelled, the node has to be revived
+ * explicitly.
+ */
 const revive = action(async ({ session, peer, broker, state }) => {
   if (state !== OURS || peer === undefined || !broker?.running || !broker.maintenance) return { done: true };
   await tool(session, peer, 'rabbitmq-upgrade', 'revive');
@@ -134,7 +139,10 @@ const drain = action(async ({ session, state, cluster, via, peer, broker: known 
   return { done: false, why: objection, remaining: Number(objection.params.queues) };
 });
 
-/** A node that is forgotten while its pod runs would join again by peer discovery as soon as its container restarts. */
+/**
+ * Forgets the node only after its pod is gone. Otherwise the node would rejoin through peer discovery as soon as its
+ * container restarts.
+ */
 const afterLeave = action(async ({ session, via, broker }) => {
   if (broker === undefined) return { done: true };
   if (broker.version === undefined) await tool(session, via, 'rabbitmqctl', 'forget_cluster_node', '--', broker.node);

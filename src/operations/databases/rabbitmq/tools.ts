@@ -6,7 +6,9 @@ import SURVEY from './survey.erl?raw' with { type: 'text' };
 
 export const ACTION_TIMEOUT_MS = 120_000;
 
-/** The tools authenticate with the Erlang cookie. One scheduler that does not spin makes them cheaper. */
+/**
+ * The tools authenticate with the Erlang cookie. They use less CPU with a single Erlang scheduler and no busy waiting.
+ */
 export const TOOL = `export RABBITMQ_CTL_ERL_ARGS="+S 1:1 +SDcpu 1:1 +sbwt none +sbwtdcpu none +sbwtdio none \${RABBITMQ_CTL_ERL_ARGS:-}"
 reply=$("$@" 2>&1) || { printf '%s\\n' "$reply" | grep . | head -n 3 | cut -c 1-300 >&2; exit 1; }
 printf '%s\\n' "$reply"`;
@@ -23,6 +25,6 @@ export async function surveyFrom(
   return clusterOf(await session.exec(via, shell([TOOL], 'rabbitmqctl', 'eval'), options), session.maxLag);
 }
 
-/** Each start of a tool costs most of a second of CPU, so one node answers for all. */
+/** Each start of a tool costs most of a second of CPU, so one node is queried about the whole cluster. */
 export const survey = (session: Session): Promise<{ cluster: Cluster; via: Peer }> =>
   askAny(session.members, async (via) => ({ cluster: await surveyFrom(session, via), via }));

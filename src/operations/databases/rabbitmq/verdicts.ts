@@ -46,7 +46,8 @@ function whyClassic(node: string, cluster: Cluster): Reason | undefined {
 
 export function mayStop({ node }: Broker, cluster: Cluster): DatabaseVerdict {
   const critical = replicated(node, cluster).filter((group) => whyCritical(node, group, cluster) !== undefined);
-  // With fewer than three replicas, every restart loses the majority, so waiting does not help.
+  // Prefer a group with at least three voters, which can recover. A smaller group loses its majority in every restart,
+  // so waiting does not help.
   const degraded = critical.find((group) => votersOf(group).length >= 3);
   const group = degraded ?? critical[0];
   // A full disk can damage a node's Raft log, which shows only at its next start.
@@ -75,8 +76,8 @@ export const soleCopiesOn = ({ node }: Broker, cluster: Cluster): SoleCopies =>
   );
 
 /**
- * Why a node cannot leave even after a drain. The internal groups lose the node only after its pod is gone, so they
- * need a majority without it.
+ * Why a node cannot leave even after a drain. The node is removed from RabbitMQ's internal Raft groups only after its
+ * pod is gone, so those groups need a majority without the node.
  */
 function whyStuck(node: string, cluster: Cluster): Reason | undefined {
   const internal = groupsOn(node, cluster).filter(({ kind }) => kind === 'internal');
@@ -92,7 +93,7 @@ export function whyNotLeave({ node, running, maintenance }: Broker, cluster: Clu
   return whyStuck(node, cluster) ?? (running && !maintenance ? why.NotInMaintenance({}) : undefined);
 }
 
-/** A node that is down and still has queues. A member that matches no node's name may be this one. */
+/** A node that is down and still has queues. A pod that matches no node's name may be this node. */
 export const strayIn = (cluster: Cluster): Broker | undefined =>
   cluster.nodes.find(
     ({ node, version }) => version === undefined && groupsOn(node, cluster).some(({ kind }) => kind !== 'internal'),

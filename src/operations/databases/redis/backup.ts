@@ -12,15 +12,18 @@ import save from './save.sh?raw' with { type: 'text' };
 import survey from './survey.sh?raw' with { type: 'text' };
 import target from './target.sh?raw' with { type: 'text' };
 
-/** Runs beside the server. */
+/** Builds a command that runs in the container of the running server. */
 export const inServer = (script: string, ...args: readonly string[]): readonly string[] =>
   shell([ROWS, ...LOGIN, 'set -ef', script], ...args);
 
-/** Runs on the restored files. */
+/** Builds a command that runs on the restored files. */
 export const onFiles = (...scripts: readonly string[]): readonly string[] =>
   shell(['set -e; LOCATIONS=$1', ROWS, target, ...scripts], '{locations}');
 
-/** The client exits with 0 after an error reply to a command from its input, so replies are printed with their types. */
+/**
+ * If a command comes from stdin, the client exits with 0 even after an error reply. Replies are therefore printed with
+ * their types, which reveal errors.
+ */
 const QUERY = `reply=$(printf '%s\\n' "$1" | cli -c --no-raw -n "\${2:-0}")
 reply=$(printf '%s\\n' "$reply" | sed '/^-> Redirected/d')
 case $reply in '(error)'*) echo "$reply" >&2; exit 1 ;; '(nil)' | '(empty '*) exit ;; esac

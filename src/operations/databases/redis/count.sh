@@ -1,6 +1,7 @@
 # shellcheck shell=sh
-# Runs after the copy; $1 is the replication offset from before it. Each key that was created since then added at least 7 bytes
-# to the offset, which bounds how many of today's keys the copy may lack. A restored server is asked without an offset.
+# Runs after the copy; $1 is the replication offset from before it. Each key that was created since then added at least
+# 7 bytes to the offset, which bounds how many of the current keys the copy may lack. A restored server is counted
+# without an offset.
 before=$1 keyspace='' offset=0 all=0 volatile=0 gone=0 dropped=''
 # checksum DATABASE: prints its name, how many keys were read, and their checksum. Prints nothing if a script cannot read them all.
 checksum() {
@@ -18,7 +19,8 @@ case $info in *'# Keyspace'*) ;; *) echo "INFO failed: $info" >&2; exit 1 ;; esa
 for line in $info; do
   case $line in
     master_repl_offset:*) offset=${line#*:} ;;
-    # Evicted keys are not excused: the restored server may have less memory than its source.
+    # Only expired keys may be missing. Evicted keys count as lost, and can occur if the restored server has less memory
+    # than its source.
     expired_keys:*) gone=${line#*:} ;;
     rdb_last_load_keys_expired:*) dropped=${line#*:} ;;
     db[0-9]*:keys=*) keyspace="$keyspace $line" ;;
@@ -36,7 +38,7 @@ for line in $keyspace; do
   keys=${line#*keys=} expiring=${line#*expires=}
   keys=${keys%%,*} expiring=${expiring%%,*}
   all=$((all + keys - expiring)) volatile=$((volatile + expiring))
-  # A scan may return a key twice. Its checksum is then not used.
+  # A scan may return a key twice. The scan's checksum is then not used.
   sum=$(printf '%s\n' "$checksums" | sed -n "s/^${line%%:*} $((keys - expiring)) //p")
   counted "${line%%:*} (keys without expiry)" $((keys - expiring)) exact "$sum"
 done

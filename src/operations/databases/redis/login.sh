@@ -17,7 +17,8 @@ if [ -r "${PERDURE_CONFIG:-}" ]; then
     esac
   done <"$PERDURE_CONFIG"
 fi
-# image NAME: sets $value to Bitnami's variable REDIS_NAME or VALKEY_NAME. A Sentinel's have SENTINEL_ before NAME.
+# image NAME: sets $value to Bitnami's variable REDIS_NAME or VALKEY_NAME. A Sentinel's variables have SENTINEL_ before
+# NAME.
 image() { eval "value=\${REDIS_${kind}$1:-\${VALKEY_${kind}$1:-}}"; }
 tls=${PERDURE_TLS:-}
 image TLS_ENABLED
@@ -30,7 +31,7 @@ if [ "$tls" = true ]; then
 else tls='' prefix=''; fi
 image "${prefix}PORT_NUMBER"; number=$value
 image "${prefix}PORT"
-# A Service named redis sets REDIS_PORT to a URL.
+# Not every value is a number: if a Service is named redis, Kubernetes sets REDIS_PORT to a URL.
 for port in "${PERDURE_PORT:-}" "$port" "$number" "$value" "$default_port"; do
   case $port in '' | 0 | *[!0-9]*) ;; *) break ;; esac
 done

@@ -18,10 +18,10 @@ ${WRITES}
 { cli -p 26379 SENTINEL masters && cli -p 26379 INFO sentinel; } 2>/dev/null || true`;
 
 /**
- * SENTINEL FAILOVER alone loses the writes that the old leader acknowledges before it learns of the new one. So this script pauses
- * writes, waits until every replica that Sentinel could choose has caught up, and makes the old leader a replica before it resumes.
- * It closes the clients' connections, as Sentinel would: only that makes them look for the new leader.
- * The pause expires even if the script is killed. https://redis.io/docs/latest/commands/client-pause/
+ * SENTINEL FAILOVER alone loses the writes that the old leader acknowledges before it learns of the new leader. So this
+ * script pauses writes, waits until every replica that Sentinel could choose has caught up, and makes the old leader a
+ * replica before writes resume. It closes the clients' connections, as Sentinel would: only that makes them look for
+ * the new leader. The pause expires even if the script is killed. https://redis.io/docs/latest/commands/client-pause/
  */
 const HAND_OVER_REDIS = `sentinel() { cli -p 26379 SENTINEL "$@" 2>/dev/null; }
 fail() { echo "$1" >&2; exit 1; }
@@ -45,7 +45,7 @@ case $said in OK | INPROG*) ;; *) cli CLIENT UNPAUSE; fail "$said" ;; esac
 within 22 moved || fail 'Sentinel did not promote a replica'
 cli REPLICAOF $new | grep -q ^OK && { cli CLIENT KILL TYPE normal; cli CLIENT KILL TYPE pubsub; cli CLIENT UNPAUSE; }`;
 
-/** A Sentinel counts every Sentinel it has ever seen toward the majority for a failover. */
+/** Resets the Sentinel. Until then, it counts every Sentinel it has ever seen toward the majority for a failover. */
 const FORGET_REDIS = `cli -p 26379 SENTINEL RESET '*'`;
 
 export const redis: DataProfile = {

@@ -71,7 +71,10 @@ export function writesOf(info: Info): Writes | Unknown {
   return { refusal: isOutOfMemory(info) ? why.RedisOutOfMemory({ maxmemory: Number(info.get('maxmemory')) }) : null };
 }
 
-/** `replicas`: the members that are connected to this master. INFO counts the good ones only while a minimum is set. */
+/**
+ * `replicas`: the members that are connected to this master. INFO counts healthy replicas only while
+ * min-replicas-to-write is set.
+ */
 export function commitOf(info: Info, replicas: readonly string[]): Commit | Unknown {
   const setting = 'min-replicas-to-write';
   const [good, needed] = [info.get('min_slaves_good_slaves'), info.get('min_replicas_to_write')];
@@ -102,10 +105,16 @@ function linkOf({ peer, info }: Server, servers: readonly Server[]): Link {
   return { source, upstream: upstream?.peer.name ?? null, receiving: true, applying: true };
 }
 
-/** A key takes at least this much of the replication stream, which bounds what writes between two answers can explain. */
+/**
+ * Creating a key adds at least this many bytes to the replication stream. That limits how many keys can have been
+ * written between two queries.
+ */
 const MIN_BYTES_PER_KEY = 7;
 
-/** A replica keeps the keys that were written to it after it is made read-only again, until its next full sync. */
+/**
+ * Finds keys that were written directly to a replica. The replica keeps them until its next full sync, even if it is
+ * made read-only again.
+ */
 function localKeysOf(info: Info, servers: readonly Server[]): SoleCopies {
   const master = servers.find(
     (each) => each.info.get('role') === 'master' && each.info.get('master_replid') === info.get('master_replid'),
@@ -127,7 +136,9 @@ const hasSentinel = ({ pod, container }: Peer): boolean =>
       each.name !== container.name && /-sentinel\b/.test(commandLine(each)) && !/exporter/.test(each.image ?? ''),
   );
 
-/** Without its Sentinel a master cannot be switched over, and the others may lack a majority for a failover. */
+/**
+ * Without its Sentinel a master cannot be switched over, and the other Sentinels may lack a majority for a failover.
+ */
 function sentinelFacts({ peer, info }: Server, servers: readonly Server[]): Report {
   if (!hasSentinel(peer) || info.has('master0')) return {};
   const silent = unless(why.SentinelSilent({}));
@@ -137,7 +148,7 @@ function sentinelFacts({ peer, info }: Server, servers: readonly Server[]): Repo
   };
 }
 
-/** After a failover by hand, the former master would restart as a master, and the present one as its replica. */
+/** After a manual failover, the former master would restart as a master, and the current master as its replica. */
 function roleFacts({ peer, info }: Server, servers: readonly Server[]): Report {
   const line = commandLine(peer.container);
   const hosts = [...line.matchAll(/(?:replicaof|slaveof)[ "']+([\w.-]+)/g)].map(([, host]) => host!);

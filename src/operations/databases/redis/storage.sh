@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Prints persistent:true or persistent:false, or neither if that is unknown, directory=PATH,
-# and the maxmemory of its configuration file.
+# Prints three facts: persistent:true or persistent:false (omitted if unknown), directory=PATH, and the maxmemory value
+# in the server's configuration file.
 
 # Prints "=VALUE", or nothing if CONFIG is disabled or the setting does not exist.
 setting() {
@@ -32,7 +32,7 @@ configured() {
 
 appends_at_start() { echo "${PERDURE_APPENDONLY:-$(configured appendonly)}"; }
 
-# Redis 6 does not count CONFIG SET apart from our own CONFIG GET.
+# Whether CONFIG SET may have been used. Redis 6 has one counter for all CONFIG commands, including our own CONFIG GET.
 was_reconfigured() {
   case $(cli INFO commandstats) in *'cmdstat_config|set:'* | *cmdstat_config:*) ;; *) return 1 ;; esac
 }

@@ -1,4 +1,4 @@
 # shellcheck shell=sh disable=SC2034
-# A backup of format 1 names no locations: they are those of the official image.
+# Backups in format 1 do not record data locations, so the paths of the official image are used.
 rdb=$(location rdb) aof=$(location aof) aofDirectory=$(location aof-directory)
 : "${rdb:=/data/dump.rdb}" "${aof:=/data/appendonly.aof}" "${aofDirectory:=/data/appendonlydir}"

@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Sends a request that pods/proxy cannot: with credentials, a client certificate or a verified server. $1: port, $2: path, $3: body.
+# Sends a request that pods/proxy cannot send, because it needs credentials, a client certificate or a verified server.
+# $1: port, $2: path, $3: body.
 quoted() { printf '%s' "$1" | sed 's/["\\]/\\&/g'; }
 option() { [ -z "$2" ] || printf '%s = "%s"\n' "$1" "$(quoted "$2")"; }
 secret "${PERDURE_PASSWORD_VARIABLE:-PERDURE_PASSWORD}"

@@ -17,7 +17,7 @@ jar_version() (
   set +f
   readlink "$server"/fd/* 2>/dev/null | sed -n "s|.*/$1-\\([0-9][0-9.]*[0-9]\\)[^/]*\\.jar\$|\\1|p" | head -n 1
 )
-# accepts HOST PORT: whether a server of this container listens there. An empty or wildcard host is this one.
+# accepts HOST PORT: whether a server of this container listens there. An empty or wildcard host means the local host.
 accepts() {
   case $1 in '' | 0.0.0.0 | ::) set -- 127.0.0.1 "$2" ;; esac
   # shellcheck disable=SC2016

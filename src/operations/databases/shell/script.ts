@@ -19,10 +19,11 @@ export const compact = (script: string): string => script.replace(/^[ \t]*((#|--
 export const assign = (name: string, text: string): string => `${name}='${text.replaceAll("'", `'\\''`)}'`;
 
 /**
- * Runs a script so that a kill of the command cannot harm the database. The runtime kills only the first process; its children pass
- * to process 1, and PostgreSQL as process 1 starts crash recovery when one ends with a signal or a status above 1. So the only child
- * is a subshell that outlives all others, writes nothing, and exits with 0 or 1. No `||` may follow it: a shell ignores
- * `set -e` on the left of that operator.
+ * Runs a script so that killing the command cannot harm the database. The runtime kills only the command's first
+ * process, whose children are then adopted by PID 1. If PID 1 is PostgreSQL, it starts crash recovery when a child dies
+ * from a signal or exits with a status above 1. So the command's only child is a subshell that outlives all other
+ * processes, writes nothing, and exits with 0 or 1. No `||` may follow the subshell, because a shell ignores `set -e`
+ * on the left of that operator.
  */
 const supervised = (script: string): string => `(trap : HUP INT PIPE TERM; (\n${script}\n); [ $? = 0 ]); [ $? = 0 ]`;
 

@@ -8,13 +8,13 @@ function int(value: number): Buffer {
 
 const sized = (...parts: readonly Buffer[]): Buffer => Buffer.concat([int(Buffer.concat(parts).length), ...parts]);
 
-/** As a format of printf. */
+/** Encodes bytes as a printf format string. */
 export const escaped = (bytes: Uint8Array): string =>
   [...bytes].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('');
 
 const [GET_DATA, SYNC, CLOSE] = [4, 9, -11];
 const SESSION_MS = 10_000;
-/** Has the membership, whether or not it is dynamic. Everyone may read it. */
+/** This znode holds the membership, even without dynamic reconfiguration. Every client may read it. */
 const CONFIG = sized(Buffer.from('/zookeeper/config'));
 const NO = Buffer.alloc(1);
 

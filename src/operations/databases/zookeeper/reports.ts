@@ -12,7 +12,10 @@ const why = reasons({
 
 export const isWildcard = (host: string): boolean => /^[[\]0.:]+$/.test(host);
 
-/** Each server may list itself with a wildcard address, so two servers of a pair have no host in common. */
+/**
+ * Whether two servers belong to different ensembles, judged by the hosts that they list. That needs at least three
+ * servers: each may list itself with a wildcard address, so the two servers of a pair can have no host in common.
+ */
 function isForeign({ ensemble: own }: Server, { ensemble }: Server): boolean {
   if (own === undefined || ensemble === undefined || ensemble.length < 3) return false;
   return !own.some(({ host }) => !isWildcard(host) && ensemble.some((each) => each.host === host));
@@ -21,7 +24,7 @@ function isForeign({ ensemble: own }: Server, { ensemble }: Server): boolean {
 /** Several leaders that all serve belong to different ensembles, whose zxids cannot be compared. */
 function positionOf({ zxid }: Server, leaders: readonly Server[]): Report {
   if (zxid === undefined || leaders.length > 1) return {};
-  // A follower keeps the last zxid of the former epoch until the new one has a transaction.
+  // A follower keeps the last zxid of the former epoch until the new epoch has a transaction.
   const start = leaders[0]?.zxid;
   const at = start !== undefined && counterOf(start) === 0 && zxid < start ? start : zxid;
   return { term: epochOf(at), received: counterOf(at), applied: counterOf(at) };

@@ -13,9 +13,9 @@ interface Entry {
 }
 
 export interface Server {
-  /** `leader`, `follower`, `observer`, `standalone`, or another word while it is in no quorum. */
+  /** `leader`, `follower`, `observer`, `standalone`, or another word while the server is in no quorum. */
   readonly mode: string;
-  /** False if it did not complete a session. */
+  /** False if the server did not complete a client session. */
   readonly serves: boolean;
   readonly version?: string | undefined;
   readonly id?: string | undefined;
@@ -33,7 +33,7 @@ export const epochOf = (zxid: bigint): number => Number(zxid >> 32n);
 export const counterOf = (zxid: bigint): number => Number(BigInt.asUintN(32, zxid));
 export const leads = ({ mode }: Server): boolean => mode === 'leader' || mode === 'standalone';
 
-/** Runs beside the server, with the variables of settings.sh. */
+/** Builds a command that runs in the server's container, with the variables of settings.sh. */
 export const inServer = (script: string, ...args: readonly string[]): readonly string[] =>
   shell([JAVA, SETTINGS, script], ...args);
 
@@ -46,8 +46,9 @@ const entriesIn = (config: string): readonly Entry[] =>
 const votersIn = (config: string): number => entriesIn(config).filter(({ votes }) => votes).length;
 
 /**
- * The file may have changed since the server started, and a server that has led since its start has the znode of its last snapshot.
- * So the larger number of voters counts.
+ * Uses the larger of two voter counts, because either source may be outdated. The configuration file may have changed
+ * since the server started. The config znode may date from the last snapshot, if the server has been the leader since
+ * it started.
  */
 const membershipIn = (file: string, znode = ''): Partial<Server> => ({
   ensemble: entriesIn(file),
@@ -81,7 +82,7 @@ async function askAdminServer(session: Session, member: Peer): Promise<Server> {
   return { mode, serves: true, voters, version: /^[\d.]+/.exec(String(version))?.[0] };
 }
 
-/** The AdminServer is used where the client port needs TLS or a login, or commands may not be run. */
+/** The AdminServer is used where the client port needs TLS or a login, or exec into the pod is not allowed. */
 export async function ask(session: Session, member: Peer): Promise<Server> {
   const server = await askClientPort(session, member).catch((error: Error) =>
     askAdminServer(session, member).catch(() => Promise.reject(error)),

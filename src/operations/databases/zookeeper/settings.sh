@@ -14,5 +14,5 @@ case $own in *\;*:*) own=${own#*;} host=${own%:*} port=${own##*:} ;; *\;*) port=
 case $host in '' | 0.0.0.0 | *::*) host=127.0.0.1 ;; esac
 port=${PERDURE_PORT:-$port}
 [ -n "$port" ] || { echo "$configuration has no clientPort without TLS" >&2; exit 1; }
-# talk SCRIPT: runs it with the client port as descriptor 3.
+# talk SCRIPT: runs the script with a connection to the client port on descriptor 3.
 talk() { timeout 4 bash -c "exec 3<>\"/dev/tcp/\$0/\$1\" && $1" "$host" "$port"; }

@@ -5,7 +5,7 @@ import type { ClusterState } from '../state.ts';
 import { identify, idOf, readState } from '../survey.ts';
 import { type NodeSettings, type Repository, repositoryRoot, type Snapshot } from './decide.ts';
 
-/** The paths are part of the URL of an exec request. */
+/** Limits the paths per command, because they are part of the URL of an exec request. */
 const PATHS_PER_COMMAND = 25;
 const SILENCE_MS = 5 * 60_000;
 const POLLS_PER_ROUND = 20;
@@ -66,7 +66,7 @@ export class Api {
     return (await this.call<{ snapshots: Snapshot[] }>('GET', path)).snapshots[0];
   }
 
-  /** The creation time of every index, by name. A restore keeps it. */
+  /** The creation time of every index, by name. A restore preserves these times. */
   async indices(): Promise<Readonly<Record<string, string>>> {
     type Settings = Record<string, { settings: { index: { creation_date: string } } }>;
     const found = await this.call<Settings>('GET', '_all/_settings/index.creation_date?expand_wildcards=all');

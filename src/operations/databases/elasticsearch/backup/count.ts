@@ -1,4 +1,5 @@
-// A snapshot reports no document counts. It must have each document that was written before it, and is unchanged after it.
+// Estimates a snapshot's document counts, which the snapshot API does not report. A snapshot must contain every
+// document that was written before it began and was still unchanged after it ended.
 import type { CountRow } from '../../cluster-backup.ts';
 import type { Api } from './api.ts';
 import type { Index } from './decide.ts';
@@ -34,7 +35,7 @@ export function unchangedQueries(
   return shards.map(({ shard, first = -1 }) => `&preference=_shards:${shard}&q=_seq_no:%3C${first + 1}`);
 }
 
-/** Null where a shard did not respond. */
+/** Runs count queries. A result is null if a shard did not respond. */
 async function counts(api: Api, paths: readonly string[]): Promise<readonly (number | null)[]> {
   const responses = await api.getAll<{ count: number; _shards: { total: number; successful: number } }>(paths);
   return responses.map(({ count, _shards }) => (_shards.successful === _shards.total ? count : null));

@@ -1,8 +1,9 @@
-// The decisions of a backup and of a restore, by the manuals' chapters on snapshots.
+// The decisions of a backup and of a restore. They follow the snapshot chapters of the Elasticsearch and OpenSearch
+// manuals.
 import { listed, shortened } from '../../../base/text.ts';
 import type { ClusterState } from '../state.ts';
 
-/** On the StatefulSet: a registered repository that keeps the snapshots. */
+/** This StatefulSet annotation names a registered repository that keeps the snapshots. */
 export const REPOSITORY_ANNOTATION = 'perdure.dev/snapshot-repository';
 /** With its security plugin, OpenSearch refuses to restore this index and the global state for a password login. */
 export const SECURITY_INDEX = '.opendistro_security';
@@ -12,7 +13,7 @@ export interface Repository {
   readonly settings: Readonly<Record<string, unknown>>;
 }
 
-/** A stored format. */
+/** This is stored in backups, so later releases must be able to read it. */
 export interface Index {
   readonly cluster: string;
   readonly snapshot: { readonly name: string; readonly uuid: string };
@@ -84,7 +85,7 @@ type Plan =
 
 /** `existing` has the creation times of the new cluster's indices. None of them is deleted. */
 export function planRestore(saved: Index['indices'], snapshot: Snapshot, existing: Index['indices']): Plan {
-  // One request creates all indices.
+  // A single request restores all indices, so one restored index shows that the restore has begun.
   if (Object.entries(saved).some(([name, created]) => existing[name] === created)) return { is: 'begun' };
   const features = new Set(snapshot.feature_states?.flatMap(({ indices }) => indices));
   const taken = new Set([SECURITY_INDEX, ...Object.keys(existing).map((name) => streamOf(name) ?? name)]);
@@ -99,7 +100,7 @@ export function planRestore(saved: Index['indices'], snapshot: Snapshot, existin
   return { is: 'due', request, skipped };
 }
 
-/** The primaries that are still to be restored, and one of them that no node takes. */
+/** The primary shards that are still to be restored and, if there is any, a shard that no node accepts. */
 export function restoreProgress(state: Pick<ClusterState, 'shards'>) {
   const pending = unavailable(state);
   const stuck = pending.find(({ copies }) =>

@@ -12,7 +12,7 @@ const REPOSITORY = 'perdure-restore';
 const ALLOCATION = 'cluster.routing.allocation.enable';
 const FORMING_MS = 10 * 60_000;
 
-/** Waits until the members are one cluster, and proves that it is theirs alone. */
+/** Waits until the members are one cluster, and checks that the cluster has no other nodes. */
 async function ownCluster(access: Access, user: string): Promise<Api> {
   let api!: Api;
   const hasFormed = async (): Promise<boolean> => {
@@ -66,7 +66,8 @@ interface Explanation {
 async function outcome({ warn }: Access, api: Api): Promise<string | null | undefined> {
   const state = stateOf(await api.getAll(STATE_PATHS));
   const { level, value } = settingIn(state, ALLOCATION);
-  // A snapshot from the middle of a rollout restores this setting, and nothing else would reset it.
+  // Reset the allocation setting. A snapshot that was taken during a rollout restores a restricted value, which nothing
+  // else would reset.
   if (value !== null && value !== 'all') {
     await api.call('PUT', '_cluster/settings', { [level]: { [ALLOCATION]: null } });
     warn(`${ALLOCATION} was ${value} in the snapshot, and has been reset`);
@@ -84,7 +85,7 @@ async function outcome({ warn }: Access, api: Api): Promise<string | null | unde
 export async function restore(access: Access, user: string): Promise<void> {
   const api = await ownCluster(access, user);
   const { repository, scratch } = await provide(access, api);
-  // A second cluster that writes to a repository corrupts it.
+  // Register the repository as read-only, because writes from a second cluster would corrupt it.
   const settings = { ...repository.settings, readonly: true };
   if ((await api.repositories())[REPOSITORY] === undefined)
     await api.call('PUT', `_snapshot/${REPOSITORY}?verify=false`, { type: repository.type, settings });

@@ -28,7 +28,7 @@ interface Destination {
 async function unregister(api: Api, matches: (name: string) => boolean): Promise<void> {
   for (const name of Object.keys(await api.repositories()).filter(matches))
     await api.call('DELETE', `_snapshot/${name}`).catch(async () => {
-      // A running snapshot holds its repository. Deleting the snapshot aborts it.
+      // A repository cannot be removed while a snapshot is running in it. Deleting the snapshot aborts the snapshot.
       await api.call('DELETE', `_snapshot/${name}/*`);
       await api.call('DELETE', `_snapshot/${name}`);
     });
@@ -46,7 +46,8 @@ async function temporary(access: SaveAccess, api: Api, cluster: string, name: st
     await later.text(member, files('remove', location));
     await later.text(member, files('prune', scratch));
   });
-  // OpenSearch 3 otherwise puts index names into file names, which fails outside a UTF-8 locale. Elasticsearch ignores the setting.
+  // Without this setting, OpenSearch 3 puts index names into file names, which fails outside a UTF-8 locale.
+  // Elasticsearch ignores the setting.
   const settings = { location, shard_path_type: 'FIXED' };
   await api.call('PUT', `_snapshot/${repository}`, { type: 'fs', settings }).catch((error: Error) => {
     const hint = error.message.includes('repository_') ? '. It must be one writable volume that all members share' : '';
@@ -56,7 +57,7 @@ async function temporary(access: SaveAccess, api: Api, cluster: string, name: st
     repository,
     missing: [],
     async keep() {
-      // A repository may be copied only while nothing can write to it.
+      // Unregister the repository first, because its files may be copied only while nothing can write to them.
       await api.call('DELETE', `_snapshot/${repository}`);
       const archive = (await access.text(member, files('format'))).trim();
       await access.save(ARCHIVE, member, files('pack', location, archive));
@@ -121,7 +122,8 @@ export async function save(access: SaveAccess, user: string): Promise<Saved<Inde
   const request = { expand_wildcards: 'all', include_global_state: true, partial: false };
   await api.call('PUT', `_snapshot/${encodeURIComponent(repository)}/${name}`, request);
   const snapshot = await poll(access, 'the snapshot is complete', async () => {
-    // Running and finished snapshots are listed separately, so one request could miss a snapshot as it completes.
+    // Ask twice. Running and finished snapshots are listed separately, so one request could miss a snapshot as it
+    // completes.
     const found = (await api.snapshot(repository, name)) ?? (await api.snapshot(repository, name));
     return found?.state === 'IN_PROGRESS' ? undefined : (found ?? null);
   });

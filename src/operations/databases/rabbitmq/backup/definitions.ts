@@ -1,4 +1,4 @@
-// What `rabbitmqctl export_definitions` prints, and which of it a restore brings back.
+// The definitions that `rabbitmqctl export_definitions` prints, and which of them are restored.
 import { sha256Hex } from '../../../../base/hash.ts';
 import { canonicalJson, isRecord, type JsonRecord } from '../../../../base/json.ts';
 import type { CountRow } from '../../cluster-backup.ts';
@@ -31,10 +31,16 @@ export function definitionsIn(text: string): Definitions {
   return parsed as Definitions;
 }
 
-/** A shovel or a federation link in a copy would take messages from the brokers that its source is connected to. */
+/**
+ * A shovel or a federation link in a restored copy would consume messages from the brokers that the source cluster is
+ * connected to.
+ */
 export const isLink = ({ component }: JsonRecord): boolean => /^(shovel|federation-upstream)/.test(String(component));
 
-/** Without links, the identity of the installation, and what the server named, which an import skips. */
+/**
+ * The definitions to restore. They exclude shovels and federation links, the installation's identity, and objects with
+ * server-generated names, which an import skips.
+ */
 export function restorable(all: Definitions): Definitions {
   const isDeclared = ({ name }: JsonRecord): boolean => !String(name).startsWith('amq.');
   const queues = all.queues.filter(isDeclared);
@@ -51,7 +57,10 @@ export function restorable(all: Definitions): Definitions {
   };
 }
 
-/** An import writes the default queue type into virtual hosts and into the arguments of queues, whose own type is compared. */
+/**
+ * Removes the default queue type before a comparison, because an import adds it to virtual hosts and to queue
+ * arguments. Each queue's actual type is still compared.
+ */
 function comparable(kind: Kind, object: JsonRecord): JsonRecord {
   if (kind === 'vhosts') return { name: object.name, limits: object.limits ?? [] };
   if (kind !== 'queues' || !isRecord(object.arguments)) return object;

@@ -6,7 +6,9 @@ import { TOOL, tool } from '../tools.ts';
 import { countsOf, definitionsIn, isLink, restorable } from './definitions.ts';
 import { VIEW, viewIn, whyNotOneCluster } from './views.ts';
 
-/** A stored format: the export as it was printed. */
+/**
+ * This is stored in backups, so later releases must be able to read it. The export is saved exactly as it was printed.
+ */
 interface Index {
   readonly definitions: string;
 }
@@ -17,18 +19,21 @@ const JOIN_MS = 5 * 60_000;
 const IMPORT_MS = 60 * 60_000;
 
 const EXPORT = shell([TOOL], 'rabbitmqctl', '--silent', 'export_definitions', '-');
-/** The directory of all nodes, unless the node's own was set directly. */
+/** Prints the parent directory of all nodes' data, or this node's data directory if that was configured directly. */
 const SURVEY = `Own = rabbit:data_dir(),
 io:format("~ndata\\tdata\\t~ts~n", [case filename:basename(Own) =:= atom_to_list(node()) of true -> filename:dirname(Own); _ -> Own end]).`;
 
-/** The tool may print warnings of its runtime too. */
+/** Exports the definitions. The output of rabbitmqctl may also contain warnings from the Erlang runtime. */
 async function exported({ text }: ClusterAccess, member: string): Promise<string> {
   const json = /^\{".*/ms.exec(await text(member, EXPORT))?.[0];
   if (json === undefined) throw new Error('rabbitmqctl export_definitions printed no definitions');
   return json;
 }
 
-/** Returns a member. @throws Error unless the pods are all the nodes of one cluster, and run */
+/**
+ * Returns the name of one member.
+ * @throws Error unless the pods are exactly the nodes of one cluster, and all are running
+ */
 async function checkCluster(access: ClusterAccess): Promise<string> {
   const session = await access.session();
   const views = session.members.map((member) =>

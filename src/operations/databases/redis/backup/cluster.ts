@@ -56,7 +56,7 @@ const save: Driver['save'] = async (access) => {
   const masters = inSlotOrder(nodes);
   const shards = masters.map(({ ranges }, shard) => ({ file: `shard-${shard}.rdb`, slots: ranges }));
   const counts: CountRow[] = [];
-  // One at a time, because each master forks, and several may share a node's memory.
+  // Copy one shard at a time. Each master forks to write its snapshot, and several masters may share a node's memory.
   for (const [shard, { name }] of masters.entries()) {
     access.progress(`copying shard ${shard + 1} of ${masters.length} from ${name}`);
     const offset = (await access.text(name, BEFORE_COPY)).trim();

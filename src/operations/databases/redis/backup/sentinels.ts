@@ -1,5 +1,6 @@
-// Which member the Sentinels name as the master. They announce that to every server that they watch, so it needs no login of theirs,
-// and they may run anywhere. https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
+// Which member the Sentinels name as the master. Sentinels announce their master to every server that they watch, so
+// this check needs no Sentinel login, and works wherever the Sentinels run.
+// https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/
 import { isHostOf, type Peer, type Session } from '../../driver.ts';
 import { shell } from '../../shell/script.ts';
 import { infoOf } from '../info.ts';
@@ -18,7 +19,7 @@ const TIMEOUT_MS = 15_000;
 function memberAt(host: string, heard: readonly Heard[]): string | undefined {
   const servers = heard.map(({ peer, text }) => ({ peer, info: infoOf(text) }));
   const named = servers.find(({ peer, info }) => isHostOf(host, peer) || info.get('announces') === host);
-  // A connected replica shows which master is behind a Service.
+  // If the host is a Service, the replication ID of a connected replica shows which master is behind it.
   const stream = servers
     .find(({ info }) => info.get('master_host') === host && info.get('master_link_status') === 'up')
     ?.info.get('master_replid');

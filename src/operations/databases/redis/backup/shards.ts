@@ -3,7 +3,7 @@ import { isUnknown } from '../../../base/fact.ts';
 import { mastersIn, type Node, replicasOf, SLOTS } from '../cluster/nodes.ts';
 import { whyMigrating } from '../cluster/verdicts.ts';
 
-/** A stored format. */
+/** This is stored in backups, so later releases must be able to read it. */
 export interface Index {
   readonly shards: readonly { readonly file: string; readonly slots: readonly string[] }[];
 }
@@ -40,7 +40,10 @@ export function whyNotWhole(nodes: readonly Node[]): string | undefined {
     : `no member that responds serves ${unserved} of the slots. Their master is down, or in another StatefulSet, which is not supported`;
 }
 
-/** Why a key may be in no copy or in two. A master that imports a slot, even one that it had before, raises its epoch. */
+/**
+ * Detects slot moves during the backup, after which a key may be in no shard's copy or in two copies. A master raises
+ * its epoch whenever it imports a slot, even a slot that it owned before.
+ */
 export function whyChanged(before: readonly Node[], after: readonly Node[]): string | undefined {
   const stateOf = ({ id, runId, epoch, ranges }: Node): string => [id, runId, epoch, ranges].join();
   const changed = mastersIn(before).find((master) => !after.some((each) => stateOf(each) === stateOf(master)));
@@ -49,7 +52,7 @@ export function whyChanged(before: readonly Node[], after: readonly Node[]): str
     : `${changed.name} stopped, failed over or had its slots changed during the copy. Try again`;
 }
 
-/** The first members become the masters, and the others replicate them in turn. */
+/** The first members become the masters, and the others are assigned to them as replicas, round-robin. */
 export const shardOf = (position: number, { shards }: Index): number => position % shards.length;
 
 /** A cluster configuration that knows no other node. */

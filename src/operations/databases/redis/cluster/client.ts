@@ -26,7 +26,10 @@ export function addressOf(session: Session, node: Node): string {
   return podIP;
 }
 
-/** Queries all members, then lagging replicas again: their masters' offsets stay fixed, so they catch up under load too. */
+/**
+ * Queries all members, and then queries the lagging replicas again. The masters' offsets are not read again, so a
+ * replica can reach them even under write load.
+ */
 export async function survey(session: Session): Promise<Cluster & { readonly others: Record<string, Report> }> {
   const found = new Map<string, Node>();
   const query = (members: Session['members']) =>

@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Changes the cluster. The arguments are failover, reshard or fix with the pod's address and their options, or a command of the server.
+# Changes the cluster. The arguments are either a Redis command, or one of failover, reshard and fix with the pod's
+# address and further options.
 ok() { reply=$(cli "$@" 2>&1); case $reply in OK*) ;; *) echo "$1 $2: $reply" >&2; exit 1 ;; esac; }
 
 case $1 in
@@ -9,7 +10,7 @@ case $1 in
     for _ in 1 2 3 4 5 6; do sleep 1; case $(cli ROLE) in master*) exit 0 ;; esac; done
     echo 'CLUSTER FAILOVER timed out' >&2; exit 1 ;;
   reshard | fix)
-    # A batch outlives the request that started it.
+    # Check for an earlier batch of slot moves, which keeps running even if its exec request has ended.
     for process in /proc/[0-9]*; do
       if { read -r name <"$process/comm"; } 2>/dev/null && [ "$name" = "$client" ] && grep -qs -e --cluster "$process/cmdline"; then
         echo "another $client --cluster command is still running" >&2; exit 1
@@ -17,7 +18,7 @@ case $1 in
     done
     # The client passes this address to other members as the target of MIGRATE, so it must not be the loopback address.
     command=$1 address=$2; shift 2
-    # Without an answer on its input, fix does not assign slots that have no owner.
+    # Give `--cluster fix` no confirmation on stdin, so that it does not assign slots that have no owner.
     reply=$(cli --cluster "$command" "$address:$port" "$@" 2>&1 </dev/null) || { printf '%s\n' "$reply" | tail -n 3 >&2; exit 1; } ;;
   *) ok "$@" ;;
 esac

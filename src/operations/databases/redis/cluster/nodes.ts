@@ -18,7 +18,7 @@ interface Entry {
   readonly masterId: string | null;
   readonly ranges: readonly string[];
   readonly slots: number;
-  /** Slots that it is migrating or importing. Only a node's own line has them. */
+  /** Slots that the node is migrating or importing. Only a node's own line has them. */
   readonly open: readonly number[];
 }
 

@@ -36,7 +36,10 @@ function batchOf({ slots, keys, dataBytes }: Node): number {
 /** A master at its maxmemory evicts keys, or refuses writes. */
 const hasRoom = (to: Node, from: Node, slots: number): boolean => to.freeBytes >= (from.dataBytes * slots) / from.slots;
 
-/** Finishes an interrupted batch of `master`. Any other migration is not ours to finish. */
+/**
+ * Finishes an interrupted batch of slot moves from `master`. Other migrations were not started by Perdure, and are left
+ * alone.
+ */
 function openSlots(master: Node | undefined, nodes: readonly Node[]): Move | undefined {
   const migrating = nodes.filter(({ masterId, open }) => masterId === null && open.length > 0);
   const objection = migrating[0] && whyMigrating(migrating[0]);
@@ -82,7 +85,8 @@ function spareIn({ nodes }: Cluster): Node | undefined {
 function secure(master: Node, cluster: Cluster): Move | undefined {
   const { nodes } = cluster;
   const remaining = remainingIn(master, nodes);
-  // A master that has lost its last slot becomes a replica. In a cluster without other replicas, no shard relied on it.
+  // A master that has lost its last slot becomes a replica. If that is the cluster's only replica, no shard relied on
+  // it, so it needs no replacement.
   const replicas = master.view.filter(({ masterId }) => masterId !== null);
   const isUnreplicated = !master.leaving && replicas.length === 1 && mastersIn(nodes).length >= MIN_MASTERS;
   if (remaining.length < Math.max(isUnreplicated ? 1 : 2, master.minReplicas + 1)) {
@@ -93,7 +97,7 @@ function secure(master: Node, cluster: Cluster): Move | undefined {
   return behind && { kind: 'wait', why: why.ReassigningReplica({ replica: behind.name, master: master.name }) };
 }
 
-/** What must happen before a member can leave; undefined if nothing. It need not respond. */
+/** What must happen before a member can leave; undefined if nothing. The member need not respond. */
 export function nextToLeave(member: string, cluster: Cluster): Move | undefined {
   const { nodes } = cluster;
   const unserved = whyNotServed(nodes);
@@ -117,7 +121,7 @@ export function nextToLeave(member: string, cluster: Cluster): Move | undefined 
       ? { kind: 'blocked', why: why.SlotsWithoutReplica({ slots: node.slots }) }
       : { kind: 'failover', to, why: why.FailingOver({ to: to.name }) };
   }
-  // A replica cannot forget its master.
+  // Reassign the member's replicas first, because Redis does not let a replica forget its own master.
   const [orphan] = replicasOf(node, nodes);
   const smallest = least(mastersIn(nodes), (master) => (master.leaving ? Infinity : remainingIn(master, nodes).length));
   return orphan && smallest && replicate(orphan, smallest);
@@ -153,7 +157,8 @@ export function nextToReturn(member: string, layout: Layout | undefined, { nodes
   if (layout === undefined || layout.slots === 0) return undefined;
   const candidates = nodes.filter((each) => each.masterId === null && layout.shard.includes(short(each)));
   const home = least(candidates, ({ slots }) => -slots);
-  // The cluster turns a master that has lost its last slot into a replica, and that is a full member.
+  // Nothing is left to do if the shard has no master. Redis turns a master without slots into a replica, and a replica
+  // counts as a full member.
   if (home === undefined) return undefined;
   const open = openSlots(home, nodes);
   if (open !== undefined) return open;

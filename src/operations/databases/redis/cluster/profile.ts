@@ -27,7 +27,7 @@ function reportOf(node: Node, cluster: Cluster): Report {
   return {
     id: node.id,
     version: node.version,
-    // The RDB format changes between minor versions, and no command reports it.
+    // Use the minor version as the format. The RDB format changes between minor versions, and no command reports it.
     format: node.version?.split('.', 2).join('.') ?? null,
     ...(first !== undefined && {
       role: node.masterId === null ? 'leader' : 'follower',
@@ -60,7 +60,7 @@ async function observe(session: Session): Promise<Record<string, Report>> {
 
 async function perform(session: Session, { nodes }: Cluster, move: Move | undefined): Promise<Step> {
   if (move === undefined) return { done: true };
-  // Batches always run in the same member, so that it can detect a batch that is still running.
+  // Always run batches of slot moves in the same member, so that the script can detect a batch that is still running.
   const manager = nodes.find(({ leaving }) => !leaving)!;
   if (move.kind === 'failover') await run(session, move.to, 'failover');
   else if (move.kind === 'replicate') await run(session, move.replica, 'CLUSTER', 'REPLICATE', move.master.id);
@@ -106,14 +106,17 @@ const cancelDrain: Action = async (session, { member, state }) => {
   return perform(session, cluster, nextToReturn(member, layout, cluster));
 };
 
-/** A node that some member still knows comes back by gossip after a minute, so all forget it in one step. */
+/**
+ * All members forget the node in one step. If any member still knew the node, gossip would bring it back after a
+ * minute.
+ */
 const afterLeave: Action = async (session, { id }) => {
   const { nodes, others } = await survey(session);
   const silent = session.members.find(({ name, leaving }) => !leaving && !nodes.some((node) => node.name === name));
   const missing = session.absent[0] ?? silent?.name;
   if (missing !== undefined)
     throw new Error(`${missing} cannot be told to forget it: ${others[missing]?.silent ?? 'it is not running'}`);
-  // A member that never responded is known only as a failed node without slots.
+  // If the removed member never responded, its ID is unknown. It then appears only as a failed node without slots.
   const failed = nodes.flatMap(({ view }) =>
     view.filter((entry) => isFailing(entry) && entry.slots === 0).map((entry) => entry.id),
   );

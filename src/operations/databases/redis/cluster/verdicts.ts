@@ -28,7 +28,7 @@ export const whyRecovering = ({ loading, syncing }: Node): Reason | undefined =>
 export function whyUnhealthy(node: Node, { nodes, maxLag }: Cluster): Reason | undefined {
   const recovering = whyRecovering(node);
   if (recovering !== undefined) return recovering;
-  // The masters vote in a failover, so their view counts.
+  // Ask how each master sees this node, because only masters vote in a failover.
   for (const { name: by, view } of mastersIn(nodes)) {
     const entry = view.find(({ id }) => id === node.id);
     if (entry === undefined) return why.NotInCluster({ by });
@@ -47,7 +47,7 @@ export function whyUnhealthy(node: Node, { nodes, maxLag }: Cluster): Reason | u
 const healthyReplicas = (master: Node, cluster: Cluster): readonly Node[] =>
   replicasOf(master, cluster.nodes).filter((replica) => whyUnhealthy(replica, cluster) === undefined);
 
-/** The replica that should take over: one that remains and will not be restarted, if there is one. */
+/** The replica that should take over. A replica that will be neither removed nor restarted is preferred. */
 export function successorOf(master: Node, cluster: Cluster): Node | undefined {
   const candidates = healthyReplicas(master, cluster).filter(({ leaving }) => !leaving);
   return candidates.find(({ outdated }) => !outdated) ?? candidates[0];
@@ -62,7 +62,8 @@ export const whyMigrating = ({ name, open }: Node): Reason | undefined =>
   open.length > 0 ? why.SlotsMigrating({ member: name, slots: open.slice(0, 5) }) : undefined;
 
 function whyNotStop(node: Node, cluster: Cluster): Reason | undefined {
-  // Before Valkey 8, a replica does not know of its master's migrations.
+  // A node must not stop during a slot migration. Before Valkey 8, the replica that takes over does not know of its
+  // master's migrations.
   const objection = whyMigrating(node);
   if (objection !== undefined) return objection;
   const master = masterOf(node, cluster.nodes);

@@ -67,7 +67,7 @@ const forget: Action = async (session, { id }) => {
   return next === undefined ? { done: true } : { done: false, why: next.why };
 };
 
-/** A Sentinel without a volume comes back with a new ID, and the others would count both. */
+/** A Sentinel without a volume comes back with a new ID, and the other Sentinels would count both IDs. */
 const afterStart: Action = async (session, task) => (task.id === undefined ? { done: true } : forget(session, task));
 
 const RUNS_SENTINEL = /(redis|valkey)-(sentinel\s+["']?[/$]|server\s[^\n;]*--sentinel\b)/;

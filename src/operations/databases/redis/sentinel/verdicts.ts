@@ -13,7 +13,7 @@ interface Monitored {
   readonly epoch: number;
   /** The number of replicas that this Sentinel can reach. */
   readonly replicas: number;
-  /** The other Sentinels that it has ever seen since its last reset. */
+  /** The other Sentinels that this Sentinel has ever seen since its last reset. */
   readonly peers: readonly { readonly id: string; readonly down: boolean }[];
 }
 
@@ -89,7 +89,9 @@ export function whyMasterDown({ masters }: Sentinel): Reason | null {
   return master === undefined ? null : why.MonitoredMasterDown({ master });
 }
 
-/** A failover needs the quorum, and a majority of all Sentinels that its leader has ever seen. */
+/**
+ * A failover needs the quorum, and a majority of all Sentinels that the Sentinel leading the failover has ever seen.
+ */
 export function whyNotStop(
   { id, masters }: Pick<Sentinel, 'id' | 'masters'>,
   all: readonly Sentinel[],
@@ -111,7 +113,7 @@ export const mastersOnlyOf = (sentinel: Sentinel, others: readonly Sentinel[]): 
     .map(({ name }) => name)
     .filter((name) => !others.some((other) => other !== sentinel && viewOf(other, name)));
 
-/** The Sentinels that remain in the end must reach each quorum. */
+/** The Sentinels that remain after the whole scale-down must be enough for the quorum of every monitored master. */
 export function whyNotLeave(member: string, all: readonly Sentinel[]): Reason | undefined {
   const leaving = new Set(all.filter((each) => each.leaving || each.name === member).map(({ id }) => id));
   const remaining = all.filter(({ id }) => !leaving.has(id));
@@ -127,8 +129,9 @@ export function whyNotLeave(member: string, all: readonly Sentinel[]): Reason | 
 }
 
 /**
- * The next Sentinel to reset so that it forgets `id`, or why none may be reset now; undefined if all have forgotten it. A reset
- * also forgets the replicas, which only a running master can name again. Without an ID, any peer that is down is forgotten.
+ * The next Sentinel to reset so that it forgets `id`, or why none may be reset now; undefined if all have forgotten it.
+ * A reset also makes the Sentinel forget the replicas, and it can rediscover them only from a running master. Without
+ * an ID, any peer that is down is forgotten.
  */
 export function nextReset(
   id: string | undefined,

@@ -1,4 +1,5 @@
-// The backup of ZooKeeper: the leader's snapshots and transaction log. Every member is loaded, or empty ones could form the quorum.
+// The backup of ZooKeeper: the leader's snapshots and transaction log. A restore loads the data into every member,
+// because otherwise empty members could form the quorum.
 import type { BackupDriver, ClusterAccess, ClusterBackup } from '../../cluster-backup.ts';
 import { ROWS, shell } from '../../shell/script.ts';
 import { escaped } from '../protocol.ts';
@@ -7,11 +8,11 @@ import FINISH from './finish.sh?raw' with { type: 'text' };
 import LOG from './log.sh?raw' with { type: 'text' };
 import { inOrder, leaderIn, logsFrom, outsiderIn, snapshotsIn, zxidOf } from './plan.ts';
 
-/** A stored format. */
+/** This is stored in backups, so later releases must be able to read it. */
 interface Index {
   readonly snapshots: readonly string[];
   readonly logs: readonly string[];
-  /** A transaction that the log reaches, as `0x…`. */
+  /** The ID of a transaction that the saved log contains, as `0x…`. */
   readonly zxid: string;
   /** A member's ID minus its ordinal. Null for a standalone server without an ID. */
   readonly idOffset: number | null;
@@ -30,7 +31,10 @@ row data myid "$data/myid"
 const LIST = inServer('ls "$data/version-2" "$log/version-2"');
 const SAVE_SNAPSHOT = inServer('cat "$data/version-2/$1"', '{file}');
 const SAVE_LOG = inServer(`set -e; cd "$log/version-2"\n${LOG}`, '{file}');
-/** grep cannot find a line break, so both sides exchange it for the letter $3, which is not among the bytes $2. */
+/**
+ * Searches the log $1 for the bytes $2. grep cannot match a newline, so newlines in both the log and the pattern are
+ * swapped with the letter $3, which does not occur in $2.
+ */
 const FIND = inServer(
   `LC_ALL=C bash -c 'tr "\\n$2" "$2\\n" <"$0" | grep -qaFf <(printf "$1" | tr "\\n" "$2")' "$log/version-2/$1" "$2" "$3" && echo found || :`,
   ...['{file}', '{bytes}', '{letter}'],
@@ -71,7 +75,10 @@ function idOffsetOf(servers: ReadonlyMap<string, Server | Error>): number | null
   return [...offsets][0] ?? null;
 }
 
-/** A majority of followers can commit a transaction before the leader has written it. */
+/**
+ * Waits until the leader's log file has this transaction. A majority of followers can commit a transaction before the
+ * leader has written it.
+ */
 async function untilLogged(access: ClusterAccess, member: string, zxid: bigint): Promise<void> {
   if (counterOf(zxid) === 0) return;
   // In a record, the zxid is followed by a time, whose first two bytes are zero.
@@ -101,15 +108,17 @@ const save: Driver['save'] = async (access) => {
   const snapshots = snapshotsIn(before);
   if (snapshots[0] === undefined) throw new Error(`${member} has no snapshot`);
   for (const file of snapshots) await access.save(file, member, SAVE_SNAPSHOT, { file });
-  // A snapshot has some writes from after its start, and only the log up to its end makes it consistent.
+  // A snapshot includes some writes that were made while it was being taken. It is consistent only together with the
+  // log up to the time when it was finished.
   const zxid = await position();
   await untilLogged(access, member, zxid);
-  // The earlier listing makes the backup fail if a log that it needs has been purged since.
+  // Include the earlier file listing, so that the backup fails if a needed log has been purged in the meantime.
   const logs = logsFrom(zxidOf(snapshots[0]), [...before, ...(await filesOf(access, member))]);
   for (const file of logs) await access.save(file, member, SAVE_LOG, { file });
   await position();
   const index = { snapshots, logs, zxid: `0x${zxid.toString(16)}`, idOffset };
-  // Ephemeral znodes expire in a copy, so the number of znodes proves nothing. Retention uses it.
+  // Ephemeral znodes expire in a restored copy, so the number of znodes cannot verify a restore. The number is recorded
+  // because retention uses it.
   const counts = [
     ['znodes', leader.znodes ?? '-', counterOf(zxid) > 0 ? '1' : '-'],
     ...(counterOf(zxid) > 0 ? [[`transaction ${index.zxid}`]] : []),
@@ -138,7 +147,9 @@ const restore: Driver['restore'] = async (access) => {
   checkEnsemble(access, leader!);
 };
 
-/** The first leader writes a snapshot when it has replayed the log, and names it after the last transaction. */
+/**
+ * The first leader writes a snapshot when it has replayed the log, and names the snapshot after the last transaction.
+ */
 const count: Driver['count'] = async (access) => {
   const { index, members } = access;
   const [, { znodes = '-' }] = leaderIn(await serversOf(access));

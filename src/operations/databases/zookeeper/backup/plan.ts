@@ -2,7 +2,9 @@
 import { isWildcard } from '../reports.ts';
 import { leads, type Server } from '../server.ts';
 
-/** Of a snapshot, the zxid at which it began; of a log, that of its first transaction. */
+/**
+ * The zxid in a file's name. For a snapshot, that is where the snapshot began. For a log, it is the first transaction.
+ */
 export const zxidOf = (file: string): bigint => BigInt(`0x${file.split('.')[1]}`);
 
 export const inOrder = (kind: 'snapshot' | 'log', files: readonly string[]): readonly string[] =>
@@ -10,7 +12,9 @@ export const inOrder = (kind: 'snapshot' | 'log', files: readonly string[]): rea
     .filter((file) => new RegExp(`^${kind}\\.[0-9a-f]+(\\.gz|\\.snappy)?$`).test(file))
     .sort((a, b) => Number(zxidOf(a) - zxidOf(b)));
 
-/** The newest may be unfinished. The server then loads the one before it. */
+/**
+ * The snapshots to copy. The newest snapshot may be unfinished, in which case the server loads the previous snapshot.
+ */
 export const snapshotsIn = (files: readonly string[]): readonly string[] => inOrder('snapshot', files).slice(-2);
 
 /** The logs that have this transaction and all later ones. */
