@@ -49,7 +49,8 @@ export function amendSizes({ old, next, subresource, fieldManager = '' }: Omit<S
     [REQUESTER_ANNOTATION]: requester,
     ...others
   } = next.metadata.annotations ?? {};
-  // A rollback to the stored size looks like any unrelated update, except that it comes from the client that asked for more.
+  // A rollback to the stored size looks like any unrelated update, except that it comes from the client that requested
+  // the larger size.
   const isRollback = requester === fieldManager && !EDITORS.includes(fieldManager);
   if (deepEqual(templates, claimTemplates(next)) && !isRollback) return null;
   if (pending !== undefined && larger.size === 0)

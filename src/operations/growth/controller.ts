@@ -18,8 +18,8 @@ import { REQUEST_ANNOTATION, REQUESTER_ANNOTATION, sizesText, wantsGrowth } from
 
 const POLL_MS = 30_000;
 /**
- * The delay before recreating a StatefulSet. Helm 3's `--wait` fails if the set is missing, so it must see it Ready
- * first.
+ * The delay before recreating a StatefulSet. Helm 3's `--wait` fails if the set is missing, so Helm needs time to see
+ * the set become Ready first.
  */
 const QUIET_MS = 20_000;
 /** How often an event is repeated, because events expire after an hour. */

@@ -24,8 +24,9 @@ import {
 
 const STEP = 1.5;
 /**
- * The size of a claim's own file system, as a share of its capacity. The range is narrower than one step, so figures that do not
- * follow an expansion, such as those of the node's disk, never cause a second one.
+ * The size range, as a share of a claim's capacity, in which a file system counts as the claim's own. The range is
+ * narrower than one growth step. So a file system that does not grow with the claim, such as the node's disk, never
+ * triggers a second expansion.
  */
 const OWN_SIZE = { least: 0.72, most: 1.05 };
 const STALLED_MS = 5 * 60_000;
@@ -47,7 +48,7 @@ interface Goal {
 export interface GrowthDecision {
   readonly expansions: readonly { readonly claim: KubeObject; readonly size: string; readonly why: Reason }[];
   readonly warnings: readonly Reason[];
-  /** A template whose claims have the requested size. */
+  /** A volumeClaimTemplate to update by recreating the StatefulSet, now that its claims have the requested size. */
   readonly recreate?: { readonly template: string; readonly size: string };
   /** The requested sizes, once both claims and templates have reached them. */
   readonly fulfilled?: Sizes;

@@ -1,5 +1,6 @@
-// Gives a template its new size with the last step of `perdure resize`. A controller that is killed in that step may leave no
-// StatefulSet to watch, so it first notes the set in its own namespace, where the set's users cannot write.
+// Gives a template its new size with the last step of `perdure resize`. That step deletes the StatefulSet, so a crash
+// could leave nothing to watch. The controller therefore first records the set in the controller's namespace, where the
+// set's users cannot write.
 import { CONFIG_MAPS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { findJournal } from '../backup/journal.ts';
@@ -57,7 +58,10 @@ export async function recreateWithSize(
   return steps.length === 0 ? warnings.at(-1) : undefined;
 }
 
-/** Repairs an interrupted recreation. A journal that records anything else is not the controller's, and is left to its author. */
+/**
+ * Repairs an interrupted recreation. A journal that records anything else was written by another command, and is left
+ * alone.
+ */
 export async function resume(context: GrowthContext, set: ChangeOptions): Promise<void> {
   const { namespace, name } = set;
   const command = (await unfinished(context)).get(`${namespace}/${name}`);

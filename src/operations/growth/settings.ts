@@ -1,4 +1,5 @@
-// The annotations with which a StatefulSet opts in to growth. Users can write all of them, so nothing here trusts their form.
+// The annotations with which a StatefulSet opts in to growth. Users can write all of them, so their values are always
+// validated.
 import { quantityValue } from '../../base/quantity.ts';
 import type { KubeObject } from '../../schema/object.ts';
 
@@ -38,7 +39,7 @@ export function sizesIn(set: KubeObject, annotation: string): Sizes | null {
   return sizes;
 }
 
-/** In percent. Null if it is malformed. */
+/** The usage threshold, in percent. Null if the annotation is malformed. */
 export function thresholdOf({ metadata }: KubeObject): number | null {
   const text = metadata.annotations?.[THRESHOLD_ANNOTATION] ?? '80%';
   return /^[1-9]\d%$/.test(text) ? Number.parseInt(text, 10) : null;
