@@ -1,4 +1,5 @@
-// The one judgement of a database's health. `why`, `check`, `ui`, the DataPolicy's condition and its metrics all show it.
+// This is the only place that judges a database's health. `why`, `check`, `ui`, the DataPolicy's condition and its
+// metrics all show the result.
 import type { DataHealth } from '../base/data-policy.ts';
 import { type MemberFacts, SAFETY_FACTS, type SafetyFact, type SetDataFacts } from '../base/member-facts.ts';
 import type { Reason } from '../base/reason.ts';
@@ -52,8 +53,8 @@ const problem = (severity: DataProblem['severity'], why: Reason | null, member?:
     : [{ severity, why, ...(member !== undefined && { member }) }];
 
 function leaderless({ members, verdicts, votes, absent = [] }: SetDataFacts): readonly DataProblem[] {
-  // If the database gives its own verdicts, its leader may run elsewhere or not exist, so a missing leader counts only
-  // if the followers report a problem.
+  // If the database reports its members' health itself, the leader may run elsewhere or not exist at all. A missing
+  // leader is then a problem only if the followers report trouble.
   const followers = members.filter(({ role }) => role === 'follower');
   const needsLeader =
     verdicts !== true || (votes && followers.length > 0 && followers.every(({ healthy }) => healthy?.value === false));
@@ -79,7 +80,7 @@ function commitProblems({ name: member, commit }: MemberFacts): readonly DataPro
 
 function replicationProblems(report: MemberFacts, data: SetDataFacts, maxLag: number): readonly DataProblem[] {
   const { name: member, link } = report;
-  // Lag means nothing between the logs of several leaders.
+  // Lag is meaningless if there are several leaders, each with its own log.
   const isSplit = whySplit(data) !== null;
   const [diverged, unhealthy] = [
     whyDiverged(report, data),

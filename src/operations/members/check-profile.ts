@@ -7,7 +7,10 @@ import { OperationError } from '../base/context.ts';
 import { DATA_PROFILE_CRD } from '../crds/data-profile.ts';
 import { type DataProfile, FACT_NAMES, profileOf } from '../databases/profile.ts';
 
-/** The profile in an object that no API server has validated. It also rejects unknown facts, which the CRD accepts. */
+/**
+ * Validates a DataProfile that has not passed through an API server, and returns its profile. This also rejects unknown
+ * facts, which the CRD accepts.
+ */
 export function checkedProfile(object: KubeObject): DataProfile {
   const schema: Schema = DATA_PROFILE_CRD.spec.versions[0].schema.openAPIV3Schema;
   const unknown: string[] = [];

@@ -124,7 +124,8 @@ async function observeMember(
     } catch (error) {
       answers.push(error);
       if (Object.keys(query.facts).length > 0) silent ??= (error as Error).message;
-      // Where a verdict can only object, a failed query must not withdraw the objection.
+      // If a query could have reported an objection to a disruption, its failure counts as an objection. Otherwise a
+      // failed query would allow the disruption.
       const skipped = error instanceof MemberTimeout ? profile.observe.slice(profile.observe.indexOf(query)) : [query];
       for (const { facts } of skipped) Object.assign(objections, unanswered(facts, error as Error));
       // Each further query would time out as well.

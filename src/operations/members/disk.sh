@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Prints the free space and inodes of the data directory $1, and "elsewhere=PATH" for each part of the data that it only links to.
+# Prints the free space and inodes of the data directory $1, and "elsewhere=PATH" for each part of the data that the
+# directory holds only as a link.
 df -Pk -- "$1" && df -Pi -- "$1" || exit
 # linked LINK FILE...: prints the target of a link if one of the files exists.
 linked() {

@@ -18,7 +18,7 @@ function writesAfter(output: string, directory: string): Report['writes'] {
     free: Number(free),
   }));
   if (blocks === undefined) return unknown(`df reports nothing for ${directory}`);
-  // A file system without a fixed number of inodes reports none.
+  // A file system without a fixed number of inodes reports a total of zero.
   const lacks = blocks.free < MIN_FREE_KIB ? 'space' : inodes?.total && inodes.free === 0 ? 'inodes' : undefined;
   return (
     lacks && {

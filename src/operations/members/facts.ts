@@ -33,7 +33,7 @@ const reportedBy = (profile: DataProfile): readonly SafetyFact[] =>
 
 /**
  * The safety facts that a profile does not check. Links, commits and sole copies need no separate check if the database
- * gives its own verdicts, or in a quorum, where they follow from the positions.
+ * gives its own verdicts, or if it uses a quorum, in which case they follow from the log positions.
  */
 export function notCheckedBy(profile: DataProfile, members: readonly MemberFacts[]): readonly SafetyFact[] {
   const expected = profile.verdicts === true || profile.votes ? (['identity', 'writes'] as const) : SAFETY_FACTS;
@@ -43,7 +43,8 @@ export function notCheckedBy(profile: DataProfile, members: readonly MemberFacts
 
 function appliesTo(name: SafetyFact, { role, learner }: Report, { votes, verdicts }: DataProfile): boolean {
   if (verdicts === true && name !== 'link' && name !== 'commit') return true;
-  // A single leader need not report sole copies: they follow from the positions, and the leader is never removed.
+  // A single leader need not report the data that only it holds: that follows from the log positions, and the leader is
+  // never removed.
   if (name === 'soleCopies') return role !== 'leader' || votes;
   if (name === 'link') return role !== 'leader';
   return (name !== 'writes' && name !== 'commit') || (role !== 'follower' && learner !== true);
@@ -56,7 +57,10 @@ function unlessIncomplete(report: Report, { requires = [] }: DataProfile): Repor
   return { silent, ...(report.persistent !== undefined && { persistent: null }) };
 }
 
-/** A PostgreSQL standby that has just connected reports the start of a WAL segment as received, until the leader next writes. */
+/**
+ * Raises the received position to the applied position. A PostgreSQL standby that has just connected reports the start
+ * of a WAL segment as received, until the leader next writes.
+ */
 function withAppliedReceived(report: Report): Report {
   const { received, applied, link } = report;
   const isConnected = link != null && !isUnknown(link) && link.receiving;

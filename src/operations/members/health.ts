@@ -17,7 +17,7 @@ function reaches(member: MemberFacts, leader: MemberFacts, { members }: SetDataF
   return false;
 }
 
-/** Why a follower does not get the leader's writes now. Null if it does, or the profile reports no links. */
+/** Why a follower does not get the leader's writes now. Null if it does get them, or the profile reports no links. */
 export function whyNotFollowing(report: MemberFacts, data: SetDataFacts): Reason | null {
   const { name: member, link } = report;
   if (link === undefined) return null;
@@ -52,7 +52,8 @@ function whyBehind(report: MemberFacts, data: SetDataFacts, maxLag: number): Rea
   if (term !== null && term < latestTerm) return trouble.MemberTermOutdated({ member, term, latestTerm });
   const lag = lagsOf(report, data).received;
   if (lag !== null) return lag > maxLag ? trouble.MemberLagging({ member, lag, unit: data.unit }) : null;
-  // Some quorums have no positions, and a leader without followers needs none.
+  // Unknown lag is not always a problem: some quorum-based databases report no log positions, and a leader without
+  // followers needs no position.
   if (data.votes && data.members.every(({ received }) => received === null)) return null;
   if (silent !== undefined) return trouble.MemberStateUnknown({ member, ...errorOf(report) });
   if (role === 'leader' && data.members.length === 1) return null;
@@ -65,7 +66,10 @@ function whyBehind(report: MemberFacts, data: SetDataFacts, maxLag: number): Rea
 export const whyNotHealthy = (report: MemberFacts, data: SetDataFacts, maxLag: number): Reason | null =>
   whyBroken(report, data) ?? (data.verdicts === true ? null : whyBehind(report, data, maxLag));
 
-/** Several leaders of the same data. With verdicts and no identity, roles are only for display. */
+/**
+ * Detects several leaders of the same data. Roles are ignored if the database judges its members' health itself and
+ * reports no data identity.
+ */
 export function whySplit(data: SetDataFacts): Reason | null {
   for (const shard of new Set(data.members.map((each) => each.shard))) {
     const leaders = leadersIn(data, shard).filter(({ identity }) => data.verdicts !== true || identity !== undefined);
@@ -86,7 +90,9 @@ export function whyNotWritable(report: MemberFacts): Reason | null {
 export const isPartlyReadOnly = ({ writes }: MemberFacts): boolean =>
   writes?.known === true && writes.value.partial === true;
 
-/** Null if nothing exists only on this member, or the profile does not report that. */
+/**
+ * Describes the data that only this member holds. Null if there is no such data, or if the profile does not report it.
+ */
 export function whyUnique(report: MemberFacts): Reason | null {
   const { name: member, soleCopies } = report;
   if (soleCopies === undefined) return null;

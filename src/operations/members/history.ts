@@ -14,7 +14,7 @@ import { responds } from './verdicts.ts';
 /** The minimum key count for detecting a loss. A smaller count can halve in ordinary use. */
 const MIN_ITEMS = 20;
 
-/** A stream gets a new ID at every restart, so the number of keys has to confirm a loss. */
+/** A replication stream gets a new ID at every restart, so the number of keys has to confirm a loss. */
 function lossOfStream(known: KnownData, member: string, { id, parent, items, empty }: Identity): Reason | null {
   const { items: highest, position = 0 } = known;
   if (id === known.identity || items === undefined || highest === undefined || items >= highest) return null;
@@ -61,7 +61,7 @@ function recordAfter(
   const { name: member, shard, term, at, run = '' } = leader;
   const identity = { ...leader.identity.value, id: shortened(leader.identity.value.id) };
   if (known === undefined) {
-    // While the members disagree, it is not known which of them has the right data.
+    // Record no history while the members have diverged, because it is unknown which of them has the right data.
     if (members.filter(responds).some((each) => whyDiverged(each, data) !== null)) return undefined;
   } else {
     const key = `${member} ${term} ${identity.id}`;
@@ -70,15 +70,16 @@ function recordAfter(
       const { run: lastRun, ...lost } = known.lost;
       if (lastRun === undefined) return known;
       if (loss !== null) return { ...known, lost: { ...lost, run } };
-      // New writes move a rewound leader past the old position without restoring the data. Only a restart can restore
-      // it.
+      // Keep reporting the loss until the leader restarts. New writes move the leader past the old position, but only a
+      // restart can bring the lost data back.
       if (lastRun === run) return { ...known, lost };
     }
     if (loss !== null) return { ...known, lost: { ...loss, leader: key, run } };
   }
   const { id, position, items } = identity;
   return {
-    // Keep the survivors: a member that is down or scaled away may come back on the same claim.
+    // Keep the list of members that still have the lost data. A member that is down or scaled away may come back on the
+    // same claim.
     ...(known?.survivors && { survivors: known.survivors }),
     ...{ member, identity: id, observedAt: rfc3339(at) },
     setUid: sets.filter((set) => ordinalIn(set, member) >= 0).map(lastingUid)[0] ?? '',
@@ -89,14 +90,17 @@ function recordAfter(
   };
 }
 
-/** Adds `history`. `stored` must have been read before the members were queried, or a leader could seem to be behind it. */
+/**
+ * Adds `history`. `stored` must have been read before the members were queried, or a leader could seem to be behind the
+ * stored history.
+ */
 export function withHistory(
   data: SetDataFacts,
   stored: readonly KnownData[],
   sets: readonly StatefulSet[],
 ): SetDataFacts {
   const kept = stored.filter(({ setUid }) => sets.some((set) => lastingUid(set) === setUid));
-  // A shard whose members are all silent may still exist.
+  // Forget a shard only if every member responded, because a shard whose members do not respond may still exist.
   const isComplete = data.members.every(responds) && (data.absent ?? []).length === 0;
   const shards = new Set(
     [...data.members, ...kept.filter(({ lost }) => !isComplete || lost)].map(({ shard }) => shard),
@@ -120,8 +124,8 @@ export function withLossAccepted(
     history.filter(({ lost }) => lost === undefined),
     sets,
   );
-  // Survivors are recorded only for per-server identities. A shared identity already shows which members have the old
-  // data.
+  // The members that still have the old data are listed only if each server has its own identity. A shared identity
+  // already shows which members have the old data.
   const isPerServer = data.members.some(({ identity }) => identity?.known && identity.value.of === 'server');
   if (!isPerServer || !history.some(({ lost }) => lost)) return accepted;
   if (accepted.history === undefined) return { ...data, history };

@@ -9,9 +9,9 @@ import { PROFILES } from '../databases/index.ts';
 import { DATA_PROFILES, type DataProfile, profileOf } from '../databases/profile.ts';
 
 /**
- * The cluster's DataProfiles, followed by the built-in ones. A missing CRD or a lack of permission means that there are none; any
- * other error is thrown, because members would otherwise go unqueried. With `strictly`, 403 is thrown too: an API server that has just
- * started returns it to every client.
+ * The cluster's DataProfiles, followed by the built-in ones. A missing CRD or a lack of permission means that there are
+ * none; any other error is thrown, because members would otherwise go unqueried. With `strictly`, 403 is thrown too: an
+ * API server that has just started returns 403 to every client.
  */
 export async function profilesIn(client: Client, { strictly = false } = {}): Promise<readonly DataProfile[]> {
   const meansNone = strictly ? [404] : [403, 404];

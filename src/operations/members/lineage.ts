@@ -25,7 +25,10 @@ export function leaderOf({ shard }: Pick<MemberFacts, 'shard'>, data: SetDataFac
   return leaders.length === 1 ? leaders[0] : undefined;
 }
 
-/** The member to compare identities with: the leader or, without one, the first that reports one. */
+/**
+ * The member to compare identities with: the leader or, if there is no leader, the first member that reports an
+ * identity.
+ */
 export const referenceOf = (of: Pick<MemberFacts, 'shard'>, data: SetDataFacts): MemberFacts | undefined =>
   leaderOf(of, data) ?? data.members.find(({ shard, identity }) => shard === of.shard && identity?.known);
 
@@ -62,9 +65,9 @@ interface Lags {
 const NO_LAGS: Lags = { received: null, applied: null };
 
 /**
- * The lag behind the leader or, without one, behind the longest log of the latest term. Null if unknown. Members are
- * not queried at the same instant: a follower queried after its leader may seem to be ahead, and cannot serve as the
- * reference for the others.
+ * The lag behind the leader or, if there is no leader, behind the longest log of the latest term. Null if unknown.
+ * Members are not queried at the same instant: a follower queried after its leader may seem to be ahead, and cannot
+ * serve as the reference for the others.
  */
 export function lagsOf(member: MemberFacts, data: SetDataFacts): Lags {
   const { members, verdicts } = data;
@@ -80,8 +83,8 @@ export function lagsOf(member: MemberFacts, data: SetDataFacts): Lags {
 }
 
 /**
- * The lags to display, omitting misleading ones: without a single leader all followers may be equally far behind, and a
- * disconnected follower will miss the next write.
+ * The lags to display, omitting misleading values. Without a single leader all followers may be equally far behind, and
+ * a disconnected follower will miss the next write.
  */
 export function shownLags(member: MemberFacts, data: SetDataFacts): Lags {
   if (!data.votes && data.verdicts !== true && leadersIn(data).length !== 1) return NO_LAGS;

@@ -3,14 +3,14 @@ import type { Peer, Session } from '../databases/driver.ts';
 
 /** Errors with which database clients and `pods/proxy` report a closed port, or a Unix socket without a server. */
 const REFUSED = /connection refused|ECONNREFUSED|socket .*No such file|Can't connect to .*\((2|111)\b/i;
-/** The API server or the kubelet refused, which says nothing about the database. */
+/** Errors from the API server or the kubelet. They say nothing about the database. */
 const ON_THE_WAY = /dialing backend|upgrade connection|proxyconnect|through the proxy|:10250\b/i;
 
 /** A system error code means that our own connection failed. */
 const isRefusal = ({ code, message }: Error & { readonly code?: unknown }): boolean =>
   typeof code !== 'string' && REFUSED.test(message) && !ON_THE_WAY.test(message);
 
-/** The session, and the members whose server has refused every connection made through it. */
+/** Wraps a session, and tracks the members whose server refused every connection in that session. */
 export function noticingRefusals(session: Session): { session: Session; refusing(): readonly string[] } {
   const refuses = new Map<string, boolean>();
   const noted = <T>({ name }: Peer, answer: Promise<T>): Promise<T> =>

@@ -10,7 +10,7 @@ export { lagsOf, shownLags } from './lineage.ts';
 
 type Quorum = { responding: number; voters: number; quorum: number };
 
-/** Why a member may not stop now. "It" is that member. */
+/** Why a member may not stop now. In the messages, "it" refers to that member. */
 export const needed = reasons({
   OnlyCopy: (p: { amount?: number; unit: string; unknown: readonly string[] }) =>
     `${p.amount === undefined ? 'no other member is known to be in sync with it' : `it holds the only copy of the last ${p.amount} ${p.unit}`}${p.unknown.length === 0 ? '' : `; the state of ${listed(p.unknown)} is unknown`}`,
@@ -44,7 +44,10 @@ export function whyCommitsNeed(name: string, data: SetDataFacts, purpose: 'resta
   return needed.NeededForCommits({ leader: leader.name, connected, ...rule });
 }
 
-/** Why a restart could discard what only this member has. With verdicts, `mayStop` covers that. */
+/**
+ * Why a restart could discard data that only this member has. If the database gives its own verdicts, its `mayStop`
+ * verdict covers this case.
+ */
 export const whyRestartDiscards = (member: MemberFacts, { verdicts }: SetDataFacts): Reason | null =>
   verdicts === true || (member.soleCopies?.known && member.soleCopies.value.volatile !== true)
     ? null
@@ -82,8 +85,8 @@ export function neededMembers(data: SetDataFacts, maxLag = 0): readonly Needed[]
 }
 
 /**
- * Whether both are disconnected followers of a known leader. Such followers must not block each other, or neither could
- * be restarted for repair.
+ * Whether both members are disconnected followers of a known leader. Such followers must not block each other, or
+ * neither could be restarted for repair.
  */
 export const areBothDisconnected = (
   one: MemberFacts | undefined,
@@ -132,12 +135,15 @@ export function mayStop(member: MemberFacts, data: SetDataFacts, maxLag = 0): bo
   if (data.verdicts === true) return data.members.some(({ identity }) => identity?.known === false) ? null : true;
   if (!data.votes && received === null && data.members.length > 1) return null;
   if (data.absent?.length || data.members.some((other) => whyOtherObjects(member, other, data, maxLag))) return false;
-  // A leader without a term has no failover: it returns as the leader, with whatever it has persisted.
+  // If the leader reports no term, the database has no failover. The member then comes back as the leader, with
+  // whatever it has persisted.
   const returnsAsLeader = role === 'leader' && term === null && !data.votes;
   return returnsAsLeader && persistent !== undefined ? persistent : true;
 }
 
-/** Whether a voter could acknowledge the next write. One whose database reports no positions is taken to be current. */
+/**
+ * Whether a voter could acknowledge the next write. A voter whose database reports no positions is taken to be current.
+ */
 function isCurrent(member: MemberFacts, data: SetDataFacts, maxLag: number): boolean {
   if (whyBroken(member, data) !== null) return false;
   const term = newestTerm(data.members);
@@ -176,7 +182,7 @@ function onlyCopies(data: SetDataFacts, maxLag: number): readonly Needed[] {
   const leaders = members.filter(({ role }) => role === 'leader');
   if (members.length < 2) return [];
   if (leaders.length > 1) return leaders.map(({ name }) => ({ name, why: needed.DivergedWrites({}) }));
-  // Without a leader the longest log counts.
+  // If there is no leader, the longest log is the reference.
   const term = newestTerm(members);
   const [leader] = leaders.filter((each) => (each.term ?? term) === term && each.received !== null);
   return (leader === undefined ? members : [leader]).flatMap((member): Needed[] => {

@@ -39,7 +39,8 @@ async function observe(profile: DataProfile, session: Session): Promise<Reports>
   let behind = session.members.filter(isBehind);
   for (let repeat = 0; repeat < MAX_REQUERIES && behind.length > 0; repeat++) {
     await session.pause();
-    // A built-in driver may need the leader's answer to compute a position.
+    // With a built-in driver, query all members again, because the driver may need the leader's answer to compute a
+    // position.
     const asked = profile.driver === undefined ? { ...session, members: behind } : session;
     const again: Reports = await driver.observe(asked).catch(() => ({}));
     behind = behind.filter(({ name }) => again[name]?.received != null);
@@ -82,7 +83,10 @@ function withPositions(members: readonly MemberFacts[], profile: DataProfile) {
   });
 }
 
-/** Drops discovered sets that have their own leader while ours has one too, because they are a different database. */
+/**
+ * Drops a discovered StatefulSet if both it and the main StatefulSet have a leader, because it is then a different
+ * database.
+ */
 function relatedSets({ sets, profile }: DatabaseAccess, reports: Reports): readonly RunningSet[] {
   const leads = ({ pods }: RunningSet): boolean =>
     pods.some((pod) => reports[pod.metadata.name ?? '']?.role === 'leader');
@@ -104,7 +108,7 @@ export async function queryDatabase(
       const watched = noticingRefusals(session);
       const found = { ...(await observe(profile, watched.session)) };
       for (const name of watched.refusing()) found[name] = { ...found[name], listening: false };
-      // A custom profile's image may have no shell.
+      // Skip the disk check for a custom profile, whose image may have no shell.
       return profile.reports === undefined ? found : withDiskChecked(found, session);
     })
     .catch(

@@ -9,7 +9,10 @@ const SIDECAR = /sentinel|exporter|metrics|backup|sidecar|proxy|sleep|tail -f/;
 const mountsClaim = ({ volumeMounts = [] }: Container, { spec }: StatefulSet): boolean =>
   volumeMounts.some(({ name }) => spec.volumeClaimTemplates?.some(({ metadata }) => metadata.name === name));
 
-/** Containers with the likeliest database first. A sidecar often has the database's image, for its client. */
+/**
+ * Sorts containers with the likeliest database first. A sidecar often has the database's image, in order to use the
+ * client tools.
+ */
 function ranked(containers: readonly Container[], set: StatefulSet): readonly Container[] {
   const rank = (container: Container): number =>
     (mountsClaim(container, set) ? 0 : 4) +
@@ -38,8 +41,8 @@ export function containerFor(
 }
 
 /**
- * The profile named in the StatefulSet's annotation, or else the one that matches its images. If some containers mount its claims,
- * the others are sidecars, unless one is named.
+ * The profile named in the StatefulSet's annotation, or else the profile that matches its images. If some containers
+ * mount the set's claims, the other containers are ignored as sidecars, unless a container is named explicitly.
  */
 export function profileFor(
   set: StatefulSet,

@@ -12,13 +12,13 @@ import type { MemberTransport } from './transport.ts';
 export interface RunningSet {
   readonly set: StatefulSet;
   readonly pods: readonly Pod[];
-  /** Only its labels suggest that it belongs to the same database. */
+  /** True if only the set's labels suggest that it belongs to the same database. */
   readonly discovered?: boolean;
 }
 
 /** A database and the means to reach it. */
 export interface DatabaseAccess {
-  /** The first is the one that the caller is concerned with. */
+  /** The database's StatefulSets, starting with the set that the caller asked about. */
   readonly sets: readonly [RunningSet, ...RunningSet[]];
   readonly profile: DataProfile;
   readonly transport: MemberTransport;
@@ -52,7 +52,7 @@ function peersOf(running: RunningSet, profile: DataProfile): readonly Peer[] {
     return {
       name: pod.metadata.name ?? '',
       pod,
-      // The pod may still have an earlier template.
+      // Prefer the pod's own container spec, because the pod may have been created from an earlier template.
       container: pod.spec?.containers?.find(({ name }) => name === container.name) ?? container,
       ready: isReady(pod) && !isTerminating(pod),
       leaving: facts.condemned.includes(pod),
@@ -87,7 +87,7 @@ export async function openSession(access: DatabaseAccess, purpose: 'query' | 'ac
       const { command, input } = bare
         ? { command: words, input: text }
         : withCredentials(commandIn(container, profile, words), text, credentials);
-      // A driver's own limit must not undercut the user's.
+      // A driver's timeout must not be shorter than the timeout that the user configured.
       const asked = options.timeoutMs && Math.max(options.timeoutMs, (connection.timeoutSeconds ?? 0) * 1000);
       return transport
         .exec(pod, container.name, command, asked ?? timeoutMs, { input, maxBytes: options.maxBytes })

@@ -1,4 +1,4 @@
-// The database's own verdicts, as reasons of the policy.
+// Converts the database's own verdicts on its members into DataPolicy reasons.
 import type { DatabaseVerdict, MemberFacts } from '../base/member-facts.ts';
 import { type Reason, reasons } from '../base/reason.ts';
 import { detail, shortened } from '../base/text.ts';
