@@ -10,7 +10,10 @@ import type { Node, StatefulSet } from '../base/observed.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 import { kindOf, LISTS, type ListName, stemOf } from './lists.ts';
 
-/** Both the template's name and the set's may contain hyphens, so each suffix is a candidate. */
+/**
+ * The StatefulSets that a claim's name may refer to. Both the template's name and the set's may contain hyphens, so
+ * each suffix is a candidate.
+ */
 export const setsOfClaim = (namespace: string | undefined, claim: string): string[] =>
   [...stemOf(claim).matchAll(/-(?=(.+))/g)].map(([, name]) => objectKey(namespace, name!));
 

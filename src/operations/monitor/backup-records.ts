@@ -9,13 +9,13 @@ const timeOf = (text: string | undefined): number | undefined => parseTime(text)
 const latest = (times: readonly (number | undefined)[]): number | undefined =>
   Math.max(0, ...times.map((time) => time ?? 0)) || undefined;
 
-/** The backups of this very StatefulSet, not of an earlier one with its name. The newest first. */
+/** The backups of this StatefulSet, newest first. Backups of an earlier StatefulSet with the same name are excluded. */
 export function backupsOf(set: StatefulSet, cache: ClusterCache): readonly BackupRecord[] {
   return cache
     .ofSet('backups', set)
     .filter((record) => isRecordOf(record, set) && timeOf(record.status.holdsUntil) !== undefined)
     .map(({ metadata, spec, status }): BackupRecord => {
-      // Tests of earlier releases set verifiedAt without looking at the contents.
+      // Require verifiedBy as well. Tests of earlier releases set verifiedAt without looking at the contents.
       const verifiedMs = status.verifiedBy ? timeOf(status.verifiedAt) : undefined;
       return {
         name: metadata.name ?? '',

@@ -86,7 +86,9 @@ export class ClusterCache {
     return LIST_NAMES.every((name) => this.lists[name].state !== 'loading');
   }
 
-  /** Why a list cannot be relied on. While the whole connection is down, that is reported instead. */
+  /**
+   * Why a list cannot be relied on. While the whole connection is down, the connection's status is reported instead.
+   */
   problemOf(name: ListName): string | undefined {
     const { state, error } = this.lists[name];
     if (state === 'failed') return this.isLive ? error : undefined;
@@ -114,7 +116,7 @@ export class ClusterCache {
     return this.lists.statefulSets.get(namespace, name);
   }
 
-  /** The objects in a list's index `set`. */
+  /** The objects in a list that belong to this StatefulSet, looked up in the index `set`. */
   ofSet<T = KubeObject>(list: ListName, { metadata }: StatefulSet): T[] {
     return this.lists[list].under('set', objectKey(metadata.namespace, metadata.name ?? ''));
   }

@@ -1,4 +1,4 @@
-// What conditions and events still tell about the time before the recording.
+// Infers a member's history from pod conditions and events, for the time before recording began.
 import { parseTime } from '../../base/time.ts';
 import { conditionOf, containersOf, deletionRequestedAt, isTerminating } from '../base/facts/pod-facts.ts';
 import type { Event, Pod } from '../base/observed.ts';
@@ -21,7 +21,7 @@ function changesOf(pod: Pod, now: MemberInterval['state']): readonly Change[] {
     const boundMs = parseTime(scheduled?.lastTransitionTime ?? pod.metadata.creationTimestamp);
     changes.push([boundMs, Number.isNaN(startedMs) && now !== 'starting' ? 'unknown' : 'starting']);
     changes.push([startedMs, 'unknown']);
-    // The status on a lost node is stale since an unknown time.
+    // If the node is lost, the pod's status went stale at an unknown time.
     const known = ready?.status !== 'True' ? 'not-ready' : now === 'lost' ? 'unknown' : 'ready';
     if (now !== 'starting') changes.push([parseTime(ready?.lastTransitionTime), known]);
   }

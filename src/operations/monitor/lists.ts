@@ -17,7 +17,10 @@ const byStem = (object: KubeObject): string[] => [keyIn(object, stemOf(object.me
 const byOwner = (object: KubeObject): string[] =>
   (object.metadata.ownerReferences ?? []).map(({ name }) => keyIn(object, name));
 
-/** The StatefulSets in a Backup or Restore record: the one that it names, and those of its application. */
+/**
+ * The StatefulSets in a Backup or Restore record: the set that the record names, and the sets of an application's
+ * parts.
+ */
 const byRecord = (record: KubeObject): string[] =>
   [...new Set([record.spec?.statefulSet ?? '', ...setsInParts(record)])].map((name) => keyIn(record, name));
 

@@ -31,8 +31,9 @@ const CHORES_EVERY_MS = 1000;
 const MAX_NAMESPACES = 1000;
 
 /**
- * Watches a cluster, records the history of its StatefulSets, and computes the views of `perdure ui`. It writes nothing and reads no
- * Secret. Logs and members are read only for as long as a view that shows them is asked for every few seconds.
+ * Watches a cluster, records the history of its StatefulSets, and computes the views of `perdure ui`. It writes nothing
+ * and reads no Secret. It reads logs and queries members only while a caller polls the corresponding view every few
+ * seconds.
  * @example
  * const monitor = new Monitor({ namespace: 'shop' }, { client });
  * const { status, data } = monitor.view({ view: 'sets' });

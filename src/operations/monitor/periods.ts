@@ -19,7 +19,7 @@ export function gapsIn(whole: Period, periods: readonly Period[]): Period[] {
     .filter(({ fromMs, toMs }) => toMs > fromMs);
 }
 
-/** When a series had which value, within `windows`. */
+/** The periods during which a series had each value, limited to `windows`. */
 export function periodsOf<T>(
   samples: readonly Sample<T>[] | undefined,
   windows: readonly Period[],
@@ -30,7 +30,7 @@ export function periodsOf<T>(
   return clip(periods, windows);
 }
 
-/** Joins adjacent periods that are shorter than `stepMs` together, and keeps their highest value. */
+/** Joins adjacent periods whose combined length is less than `stepMs`, and keeps their highest value. */
 export function coarsened<T extends Period & { readonly value: number }>(periods: readonly T[], stepMs: number): T[] {
   const joined: T[] = [];
   for (const period of periods) {

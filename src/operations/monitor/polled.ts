@@ -19,7 +19,7 @@ interface Poll<T> {
   load(): Promise<T>;
 }
 
-/** Values that are loaded only while a view keeps asking for them, and once for all views. */
+/** Values that are loaded only while a view keeps asking for them. All views share each load. */
 export class Polled<T> {
   readonly #clock: Clock;
   readonly #onChange: (key: string) => void;
@@ -55,7 +55,7 @@ export class Polled<T> {
     return entry.result?.value;
   }
 
-  /** The latest value, without keeping it alive. */
+  /** The latest value. Unlike `demand`, this does not keep the value from being forgotten. */
   peek(key: string): T | undefined {
     const { result } = this.#entries.get(key) ?? {};
     return result !== undefined && 'value' in result ? result.value : undefined;

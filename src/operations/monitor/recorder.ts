@@ -59,7 +59,7 @@ function policyNotes({ policy, world }: SetState): readonly (readonly [string, N
   });
 }
 
-/** Two significant digits are enough for a picture, and most changes of a lag then need no sample. */
+/** Two significant digits are enough for a chart, and most changes of a lag then need no sample. */
 const rounded = (lag: number): number => Number(lag.toPrecision(2));
 
 /**

@@ -127,7 +127,10 @@ export class Recording {
     else if (typeof second === 'string' && typeof series === 'string') this.#add(second, series, { atMs, value });
   }
 
-  /** Forgets what is too old, and then the older half until the rest fills at most half of the limit. */
+  /**
+   * Drops expired samples. Then repeatedly drops the older half of the recording, until the rest fills at most half of
+   * the size limit.
+   */
   #prune(nowMs: number): void {
     this.#prunedMs = nowMs;
     for (let keepMs = KEEP_MS; ; keepMs = Math.floor(keepMs / 2)) {
@@ -148,7 +151,10 @@ export class Recording {
     }
   }
 
-  /** The sample that holds at the horizon is kept, unless it is null or a note. */
+  /**
+   * Drops the samples before `horizonMs`. The sample that is in effect at that time is kept, unless it is null or a
+   * note.
+   */
   #forgetBefore(horizonMs: number): boolean {
     let hasForgotten = false;
     for (const [set, all] of this.#sets) {

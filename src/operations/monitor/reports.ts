@@ -1,4 +1,5 @@
-// What the members of a database report: to this process while their set is open, or else to their DataPolicy.
+// What the members of a database report. This process queries them while a view of their StatefulSet is open. Otherwise
+// the reports come from the DataPolicy's status.
 import { parseTime } from '../../base/time.ts';
 import type { PolicyStatus } from '../base/data-policy.ts';
 import { conditionOf, containersOf } from '../base/facts/pod-facts.ts';
@@ -66,7 +67,7 @@ export function reportsOf(
 /** Timestamps in the API are rounded down to seconds. */
 const ROUNDING_MS = 1000;
 
-/** A report is void once a container has started, or the pod's readiness has changed, after it was made. */
+/** A report is outdated if, since it was made, a container has started or the pod's readiness has changed. */
 export function isAboutCurrentRun({ observedMs }: MemberReport, pod: Pod): boolean {
   const starts = containersOf(pod).map(({ status }) => status?.state?.running?.startedAt);
   return [pod.metadata.creationTimestamp, conditionOf(pod, 'Ready')?.lastTransitionTime, ...starts].every(

@@ -43,7 +43,7 @@ export interface MemberNow extends Member {
 export interface SetState {
   readonly key: string;
   readonly facts: SetFacts;
-  /** Has only the set and its pods. */
+  /** This `World` contains only the StatefulSet and its pods. */
   readonly world: World;
   readonly policy: DataPolicy | undefined;
   /** In ordinal order, including pods that a scale-down is removing. */

@@ -13,13 +13,13 @@ import { type Diagnosis, diagnosisOf, rowOf } from './rows.ts';
 import { type Sources, setState } from './set-state.ts';
 import type { SetRow } from './types.ts';
 
-/** Findings depend on the time too: a pod that waits becomes one that is stuck. */
+/** Diagnoses are repeated because findings also depend on time: a waiting pod eventually counts as stuck. */
 const UNHEALTHY_AGAIN_MS = 5000;
 const HEALTHY_AGAIN_MS = 60_000;
 
 interface Entry {
   row: SetRow;
-  /** When it is to be diagnosed again, in monotonic time. */
+  /** When the set is to be diagnosed again, in monotonic time. */
   dueMs: number;
 }
 
@@ -40,7 +40,7 @@ export function observedIn(namespaces: readonly string[], { cache, fill, answers
   return { ...observed, volumeUsage, reports, beside: [...backups, ...observed.networkPolicies, ...profiles.all()] };
 }
 
-/** `unseen` for the databases that neither this process nor a DataPolicy has queried. */
+/** The entries of `Observed.unseen` for the databases that neither this process nor a DataPolicy has queried. */
 export const unjudged = (sets: readonly StatefulSet[], world: World): Observed['unseen'] =>
   unqueried(
     sets.filter((set) => dataHealthOf(set, world) === undefined),
@@ -48,7 +48,10 @@ export const unjudged = (sets: readonly StatefulSet[], world: World): Observed['
     'open its Members view, or add a DataPolicy',
   );
 
-/** `unseen` for a subject with these pods: its volumes may not have been measured, nor its members queried. */
+/**
+ * The entries of `Observed.unseen` for a subject with these pods: its volumes may not have been measured, nor its
+ * members queried.
+ */
 export function unseenFor(
   subject: Subject,
   world: World,
@@ -127,7 +130,8 @@ export class SetTable {
       for (const key of queue) {
         queue.delete(key);
         handle(key);
-        // The first diagnosis indexes its namespace, which in a large one would use up the budget.
+        // Start timing after the first item. The first diagnosis indexes its namespace, which would use up the budget
+        // in a large namespace.
         startMs ??= this.#clock.monotonic();
         if (this.#clock.monotonic() - startMs > limitMs) return;
       }
@@ -165,8 +169,8 @@ export class SetTable {
   }
 
   /**
-   * The checks remember a World for as long as its StatefulSet objects live, so the World gets copies instead of the
-   * cached objects.
+   * The checks cache a World for as long as its StatefulSet objects are alive. The World therefore gets copies instead
+   * of the long-lived cached objects, so that it can be garbage-collected.
    */
   #worldOf(namespace: string): World {
     const observed = observedIn([namespace], this.#sources);

@@ -11,7 +11,7 @@ export interface Note {
   readonly source: 'event' | 'policy' | 'revision' | 'backup';
   readonly warning: boolean;
   readonly reason: string;
-  /** The name of the object that it is about. */
+  /** The name of the object that the note is about. */
   readonly subject: string;
   readonly message: string;
   readonly count?: number | undefined;
@@ -33,7 +33,7 @@ export interface History extends Period {
     readonly lag: readonly (Period & { readonly value: number })[];
   }[];
   readonly lagUnit?: string | undefined;
-  /** Whether a majority of the replicas was ready. Observed time only. */
+  /** Whether a majority of the replicas was ready. This covers only the recorded periods. */
   readonly majority: readonly (Period & { readonly held: boolean })[];
   /** The newest first. */
   readonly notes: readonly Note[];
@@ -72,7 +72,7 @@ export interface Members {
   readonly source?: 'members' | 'policy' | undefined;
   /** Whether this process runs commands in the pods while the set is open, or why not. */
   readonly querying: 'yes' | 'disabled' | 'no-profile' | 'needs-secret';
-  /** Why the members did not answer this process, if the reports are the policy's. */
+  /** Why the members did not answer this process, if the reports are taken from the DataPolicy instead. */
   readonly queryError?: string | undefined;
   readonly profile?: string | undefined;
   readonly unit?: string | undefined;
@@ -101,7 +101,10 @@ export interface Rollout {
   readonly policy?: { readonly name: string; readonly phase?: Phase | undefined; readonly message: string } | undefined;
   /** The command that overrides the policy's hold once. */
   readonly override?: string | undefined;
-  /** In the order of the update. `partitioned`: below a partition that the user set. `manual`: waits for its deletion. */
+  /**
+   * One step for each member, in update order. `partitioned`: below a partition that the user set. `manual`: waits for
+   * the user to delete the pod.
+   */
   readonly steps: readonly {
     readonly name: string;
     readonly step: 'done' | 'updating' | 'next' | 'waiting' | 'partitioned' | 'manual';
@@ -198,7 +201,7 @@ export interface SetBackups extends SetName {
     readonly suspended: boolean;
     readonly errors: readonly string[];
   }[];
-  /** Takes a backup, and tests the newest one. */
+  /** The commands that take a backup and that test the newest backup. */
   readonly commands: { readonly backup: string; readonly test?: string | undefined };
 }
 

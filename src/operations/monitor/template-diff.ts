@@ -6,7 +6,10 @@ const MAX_CHANGES = 40;
 /** The values of environment variables and of the headers of probes. */
 const MASKED = /\.(env|httpHeaders)\[.*\]\.value$/s;
 
-/** Lists of named items go by name, so that an insertion is one change. A list of strings is one value. */
+/**
+ * Flattens a value into paths. Named list items are keyed by name, so that an insertion is one change. A list of
+ * strings is one value.
+ */
 function leavesOf(value: unknown, path: string): (readonly [string, string])[] {
   if (isRecord(value) && Object.keys(value).length > 0)
     return Object.entries(value).flatMap(([key, each]) =>

@@ -40,14 +40,14 @@ export interface BackupSummary {
   readonly count: number;
   /** The end of the newest backup that has not failed a test, or of the log after it. */
   readonly holdsUntilMs?: number | undefined;
-  /** When a restore test last verified a backup that has not failed one since. */
+  /** When a restore test last verified a backup. Backups that have failed a test since then do not count. */
   readonly verifiedMs?: number | undefined;
   readonly lastTestFailed: boolean;
 }
 
 export interface SetRow extends SetName {
   readonly health: Health;
-  /** The root cause of its worst finding. */
+  /** The root cause of the set's worst finding. */
   readonly cause?: { readonly reason: string; readonly message: string } | undefined;
   readonly replicas: number;
   readonly ready: number;
@@ -58,9 +58,9 @@ export interface SetRow extends SetName {
     readonly state: MemberState | 'unknown';
     readonly leader: boolean;
   }[];
-  /** A profile matches it, so it may have a leader. */
+  /** A profile matches the StatefulSet, so it may have a leader. */
   readonly isDatabase: boolean;
-  /** Empty only if every running member reports that it is no leader. */
+  /** Empty only if every running member reports that it is not the leader. */
   readonly leaders?: readonly string[] | undefined;
   /** Two members claim to lead the same data. */
   readonly splitBrain: boolean;

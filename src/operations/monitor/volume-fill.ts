@@ -104,7 +104,8 @@ export class VolumeFill {
       if (!isStatus(failure, 'Forbidden')) return;
       this.refusal = error;
       this.#round = [];
-      // An API server that has just restarted refuses everyone for a moment.
+      // Do not back off if requests were allowed before. An API server that has just restarted refuses every client for
+      // a moment.
       if (!wasAllowed) this.#nextRoundMs = askedMs + AFTER_REFUSAL_MS;
     } finally {
       this.#pending--;
@@ -117,7 +118,7 @@ export class VolumeFill {
     const { usage: before, pods, error } = this.#nodes.get(node) ?? NOT_ASKED;
     if (error !== next?.error || !deepEqual(pods, next?.pods)) setsOnNode(this.#cache, node).forEach(this.#onChange);
     const available = new Map(before.map((each) => [keyOf(each), `${each.availableBytes} ${each.inodesFree}`]));
-    // A claim that has moved belongs to its new node by now.
+    // Keep the entry of a claim that has moved, because it now holds the figures from the new node.
     for (const each of before) if (this.#claims.get(keyOf(each)) === each) this.#claims.delete(keyOf(each));
     for (const each of next?.usage ?? []) {
       this.#claims.set(keyOf(each), each);

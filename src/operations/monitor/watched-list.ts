@@ -20,7 +20,7 @@ export interface ListSpec {
   readonly target: Target;
   readonly fieldSelector?: string;
   readonly indexes?: Readonly<Record<string, IndexFunction<KubeObject>>>;
-  /** Saves memory for kinds whose `managedFields` nothing reads. */
+  /** Drops `managedFields` to save memory, for kinds where nothing reads them. */
   readonly trimmed?: boolean;
 }
 
@@ -106,7 +106,7 @@ export class WatchedList {
     const state = code === 403 ? 'forbidden' : code === 404 ? 'unserved' : 'failed';
     const isDropped = state !== 'failed' && this.#current !== undefined;
     if (isDropped) this.#current = undefined;
-    // A list that succeeds in between does not reset the backoff: its watch may be what fails.
+    // A successful list request does not reset the backoff, because the watch may be the request that keeps failing.
     const atMs = this.#clock.monotonic();
     const isRepeated = state === this.#lastFailure?.state && atMs - this.#lastFailure.atMs < 2 * MAX_REFUSED_RETRY_MS;
     this.#lastFailure = { state, atMs };

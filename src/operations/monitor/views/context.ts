@@ -16,7 +16,7 @@ export interface ViewContext extends Sources, Pick<Context, 'client' | 'clock'> 
   readonly flags: ClusterFlags;
   /** A client that may query members; undefined if the user has turned that off. */
   readonly memberClient: Context['client'] | undefined;
-  /** For logs and whatever else is read, or computed, only while a view shows it. */
+  /** Loads a value, such as a log, only while a view shows it. */
   poll: <T>(...request: Parameters<Polled<T>['demand']>) => T | undefined;
 }
 

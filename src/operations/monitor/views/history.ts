@@ -15,7 +15,10 @@ const MAX_NOTES = 200;
 const STEPS = 300;
 const RANGES_MS = [1, 2, 3, 5, 10, 15, 30, 60].map((minutes) => minutes * 60_000);
 
-/** The end moves in steps, so that a quiet set's view seldom changes, but it always includes the latest change. */
+/**
+ * The end of the time range moves in steps, so that a quiet set's view seldom changes, but the range always includes
+ * the latest change.
+ */
 function periodOf({ lastMs, fromMs, toMs }: TimeRange, state: SetState, latestMs: number): Period {
   if (fromMs !== undefined && toMs !== undefined && toMs > fromMs) return { fromMs, toMs };
   const { world, facts } = state;
@@ -58,7 +61,7 @@ function notesOf(state: SetState, { cache, recording }: ViewContext): readonly N
       .filter(({ type }) => type !== 'Warning')
       .map((event) => noteOfEvent(event, state)),
   ];
-  // A policy reports each of its steps as an event too.
+  // Avoid duplicates: a DataPolicy reports each of its steps as an event too.
   const steps = new Set(observed.filter(({ source }) => source === 'policy').map(({ message }) => message));
   return [
     ...observed.filter(({ source, message }) => source === 'policy' || !steps.has(message)),
@@ -84,7 +87,7 @@ export function revisionLabels({ facts }: SetState, { cache }: ViewContext): (na
   return (name) => (numbers.has(name) ? `rev ${numbers.get(name)}` : name?.replace(`${facts.name}-`, '') || undefined);
 }
 
-/** What was recorded, and in the gaps of the recording what can be inferred. `only` selects one member. */
+/** The recorded history, with its gaps filled by inference. `only` selects one member. */
 export function historyView(range: TimeRange, state: SetState, context: ViewContext, only?: string): History {
   const { recording, cache } = context;
   const { key, members, world } = state;

@@ -18,7 +18,10 @@ function linesOf(text: string): NonNullable<Logs['lines']> {
   });
 }
 
-/** The end of a container's log. A range with both ends filters it. Undefined if the member has no pod. */
+/**
+ * The end of a container's log. The log is filtered if the time range has both a start and an end. Undefined if the
+ * member has no pod.
+ */
 export function logsView(query: Views['member'][0], state: SetState, context: ViewContext): Logs | undefined {
   const { namespace, member, previous = false, fromMs = -Infinity, toMs = Infinity } = query;
   const { client, clock } = context;

@@ -9,7 +9,9 @@ import type { Members } from '../types.ts';
 import type { ViewContext } from './context.ts';
 
 const QUERY_EVERY_MS = 5000;
-/** Queries that nothing answers, such as those of a user who may not exec, are repeated seldom. */
+/**
+ * The longer interval for repeating queries that get no answer, for example because the user may not exec into pods.
+ */
 const UNANSWERED_EVERY_MS = 60_000;
 const MAX_MEMBERS = 200;
 

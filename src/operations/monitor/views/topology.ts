@@ -15,7 +15,7 @@ const MAX_PER_NODE = 24;
 interface Located {
   readonly member: PlacedMember;
   readonly claims: readonly PersistentVolumeClaim[];
-  /** Where it runs or, without a pod, where its volume is. */
+  /** The node where the member runs or, if it has no pod, where its volume is. */
   readonly node: string | undefined;
   readonly zone: string | undefined;
 }
@@ -77,7 +77,9 @@ function impactOn(state: SetState, all: readonly Located[], lost: ReadonlySet<st
   return [impact];
 }
 
-/** Zones, their nodes, and the members and volumes on them. Everything is in the order of names, so nothing jumps. */
+/**
+ * Zones, their nodes, and the members and volumes on them. Everything is sorted by name, so that the layout is stable.
+ */
 export function topologyView(query: Views['topology'][0], context: ViewContext): Topology {
   const { cache, clock } = context;
   const sets = setsIn(query, context);

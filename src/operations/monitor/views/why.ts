@@ -15,7 +15,7 @@ import type { Explanation } from '../types.ts';
 import { fixesFor, type ViewContext, ViewError } from './context.ts';
 
 const LOGS_EVERY_MS = 10_000;
-/** For a node, the number of its pods' namespaces that are looked at. */
+/** When a node is explained, at most this many of its pods' namespaces are examined. */
 const MAX_NAMESPACES = 20;
 const NOT_WATCHED = 'not watched; use perdure why';
 
