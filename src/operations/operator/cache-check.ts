@@ -23,12 +23,12 @@ interface CacheCheckOptions {
 }
 
 /**
- * Compares a cache with an earlier read from the API server, and names what the cache is missing. Undefined if it has
- * caught up.
+ * Compares a cache with an earlier read from the API server, and names what the cache is missing. Undefined if the
+ * cache has caught up.
  */
 type Comparison = () => string | undefined;
 
-/** All that is kept of an object until the comparison. */
+/** The only fields of an object that are kept until the comparison. */
 const versionOf = (object: KubeObject) => ({
   key: keyOf(object),
   uid: object.metadata.uid,

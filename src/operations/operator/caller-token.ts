@@ -6,15 +6,18 @@ import { type ClientConfig, type Webhook, webhooksOf } from './configuration.ts'
 // An API server sends no credentials to a webhook unless its administrator configures some, which managed clusters do not allow.
 // So the webhook's path holds a random token that only readers of the webhook configuration know.
 
-/** The API server quotes the URL when a call fails, so a token can leak to its clients and must not last. */
+/** The API server quotes the URL when a call fails, so a token can leak to its clients. Tokens therefore expire. */
 export const TOKEN_LIFETIME_MS = 600_000;
-/** An API server learns of a new token through a watch, and uses the previous one until then. */
+/** An API server learns of a new token through a watch, and uses the previous token until then. */
 const GRACE_MS = 60_000;
 const TOKEN = /\/caller\/((\d+)-[0-9a-f]{32})(?:\?|$)/;
 
 const tokenOf = ({ url, service }: ClientConfig): RegExpExecArray | null => TOKEN.exec(url ?? service?.path ?? '');
 
-/** The webhooks with a token in each path; the same array if they all have a current one. `secret` is 32 hex digits. */
+/**
+ * The webhooks with a token in each path. Returns the same array if all their tokens are current. `secret` is 32 hex
+ * digits.
+ */
 export function withCallerToken(webhooks: readonly Webhook[], nowMs: number, secret: string): readonly Webhook[] {
   const isCurrent = ({ clientConfig }: Webhook): boolean =>
     Math.abs(nowMs - Number(tokenOf(clientConfig)?.[2]) * 1000) < TOKEN_LIFETIME_MS;

@@ -34,7 +34,10 @@ export function readValidating(client: Client): Promise<KubeObject> {
   });
 }
 
-/** Undefined with the manifests of an earlier release, which have neither the object nor the permission to read it. */
+/**
+ * Reads the MutatingWebhookConfiguration. Undefined with the manifests of an earlier release, which have neither the
+ * object nor the permission to read it.
+ */
 export function readMutating(client: Client): Promise<KubeObject | undefined> {
   return client.get(MUTATING, WEBHOOK).catch((error: unknown) => {
     if (isStatus(error, 'NotFound') || isStatus(error, 'Forbidden')) return undefined;
@@ -42,7 +45,10 @@ export function readMutating(client: Client): Promise<KubeObject | undefined> {
   });
 }
 
-/** The configurations that do not exist. The manifests of an earlier release do not permit reading the mutating one. */
+/**
+ * The webhook configurations that do not exist. The manifests of an earlier release do not permit reading the mutating
+ * configuration.
+ */
 export async function missingConfigurations(client: Client): Promise<readonly string[]> {
   const missing: string[] = [];
   for (const [kind, resource] of Object.entries({ Validating: VALIDATING, Mutating: MUTATING }))

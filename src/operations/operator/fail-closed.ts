@@ -15,7 +15,10 @@ const MAX_LIST_LENGTH = 90_000;
  */
 const POD_NAME = "(request.operation == 'DELETE' ? oldObject.metadata.name : request.name)";
 const SET_NAME = `(request.resource.resource == 'statefulsets' ? request.name : ${POD_NAME}.substring(0, ${POD_NAME}.lastIndexOf('-')))`;
-/** Cleanup must not depend on the operator: pods that have terminated, pods of deleted nodes, deleted namespaces and owners. */
+/**
+ * Cleanup must not depend on the operator. Cleanup means deleting terminated pods, and pods whose node, namespace or
+ * owner was deleted.
+ */
 const IS_CLEANUP = `request.userInfo.username in ${JSON.stringify(
   ['namespace-controller', 'generic-garbage-collector', 'pod-garbage-collector'].map(
     (name) => `system:serviceaccount:kube-system:${name}`,

@@ -67,7 +67,7 @@ export async function sharedKeys(
     });
     const found: Keys = secret?.data ?? {};
     const certificate = certificateOf(found);
-    // A certificate that the user supplied is theirs to renew.
+    // Do not renew a certificate that the user supplied.
     if (certificate !== null && certificate.issuer !== `CN=${AUTHORITY}`) {
       if (serves(certificate, hosts, clock.now())) return found;
       throw new OperationError(

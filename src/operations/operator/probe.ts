@@ -15,7 +15,7 @@ export const isProbe = ({ request: { name, subResource, dryRun } }: Review): boo
 
 export type WebhookState =
   | { readonly state: 'answers' }
-  /** `silent`: the API server could not call it. `unknown`: the probe could not be sent. */
+  /** `silent`: the API server could not call the webhook. `unknown`: the probe could not be sent. */
   | { readonly state: 'silent' | 'unknown'; readonly why: string };
 
 /** Asks the API server to evict a pod that does not exist, as a dry run. */

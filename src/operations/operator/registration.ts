@@ -27,7 +27,7 @@ interface RegistrationOptions extends KeysOptions {
 const hostOf = ({ clientConfig: { url, service } }: Webhook): string =>
   url === undefined ? `${service?.name}.${service?.namespace}.svc` : new URL(url).hostname.replace(/^\[|\]$/g, '');
 
-/** A bundle that also holds other CAs is kept: its owner is rotating them. */
+/** A bundle that also holds other CAs is kept: whoever manages the bundle is rotating CAs. */
 const withBundle = (webhooks: readonly Webhook[], caBundle = ''): readonly Webhook[] =>
   webhooks.map((webhook) =>
     decoded(webhook.clientConfig.caBundle).includes(decoded(caBundle).trim())

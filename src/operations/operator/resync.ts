@@ -27,7 +27,7 @@ export function resync({ clock, informers, everyMs, pass, onError }: ResyncOptio
     informer.on({
       add,
       delete: add,
-      // Status updates do not matter here; kinds without a generation have no status.
+      // Ignore status updates, which leave the generation unchanged. Kinds without a generation have no status.
       update({ metadata }, before) {
         const { generation, annotations } = before.metadata;
         const isSame = JSON.stringify(annotations) === JSON.stringify(metadata.annotations);

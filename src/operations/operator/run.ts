@@ -17,7 +17,7 @@ import { serveWebhook } from './webhook-server.ts';
 const LEASE = 'perdure-operator';
 
 export interface OperatorOptions {
-  /** Members are queried through it too, over `pods/exec` and `pods/proxy`. */
+  /** Members are queried through this client too, over `pods/exec` and `pods/proxy`. */
   readonly client: Client & PodExec;
   readonly clock?: Clock;
   /** Stops the operator. */
@@ -30,7 +30,7 @@ export interface OperatorOptions {
   readonly webhookPort?: number | undefined;
   /** Serves Prometheus metrics over HTTP on this port; 0 picks a free one. Default: none. */
   readonly metricsPort?: number | undefined;
-  /** The image of the Jobs of BackupSchedules that name none: usually the operator's own. */
+  /** The image for the Jobs of BackupSchedules that specify no image. This is usually the operator's own image. */
   readonly jobImage?: string | undefined;
   /** If `jobImage` has only Node.js: the ConfigMaps from which the Jobs load Perdure, as `NAMESPACE/SHA256/PARTS`. */
   readonly jobPackage?: string | undefined;

@@ -14,12 +14,15 @@ import type { KeysOptions } from './keys.ts';
 import { isProbe, PROBE_DENIAL } from './probe.ts';
 import { keepRegistered } from './registration.ts';
 
-/** Twice the API server's limit: a review holds the old and the new object. */
+/** Twice the API server's request size limit, because a review holds both the old and the new object. */
 const MAX_BODY = 2 * 3 * 2 ** 20;
 const USUAL_TIMEOUT_SECONDS = 10;
 /** Our share of the API server's timeout; the rest is for the round trip. */
 const SHARE_OF_TIMEOUT = 0.8;
-/** Longer than an API server keeps an idle connection (90 s): a review sent on one that we are closing would pass unchecked. */
+/**
+ * Idle connections stay open longer than the API server's 90 s, so that the API server closes them first. A review that
+ * was sent on a connection that we are closing would be admitted unchecked.
+ */
 const IDLE_MS = 120_000;
 const READY_WITHIN_MS = 3000;
 
@@ -44,7 +47,10 @@ async function reviewOf(request: IncomingMessage): Promise<Review> {
   return review;
 }
 
-/** The set that a review may be about. When a collection is deleted, only the object has a name. */
+/**
+ * The set that a review may be about. When a collection is deleted, the request has no name, so the object's name is
+ * used.
+ */
 function setOf({ request: { resource, name, oldObject } }: Review): string {
   return resource.resource === 'pods' ? (oldObject?.metadata.name ?? name).replace(/-\d+$/, '') : name;
 }

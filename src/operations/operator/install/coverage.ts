@@ -42,7 +42,10 @@ export async function missingPermissions(
   return (await Promise.all(reviews)).flat();
 }
 
-/** @throws OperationError if a DataPolicy or BackupSchedule is served now, and would not be with these namespaces */
+/**
+ * @throws OperationError if a DataPolicy or BackupSchedule is served now, and would no longer be served with these
+ * namespaces
+ */
 export async function refuseNarrowing(
   client: Client,
   before: readonly string[] | undefined,

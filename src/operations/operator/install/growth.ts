@@ -1,4 +1,5 @@
-// What the values `growth.*` add. tests/packaging/chart.test.ts compares it with the chart's templates/growth.yaml.
+// The objects that the chart values `growth.*` add. tests/packaging/chart.test.ts compares them with the chart's
+// templates/growth.yaml.
 import type { KubeObject } from '../../../schema/object.ts';
 import { RECREATING } from '../../growth/settings.ts';
 import { WEBHOOK } from '../configuration.ts';

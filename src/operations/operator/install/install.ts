@@ -26,13 +26,19 @@ import { type OperatorStatus, statusOf } from './status.ts';
 import { resolveValues } from './values.ts';
 
 const TIMEOUT_MS = 5 * 60_000;
-/** A binding needs its role, and the operator needs everything else when it starts. */
+/**
+ * These kinds are applied last, because a binding needs its role, and the operator needs all other objects when it
+ * starts.
+ */
 const APPLIED_LAST = [
   ...['ClusterRoleBinding', 'RoleBinding'],
   ...['ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration', 'Deployment'],
 ];
 
-/** Supplies the package for a source with `baseImage`. It reads files and contacts registries, which operations do not. */
+/**
+ * Supplies the package for a source with `baseImage`. The caller provides this, because code in operations does not
+ * read the package's files or contact registries.
+ */
 export interface PackageSupplier {
   /** A tar archive with the package and its dependencies in `usr/local/lib/node_modules/perdure`. */
   archive(): Buffer;

@@ -12,14 +12,14 @@ import { VALIDATING, WEBHOOK, webhooksOf } from '../configuration.ts';
  */
 export const RECORD_ANNOTATION = 'perdure.dev/installation';
 const CLUSTER_ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'clusterrolebindings' };
-/** Only `perdure up` creates it. */
+/** Only `perdure up` creates this role, so it identifies a cluster with the built-in controller. */
 const BUILT_IN_ROLE = 'system:perdure:view-datapolicies';
 
 /** Where the operator's code comes from. Set `image`, or `baseImage`, or `baseImage` with `push`. */
 export interface ImageSource {
   /** An image that has Perdure. With `push`: the name by which the nodes pull the pushed image. */
   readonly image?: string | undefined;
-  /** An image that has Node.js. Without `push`, pods run it and load the package from ConfigMaps. */
+  /** An image that has Node.js. Without `push`, pods run this image and load the package from ConfigMaps. */
   readonly baseImage?: string | undefined;
   /** The repository for the image that is assembled from `baseImage` and the package. */
   readonly push?: string | undefined;

@@ -8,7 +8,10 @@ import { type Context, failedTo } from '../../base/context.ts';
 const FIELD_MANAGER = 'perdure-install';
 const LABELS = { 'app.kubernetes.io/managed-by': 'perdure', 'app.kubernetes.io/part-of': 'perdure-operator' };
 
-/** In the order of deletion: what could block requests first, then the operator's permission to write. */
+/**
+ * The kinds in deletion order. Objects that could block API requests come first, followed by the operator's permission
+ * to write.
+ */
 const KINDS = [
   ['admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration'],
   ['rbac.authorization.k8s.io/v1', 'ClusterRoleBinding', 'RoleBinding'],

@@ -4,14 +4,20 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { partNames } from '../../schedules/loaded-package.ts';
 import { binding, role } from './rbac.ts';
 
-/** A ConfigMap holds 1 MiB, and an API server that stores JSON needs room for it in base64. */
+/**
+ * The size of each part of the package. A ConfigMap holds 1 MiB, and an API server that stores JSON needs room for the
+ * part in base64.
+ */
 const PART_BYTES = 750_000;
 const ALL_ACCOUNTS = { apiGroup: 'rbac.authorization.k8s.io', kind: 'Group', name: 'system:serviceaccounts' };
 
 /** The name of the Role and RoleBinding of a package. */
 export const readerOf = (reference: string): string => partNames(reference)[0]?.replace(/-0$/, '') ?? '';
 
-/** The ConfigMaps that hold a package's tar archive. A schedule's Jobs can run as any ServiceAccount, so all may read them. */
+/**
+ * The ConfigMaps that hold a package's tar archive. A schedule's Jobs can run as any ServiceAccount, so all
+ * ServiceAccounts may read them.
+ */
 export function packageObjects(
   namespace: string,
   archive: Buffer,

@@ -9,13 +9,15 @@ const NAMESPACE = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 export interface InstallRequest {
   /** The version of this package, whose CRDs and manifests are applied. */
   readonly version: string;
-  /** Default: that of the installation, else `perdure`. */
+  /** Default: the namespace of the existing installation, or else `perdure`. */
   readonly namespace?: string | undefined;
-  /** Default: that of the installation. */
+  /** Default: the source of the existing installation. */
   readonly source?: ImageSource | undefined;
-  /** As for the Helm chart, except `image`. They are merged into those of the installation. */
+  /** The Helm chart's values, except `image`. They are merged into the values of the existing installation. */
   readonly values?: JsonRecord | undefined;
-  /** Adopt an operator that was installed from manifests. One that belongs to a Helm release is never adopted. */
+  /**
+   * Adopt an operator that was installed from manifests. An operator that belongs to a Helm release is never adopted.
+   */
   readonly takeOver?: boolean | undefined;
   readonly allowDowngrade?: boolean | undefined;
 }
@@ -53,7 +55,10 @@ function checkVersion(verb: string, request: InstallRequest, before: Installatio
     throw new OperationError(`the operator runs ${before.source.image}. Name the image of ${version} with --image`);
 }
 
-/** What should be installed, given what is. @throws OperationError if the request is refused */
+/**
+ * Plans the installation from the request and the existing installation.
+ * @throws OperationError if the request is refused
+ */
 export function planInstallation(
   verb: 'install' | 'upgrade',
   request: InstallRequest,

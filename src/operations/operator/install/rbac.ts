@@ -9,7 +9,10 @@ export const role = (name: string, rules: readonly object[], namespace?: string)
   rules,
 });
 
-/** Binds a role under its own name: in `namespace`, or else wherever the role applies. */
+/**
+ * Creates a binding with the same name as its role. It applies in `namespace` if that is given, and otherwise wherever
+ * the role applies.
+ */
 export const binding = (
   { kind, metadata }: KubeObject,
   subject: object,

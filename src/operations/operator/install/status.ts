@@ -18,7 +18,10 @@ import { missingPermissions, servedNamespaces } from './coverage.ts';
 import { type ImageSource, type Installation, readInstallation } from './installation.ts';
 
 export interface OperatorStatus {
-  /** True only if every replica is up to date and Ready, one of them leads, it has its permissions, and the webhook answered a probe. */
+  /**
+   * True only if every replica is up to date and Ready, one of them leads, the operator has its permissions, and the
+   * webhook answered a probe.
+   */
   readonly ready: boolean;
   readonly installedBy: Installation['by'];
   readonly namespace?: string | undefined;
@@ -32,7 +35,7 @@ export interface OperatorStatus {
   /** The pod that holds the Lease. */
   readonly leader?: string | undefined;
   readonly webhook?: WebhookState['state'];
-  /** Why it is not ready, the most basic cause first. */
+  /** Why the operator is not ready, the most basic cause first. */
   readonly problems: readonly Reason[];
 }
 

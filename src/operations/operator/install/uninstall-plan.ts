@@ -11,9 +11,9 @@ export interface UninstallPlan {
   readonly namespace: string;
   /** The StatefulSets whose partition is reset, as `namespace/name`. */
   readonly released: readonly string[];
-  /** What the uninstall lets through or interrupts. */
+  /** The operations that the uninstall would interrupt, or let continue without safety checks. */
   readonly risks: readonly Reason[];
-  /** What it does not delete. */
+  /** The objects that the uninstall does not delete. */
   readonly stays: readonly Reason[];
 }
 
@@ -22,9 +22,9 @@ export interface UninstallFacts {
   readonly sets: readonly KubeObject[];
   readonly policies: readonly DataPolicy[];
   readonly schedules: readonly KubeObject[];
-  /** The command that finishes each StatefulSet that the operator is recreating. */
+  /** For each StatefulSet that the operator is recreating, the command that finishes the recreation. */
   readonly recreating: ReadonlyMap<string, string>;
-  /** Pods that a day-two command keeps stopped with its finalizer. */
+  /** Pods that a command such as `perdure move` keeps stopped with its finalizer. */
   readonly heldPods: readonly KubeObject[];
   readonly hasOwnCertificate: boolean;
 }
@@ -85,7 +85,10 @@ export function planUninstall(facts: UninstallFacts): UninstallPlan {
   };
 }
 
-/** @throws OperationError if the uninstall would let pods restart or go, which may be held to protect their data */
+/**
+ * @throws OperationError if the uninstall would allow the restart or removal of pods that a policy may be holding to
+ * protect their data
+ */
 export function refuseUngated({ risks }: UninstallPlan, state: string): void {
   const ungated = risks.filter(({ reason }) => reason === 'RolloutContinues' || reason === 'ScaleDownContinues');
   if (ungated.length > 0)

@@ -49,7 +49,10 @@ async function readFacts(context: Context, namespace: string): Promise<Uninstall
   return { namespace, sets, policies, schedules, recreating, heldPods, hasOwnCertificate };
 }
 
-/** A pod on a dead node is never removed. It is past its grace period, though, and has lost its permissions. */
+/**
+ * Waits until the operator's pods have stopped. A pod that is past its grace period counts as stopped, because on a
+ * dead node it would never be removed, and it has already lost its permissions.
+ */
 const untilStopped = (context: Context, options: UninstallOptions, namespace: string): Promise<void> =>
   waitUntil({ context, options }, 'the operator has stopped', async () => {
     const running = (await operatorPods(context.client, namespace)).find(
@@ -82,8 +85,9 @@ async function markUnobserved({ client, clock }: Context, { policies, schedules 
 }
 
 /**
- * Removes an operator that `installOperator` installed, and returns all rollouts to Kubernetes; during one, only with `acceptRisks`. It
- * deletes no CRD, custom resource or namespace. Calling it again finishes an interrupted call. Null if there is no operator.
+ * Removes an operator that `installOperator` installed, and returns all rollouts to Kubernetes. If a rollout is in
+ * progress, this requires `acceptRisks`. It deletes no CRD, custom resource or namespace. Calling it again finishes an
+ * interrupted call. Null if there is no operator.
  * @throws OperationError
  */
 export async function uninstallOperator(
@@ -108,7 +112,7 @@ export async function uninstallOperator(
   const rest = objects.filter(({ kind, metadata }) => kind !== record.kind || metadata.name !== WEBHOOK);
   report({ kind: 'step', step: 'stop', description: 'remove the webhooks, and stop the operator' });
   for (const object of rest) await deleteObject(context, object);
-  // A running operator would write the partitions again.
+  // Wait for the operator to stop first. A running operator would write the partitions again.
   await untilStopped(context, options, namespace);
   const last = await readFacts(context, namespace);
   await markUnobserved(context, last);

@@ -22,7 +22,10 @@ export interface OperatorValues {
 /** These values are copied into the pod unchanged, and the API server validates them. */
 const FREE_FORM = ['resources', 'podSecurityContext', 'nodeSelector'];
 
-/** As Helm merges values: maps by key, and anything else whole. A null is kept, so that it also applies to later merges. */
+/**
+ * Merges values as Helm does: maps are merged by key, and anything else is replaced. A null is kept, so that it also
+ * applies to later merges.
+ */
 export function mergeValues(base: JsonRecord, over: JsonRecord): JsonRecord {
   const merged = Object.entries(over).map(([key, value]) => {
     const below = base[key];
