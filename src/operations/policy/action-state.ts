@@ -11,7 +11,7 @@ import { about, progress, type Statement } from './reasons.ts';
 import { focusOn, isStopped } from './sets.ts';
 import { type PolicySnapshot, reportOf } from './snapshot.ts';
 
-/** A member is not left prepared for a restart that no rollout or client has wanted for this long. */
+/** A member's preparation for a restart is undone if no rollout or client has requested the restart for this long. */
 const PREPARATION_EXPIRES_MS = 60_000;
 
 interface ActionState {
@@ -49,7 +49,7 @@ function isNextUpdate(name: string | undefined, snapshot: PolicySnapshot): boole
   );
 }
 
-/** The action that continues this one, with what it has saved. */
+/** Builds the action that follows this action, and passes on the saved state. */
 function successor(
   name: ActionName,
   { profile, member, id, state }: ActionStatus,
@@ -138,7 +138,8 @@ export function checkAction(given: PolicySnapshot, permit: Permit | undefined): 
       return { action, step: false, permit, events, overrideUsed: true };
     }
   }
-  // A database that is scaled to 0 has only stopped, and continues where it was.
+  // Keep the action if the database is scaled to 0. The database has only stopped, and later continues where it left
+  // off.
   if (profile === undefined || (stored !== undefined && isStopped(snapshot)))
     return { action: stored, step: false, permit, events: [] };
   const isFree = stored === undefined || stored.name === 'afterRollout';

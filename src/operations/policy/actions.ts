@@ -1,4 +1,4 @@
-// Where the profile's long actions enter a rollout, a scale-down or an eviction.
+// Runs the profile's long-running actions as part of a rollout, a scale-down or an eviction.
 
 import { rfc3339 } from '../../base/time.ts';
 import type { ActionStatus } from '../base/data-policy.ts';
@@ -80,7 +80,10 @@ export function awaitAction(
   return awaiting(action, name === 'beforeStop' || name === 'drain' ? member : name, snapshot, base);
 }
 
-/** The `beforeStop` that must be done before this pod is deleted. Undefined if there is none, or it is done. */
+/**
+ * The `beforeStop` that must be done before this pod is deleted. Undefined if the profile has no such action, or the
+ * action is done.
+ */
 export function preparationOf(
   pod: Pod,
   stored: ActionStatus | undefined,
@@ -102,11 +105,14 @@ export function prepare(pod: Pod | null, snapshot: PolicySnapshot, base: Decisio
   return action === undefined ? null : running(action, action.member ?? '', snapshot, base);
 }
 
-/** `afterLeave` needs the record of a drain, even if the profile has nothing to move. */
+/** Whether a leaving member is drained. A profile with `afterLeave` needs a recorded drain even if it moves no data. */
 const drains = ({ profile }: PolicySnapshot): boolean =>
   hasAction(profile, 'drain') || hasAction(profile, 'afterLeave');
 
-/** Moves the data off a member whose removal has passed the gates. Null once the database says that it may leave. */
+/**
+ * Moves the data off a member whose removal has passed the gates. Null once the database says that the member may
+ * leave.
+ */
 export function drain(name: string, snapshot: PolicySnapshot, base: DecisionBase): Decision | null {
   if (drains(snapshot) && !isDrained(name, base.action))
     return running(
@@ -119,14 +125,20 @@ export function drain(name: string, snapshot: PolicySnapshot, base: DecisionBase
   return closed === null ? null : held(name, 'Remove', closed, snapshot, { ...base, step: drains(snapshot) });
 }
 
-/** Why the pod of a member that is being scaled away may not be deleted yet. While the policy is paused, the user drains it. */
+/**
+ * Why the pod of a member that is being scaled away may not be deleted yet. While the policy is paused, the user must
+ * drain the member.
+ */
 export function drainGate(name: string, snapshot: PolicySnapshot): Reason | null {
   const { spec, facts, status } = snapshot;
   const isOurs = drains(snapshot) && !spec.paused && !facts.onDelete;
   return leaveGate(name, snapshot) ?? (isOurs && !isDrained(name, status.action) ? gate.NotDrained({}) : null);
 }
 
-/** Runs `afterRollout` while all members are healthy. Its decision has `afterRolloutDue: false` at the end; null if it is not due. */
+/**
+ * Runs `afterRollout` while all members are healthy. Once the action is done, the decision has
+ * `afterRolloutDue: false`. Returns null if the action is not due.
+ */
 export function afterRollout(snapshot: PolicySnapshot, base: DecisionBase): Decision | null {
   const { status, facts, spec, override } = snapshot;
   if (status.afterRolloutDue !== true || isStopped(snapshot)) return null;

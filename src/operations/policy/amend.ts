@@ -81,11 +81,14 @@ const policyNameOf = ({ metadata }: KubeObject): string =>
 
 const isOnDelete = ({ spec }: KubeObject): boolean => spec?.updateStrategy?.type === 'OnDelete';
 
-/** The controller must not own the partition: a server-side apply of a chart that sets it would conflict. */
+/**
+ * Removes the controller from `managedFields`. Otherwise a server-side apply of a chart that sets the partition would
+ * conflict.
+ */
 function withoutOwnership({ next }: SetUpdate): Amendment {
   const { managedFields = [] } = next.metadata;
   const value = managedFields.filter(({ manager }) => manager !== PARTITION_MANAGER);
-  // The API server reads an empty list as "unchanged".
+  // The last entry cannot be removed this way, because the API server treats an empty `managedFields` as "unchanged".
   if (value.length === managedFields.length || value.length === 0) return UNCHANGED;
   return { changes: [{ section: 'metadata', field: 'managedFields', value }], warnings: [] };
 }

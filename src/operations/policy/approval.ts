@@ -31,7 +31,10 @@ function knownFacts(report: MemberFacts, data: SetDataFacts): Params {
   return Object.fromEntries(known.map(([name, value]) => [name, typeof value === 'string' ? shortened(value) : value]));
 }
 
-/** `status.approval`: the facts that a permit rests on, starting with those of its member. An override rests on none. */
+/**
+ * Builds `status.approval`, the facts on which a permit was granted. The facts of the permit's member come first. A
+ * permit that comes from an override has no such facts.
+ */
 export function approvalOf(
   { member, reason, since: time }: Permit,
   snapshot: ObjectSnapshot & Partial<PolicySnapshot>,

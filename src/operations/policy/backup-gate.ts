@@ -21,7 +21,10 @@ export function setsInParts({ status }: KubeObject): readonly string[] {
   return workloads.filter((workload) => workload.startsWith('sts/')).map((workload) => workload.slice('sts/'.length));
 }
 
-/** Whether a Backup record is of this StatefulSet, alone or in an application, and not of an earlier one with its name. */
+/**
+ * Whether a Backup record is of this StatefulSet, alone or in an application, and not of an earlier StatefulSet with
+ * the same name.
+ */
 export const isRecordOf = (record: KubeObject, { metadata }: StatefulSet): boolean =>
   record.spec.uid === lastingUid({ metadata }) ||
   (parseTime(record.status.holdsUntil) >= parseTime(metadata.creationTimestamp) &&

@@ -5,7 +5,7 @@ import { progress } from './reasons.ts';
 import { governedSets } from './sets.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 
-/** Why a policy cannot manage all the StatefulSets that it lists, because another policy applies to one. */
+/** Why a policy cannot manage all the StatefulSets that it lists, because another policy applies to one of them. */
 export function whyContested(policy: DataPolicy, all: readonly DataPolicy[]): Reason | undefined {
   for (const name of setsOf(policy)) {
     const owner = policyFor(policy.metadata.namespace ?? '', name, all)?.metadata.name ?? policy.metadata.name;

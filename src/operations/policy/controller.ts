@@ -36,8 +36,8 @@ import { OutdatedCrd, storeStatus } from './store.ts';
 
 const WORKERS = 8;
 /**
- * A dead node leaves many policies waiting for a member's timeout, and they must not occupy all workers. The limit
- * matters when the API server itself is slow, because the Lease is renewed over the same pool of connections.
+ * A dead node leaves many policies waiting for a member's timeout, and those policies must not occupy all workers. The
+ * limit matters when the API server itself is slow, because the Lease is renewed over the same pool of connections.
  */
 const SLOW_POLICIES = { afterMs: 500, limit: 24 };
 const MAX_BACKOFF_MS = 30_000;
@@ -61,8 +61,9 @@ interface LastQuery {
 }
 
 /**
- * The DataPolicy controller: an ordinary API client, so it runs on any cluster. It reads the objects before each decision and writes
- * with their resourceVersion, so neither a second instance nor a stale one can disrupt a second member.
+ * The DataPolicy controller: an ordinary API client, so it runs on any cluster. It reads the objects before each
+ * decision and writes with their resourceVersion, so neither a second instance nor an instance with stale data can
+ * disrupt a second member.
  */
 export class DataPolicies {
   readonly #options: DataPoliciesOptions;
@@ -227,7 +228,10 @@ export class DataPolicies {
     return requeueMs === never ? undefined : requeueMs;
   }
 
-  /** What is left of an interval that began with the last query. Rounded down, so that a fraction of a millisecond causes no requeue. */
+  /**
+   * The time left in an interval that began with the last query. Rounded down, so that a fraction of a millisecond
+   * causes no requeue.
+   */
   #remaining(key: string, intervalMs: number): number {
     const { at = Number.NEGATIVE_INFINITY } = this.#queries.get(key) ?? {};
     return Math.floor(at + intervalMs - this.#options.clock.monotonic());
@@ -260,8 +264,8 @@ export class DataPolicies {
     const { driver, idleSeconds } = snapshot.profile ?? {};
     const key = keyOf(target.policy);
     const idleShare = this.#nextIdleShare(key, snapshot);
-    // With a driver, the interval starts after the query: its tools may be slower than the interval, and would run
-    // nonstop.
+    // With a driver, the interval starts after the query. The driver's tools may take longer than the interval, and
+    // would otherwise run nonstop.
     this.#queries.set(key, { at: driver === undefined ? startedAt : clock.monotonic(), idleSeconds, idleShare });
     return { ...target, snapshot };
   }
@@ -269,11 +273,11 @@ export class DataPolicies {
 
 const observed = ({ metadata }: DataPolicy) => ({ observedGeneration: metadata.generation ?? 0 });
 
-/** Whether the status describes an earlier spec. An outdated CRD prunes the field. */
+/** Whether the status describes an earlier spec. An outdated CRD prunes `observedGeneration`. */
 const hasNewSpec = ({ metadata: { generation = 0 }, status: { observedGeneration = 0 } = {} }: DataPolicy): boolean =>
   observedGeneration > 0 && observedGeneration !== generation;
 
-/** Status updates are ignored, except for a permit or an action that the guard has stored. */
+/** Status updates are ignored, except for a permit or an action that the admission webhook has stored. */
 const needsReconcile = (policy: DataPolicy, before: DataPolicy): boolean =>
   policy.metadata.generation !== before.metadata.generation ||
   policy.metadata.annotations?.[OVERRIDE_ANNOTATION] !== before.metadata.annotations?.[OVERRIDE_ANNOTATION] ||

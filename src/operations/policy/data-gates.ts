@@ -1,4 +1,5 @@
-// The gates that rest on the safety facts: identity, links, writes and sole copies.
+// The safety checks (gates) that use the members' data identity, replication links, writability, and data that only one
+// member holds.
 import { isReady } from '../base/facts/pod-facts.ts';
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { Pod, StatefulSet } from '../base/observed.ts';
@@ -42,13 +43,19 @@ function commitGate(name: string, { data, spec }: PolicySnapshot, purpose: 'rest
 const isStateKnown = (report: MemberFacts, data: SetDataFacts): boolean =>
   data.verdicts === true ? responds(report) : report.role !== null || report.learner === true;
 
-/** Without its position, a member could be ahead of the leader. If the database says what is wrong with it, the driver has checked that. */
+/**
+ * A member whose log position is unknown could be ahead of the leader. Members with a `healthy` verdict are exempt,
+ * because the driver has already checked for that.
+ */
 const whyPositionUnknown = ({ name: member, received, healthy }: MemberFacts, data: SetDataFacts): Reason | null =>
   received === null && healthy === undefined && !data.votes && data.verdicts !== true && data.members.length > 1
     ? trouble.MemberPositionUnknown({ member })
     : null;
 
-/** A Ready member whose state is unknown may be the leader, and may lack this one's data or wait for its acknowledgements. */
+/**
+ * A Ready member whose state is unknown may be the leader, and may lack the stopping member's data or wait for that
+ * member's acknowledgements.
+ */
 function whyLeaderUnknown(data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   for (const { name: member, pod } of allMembers(snapshot)) {
     const other = reportOf(member, snapshot);
@@ -59,13 +66,19 @@ function whyLeaderUnknown(data: SetDataFacts, snapshot: PolicySnapshot): Reason 
   return null;
 }
 
-/** Why a silent server is not proven to be down. Proof is a container that is not running, or a closed port. */
+/**
+ * Returns a reason if an unresponsive server may still be running. A server counts as down only if its container is not
+ * running or its port is closed.
+ */
 function whyNotProvenDown(pod: Pod, report: MemberFacts | undefined, snapshot: PolicySnapshot): Reason | null {
   if (isReady(pod)) return gate.ReadyButStateUnknown(errorOf(report));
   return isRunning(pod, snapshot) && report?.listening !== false ? gate.RunningButStateUnknown(errorOf(report)) : null;
 }
 
-/** What a member would lose by starting again, with this StatefulSet's template or else with that of its pod. */
+/**
+ * What a member would lose in a restart. The new pod is assumed to have the template of `set` or, without `set`, the
+ * current pod's spec.
+ */
 export function sideEffectOf(pod: Pod, snapshot: PolicySnapshot, set?: StatefulSet): Reason | null {
   const { facts, profile } = snapshot;
   const report = reportOf(pod.metadata.name ?? '', snapshot);
@@ -82,7 +95,7 @@ function sideEffectGate(pod: Pod, snapshot: PolicySnapshot, isUpdate: boolean): 
   return spec.allowDataLoss || acceptsSideEffects ? null : sideEffectOf(pod, snapshot, set);
 }
 
-/** What the member's own facts require before a restart. */
+/** Checks whether the member's own reported state allows a restart. */
 export function restartGate(pod: Pod, snapshot: PolicySnapshot, isUpdate = false): Reason | null {
   const { data, claimsAtRisk } = snapshot;
   const atRisk = claimsAtRisk?.[pod.metadata.name ?? ''];
@@ -118,9 +131,9 @@ export function withOverrideWarning(member: string, why: Reason, snapshot: Objec
 }
 
 /**
- * Why the remaining members may lack some of this member's data. A lower position proves nothing, because a rewound
- * leader overtakes its followers with different writes. A live replication link is proof, because a database accepts
- * only followers that share its history.
+ * Why the remaining members may lack some of this member's data. A lower position proves nothing, because a leader that
+ * has lost writes soon passes its followers' positions with new writes. A live replication link is proof, because a
+ * database accepts only followers that share its history.
  */
 function whyUnproven(report: MemberFacts, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   if (isEmpty(report)) return null;
@@ -128,7 +141,7 @@ function whyUnproven(report: MemberFacts, data: SetDataFacts, snapshot: PolicySn
   const remaining = allMembers(snapshot).flatMap(({ name }) => reportOf(name, snapshot) ?? []);
   const [unwritable] = remaining.flatMap((each) => (isPartlyReadOnly(each) ? null : whyNotWritable(each)) ?? []);
   if (unwritable !== undefined) return unwritable;
-  // With verdicts, the drain moves the data and `mayLeave` confirms it.
+  // If the database gives its own verdicts, the drain moves the data and `mayLeave` confirms it.
   if (data.verdicts === true) return report.soleCopies?.known === false ? whyUnique(report) : null;
   const { name: member, term, persistent } = report;
   const latestTerm = newestTerm(data.members);
@@ -148,7 +161,7 @@ function whyContentsNeeded(pod: Pod, data: SetDataFacts, snapshot: PolicySnapsho
   const runs = isRunning(pod, snapshot);
   const deletes = deletesData(snapshot) || snapshot.claimsAtRisk?.[pod.metadata.name ?? ''] !== undefined;
   if (report === undefined || !isStateKnown(report, data)) {
-    // Without identities, the database's `mayLeave` is all the evidence there is.
+    // If the members report no data identity, the database's `mayLeave` verdict is the only evidence.
     if (data.verdicts === true && data.members.every(({ identity }) => identity === undefined)) return null;
     const why = verdicts.LeaveUnknown(report === undefined ? { error: NOT_RUNNING } : errorOf(report));
     const hasClaims = (snapshot.facts.set.spec.volumeClaimTemplates ?? []).length > 0;
@@ -176,7 +189,7 @@ function otherLeaversGate(pod: Pod, data: SetDataFacts, snapshot: PolicySnapshot
   return null;
 }
 
-/** What the member's own facts require before it is removed for good. */
+/** Checks whether the member's own reported state allows its permanent removal. */
 export function departureGate(pod: Pod, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   const name = pod.metadata.name ?? '';
   if (hasBegunToLeave(name, snapshot) && (data.votes || data.verdicts === true)) return null;

@@ -39,8 +39,9 @@ export function needsAnswers(snapshot: ObjectSnapshot): boolean {
 }
 
 /**
- * The next step of a scale-down or rollout. Members go from the highest ordinal down, each after the previous one is healthy again.
- * Lowering the partition to a member updates it; between rollouts the partition is above all members.
+ * The next step of a scale-down or rollout. Members are handled from the highest ordinal down, each after the previous
+ * member is healthy again. Lowering the partition to a member updates it; between rollouts the partition is above all
+ * members.
  */
 export function decide(snapshot: PolicySnapshot): Decision {
   if (snapshot.override === END_PERMIT) return withoutPermit(snapshot);
@@ -56,7 +57,7 @@ export function decide(snapshot: PolicySnapshot): Decision {
     ? { ...nextStep({ ...snapshot, override: undefined }, state, base), overrideUsed }
     : nextStep(snapshot, state, base);
   const decision = withAcceptedData(withSafePartition(withWayOut(next, state, snapshot), snapshot), snapshot);
-  // Whatever happens to the permit, it must keep track of the other members that are down.
+  // Even if the decision changes or ends the permit, a permit must keep track of the other members that are still down.
   const [first, ...others] = state.permit?.beside ?? [];
   if (first === undefined) return decision;
   const { permit } = decision;
@@ -85,7 +86,7 @@ function withoutPermit(snapshot: PolicySnapshot): Decision {
   };
 }
 
-/** Names the override once a member has taken unusually long to recover. */
+/** Adds the override command to the decision once a member has taken unusually long to recover. */
 function withWayOut(decision: Decision, state: PermitState, snapshot: PolicySnapshot): Decision {
   const { why } = decision;
   if (state.permit === undefined || state.isUnhealthy !== true || why?.reason !== state.waitingFor.reason)
@@ -136,8 +137,8 @@ function nextStep(snapshot: PolicySnapshot, state: PermitState, idle: DecisionBa
     revision,
     events: starts ? [...events, ofSet(progress.RolloutStarted({ revision }))] : events,
   };
-  // After an undo, updated members must pass the gates on their way back too, so the partition is raised first.
-  // Raising it while two revisions exist would recreate members at the old one.
+  // After a rollout is undone, the updated members must also pass the gates when they are reverted, so the partition is
+  // raised first. Raising it while two revisions exist would recreate members at the old revision.
   if (starts && currentRevision === revision && partition !== IDLE_PARTITION)
     return {
       ...base,
@@ -194,7 +195,7 @@ function requeueMs(permit: Permit | undefined, { spec, now }: PolicySnapshot): n
   return Math.max(1000, Math.min(spec.observeMs, parseTime(permit.wellSince) + spec.soakMs - now));
 }
 
-/** Every member runs the template's revision. */
+/** Ends the rollout once every member runs the template's revision. */
 function finish(snapshot: PolicySnapshot, base: DecisionBase, state: PermitState): Decision {
   const { facts, status } = snapshot;
   const { name, members, currentRevision, updateRevision: revision, partition } = facts;

@@ -13,7 +13,7 @@ export interface Decision {
   readonly phase: Phase;
   /** Why the policy is in this phase. Undefined keeps the stored reason. */
   readonly why: Statement | undefined;
-  /** The target of the rollout. Undefined keeps the stored one. */
+  /** The target of the rollout. Undefined keeps the stored revision. */
   readonly revision?: string;
   readonly permit?: Permit | undefined;
   readonly action?: ActionStatus | undefined;
@@ -30,7 +30,7 @@ export interface Decision {
   readonly switchover?: Switchover;
   /** A member to remove from the database's membership, and the remaining member that gets the request. */
   readonly removeVoter?: { readonly member: string; readonly id: string; readonly by: string };
-  /** A deleted member, and a remaining one that must forget it. */
+  /** A deleted member, and a remaining member that must forget it. */
   readonly forget?: { readonly member: string; readonly by: string };
   readonly overrideUsed?: boolean;
   /** When to reconcile again without an event. Undefined: never. */
@@ -42,7 +42,9 @@ export interface Switchover {
   readonly to: string;
   /** The database's own ID for the candidate, if it reports one. */
   readonly id?: string;
-  /** Some follower could not take over, so the request must not fall back to one that lets the database choose. */
+  /**
+   * Some follower could not take over, so the request must not fall back to a request that lets the database choose.
+   */
   readonly exact?: true;
 }
 
@@ -71,7 +73,10 @@ export const permitFor = (
   ...(beside.length === 0 ? {} : { beside }),
 });
 
-/** What remains of an unused permit. A pod that is not Ready may be down from an earlier permit, so the others keep waiting for it. */
+/**
+ * Ends a permit that was not used. If the pod is not Ready, a permit is kept so that the other members wait for it,
+ * because the pod may be down from an earlier permit.
+ */
 export const lapsed = (permit: Permit, pod: Pod | null): Permit | undefined =>
   pod !== null && isReady(pod) ? undefined : { ...permit, reason: 'Stop', uid: '' };
 
@@ -118,7 +123,10 @@ export function switchingOver(switchover: Switchover, base: DecisionBase): Decis
   return { ...base, phase: 'Updating', why, events: [...base.events, why], switchover };
 }
 
-/** Whether a permit rests on answers so old that the gates must be checked again before its pod is deleted. */
+/**
+ * Whether the members' reports behind a permit are so old that the gates must be checked again before the pod is
+ * deleted.
+ */
 export const isStale = (
   { reason, since }: Permit,
   { spec, now }: Pick<PolicySnapshot, 'spec' | 'now'>,
@@ -126,9 +134,10 @@ export const isStale = (
 ): boolean => reason !== 'LetGo' && now - parseTime(since) >= intervals * spec.observeMs;
 
 /**
- * What to do about an approved pod that still exists. The StatefulSet controller usually deletes it at once, but not if it is
- * not Ready (kubernetes#67250), and only after a backoff if an earlier attempt was refused. The policy then deletes it.
- * Null revokes the permit because a gate has closed; that waits until the webhook has stopped honouring it.
+ * Handles a pod that was approved for deletion but still exists. The StatefulSet controller usually deletes the pod at
+ * once. It does not delete a pod that is not Ready (kubernetes#67250), and it backs off if an earlier attempt was
+ * refused. In those cases the policy deletes the pod. If a gate has closed in the meantime, this returns null to revoke
+ * the permit, but only after the webhook has stopped honouring the permit.
  */
 export function overdue(
   permit: Permit,

@@ -24,7 +24,7 @@ export function leadersAfter(
 ): { readonly leaders: readonly KnownLeader[]; readonly events: readonly Statement[] } {
   const { leaders: before = status.leader === undefined ? [] : [status.leader] } = status;
   const shardOf = ({ shard }: { readonly shard?: string }) => (shard === undefined ? undefined : shortened(shard));
-  // A shard whose members are all silent may still exist.
+  // Forget a shard only if every member responded, because a shard whose members do not respond may still exist.
   const isComplete = data.members.every(responds);
   const shards = new Set([...data.members.filter(responds), ...(isComplete ? [] : before)].map(shardOf));
   const leaders: KnownLeader[] = [];

@@ -24,8 +24,9 @@ export function lowestSafePartition(facts: PolicySnapshot['facts'], permit: Perm
   if (next === undefined) return 0;
   const isPermitted = permit?.member === next.name && (permit.reason === 'Update' || permit.reason === 'LetGo');
   const fence = facts.members.indexOf(next) + (isPermitted ? 0 : 1);
-  // Below the partition a pod is recreated at the current revision, which may not read what a later one has written.
-  // A member without a pod may have run a later one.
+  // Keep members that may have run a newer revision at or above the partition. Below it, a pod is recreated at the
+  // current revision, which may be unable to read the newer revision's data. A member without a pod may also have run a
+  // newer revision.
   const moved = facts.members.findIndex(
     ({ pod }, index) => index >= facts.partition && (pod === null || revisionLabel(pod) !== facts.currentRevision),
   );

@@ -32,7 +32,10 @@ export function untilForgotten(permit: Permit, snapshot: PolicySnapshot): Permit
   return isDone ? undefined : { ...permit, voters };
 }
 
-/** Makes the remaining members forget a deleted one, one at a time. Null if the permit is not for a deleted member. */
+/**
+ * Makes the remaining members forget a deleted member. They are asked one at a time. Null if the permit is not for a
+ * deleted member.
+ */
 export function forget(snapshot: PolicySnapshot, base: DecisionBase): Decision | null {
   const { override } = snapshot;
   const { permit, events } = base;

@@ -4,7 +4,8 @@ import { gate } from './reasons.ts';
 import { dataImage, imageOf, type PolicySnapshot, reportOf } from './snapshot.ts';
 
 /**
- * A member's data format: the one it reports, or else the newest observed with its image (any image, if it has no pod).
+ * A member's data format. If the member reports no format, this is the newest format observed with its image, or with
+ * any image if it has no pod.
  */
 function formatOf(name: string, snapshot: PolicySnapshot): string | null {
   const reported = reportOf(name, snapshot)?.format ?? null;
@@ -28,8 +29,9 @@ function compareVersions(one: string, other: string): number | null {
 }
 
 /**
- * Why an image must not start on these members' data. An image is assumed to read the formats that it or an older image was observed
- * with. It is not assumed to read a format seen only with newer images or, once it has been observed itself, with unversioned ones.
+ * Why an image must not start on these members' data. An image is assumed to read any format that was observed with
+ * that image or with an older image. It is assumed not to read a format that was observed only with newer images. Once
+ * the image itself has been observed, the same goes for a format observed only with unversioned images.
  */
 export function formatBarrier(
   names: readonly string[],

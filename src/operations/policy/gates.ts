@@ -24,8 +24,8 @@ import { stopGate } from './verdict-gates.ts';
 const MAX_SWITCHOVERS = 3;
 
 /**
- * A switchover needs a command in the profile and a leader with a term. A leader without a term was not elected, and the others
- * would not follow a new one (Redis without Sentinel).
+ * A switchover needs a command in the profile and a leader with a term. A leader without a term was not elected, and
+ * the others would not follow a new leader (Redis without Sentinel).
  */
 export const canSwitchOver = (leader: string, snapshot: PolicySnapshot): boolean =>
   snapshot.profile?.handOver !== undefined && (reportOf(leader, snapshot)?.term ?? null) !== null;
@@ -49,7 +49,7 @@ export function updateGate(next: Member, snapshot: PolicySnapshot): GateResult {
   );
 }
 
-/** What a member's role requires before it is updated. */
+/** Checks whether a member's role allows it to be updated now. */
 export function roleGate(next: Member, snapshot: PolicySnapshot): GateResult {
   if (snapshot.data?.verdicts === true)
     return snapshot.spec.pauseBeforeLeader && leadersOf(snapshot).includes(next.name)
@@ -72,7 +72,9 @@ export function singleLeaderGate(snapshot: PolicySnapshot): Reason | null {
   return leaders.length === 0 ? trouble.NoLeader({}) : trouble.MultipleLeaders({ leaders });
 }
 
-/** Why the others cannot spare a member. A Ready member may be voting even if it does not respond to us. */
+/**
+ * Why the other members cannot do without this member. A Ready member may be voting even if it does not respond to us.
+ */
 export function whyNeeded(pod: Pod, data: SetDataFacts, maxLag: number): Reason | null {
   const isIt = ({ name }: { readonly name: string }): boolean => name === pod.metadata.name;
   const report = data.members.find(isIt);
@@ -81,7 +83,7 @@ export function whyNeeded(pod: Pod, data: SetDataFacts, maxLag: number): Reason 
   return (report && objectionToStop(report)) ?? irreplaceable(data, data.votes ? maxLag : 0).find(isIt)?.why ?? null;
 }
 
-/** Whether all other members are healthy, and are enough without this one. */
+/** Whether all other members are healthy, and can keep the database running without this member. */
 function othersGate(next: Member, snapshot: PolicySnapshot): Reason | null {
   const { name } = next;
   const { data, profile } = snapshot;
@@ -96,7 +98,10 @@ function othersGate(next: Member, snapshot: PolicySnapshot): Reason | null {
   return data === null ? health.MemberNotQueried({ member: name }) : quorumGate(next, snapshot);
 }
 
-/** Whether there is one leader, and a quorum without this member, where roles and positions decide that. */
+/**
+ * Checks that there is exactly one leader, and a quorum without this member. This applies only to databases that are
+ * judged by roles and log positions.
+ */
 export function quorumGate(next: Member, snapshot: PolicySnapshot): Reason | null {
   const { data, spec } = snapshot;
   if (data === null || data.verdicts === true) return null;
@@ -154,7 +159,10 @@ export function switchoverTo(
   return { from, to: to.name, ...(to.id == null ? {} : { id: to.id }), ...(mayChooseBadly && { exact: true }) };
 }
 
-/** What a leader needs before an eviction or deletion. Without a switchover, its database would fail over to a follower that is not ready. */
+/**
+ * Checks whether a leader needs a switchover before it is evicted or deleted. Without a switchover, its database would
+ * fail over to a follower that is not ready.
+ */
 export function stepDownGate(name: string, snapshot: PolicySnapshot): GateResult {
   const { profile, spec } = snapshot;
   if (profile === undefined || !leadersOf(snapshot).includes(name) || !canSwitchOver(name, snapshot)) return null;

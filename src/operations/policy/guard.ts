@@ -20,7 +20,7 @@ import { withAnswers, withEvents, withPhase } from './status.ts';
 import { judgeStop, judgeWithoutQuery, type StopRequest, type Verdict } from './stop.ts';
 import { storeEvent, storeStatus } from './store.ts';
 
-/** A write in admission. */
+/** An API write that is under admission review. */
 export interface GuardedWrite {
   readonly kind: 'delete' | 'evict' | 'update';
   /** The pod to delete or evict, or the StatefulSet before the update. */
@@ -35,7 +35,10 @@ export interface GuardedWrite {
 
 /** Retries after a conflict with another writer of the policy. */
 const MAX_TRIES = 5;
-/** The minimum interval between renewals of a preparation, so that not every client retry causes a write. */
+/**
+ * The minimum interval between marking a member's `beforeStop` action as still wanted, so that not every client retry
+ * causes a write.
+ */
 const RENEWAL_MS = 20_000;
 /** Kubelets' usernames. Their deletions are safe, because they come only after the pod's containers have exited. */
 const NODES = /^system:node(:|$)/;
@@ -57,7 +60,7 @@ export class Guard {
   readonly #database: DatabaseClient;
   readonly #slow: SlowQueries;
   readonly #policiesOf: ((set: string) => readonly DataPolicy[]) | undefined;
-  /** StatefulSets with a switchover request in flight, so that a client's retry does not send a second one. */
+  /** StatefulSets with a switchover request in flight, so that a client's retry does not send a second request. */
   readonly #switching = new Set<string>();
 
   constructor(options: GuardOptions) {
@@ -74,7 +77,8 @@ export class Guard {
 
   /** How mutating admission changes an update of a StatefulSet. */
   amend(update: Omit<SetUpdate, 'now'>): Amendment | null {
-    // A condition of ours is removed from the status even after the policy is gone.
+    // Status updates are amended even without a policy, so that a condition that we added is removed after the policy
+    // is gone.
     if (update.subresource !== 'status' && !this.#mayHavePolicy(keyOf(update.old))) return null;
     return amendSetUpdate({ ...update, now: this.#options.clock.now() });
   }
@@ -157,8 +161,9 @@ export class Guard {
     const next: PolicyStatus = {
       ...(status.phase === 'Settled' ? withPhase(status, 'Waiting', waiting, now) : status),
       ...(permit === undefined ? {} : { permit, approval: approvalOf(permit, snapshot) }),
-      // Store the data history that the member must come back with, unless it shows a loss. Only the controller records
-      // losses, because a reused answer may predate the history.
+      // Store the data history, against which the member is checked when it comes back. Skip a history that shows a
+      // loss: only the controller records losses, because the guard may have reused a query that is older than the
+      // history.
       ...(history?.every(({ lost }) => lost === undefined) && { history }),
       timeline: withEvents(status, [event], now),
     };
@@ -202,7 +207,7 @@ export class Guard {
     this.#switching.add(key);
     const record = (event: Statement): Promise<void> =>
       storeEvent(client, found.policy, event, clock.now()).catch((error: unknown) => onError?.(key, error));
-    // Recorded first, so that the new leader is not taken for the result of a failover.
+    // Record the switchover before requesting it, so that the new leader is not taken for the result of a failover.
     void record(switchoverRequested(switchover))
       .then(() => this.#database.requestSwitchover(found, switchover))
       .then((error) => (error === undefined ? undefined : record(switchoverFailed(switchover, error))))

@@ -1,4 +1,5 @@
-// `status.health` and `status.history`. Figures change with every database write, so they are stored less often than findings.
+// Computes `status.health` and `status.history`. Figures change with every database write, so they are stored less
+// often than findings.
 import { deepEqual } from '../../base/json.ts';
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import type { HealthStatus } from '../base/data-policy.ts';
@@ -68,7 +69,10 @@ export function healthWithoutQuery(snapshot: ObjectSnapshot): HealthStatus | und
   return down !== undefined && !hasFinding ? unknown(down) : status.health;
 }
 
-/** Keeps a record that differs only by a recent, small change of its figures. An idle Redis advances its position by pings alone. */
+/**
+ * Computes the history to store. A recent record is kept if its figures have changed only slightly, because even an
+ * idle Redis advances its position through pings.
+ */
 export function historyAfter({ status, now }: ObjectSnapshot, { history = [] }: SetDataFacts): readonly KnownData[] {
   const gist = ({ position: _, items: __, observedAt: ___, ...rest }: KnownData) => rest;
   const size = ({ items, position }: KnownData): number => items ?? position ?? 0;

@@ -8,7 +8,10 @@ import { mayStop, shownLags } from '../members/may-stop.ts';
 import { governedMembers, governedSets } from './sets.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 
-/** Lag changes with every database write, and each status update is a write to the cluster's store. */
+/**
+ * Limits how often lag is stored. Lag changes with every database write, and each status update is a write to the
+ * cluster's store.
+ */
 const LAG_REFRESH_MS = 60_000;
 
 const stableFields = ({ observedAt: _, lagReceived = 0, lagApplied = 0, silent, ...rest }: MemberStatus) => ({
@@ -18,7 +21,10 @@ const stableFields = ({ observedAt: _, lagReceived = 0, lagApplied = 0, silent, 
   silent: silent?.replace(/\d+/g, ''),
 });
 
-/** `status.members`. A change is recorded at once, a persisting lag once a minute, and unknown values are omitted. */
+/**
+ * Computes `status.members`. A change is recorded at once, a persisting lag once a minute, and unknown values are
+ * omitted.
+ */
 export function membersAfter(snapshot: ObjectSnapshot, data: SetDataFacts): readonly MemberStatus[] {
   const { status, spec, now } = snapshot;
   const sets = governedSets(snapshot);
@@ -33,7 +39,7 @@ export function membersAfter(snapshot: ObjectSnapshot, data: SetDataFacts): read
       .map(([key, value]) => [key, typeof value === 'string' ? shortened(value) : value]);
     return { name, ...Object.fromEntries(known), observedAt: rfc3339(at) } as MemberStatus;
   });
-  // By ordinal. `localeCompare` would keep 2 MiB of collation tables in memory.
+  // Sort by ordinal. `localeCompare` is avoided, because it would keep 2 MiB of collation tables in memory.
   members.sort((a, b) => a.name.length - b.name.length || compareText(a.name, b.name));
   const before = status.members ?? [];
   const isStale = (member: MemberStatus): boolean =>
@@ -42,7 +48,10 @@ export function membersAfter(snapshot: ObjectSnapshot, data: SetDataFacts): read
   return isRecent && deepEqual(before.map(stableFields), members.map(stableFields)) ? before : members;
 }
 
-/** Whether the status lists other members than exist, or predates one becoming Ready. The members are then queried once, even when idle. */
+/**
+ * Whether the status lists the wrong members, or was written before a member became Ready. The members are then queried
+ * once, even if the policy is idle.
+ */
 export function isMemberStatusOutdated(snapshot: ObjectSnapshot): boolean {
   const { status, profile, now } = snapshot;
   const recorded = new Map(status.members?.map(({ name, observedAt }) => [name, parseTime(observedAt)]));
@@ -51,7 +60,7 @@ export function isMemberStatusOutdated(snapshot: ObjectSnapshot): boolean {
     return ready === undefined ? [] : [{ name, since: parseTime(ready.lastTransitionTime ?? '') }];
   });
   if (profile === undefined || readySince.length === 0) return false;
-  // A node's clock may be ahead of ours.
+  // Ignore times in the future, because a node's clock may be ahead of ours.
   const isUnrecorded = readySince.some(({ name, since }) => since <= now && since > (recorded.get(name) ?? -1));
   const count = governedSets(snapshot).reduce(
     (sum, { members, condemned }) => sum + members.length + condemned.length,

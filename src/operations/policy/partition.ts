@@ -54,8 +54,8 @@ async function patchPartition(
     ...(partition !== partitionOf(set) && { spec: { updateStrategy: { rollingUpdate: { partition } } } }),
   };
   const written = await client.patch(target, name, 'merge', patch, '', options);
-  // A chart that sets the partition must still apply without a conflict, so the field is left without an owner.
-  // The mutating webhook does that within the write above; this is for clusters without it.
+  // A chart that sets the partition must still apply without a conflict, so the field is left without an owner. The
+  // mutating webhook does that within the write above; the code below is for clusters without the webhook.
   const index = (written.metadata.managedFields ?? []).findIndex(holdsPartition);
   if (index < 0) return;
   const path = `/metadata/managedFields/${index}`;
@@ -64,7 +64,7 @@ async function patchPartition(
     { op: 'remove', path },
   ];
   await client.patch(target, name, 'json', disown, '', options).catch((error: unknown) => {
-    // The entries were reordered by another write, which also triggers the next attempt.
+    // Invalid means that another write reordered the entries. That write also triggers the next attempt.
     if (!isStatus(error, 'Invalid')) throw error;
   });
 }

@@ -8,7 +8,10 @@ import { about, progress, type Statement } from './reasons.ts';
 import { focusOn, governedSets } from './sets.ts';
 import { type ObjectSnapshot, type PolicySnapshot, whyUnhealthy } from './snapshot.ts';
 
-/** If a pod still exists this long after its eviction or deletion was approved, another admission step refused it. */
+/**
+ * If a pod still exists this long after its eviction or deletion was approved, another admission step refused the
+ * request.
+ */
 const APPROVAL_EXPIRES_MS = 60_000;
 
 export type PermitState = { readonly events: readonly Statement[] } & (
@@ -29,7 +32,7 @@ export function checkPermit(snapshot: PolicySnapshot): PermitState {
   return { ...after, events: [...state.events, ...after.events] };
 }
 
-/** A member that was already down when the user overrode the gates, and still is. */
+/** A member that was already down when the user overrode the gates, and is still down. */
 export function stillDown({ beside = [] }: Permit, snapshot: ObjectSnapshot): string | undefined {
   const all = governedSets(snapshot).flatMap(({ members, condemned }) => [
     ...members,
@@ -53,8 +56,8 @@ function checkMember(snapshot: PolicySnapshot): PermitState {
       if (kept === undefined) return { events: [about(name, progress.MemberRemoved(params))] };
       return { permit: kept, waitingFor: progress.MemberStillCounted(params), events: [] };
     }
-    // A member that got the permit for another purpose, was scaled away, and is Ready again is removed in ordinal
-    // order.
+    // A member may have got the permit for a restart, and then been scaled away. Once it is Ready again, release the
+    // permit, so that members are removed in ordinal order.
     const isNext =
       surplus === facts.condemned[0] && (surplus.metadata.uid === permit.uid || !stillDown(permit, snapshot));
     if (!isTerminating(surplus) && !isNext && isReady(surplus)) return RELEASED;

@@ -9,7 +9,7 @@ const INDEX = 'set';
 export const setKeysOf = (policy: KubeObject): string[] =>
   setsOf(policy).map((name) => objectKey(policy.metadata.namespace, name));
 
-/** Returns a function that finds the cached policies that list a StatefulSet, by its key. */
+/** Returns a function that takes a StatefulSet's key, and finds the cached policies that list the set. */
 export function indexBySet(policies: Informer<DataPolicy>): (key: string) => readonly DataPolicy[] {
   policies.addIndex(INDEX, setKeysOf);
   return (key) => policies.byIndex(INDEX, key);

@@ -83,7 +83,9 @@ export class PolicyReader {
     return policy !== null && sets.some(({ metadata }) => metadata.name === name) ? this.at(policy, sets, name) : null;
   }
 
-  /** The snapshot about the StatefulSet with this name, or else about the one whose turn it is. */
+  /**
+   * The snapshot about the StatefulSet with this name, or, without a name, about the set that the policy works on next.
+   */
   async at(policy: DataPolicy, objects: readonly KubeObject[], name?: string): Promise<PolicyTarget> {
     const { client, clock } = this.#options;
     const sets = objects as unknown as readonly StatefulSet[];
@@ -149,7 +151,8 @@ export class PolicyReader {
     const [first] = sets;
     const matchLabels = first && installationLabels(first);
     const roles = status?.members?.map(({ role }) => role) ?? [];
-    // Without such labels the whole namespace is searched, which is worth it only for a missing leader.
+    // Without labels that identify the installation, the whole namespace has to be searched. That is worthwhile only if
+    // there are followers but no leader.
     if (!first || (!matchLabels && (roles.includes('leader') || !roles.includes('follower')))) return [];
     const { items } = await this.#options.client.list<KubeObject>(
       { ...STATEFUL_SETS, namespace: first.metadata.namespace ?? '' },
@@ -160,8 +163,8 @@ export class PolicyReader {
   }
 
   /**
-   * Picks up a renewal of `beforeStop` that was stored since the policy was read. Every eviction retry writes one, so
-   * if a query is slower than the client's retries, each decision would otherwise end in a conflict.
+   * Picks up a renewal of `beforeStop` that was stored since the policy was read. Every eviction retry writes a
+   * renewal, so if a query is slower than the client's retries, each decision would otherwise end in a conflict.
    */
   async withRenewal(target: PolicyTarget): Promise<PolicyTarget> {
     const { metadata, status } = target.policy;
@@ -178,7 +181,10 @@ export class PolicyReader {
     return { ...target, policy, snapshot: { ...target.snapshot, status: policy.status ?? {} } };
   }
 
-  /** Whether a StatefulSet's spec or this member's pod has changed since it was read. A query that times out takes seconds. */
+  /**
+   * Whether a StatefulSet's spec or this member's pod has changed since it was read. That can happen during a query,
+   * which takes seconds if it times out.
+   */
   async hasChanged({ snapshot, pods }: PolicyTarget, member: string | undefined): Promise<boolean> {
     const { namespace } = snapshot.facts;
     const hasNewSpec = async ({ name, set: { metadata } }: SetFacts): Promise<boolean> => {

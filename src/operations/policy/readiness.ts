@@ -18,7 +18,7 @@ const MISCONFIGURED: ReadonlySet<string> = new Set([
   'StatefulSetHasPolicy',
 ] satisfies (keyof typeof progress | 'ProfileNotFound')[]);
 
-/** Ready needs both: nothing is left to do, and the members were found healthy. */
+/** A policy is Ready only if nothing is left to do, and the members were found healthy. */
 export function policyReadiness(status: PolicyStatus, now: number): Readiness {
   const { phase, reason = phase ?? 'NotObserved', message = '', health, conditions = [] } = status;
   const [healthy, services, guarded] = ['Healthy', 'ServicesKept', 'Guarded'].map((name) =>
@@ -39,7 +39,10 @@ export function policyReadiness(status: PolicyStatus, now: number): Readiness {
   return { state: isUnhealthy ? 'reconciling' : 'unknown', ...ofHealth };
 }
 
-/** Derives the standard conditions from the rest of the status. They come last, because scripts read the others by their index. */
+/**
+ * Derives the standard conditions from the rest of the status. They come last, because scripts read the other
+ * conditions by index.
+ */
 export function withReadiness(status: PolicyStatus, now: number): PolicyStatus {
   const { phase, conditions = [] } = status;
   if (phase === undefined) return status;

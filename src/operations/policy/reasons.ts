@@ -7,7 +7,7 @@ import { HOW_TO_QUERY } from '../members/reasons.ts';
 
 /** A reason for the status or the timeline. */
 export interface Statement extends Reason {
-  /** The name of the pod or StatefulSet that it is about. */
+  /** The name of the pod or StatefulSet that the statement is about. */
   readonly subject: string;
   /** The command that overrides the hold once. */
   readonly override?: string;
@@ -56,7 +56,7 @@ export const health = reasons({
   MemberNotQueried: (p: Member) => `${p.member} has not been queried yet`,
 });
 
-/** Why a member may not be updated, removed or stopped now. "It" is that member. */
+/** Why a member may not be updated, removed or stopped now. In the messages, "it" refers to that member. */
 export const gate = reasons({
   NoProfile: (_: None) => 'no DataProfile matches the StatefulSet. Name one in its annotation perdure.dev/data-profile',
   ProfileNotFound: (p: { profile: string }) =>
@@ -190,7 +190,7 @@ const VERBS: Readonly<Record<Action, string>> = { Update: 'update', Remove: 'rem
 export const holding = (member: string, action: Action, why: Reason): Reason =>
   inContext(why, { action }, `cannot ${VERBS[action]} ${member}: ${why.message}`);
 
-/** The next member waits for the one that holds the permit. */
+/** The next member waits for the member that holds the permit. */
 export const queued = (member: string, action: Action, why: Reason): Reason =>
   inContext(why, { action }, `waiting to ${VERBS[action]} ${member}: ${why.message}`);
 

@@ -11,15 +11,18 @@ const SET = { group: 'apps', resource: 'statefulsets' };
 const CAUSE = 'DataPolicy';
 
 /**
- * An eviction gets 429, so `kubectl drain` retries until it is safe. There is no Retry-After: with one, clients would retry without
- * printing the reason.
+ * An eviction gets 429, so `kubectl drain` retries until it is safe. The response has no Retry-After header, because
+ * clients would retry without printing the reason.
  */
 function errorFor(kind: GuardedWrite['kind'], name: string, text: string): StatusError {
   if (kind === 'evict') return new StatusError(429, 'TooManyRequests', `Cannot evict pod ${name}: ${text}`);
   return forbidden(kind === 'delete' ? POD : SET, name, text);
 }
 
-/** The guard's rejection of a write. Its status has these causes: `DataPolicy`, the reason's code, and the database's own if it objected. */
+/**
+ * The guard's rejection of a write. Its status has these causes: `DataPolicy`, the reason's code, and the database's
+ * own reason code if the database objected.
+ */
 export class Refusal extends StatusError {
   constructor({ kind, object }: GuardedWrite, why: Reason, snapshot: ObjectSnapshot) {
     const { name = '' } = object.metadata;

@@ -22,8 +22,9 @@ function outlivesPod(directory: string, pod: Pod, { facts, profile }: PolicySnap
 }
 
 /**
- * Why replacing the pod of a leader that is not switched over first could lose data; null if it could not. A leader that comes back
- * empty is still the leader, and its followers copy the empty data set. Voters elect a member that has the data instead.
+ * Why replacing a leader's pod without a switchover could lose data; null if it could not. A leader that comes back
+ * empty is still the leader, and its followers copy the empty data set. Quorum-based databases are safe, because they
+ * elect a member that has the data.
  */
 export function lossOnRestart(pod: Pod, snapshot: PolicySnapshot): Reason | null {
   const { data, spec } = snapshot;
@@ -37,8 +38,8 @@ export function lossOnRestart(pod: Pod, snapshot: PolicySnapshot): Reason | null
 }
 
 /**
- * Like `lossOnRestart`, for a running member that does not respond. If no other member leads, it may be the leader,
- * with its data only in memory.
+ * Like `lossOnRestart`, for a running member that does not respond. If no other member leads, this member may be the
+ * leader, with its data only in memory.
  */
 export function lossIfLeader(pod: Pod, snapshot: PolicySnapshot): Reason | null {
   const { role, persistent } = reportOf(pod.metadata.name ?? '', snapshot) ?? {};

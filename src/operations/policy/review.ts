@@ -27,7 +27,7 @@ interface Answer extends Pick<Review, 'apiVersion' | 'kind'> {
   readonly response: { readonly uid: string; readonly allowed: boolean; readonly status?: Status };
 }
 
-/** The write under review. Null if no data can depend on it. */
+/** The write under review. Null if the write cannot endanger data. */
 async function writeOf({ request }: Review, client: Client): Promise<GuardedWrite | null> {
   const { resource, subResource, namespace, name, object, oldObject, userInfo, options } = request;
   const user = userInfo.username ?? '';
@@ -37,7 +37,7 @@ async function writeOf({ request }: Review, client: Client): Promise<GuardedWrit
     const common = { user, dryRun, force: false, kind: 'update' } as const;
     if (subResource !== 'scale') return { ...common, object: oldObject, next: object };
     const set = await client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name);
-    // A Scale omits 0, whereas a StatefulSet without the field has 1 replica.
+    // A Scale object omits `replicas` if it is 0, whereas a StatefulSet without the field has 1 replica.
     return { ...common, object: set, next: { ...set, spec: { ...set.spec, replicas: object.spec?.replicas ?? 0 } } };
   }
   if (subResource !== 'eviction')
@@ -54,7 +54,7 @@ async function writeOf({ request }: Review, client: Client): Promise<GuardedWrit
   };
 }
 
-/** The API server itself reports an object that has been deleted in the meantime. */
+/** Ignores an object that has been deleted in the meantime, because the API server reports that error itself. */
 const unlessGone = (error: unknown): null => {
   if (isStatus(error, 'NotFound')) return null;
   throw error;

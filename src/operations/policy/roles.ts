@@ -27,8 +27,8 @@ export function leaderAfter(last: KnownLeader | undefined, data: SetDataFacts): 
 }
 
 /**
- * The label changes, in order: the old leader loses its label before the new one gets it. A member that does not respond keeps its
- * label unless another is the leader; Services skip pods that are not Ready anyway.
+ * The label changes, in order: the old leader loses its label before the new leader is labelled. A member that does not
+ * respond keeps its label unless another member is the leader; Services skip pods that are not Ready anyway.
  */
 export function roleChanges(
   pods: readonly Pod[],

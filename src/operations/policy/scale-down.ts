@@ -27,7 +27,7 @@ import { leaveGate } from './verdict-gates.ts';
 export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: DecisionBase): Decision | null {
   const { facts, override } = snapshot;
   const { permit } = state;
-  // A member that is already down is removed out of turn; otherwise two would be down.
+  // A member that is already down is removed first, whatever its ordinal. Otherwise two members would be down.
   const begun = permit?.member ?? given.action?.member;
   const pod = facts.condemned.find(({ metadata }) => metadata.name === begun) ?? facts.condemned[0];
   if (pod === undefined || isStopped(snapshot)) return null;
@@ -59,7 +59,8 @@ export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: D
       events: [...base.events, about(name, progress.RemovalOverridden({ member: name }))],
     };
   const closed = removalGate(pod, snapshot);
-  // An interrupted batch can be what makes the database unhealthy, and only the drain can finish it.
+  // An interrupted drain step may be the reason why the database is unhealthy, and only continuing the drain can repair
+  // that.
   const mustRepair = base.action?.name === 'drain' && reportOf(name, snapshot)?.interrupted === true;
   if (closed === null) return drain(name, snapshot, base) ?? removeVoter(name, snapshot, unapproved) ?? approved;
   return isSwitchover(closed)
@@ -68,8 +69,9 @@ export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: D
 }
 
 /**
- * The number of voters that the remaining members report, and how many pods other than this one can account for them: all that
- * remain, and those being removed that still respond. One that does not respond may already be out of the membership.
+ * Returns the number of voters that the remaining members report, and the number of other pods that can be those
+ * voters. The second number counts all remaining pods, plus leaving pods that still respond. A leaving pod that does
+ * not respond may already be out of the membership.
  */
 function votersOf(name: string, snapshot: PolicySnapshot) {
   const { facts, data, profile } = snapshot;
@@ -88,8 +90,9 @@ export function isVoter(name: string, snapshot: PolicySnapshot): boolean {
 }
 
 /**
- * Removes a voter from the membership before its pod is deleted; otherwise it would count towards the quorum for good. Until then
- * the permit names no pod, so nothing can delete it. Null once that is done, or if the members do not vote.
+ * Removes a voter from the membership before its pod is deleted; otherwise it would count towards the quorum for good.
+ * Until then the permit names no pod, so nothing can delete the pod. Null once that is done, or if the members do not
+ * vote.
  */
 function removeVoter(name: string, snapshot: PolicySnapshot, removing: Decision): Decision | null {
   const found = votersOf(name, snapshot);
@@ -117,8 +120,8 @@ function removeVoter(name: string, snapshot: PolicySnapshot, removing: Decision)
 }
 
 /**
- * The gate for a removal that was approved earlier. A pod that is out of the membership may go whatever the state of the others,
- * unless it has restarted and its start script has added it again.
+ * The gate for a removal that was approved earlier. A pod that is out of the membership may be deleted whatever the
+ * state of the others, unless it has restarted and its start script has added it to the membership again.
  */
 export function recheckRemoval(pod: Pod, snapshot: PolicySnapshot): GateResult {
   const objection = databaseGate(snapshot) ?? leaveGate(pod.metadata.name ?? '', snapshot);
@@ -128,7 +131,7 @@ export function recheckRemoval(pod: Pod, snapshot: PolicySnapshot): GateResult {
   return voters > others && voters >= (snapshot.status.permit?.voters ?? 0) ? gate.VoterRejoined({}) : null;
 }
 
-/** Whether a member may be removed for good, apart from its drain and its place in the membership. */
+/** Whether a member may be removed for good. Its drain and its removal from the membership are checked separately. */
 export function removalGate(pod: Pod, snapshot: PolicySnapshot): GateResult {
   const { data, profile } = snapshot;
   const name = pod.metadata.name ?? '';

@@ -16,7 +16,7 @@ interface Port {
   readonly targetPort?: number | string;
 }
 
-/** With the API server's defaults, and without allocated fields such as the node port. */
+/** A Service port with the API server's defaults, and without allocated fields such as the node port. */
 const plainPort = ({ name, protocol = 'TCP', port, targetPort = port }: Port): Port => ({
   ...(name === undefined ? {} : { name }),
   protocol,
@@ -52,7 +52,7 @@ function selectorOf({ snapshot }: PolicyTarget): Readonly<Record<string, string>
 
 /**
  * Creates and updates the Services that a policy names, and deletes those that it no longer names. The policy owns
- * them, because without it the role labels go stale. Returns a message for each Service that cannot be created.
+ * them, because without the policy the role labels go stale. Returns a message for each Service that cannot be created.
  */
 export async function reconcileServices(client: Client, found: PolicyTarget): Promise<readonly string[]> {
   const { apiVersion, kind, metadata } = found.policy;

@@ -24,7 +24,7 @@ export class SlowQueries {
     this.#clock = clock;
   }
 
-  /** `state` is whatever must not have changed since the query started. */
+  /** `state` describes the inputs of the query. An earlier query is reused only if `state` is unchanged. */
   ask(key: string, state: string, query: () => Promise<SetDataFacts | null>): Promise<SetDataFacts | null> {
     const isSlow = ({ startedAt }: Entry): boolean => this.#clock.monotonic() - startedAt >= SLOW_MS;
     const known = this.#entries.get(key);

@@ -16,16 +16,22 @@ export interface ObjectSnapshot {
   readonly spec: PolicySpec;
   readonly status: PolicyStatus;
   readonly facts: SetFacts;
-  /** The other StatefulSets of the database: those that the policy lists, and those that labels relate to it. */
+  /**
+   * The other StatefulSets of the database: those that the policy lists, and those that were discovered by their
+   * labels.
+   */
   readonly partners?: readonly { readonly facts: SetFacts; readonly governed: boolean }[];
   readonly profile: DataProfile | undefined;
-  /** All profiles, since a member may name another. */
+  /** All profiles, since a member may report that another profile applies. */
   readonly profiles?: readonly DataProfile[];
   /** The pod or StatefulSet for which the user has overridden the gates once. */
   readonly override: string | undefined;
   /** The time of the newest verified backup. Read only if the policy requires one. */
   readonly verifiedUntil?: number | undefined;
-  /** Why a pod's claims may not outlive it, by pod name. Read only for a pod that is to be evicted, updated or removed. */
+  /**
+   * Why a pod's claims may not outlive the pod, by pod name. Read only for a pod that is to be evicted, updated or
+   * removed.
+   */
   readonly claimsAtRisk?: Readonly<Record<string, Reason>>;
   /** Milliseconds since the epoch. */
   readonly now: number;
@@ -35,7 +41,7 @@ export interface ObjectSnapshot {
 export interface PolicySnapshot extends ObjectSnapshot {
   /** What the members report. Null if they were not queried, or none is running. */
   readonly data: SetDataFacts | null;
-  /** Set by a change, whose plan has already weighed `sideEffectOf`. */
+  /** Set by commands such as `perdure resize`, whose plan has already checked `sideEffectOf`. */
   readonly acceptsSideEffects?: boolean;
   /** Changes of leader that this observation found. They are already in the timeline. */
   readonly changes?: readonly Statement[];

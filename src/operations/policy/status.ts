@@ -27,7 +27,10 @@ const MAX_ENTRIES = 30;
 const MAX_IMAGES = 10;
 const LAST_CONDITIONS = ['Healthy', 'Guarded'];
 
-/** One member that passed the barrier by override proves nothing for the others: a server may start on data that it then corrupts. */
+/**
+ * Whether a member runs an image that `formatBarrier` would reject, as after an override. That does not prove the image
+ * safe for the other members, because a server may start on data that it then corrupts.
+ */
 const isPastBarrier = (name: string, image: string, format: string, snapshot: PolicySnapshot): boolean =>
   (snapshot.status.formats ?? []).some(({ formats }) => formats.includes(format)) &&
   snapshot.facts.members.some((member) => imageOf(member, snapshot) !== image) &&
@@ -126,7 +129,7 @@ function withCondition(
     lastTransitionTime: last?.status === status ? last.lastTransitionTime : rfc3339(now),
   };
   const all = last === undefined ? [...conditions, next] : conditions.map((each) => (each === last ? next : each));
-  // Scripts read the other conditions by their index.
+  // Sort these conditions last, because scripts read the other conditions by index.
   return all.toSorted((a, b) => LAST_CONDITIONS.indexOf(a.type) - LAST_CONDITIONS.indexOf(b.type));
 }
 

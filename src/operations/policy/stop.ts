@@ -30,7 +30,7 @@ import { isDown, isPrepared, stopGate } from './verdict-gates.ts';
 
 /** A request to evict or delete a member's pod. */
 export interface StopRequest {
-  /** From one of the cluster's controllers, such as the StatefulSet controller. */
+  /** The request comes from one of the cluster's controllers, such as the StatefulSet controller. */
   readonly byController: boolean;
   /** The pod object is removed at once, whether or not its processes have exited. */
   readonly force: boolean;
@@ -45,7 +45,7 @@ export type Verdict =
 const ALLOWED: Verdict = { kind: 'allowed' };
 const refused = (why: Reason): Verdict => ({ kind: 'refused', why });
 
-/** A pod that is out of service need not wait for its turn. */
+/** Whether a pod is already out of service. Such a pod may be stopped without waiting for the permit. */
 function isBroken(pod: Pod, snapshot: ObjectSnapshot & Partial<PolicySnapshot>): boolean {
   const { facts, data = null } = snapshot;
   const isPreparing = isPrepared(pod, snapshot) && responds(reportOf(pod.metadata.name ?? '', { data }));
@@ -87,11 +87,17 @@ const permitOf = (pod: Pod, { facts, status: { permit } }: ObjectSnapshot): Perm
     ? permit
     : undefined;
 
-/** The StatefulSet controller deletes a pod for a new template before it reports the new revision. */
+/**
+ * Whether a pod may be due for an update. The StatefulSet controller deletes a pod for a new template before it reports
+ * the new revision.
+ */
 const mayBeOutdated = (pod: Pod, { facts }: ObjectSnapshot): boolean =>
   !isObserved(facts) || revisionLabel(pod) !== facts.updateRevision;
 
-/** Another member that is down, for whatever reason: a permit covers only those that were stopped on purpose. */
+/**
+ * Finds another member that is down for any reason. Checking the permit is not enough, because it covers only members
+ * that were stopped on purpose.
+ */
 const otherUnavailable = (pod: Pod, snapshot: ObjectSnapshot): Reason | undefined =>
   governedMembers(snapshot).flatMap(
     (member) => (member.pod === pod ? null : whyUnavailable(member, snapshot)) ?? [],
@@ -131,7 +137,7 @@ export function judgeWithoutQuery(
   const name = pod.metadata.name ?? '';
   // A set that is deleted, or a database that is scaled to 0, stops as a whole, and its volumes stay.
   if (facts.set.metadata.deletionTimestamp !== undefined || isStopped(snapshot)) return ALLOWED;
-  // Upstream's API server admits a forced deletion twice: before it marks the pod, and before it removes it.
+  // kube-apiserver runs admission twice for a forced deletion: before it marks the pod, and before it removes the pod.
   if (pod.metadata.deletionGracePeriodSeconds === 0) return ALLOWED;
   if (override === name) return { ...allowedWithPermit(pod, snapshot, 'LetGo'), overrideUsed: true };
   const { permit } = status;
@@ -139,7 +145,8 @@ export function judgeWithoutQuery(
   const own = permitOf(pod, snapshot);
   if (own?.reason === 'LetGo' && !isTerminating(pod)) return ALLOWED;
   const down = facts.condemned.includes(pod) ? undefined : otherUnavailable(pod, snapshot);
-  // The controller has just queried the members for this permit. An eviction that is retried is judged again.
+  // A fresh permit from the controller needs no new query, because the controller has just queried the members. A
+  // permit from an eviction does not count, so a retried eviction is judged again.
   if (own !== undefined && own.reason !== 'Stop' && !force && !isStale(own, snapshot) && down === undefined)
     return ALLOWED;
   if (isBroken(pod, snapshot)) {
@@ -191,7 +198,8 @@ export function judgeStop(pod: Pod, snapshot: PolicySnapshot, request: StopReque
     return verdictOf(closed, pod, snapshot);
   }
   const next = facts.members.find((member) => member.pod === pod);
-  // While the policy is paused the StatefulSet controller gets this far with its own update.
+  // While the policy is paused, the StatefulSet controller deletes pods for its own rolling update. Treat such a
+  // deletion as an update.
   const isExposed = next !== undefined && !facts.onDelete && facts.members.indexOf(next) >= facts.partition;
   const isUpdate = purpose === 'Update' || (request.byController && isExposed && mayBeOutdated(pod, snapshot));
   if (next !== undefined && isUpdate) return restart(updateGate(next, snapshot), pod, snapshot);

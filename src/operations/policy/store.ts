@@ -47,9 +47,9 @@ const apartFromRenewal = ({ metadata: { uid, generation, annotations }, status }
 });
 
 /**
- * `storeStatus` for the controller, which tolerates a concurrent renewal of the preparation. A client that retries an
- * eviction renews it faster than a slow database can be queried, so treating that as a conflict would keep the member
- * from ever being prepared.
+ * Like `storeStatus`, but tolerates a concurrent renewal of the `beforeStop` action. Each retry of an eviction renews
+ * that action, more often than a slow database can be queried. If a renewal counted as a conflict, the controller could
+ * never prepare the member.
  */
 export async function storeDecision(
   client: Client,

@@ -27,7 +27,10 @@ function configuredIn(container: Container, set: StatefulSet): readonly string[]
   return directories.flatMap(({ holds, path }) => (holds === 'data' && path) || []);
 }
 
-/** Why the new template would hide a member's data. A silent member is not held, as the update may correct the path. */
+/**
+ * Why the new template would hide a member's data. A member that does not respond is not held, as the update may
+ * correct the path.
+ */
 export function lossByTemplate(pod: Pod, snapshot: PolicySnapshot): Reason | null {
   const { facts, profile, spec } = snapshot;
   const report = reportOf(pod.metadata.name ?? '', snapshot);

@@ -43,7 +43,8 @@ export const isDrained = (name: string, action: ActionStatus | undefined): boole
 export function leaveGate(name: string, snapshot: PolicySnapshot): Reason | null {
   const report = reportOf(name, snapshot);
   if (report?.mayLeave !== undefined) return objectionToLeave(report);
-  // A pod that is not running, such as one that was never scheduled, is not queried. The drain has asked the others about it.
+  // A pod that is not running, such as one that was never scheduled, is not queried. The drain's result is used
+  // instead, because the drain asked the other members about this pod.
   const { action } = snapshot.status;
   if (report === undefined && hasAction(snapshot.profile, 'drain') && isDrained(name, action)) return null;
   return snapshot.profile?.verdicts === true ? verdicts.LeaveUnknown(errorOf(report)) : null;

@@ -31,7 +31,10 @@ export const KINDS = {
 
 export interface Scene {
   readonly profile?: DataProfile;
-  /** By ordinal: what differs from a healthy member. web-0 leads. A report with `silent` replaces it all. */
+  /**
+   * By ordinal: what differs from a healthy member. web-0 leads. A report with `silent` replaces the whole default
+   * report.
+   */
   readonly reports?: Readonly<Record<number, Report>>;
   readonly unready?: readonly number[];
   readonly rollout?: object;
