@@ -1,4 +1,4 @@
-// A BackupSchedule and what its Jobs need. The permissions are those of the examples, which the tests of schedules run with.
+// A BackupSchedule and what its Jobs need. The permissions match the example manifests, which the schedule tests use.
 
 import CLUSTER_ACCESS from '../../../examples/backups/cluster-access.yaml?raw' with { type: 'text' };
 import SCHEDULE from '../../../examples/backups/schedule.yaml?raw' with { type: 'text' };

@@ -17,7 +17,7 @@ interface BackupOutcome {
   readonly gaps: readonly Reason[];
 }
 
-/** What a schedule still has to do before its status tells whether its backups are good. */
+/** The work that a schedule must finish before its status shows whether its backups are good. */
 function pendingWork({ metadata, spec, status }: BackupSchedule): string | null {
   const request = metadata.annotations?.[RUN_NOW_ANNOTATION];
   if (status === undefined || (request !== undefined && request !== status.handled?.annotation))
@@ -53,7 +53,7 @@ async function omissionsOf({ client }: Context, namespace: string, path: string)
   return inventory.notSaved.map(({ name, reason: why }) => gap.NotSaved({ name, why }));
 }
 
-/** Why the pod of a schedule's Job is not running, if it says so. */
+/** Why the pod of a schedule's Job is not running, if the pod reports a reason. */
 async function whyPending(context: Context, { metadata, status }: BackupSchedule): Promise<string | undefined> {
   const jobs = TASKS.flatMap((task) => status?.tasks?.[task]?.active?.job ?? []);
   const pod = (await podsIn(context, metadata.namespace ?? '')).find(
@@ -64,8 +64,8 @@ async function whyPending(context: Context, { metadata, status }: BackupSchedule
 }
 
 /**
- * Waits for a backup and its test, which it requests unless the schedule `isNew`. Earlier runs prove nothing: the store or the
- * database may have been replaced since.
+ * Waits for a new backup and its restore test, and first requests them unless the schedule `isNew`. Earlier runs prove
+ * nothing: the store or the database may have been replaced since.
  */
 export async function firstBackup(
   context: Context,

@@ -14,7 +14,10 @@ const HEALTH_TIMEOUT_MS = 30_000;
 
 export type Gates = Pick<ProtectResult, 'gatesRollouts' | 'gatesDrains'> & { readonly gaps: readonly Reason[] };
 
-/** Null once the policy controls the partition. @throws OperationError if no controller acts on the policy */
+/**
+ * Why rollouts are not protected yet. Null once the policy controls the partition.
+ * @throws OperationError if no controller acts on the policy
+ */
 async function whyUngated(context: Context, options: ProtectOptions, own: string): Promise<string | null> {
   const { client } = context;
   const { namespace, name } = options;
@@ -50,7 +53,10 @@ async function healthGaps(context: Context, options: ProtectOptions, own: string
   return [(healthy?.status === 'False' ? gap.DatabaseUnhealthy : gap.HealthUnknown)({ why: why() })];
 }
 
-/** Waits until the DataPolicy `policy` is in effect, and finds out what it gates. @throws OperationError */
+/**
+ * Waits until the DataPolicy `policy` is in effect, and finds out which disruptions it checks.
+ * @throws OperationError
+ */
 export async function readGates(context: Context, options: ProtectOptions, policy: string): Promise<Gates> {
   const { client, report } = context;
   report({ kind: 'step', step: 'policy', description: `wait until DataPolicy ${policy} is in effect` });

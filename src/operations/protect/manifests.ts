@@ -6,7 +6,7 @@ const [LABEL, CREATOR] = ['app.kubernetes.io/created-by', 'perdure-protect'];
 /** The annotation makes a restore test follow the first backup. */
 export const FIRST_RUN = { [RUN_NOW_ANNOTATION]: 'protect' };
 
-/** Lets a later run recognize the object, even if a GitOps tool applied it. */
+/** Marks an object so that a later run recognizes it, even if a GitOps tool applied it. */
 export const marked = (object: KubeObject): KubeObject => ({
   ...object,
   metadata: { ...object.metadata, labels: { ...object.metadata.labels, [LABEL]: CREATOR } },

@@ -77,7 +77,7 @@ function loggedIn({ name }: ProtectOptions, { profile, data }: ProtectFacts): re
   );
 }
 
-/** @throws OperationError if an option asks for something else than an existing schedule does */
+/** @throws OperationError if an option conflicts with the settings of an existing schedule */
 function refuseOtherSettings(options: ProtectOptions, { metadata, spec }: BackupSchedule): void {
   const settings = [
     ['store', options.store, spec.storeClaim === undefined ? spec.store : `pvc:${spec.storeClaim}`],
@@ -94,7 +94,10 @@ function refuseOtherSettings(options: ProtectOptions, { metadata, spec }: Backup
     );
 }
 
-/** What protects a StatefulSet. @throws OperationError if no member accepts the login, or an option is invalid */
+/**
+ * Plans the objects that protect a StatefulSet.
+ * @throws OperationError if no member accepts the login, or an option is invalid
+ */
 export function planProtection(options: ProtectOptions, facts: ProtectFacts): Protection {
   const { namespace, name, store } = options;
   const { set, profile, data, policies, budgets, schedules, podSecurity } = facts;

@@ -17,11 +17,12 @@ import { gap } from './reasons.ts';
 /** The pod of examples/backups/store-reader.yaml. */
 const READER = 'backup-reader';
 
-/** Why no operator would act on objects in this namespace. Null if one would. */
+/** Why no operator would act on objects in this namespace. Null if an operator serves the namespace. */
 function whyUnserved(status: OperatorStatus, namespace: string): string | null {
   if (status.installedBy === 'built-in') return null;
   if (status.installedBy === 'none') return 'the operator is not installed. Run "perdure operator install"';
-  // One replica is enough, and a user of one namespace may not be able to probe or review anything else.
+  // Ignore problems of single replicas, because one working replica is enough. Also ignore unknown states, because a
+  // user who is limited to one namespace may be unable to check them.
   const problem = status.problems.find(({ reason }) => !/^Operator(RollingOut|PodStuck)$|Unknown$/.test(reason));
   if (problem !== undefined) return `the operator does not work: ${problem.message}. Run "perdure operator status"`;
   const served = status.namespaces;
