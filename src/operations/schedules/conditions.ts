@@ -15,7 +15,7 @@ export interface Verdict {
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** When a task becomes late: at the second scheduled time after its last success. */
+/** When a task becomes late, which is at the second scheduled time after its last success. */
 function lateAt({ spec, metadata }: BackupSchedule, task: Task, lastSuccess: string | undefined): number {
   const next = timeAfter(spec, task, parseTime(lastSuccess ?? metadata.creationTimestamp));
   return (next === null ? null : timeAfter(spec, task, next)) ?? NEVER;
@@ -113,7 +113,7 @@ export function verdictsOf(
 function readinessOf(verdicts: readonly Verdict[]): Readiness {
   const as = (state: Readiness['state'], { reason, message }: Verdict): Readiness => ({ state, reason, message });
   const failures = verdicts.filter(({ status, reason }) => status === 'False' && reason !== 'NoRestoreTest');
-  // A failed run explains a late backup.
+  // Report a failed run first, because it explains why a backup is late.
   const failure = failures.find(({ type }) => type === 'Succeeding') ?? failures[0];
   if (failure !== undefined) return as('stalled', failure);
   const required = verdicts.filter(({ type }) => type === 'Current' || type === 'Succeeding');

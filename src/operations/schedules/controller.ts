@@ -42,8 +42,8 @@ export interface BackupSchedulesOptions {
 }
 
 /**
- * The BackupSchedule controller. A run is stored in the status before its Job is created, and the Job's name follows from that, so
- * neither a restart nor a second instance loses or repeats one.
+ * The BackupSchedule controller. A run is stored in the status before its Job is created, and the Job's name is derived
+ * from the stored run, so neither a restart nor a second instance loses or repeats a run.
  */
 export class BackupSchedules {
   readonly #options: BackupSchedulesOptions;

@@ -41,14 +41,14 @@ interface ScheduleEvent {
 }
 
 interface ScheduleDecision {
-  /** The controller stores it, and then creates the Job of each active run that has none. */
+  /** The controller stores this status, and then creates the Job of each active run that has no Job yet. */
   readonly status: ScheduleStatus;
   readonly events: readonly ScheduleEvent[];
   readonly requeueMs: number;
 }
 
 const POLL_MS = 3000;
-/** Claims are polled, because the operator may get them but not watch them. */
+/** Claims are polled, because the operator has the `get` permission on claims but not `watch`. */
 const CLAIM_POLL_MS = 60_000;
 const IDLE_MS = 3_600_000;
 /** The test starts first, so that back-to-back backups cannot starve it. */
@@ -145,15 +145,16 @@ function takeRequests(draft: Draft, { schedule, heldRollout: rollout }: Schedule
 }
 
 /**
- * Starts the latest due run. A run that falls due during another waits for it; earlier missed runs count as skipped.
+ * Starts the latest due run. A run that falls due while another run is active waits for that run; earlier missed runs
+ * count as skipped.
  */
 function start(draft: Draft, task: Task, { schedule, now }: ScheduleSnapshot): void {
   const { spec, metadata } = schedule;
   const { active, requested, lastScheduleTime, succeeded = 0, failed = 0 } = draft.task(task);
   if (spec[task] === undefined || active !== undefined) return;
   if (lastScheduleTime === undefined) draft.change(task, { lastScheduleTime: rfc3339(now) });
-  // Delay a test while a backup runs: that backup's retention does not know of the test, and could delete what it
-  // reads.
+  // Delay a test while a backup runs: that backup's retention does not know of the test, and could delete the backup
+  // that the test reads.
   if (task === 'test' && spec.retention !== undefined && draft.task('backup').active !== undefined) return;
   const { count, last } = timesDue(spec, task, lastScheduleTime === undefined ? now : parseTime(lastScheduleTime), now);
   if (count > 0) draft.change(task, { lastScheduleTime: rfc3339(last) });
@@ -175,7 +176,7 @@ function start(draft: Draft, task: Task, { schedule, now }: ScheduleSnapshot): v
 function announce(draft: Draft, verdicts: readonly Verdict[], before: ScheduleStatus['conditions'] = []): void {
   for (const { type, status, reason, message } of verdicts) {
     const old = before.find((each) => each.type === type);
-    // A failed run has its own event.
+    // Skip failed runs here, because they are reported by a separate event.
     if (old?.status === status || ['RunFailed', 'TestFailed'].includes(reason)) continue;
     if (status === 'False') draft.events.push({ type: 'Warning', reason, message });
     else if (old?.status === 'False') draft.events.push({ type: 'Normal', reason, message });

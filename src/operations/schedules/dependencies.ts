@@ -31,7 +31,7 @@ function claimDoubt(name: string, claim: NonNullable<Dependencies['claim']>, { t
     : null;
 }
 
-/** Why a backup that is on time does not make the schedule current. */
+/** Why the schedule does not count as current, even though its last backup was on time. */
 export function whyNotCurrent(
   schedule: BackupSchedule,
   status: ScheduleStatus,

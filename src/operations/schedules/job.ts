@@ -12,7 +12,7 @@ export const SCHEDULE_LABEL = 'perdure.dev/backup-schedule';
 const TASK_LABEL = 'perdure.dev/task';
 const KEY_DIRECTORY = '/key';
 const USER = 65532;
-/** Not /tmp, where a volume would hide a Perdure that is installed there. */
+/** The scratch volume is not mounted at /tmp, because it would hide a copy of Perdure that is installed there. */
 const SCRATCH = '/scratch';
 const REQUESTS = { cpu: '10m', memory: '128Mi' };
 const LEAST_MEMORY_LIMIT = '512Mi';
@@ -24,7 +24,10 @@ function resourcesLike(workload: StatefulSet): Resources {
   return { requests: REQUESTS, limits };
 }
 
-/** The number counts a task's runs, so two operators choose the same name. The hash tells a recreated schedule from the earlier one. */
+/**
+ * The name contains the task's run number, so that two operators choose the same name. It also contains a hash, which
+ * distinguishes a recreated schedule from its predecessor.
+ */
 export const jobName = ({ name = '', uid = '' }: KubeObject['metadata'], task: Task, number: number): string =>
   `${name.slice(0, 36).replace(/\W+$/, '')}-${task}-${number}-${fnv32a(uid).toString(36).slice(-5)}`;
 
@@ -71,7 +74,7 @@ export function commandOf(
     ...[...option('snapshots', backup.snapshots), ...option('selector', spec.target?.selector)],
     ...[...option('keep', retention?.count), ...option('keep-for', retention?.age)],
     ...(retention?.acceptChanges ?? []).flatMap((each) => option('accept-change', each)),
-    // A running test reads the backup that was the newest when it began.
+    // Keep the backup that a running test reads, which is the backup that was newest when the test began.
     ...[...option('keep-since', retention && status?.tasks?.test?.active?.dueAt), ...source],
   ];
 }
@@ -112,11 +115,11 @@ export function jobFor(
   const pod = {
     ...{ serviceAccountName, restartPolicy: 'Never', containers: [container] },
     imagePullSecrets: imagePullSecrets?.map((name) => ({ name })) ?? subject?.pullSecrets,
-    // The store's volume may be on a node that no member can use.
+    // Drop the members' node constraints. The store's volume may be on a node that no member can use.
     ...(storeClaim && { nodeSelector: undefined, affinity: undefined }),
     // Long enough to run a post hook and clean up.
     terminationGracePeriodSeconds: 120,
-    // Always the same user, who owns the files in the store.
+    // Always run as the same user, because that user owns the files in the store.
     securityContext: { ...RESTRICTED.pod, runAsUser: USER, fsGroup: USER, fsGroupChangePolicy: 'OnRootMismatch' },
     volumes: volumes.map(({ name, source }) => ({ name, ...source })),
   };

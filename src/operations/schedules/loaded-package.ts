@@ -16,6 +16,6 @@ export function partNames(reference: string): readonly string[] {
  */
 export function containerCommand(words: readonly string[], reference: string | undefined): readonly string[] {
   const all = reference === undefined ? words : ['node', '--eval', LOADER, '--', reference, ...words.slice(1)];
-  // The kubelet would expand $(NAME).
+  // Escape dollar signs, because the kubelet would expand $(NAME).
   return all.map((word) => word.replaceAll('$', '$$$$'));
 }

@@ -7,7 +7,7 @@ import { helperLabels, selectorsIn } from '../backup/pods/labels.ts';
 import { type BackupSchedule, covers, subjectOf } from '../base/backup-schedule.ts';
 import type { StatefulSet } from '../base/observed.ts';
 
-/** The workload that a schedule backs up, and what its Jobs take from it. */
+/** The workload that a schedule backs up, and the settings that the schedule's Jobs inherit from that workload. */
 export interface Subject {
   readonly workload: StatefulSet;
   readonly labels: Labels | undefined;
@@ -34,7 +34,8 @@ export async function readSubject(
   if (!found) return undefined;
   const workload = found as unknown as StatefulSet;
   const [labels] = helperLabels(workload, await selectorsIn(client, namespace));
-  // Pull Secrets in a pod replace those of its ServiceAccount, so the account must be known to have none.
+  // Copy the workload's pull Secrets only if the Job's ServiceAccount is known to have none, because a pod's pull
+  // Secrets replace those of its ServiceAccount.
   const account = await read(SERVICE_ACCOUNTS, schedule.spec.serviceAccountName);
   const hasNone = account !== null && account.imagePullSecrets === undefined;
   return { workload, labels, pullSecrets: hasNone ? workload.spec.template.spec.imagePullSecrets : undefined };

@@ -5,7 +5,7 @@ import { type ScheduleSpec, TASKS, type Task } from '../base/backup-schedule.ts'
 /** The maximum number of consecutive missed runs that are counted. */
 const MOST_COUNTED = 10_000;
 
-/** What the CRD's schema cannot check; null if nothing is wrong. */
+/** Validates the parts of the spec that the CRD's schema cannot check. Returns null if they are valid. */
 export function specError(spec: ScheduleSpec): string | null {
   const zone = spec.timeZone === undefined ? null : timeZoneError(spec.timeZone);
   if (zone !== null) return `timeZone: ${zone}`;
@@ -27,7 +27,7 @@ export function timeAfter(spec: ScheduleSpec, task: Task, after: number): number
   return schedule === undefined ? null : nextTime(parseSchedule(schedule), after, spec.timeZone);
 }
 
-/** The times of a task that have come since `after`: how many, and the last. */
+/** How many of a task's scheduled times have passed since `after`, and the latest of those times. */
 export function timesDue(spec: ScheduleSpec, task: Task, after: number, now: number): { count: number; last: number } {
   let [count, last] = [0, after];
   for (let next = timeAfter(spec, task, last); next !== null && next <= now; next = timeAfter(spec, task, last)) {
