@@ -17,7 +17,7 @@ type PodName = string | undefined;
 const cannotCreate = ({ pod }: { readonly pod: PodName }): string =>
   `${pod === undefined ? 'pods' : `pod ${pod}`} cannot be created`;
 
-/** A Job's template is immutable. */
+/** Suggests editing the pod template, except for a Job, whose template is immutable. */
 const editTemplate = (workload: Subject, does = 'change the pod template'): readonly Fix[] =>
   workload.kind === 'Job' ? [] : [fix(does, editCommand(workload))];
 

@@ -6,7 +6,10 @@ import type { PersistentVolumeClaim, Pod } from '../base/observed.ts';
 import { type Subject, shortKind } from '../base/subject.ts';
 import type { World } from '../base/world.ts';
 
-/** What a command sets off, directly or through controllers. A list is absent if the command does nothing of the kind. */
+/**
+ * The objects that a command affects, directly or through controllers. A list is absent if the command does nothing of
+ * the kind.
+ */
 interface Targets {
   /** Pods that are deleted and come back. */
   readonly replaced?: readonly Pod[];
@@ -21,7 +24,10 @@ interface Targets {
 const COMMAND =
   /^kubectl (?:-n (\S+) )?(annotate|delete|drain|taint|edit|patch|scale|set \w+|rollout (?:restart|undo|resume)) (?:(\w+)[ /])?(\w[\w.-]*)(.*)$/s;
 
-/** A day-two command that restarts a member: its pod and namespace. The member's old volumes are kept. */
+/**
+ * Matches a perdure command that restarts a member, and captures the pod and namespace. The member's old volumes are
+ * kept.
+ */
 const RESTARTS_MEMBER = /^perdure (?:rebuild pod\/|move \S+ --member )(\S+).* -n (\S+)$/;
 
 /** The parts of a patch that start or release a rollout. */
@@ -44,7 +50,7 @@ function workloadTargets(workload: Subject, verb: string, rest: string, world: W
   if (verb !== 'scale' && (verb !== 'patch' || ROLLS_OUT.test(rest))) return { replaced: pods };
   const replicas = Number(/replicas(?:=|":)(\d+)/.exec(rest)?.[1]);
   if (Number.isNaN(replicas)) return {};
-  // Other controllers may remove any of their pods.
+  // In a scale-down, controllers other than the StatefulSet controller may remove any of their pods.
   if (set === undefined) return { removed: replicas < pods.length ? pods : [] };
   const end = (set.spec.ordinals?.start ?? 0) + replicas;
   return removing(
@@ -70,7 +76,7 @@ function commandTargets(command: string, world: World): Targets {
   return workloadKind === undefined ? {} : workloadTargets({ kind: workloadKind, namespace, name }, verb, rest, world);
 }
 
-/** The pods and the bound claims that go when the commands of a fix are run. */
+/** The pods and the bound claims that are affected when the commands of a fix are run. */
 export function targetsOf(commands: readonly string[], world: World) {
   const all = commands.map((command) => commandTargets(command, world));
   const pods = (list: 'replaced' | 'removed' | 'restarted'): Pod[] => all.flatMap((each) => each[list] ?? []);

@@ -1,4 +1,4 @@
-// What an answer is based on, and what it is not.
+// Lists what an explanation has examined, and what it could not check.
 import { policySpec } from '../base/data-policy.ts';
 import { setOf } from '../base/facts/owner.ts';
 import { policyOf } from '../base/facts/policy.ts';
@@ -60,7 +60,7 @@ export function hasProfile(set: StatefulSet, world: World): boolean {
   return profileFor(set, profiles, policySpec(policyOf(set, world)).connection.container) !== undefined;
 }
 
-/** `unseen` for those of these StatefulSets that have a profile and were not queried. */
+/** The entries of `Observed.unseen` for the StatefulSets that have a profile and were not queried. */
 export function unqueried(sets: readonly StatefulSet[], world: World, why: string): Observed['unseen'] {
   const skipped = sets.filter(
     (set) => set.spec.replicas !== 0 && reportsOf(set, world) === undefined && hasProfile(set, world),

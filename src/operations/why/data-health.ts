@@ -10,7 +10,10 @@ import { responds } from '../members/verdicts.ts';
 /** A DataPolicy lists unknown facts among its problems. */
 const isUnknownFact = ({ reason }: { readonly reason: string }): boolean => reason.endsWith('Unknown');
 
-/** The assessment in the status of the set's DataPolicy, unless no operator keeps it current or it queried no member. */
+/**
+ * The assessment in the status of the set's DataPolicy. Undefined if no operator keeps the status current, or if the
+ * policy queried no member.
+ */
 function recorded(set: StatefulSet, world: World): DataAssessment | undefined {
   const status = policyOf(set, world)?.status?.health;
   if (status === undefined || stoppedOperator(world) !== undefined) return undefined;

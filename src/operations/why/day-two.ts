@@ -1,5 +1,5 @@
-// Fixes that use day-two commands. Each is offered only in simple cases that the command should accept; the command
-// still runs its own checks.
+// Fixes that use commands such as `perdure resize` and `perdure move`. Each is offered only in simple cases that the
+// command should accept; the command still runs its own checks.
 import { compareQuantity } from '../../base/quantity.ts';
 import { controllerOf } from '../../client/meta.ts';
 import { kubectl, perdure } from '../base/commands.ts';
@@ -51,7 +51,10 @@ export function recreateSet(set: StatefulSet, spec: object, world: World): reado
       ];
 }
 
-/** Grows a member's claim and its peers, once its class allows that. Undefined if the command could do more than that. */
+/**
+ * The command that grows a member's claim and the other members' matching claims, once the StorageClass allows
+ * expansion. Undefined if the command could have other effects too.
+ */
 export function resizeCommand(claim: PersistentVolumeClaim, size: string, world: World): string | undefined {
   const { namespace = '', name = '' } = claim.metadata;
   const member = memberOfClaim(namespace, name, world);
@@ -118,7 +121,10 @@ export function moveFix(set: StatefulSet, pod: Pod, world: World): readonly Fix[
   ];
 }
 
-/** Resyncs a replica whose only trouble is its link, while a healthy third member confirms the leader's data. Never with --discard. */
+/**
+ * Resyncs a replica whose only trouble is its replication link, while a healthy third member confirms the leader's
+ * data. The fix never uses --discard.
+ */
 export function rebuildFix(set: StatefulSet, member: string, world: World): readonly Fix[] {
   const [data, health] = [reportsOf(set, world), dataHealthOf(set, world)];
   const report = data?.members.find(({ name }) => name === member);

@@ -34,7 +34,7 @@ const MAX_EARLIER_ERRORS = 5;
 const LOOKS_LIKE_ERROR = /\b(fatal|panic|error|exception|caused by|denied|cannot|failed)\b|\w(Error|Exception)\b/i;
 /** Conditions for which True is the unhealthy status. */
 const BAD_WHEN_TRUE = /Pressure$|Failure|Failed$|Remaining$|Error$|Unavailable$|^DisruptionTarget$|^PodResizePending$/;
-/** These only repeat which containers or pods are not ready. */
+/** These messages only repeat which containers or pods are not ready. */
 const UNINFORMATIVE =
   /^(ContainersNot(Ready|Initialized)|PodFailed|PodCompleted|MinimumReplicasUnavailable|CrashLoopBackOff)$/;
 
@@ -67,7 +67,8 @@ function troubledPods(subject: Subject, world: World): readonly Subject[] {
     const warnings = world
       .events('Pod', subject.namespace, name)
       .filter((event) => isRecentWarning(event, world) && isAboutEarlierPod(event, pod));
-    // A rollout leaves the warnings of the old pods behind, so they count only while pods are missing, or in a loop.
+    // Warnings about old pods remain after a rollout. They count only if the workload lacks pods, or if the pod keeps
+    // being recreated.
     return warnings.length > 0 && (pod === undefined ? lacksPods(subject, world) : onePerPod(warnings).length > 2);
   };
   const vanished = isWorkload(subject) ? podNamesInEvents(subject, world).filter(isSuspect) : [];
@@ -172,7 +173,8 @@ function containerEvidence(subject: Subject, pod: Pod, world: World): readonly E
     const logs = (world.observed.logs ?? []).filter(
       (log) => log.namespace === subject.namespace && log.pod === subject.name && log.container === container,
     );
-    // The run that has just ended says the same as the one before it, unless the container has been restarted since it was listed.
+    // If the run that just ended has a log, omit the previous run's log, which says the same. The log can be empty if
+    // the container restarted after the pod was listed.
     const latest = terminated && logs.find((log) => !log.previous && 'text' in log && log.text.trim() !== '');
     return [...items, ...(latest ? [latest] : logs).map((log) => logEvidence(subject, log, world))];
   });

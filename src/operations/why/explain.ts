@@ -48,7 +48,7 @@ function evaluate(
         subject,
       ]);
       if (finding !== null) findings.push(finding);
-      // A finding that only points back up the chain still explains the object.
+      // A finding that only refers to an object earlier in the chain of causes still explains the object.
       isExplained ||= finding === null ? found.onlyIfExplained !== true : isUnsolved(finding);
     }
   };
@@ -75,7 +75,10 @@ function withoutRepeats(findings: readonly Finding[]): Finding[] {
   });
 }
 
-/** Null for a finding that only points back up the chain, or that depends on a deeper finding that does not exist. */
+/**
+ * Null for a finding that only refers to an object earlier in the chain of causes, or that depends on a deeper finding
+ * that does not exist.
+ */
 function toFinding(
   id: string,
   found: Found,
@@ -86,7 +89,7 @@ function toFinding(
   const ahead = (found.next ?? []).filter((next) => !trail.some((done) => sameSubject(done, next)));
   if (found.severity === 'follows' && found.next !== undefined && found.next.length > 0 && ahead.length === 0)
     return null;
-  // Only what explains this finding belongs below it, not the risks and notes of other objects.
+  // Nest only the findings that explain this finding, and not the risks and notes of other objects.
   const explains = (finding: Finding): boolean =>
     isUnsolved(finding) || (found.withWarnings === true && finding.severity === 'warning');
   const below = ahead.flatMap((next) => findingsOf(next, world, trail)).filter(explains);
@@ -147,7 +150,10 @@ function withMore(
 /** Causes of a claim that its StatefulSet reports too. */
 const REPORTED_BY_SET: readonly string[] = ['claims-smaller', 'claim-recreated'];
 
-/** The objects that are explained for a subject, and their findings. A live namespace stands for its content. */
+/**
+ * The objects that are explained for a subject, and their findings. For a namespace that is not being deleted, these
+ * are the objects in it.
+ */
 export function analyse(
   subject: Subject,
   world: World,

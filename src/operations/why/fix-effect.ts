@@ -13,7 +13,10 @@ import { type Fate, fateOfFiles, fateOfMemory, threatToPeers, whyNeeded } from '
 const about = (objects: readonly (Pod | PersistentVolumeClaim)[], text: (names: string) => string): string[] =>
   objects.length === 0 ? [] : [text(listed(namesOf(objects)))];
 
-/** The effect that the cause declared, plus everything else that the commands set off. What is not known to be kept is a risk. */
+/**
+ * A fix's effect on data: the effect that its cause declared, plus all other consequences of its commands. If data is
+ * not known to be kept, that is reported as a risk.
+ */
 function effectOf({ commands, data: declared }: Fix, world: World): DataEffect {
   const { deletesPods, deleted, removed, stopped, claims } = targetsOf(commands, world);
   const files = new Map(deleted.map((pod) => [pod, fateOfFiles(pod, world)]));

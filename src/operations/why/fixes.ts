@@ -35,7 +35,10 @@ export function patchCommand({ kind, namespace, name }: Subject, podSpec: object
   return kubectl(namespace, 'patch', shortKind(kind), name, '-p', JSON.stringify(patch));
 }
 
-/** Whether a change of the template replaces a pod that is not Ready. With OrderedReady the rollout waits for it instead. */
+/**
+ * Whether a change of the template replaces a pod that is not Ready. With OrderedReady the rollout waits for that pod
+ * instead.
+ */
 function rollsOut(workload: Subject, pod: Pod, world: World): boolean {
   const { podManagementPolicy, updateStrategy } = world.find(workload)?.spec ?? {};
   if (workload.kind === 'ReplicaSet' || updateStrategy?.type === 'OnDelete') return false;
@@ -81,7 +84,7 @@ export const replaceClaim = (namespace: string, claim: string, pod: string): rea
 export const expandClaim = ({ metadata }: PersistentVolumeClaim, storage: string): string =>
   mergePatch(metadata.namespace, 'pvc', metadata.name ?? '', { spec: { resources: { requests: { storage } } } });
 
-/** Expands claims of one StorageClass, first allowing that if the class does not. */
+/** Expands claims of one StorageClass. If the class forbids expansion, the fix enables it first. */
 export function expansionFix(claims: readonly PersistentVolumeClaim[], storage: string, world: World): Fix {
   const storageClass = classOf(claims[0]!, world);
   const resize = storageClass && resizeCommand(claims[0]!, storage, world);

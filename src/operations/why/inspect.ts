@@ -73,7 +73,7 @@ export async function readNodeUsage(
     );
 }
 
-/** Asks the kubelets of these pods. */
+/** Reads volume usage from the kubelets that run these pods. */
 export async function readVolumeUsage(client: Client, clock: Clock, pods: readonly Pod[], world: World) {
   const mounting = pods.filter((pod) => isLive(pod, world) && claimNames(pod).length > 0);
   const nodes = [...new Set(mounting.map(({ spec }) => spec.nodeName ?? ''))];

@@ -1,4 +1,4 @@
-// What is lost when pods and claims go, from the pods' volumes and from what the members report.
+// What is lost when pods and claims are deleted, judged from the pods' volumes and from what the members report.
 import { policySpec } from '../base/data-policy.ts';
 import { mountHolding, outlivesPod, withPodSpec } from '../base/facts/lasting.ts';
 import { setOf } from '../base/facts/owner.ts';
@@ -82,7 +82,7 @@ export function threatToPeers(set: StatefulSet, emptied: readonly string[], worl
   const exposed = emptied.filter((name) => !isCovered(name));
   if (exposed.length === 0) return undefined;
   const database = roleOf(set, world);
-  // Voters do not elect an empty member, and without a leader nothing is copied from it.
+  // A quorum does not elect an empty member. In a database without a leader, no member copies from the empty member.
   if (data?.votes || database?.votes || database?.hasLeader === false)
     return `${listed(exposed)} may hold data that no other member has`;
   const leader = leaders.find(({ name }) => exposed.includes(name));

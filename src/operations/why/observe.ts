@@ -70,10 +70,10 @@ const OTHER_WORKLOADS: readonly (readonly [ObjectList, ResourceId])[] = [
   ['jobs', JOBS],
   ['cronJobs', CRON_JOBS],
 ];
-/** Few users may list these, and they only refine a fix, so their absence is not reported. */
+/** Few users may list these resources, and they only refine a fix, so their absence is not reported. */
 const OPTIONAL: ReadonlySet<ObjectList> = new Set(['validating', 'mutating']);
 
-/** For a node, the number of its pods' namespaces that are read. */
+/** When a node is explained, at most this many of its pods' namespaces are read. */
 const MAX_NAMESPACES = 20;
 
 const NOT_SERVED = 'not served by this cluster';

@@ -64,7 +64,10 @@ export function printEvidence(evidence: readonly Evidence[], paint: Paint, now: 
   return [paint.bold('Evidence'), ...lines].join('\n');
 }
 
-/** Messages were neutralised when they were quoted. A status can also put anything into a reason or a condition's type. */
+/**
+ * Removes control characters from reasons and condition types, which can hold any text. Messages were already cleaned
+ * when they were quoted.
+ */
 function neutralisedItem(item: Evidence): Evidence {
   if (item.kind === 'status') return { ...item, field: neutralised(item.field), reason: neutralised(item.reason) };
   return item.kind === 'termination' ? { ...item, reason: neutralised(item.reason) } : item;

@@ -68,7 +68,7 @@ export function printChain(chain: Chain, options: PrintOptions): string {
   const evidence = printEvidence(chain.evidence, paint, options.now);
   if (main.length > 0) {
     const trees = main.map((finding) => treeOf(finding, 0, options, isAboutOther(finding)));
-    // An overview of a namespace is long enough without the rules.
+    // Omit the rules from a namespace overview, which is already long.
     const rules = main.some(isAboutOther) ? '' : rulesOf(main, options);
     blocks.push(trees.join('\n'), evidence, rules, fixesOf(main, options));
   }

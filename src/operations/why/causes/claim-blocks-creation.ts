@@ -6,7 +6,10 @@ import { claimSubject, claimsOfMember, setFacts } from '../../base/facts/set-fac
 import { fix, losesData } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 
-/** A claim of the next pod is being deleted, or is owned by a deleted pod. The pod waits until it is gone (KEP-1847). */
+/**
+ * A claim of the next pod is being deleted, or is owned by a deleted pod. The pod waits until the claim is gone
+ * (KEP-1847).
+ */
 export const claimBlocksCreation = cause({
   id: 'claim-blocks-creation',
   kind: 'StatefulSet',

@@ -11,7 +11,7 @@ export const claimPending = cause({
   kind: 'PersistentVolumeClaim',
   fallback: true,
   applies(claim, world) {
-    // A claim that waits for its first consumer and has none is not stuck.
+    // A WaitForFirstConsumer claim that no pod uses is not stuck.
     const isIdle =
       classOf(claim, world)?.volumeBindingMode === 'WaitForFirstConsumer' && usersOf(claim, world).length === 0;
     if (!isPending(claim) || isIdle) return null;

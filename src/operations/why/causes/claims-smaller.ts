@@ -14,7 +14,7 @@ const RULE = {
   source: 'spec.volumeClaimTemplates, kubernetes#68737',
 };
 
-/** For each template, the members' claims that neither have nor request its size. */
+/** For each template, the members' claims that neither have nor request the template's size. */
 function smallerClaims(set: StatefulSet, world: World) {
   const { members, namespace } = setFacts(set, world);
   return (set.spec.volumeClaimTemplates ?? []).flatMap(({ metadata, spec }) => {

@@ -17,7 +17,7 @@ const isResizing = ({ spec, status }: PersistentVolumeClaim): boolean =>
     status.capacity?.storage ?? spec.resources.requests?.storage ?? '0',
   ) > 0;
 
-/** Claims in trouble under pods that are still Ready, so that no chain of causes leads to them. */
+/** Reports claims that have problems while their pods are still Ready. No other cause would lead to those claims. */
 export const claimsUnhealthy = causeForKinds([...WORKLOAD_KINDS, 'Pod'], {
   id: 'claims-unhealthy',
   applies(_, world, subject) {

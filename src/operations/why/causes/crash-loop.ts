@@ -22,7 +22,7 @@ export const crashLoop = cause({
       if (exit === null || exit.reason === 'OOMKilled' || killedByProbe(pod, spec.name, world)) continue;
       if (neverStarted(exit) || failedPostStart(pod, status, world) !== undefined) continue;
       if (exit.exitCode === 0 && (pod.spec.restartPolicy ?? 'Always') !== 'Always') continue;
-      // A kubelet drops events when a pod has many, so the hook may still be the reason.
+      // A failed postStart hook may still be the cause, because a kubelet drops events when a pod has many.
       const hook = containerEvent(pod, spec.name, 'FailedPostStartHook', world);
       const params = {
         container: spec.name,

@@ -9,7 +9,7 @@ import { listed, plural } from '../../base/text.ts';
 import { moveFix } from '../day-two.ts';
 import { VOLUME_TOPOLOGY_RULE } from '../messages.ts';
 
-/** Pods whose volumes no other node can use. After a drain they stay Pending until this node is back. */
+/** Pods whose volumes no other node can use. After a drain these pods stay Pending until this node is back. */
 export const drainStrands = cause({
   id: 'drain-strands',
   kind: 'Node',

@@ -35,7 +35,8 @@ export const evictedRepeatedly = cause({
     if (worst === undefined || last === undefined) return null;
     const { name, pod } = worst.member;
     const ageMs = world.now - last.at;
-    // An eviction hits a pod that looked healthy. A rejection is over as soon as a pod has been admitted.
+    // A running pod ends a loop of rejections, because the kubelet has admitted it. It does not end a loop of
+    // evictions, which hit pods that look healthy.
     const isOver = last.reason !== 'Evicted' && pod?.status.phase === 'Running';
     const continues = previous !== undefined && !isOver && ageMs < Math.max(MIN_QUIET_MS, 2 * (last.at - previous.at));
     const node = last.event.source?.host;

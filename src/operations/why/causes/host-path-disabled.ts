@@ -10,7 +10,10 @@ import { listed, plural } from '../../base/text.ts';
 import type { World } from '../../base/world.ts';
 import { editCommand, restartPerdure, templateFix } from '../fixes.ts';
 
-/** On Perdure, a hostPath volume can fail to mount for other reasons too. The node agent's event tells them apart. */
+/**
+ * On Perdure, a hostPath volume can fail to mount for other reasons too. The node agent's event shows whether hostPath
+ * volumes are disabled.
+ */
 export const isHostPathDisabled = (pod: Pod, world: World): boolean =>
   isPerdure(world) && failedMount(pod, world)?.message.includes(HOST_PATH_NOT_ALLOWED) === true;
 

@@ -85,7 +85,7 @@ function startupProbeFix(
 ): readonly Fix[] {
   const limits = { periodSeconds: STARTUP_PERIOD_SECONDS, failureThreshold: STARTUP_SECONDS / STARTUP_PERIOD_SECONDS };
   const startupProbe = { httpGet, tcpSocket, exec, grpc, ...limits };
-  // A patch would repeat the credentials in the probe.
+  // If the probe contains credentials, do not print it in a patch.
   const text = JSON.stringify(startupProbe);
   const canPrint = world.quote(text) === text;
   return templateFix(

@@ -38,7 +38,10 @@ const targetPortsOf = ({ spec }: Service) =>
     typeof targetPort === 'number' ? [{ port: targetPort, protocol }] : [],
   );
 
-/** The pods that this one probably connects to: the other members of its StatefulSet, and those behind Services that it mentions. */
+/**
+ * The pods that this pod probably connects to: the other members of its StatefulSet, and those behind Services that it
+ * mentions.
+ */
 function destinationsOf(pod: Pod, mentions: ReadonlySet<string>, world: World) {
   const set = setOf(pod, world);
   const services = world.observed.services.filter(({ metadata }) => metadata.namespace === pod.metadata.namespace);

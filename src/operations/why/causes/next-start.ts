@@ -22,7 +22,7 @@ const resolved = (object: KubeObject, { observed }: World) =>
     return found === undefined ? [] : [{ ...reference, ...found }];
   });
 
-/** When its oldest running container started; Infinity if none runs. */
+/** When the pod's oldest running container started; Infinity if none runs. */
 const startOf = ({ status }: Pod): number =>
   Math.min(...(status.containerStatuses ?? []).map(({ state }) => parseTime(state?.running?.startedAt) || Infinity));
 

@@ -115,7 +115,7 @@ function withPolicy(policy: DataPolicy, facts: SetFacts, update: Update | null, 
   return { severity: 'blocks', says, ...advice };
 }
 
-/** A DataPolicy, or the partition that it left, with no operator behind it. */
+/** No operator is running to act on a DataPolicy, or to lower the partition that a policy left behind. */
 export const noOperator = cause({
   id: 'no-operator',
   kind: 'StatefulSet',

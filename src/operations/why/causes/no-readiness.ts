@@ -4,7 +4,7 @@ import { reason } from '../../base/reason.ts';
 import { subjectOf } from '../../base/subject.ts';
 import { editCommand } from '../fixes.ts';
 
-/** Without a readiness probe, a rollout restarts the next member while the last one is still recovering. */
+/** Without a readiness probe, a rollout restarts the next member while the previous member is still recovering. */
 export const noReadiness = cause({
   id: 'no-readiness',
   kind: 'StatefulSet',

@@ -91,7 +91,7 @@ function safeFixes(node: Node): Fix[] {
   ];
 }
 
-/** These rely on the user having verified that the node is off. */
+/** These fixes rely on the user having verified that the node is off. */
 const poweredOffFixes = (name: string): Fix[] => [
   fix(
     'if the node is certainly powered off (check the hypervisor or cloud console), mark it out of service, which removes its pods and detaches its volumes at once; remove the taint when it returns',

@@ -9,7 +9,7 @@ import { listed, namesOf } from '../../base/text.ts';
 
 const labelsOf = (set: StatefulSet) => set.spec.template.metadata?.labels;
 
-/** Another StatefulSet's selector matches this one's pods, or the other way round. */
+/** Another StatefulSet's selector matches this set's pods, or the other way round. */
 export const overlappingSelectors = cause({
   id: 'overlapping-selectors',
   kind: 'StatefulSet',

@@ -13,7 +13,7 @@ import { recreateSet } from '../day-two.ts';
 /** A startup that does not depend on peers finishes within this time. */
 const STUCK_AFTER_MS = 5000;
 
-/** Members need each other's DNS names to become Ready, but only Ready members have one. */
+/** Members need each other's DNS names to become Ready, but only Ready members have DNS names. */
 export const peersUnnamed = cause({
   id: 'peers-unnamed',
   kind: 'Pod',

@@ -53,7 +53,7 @@ function predictedOverrun(container: string, seconds: number | null, grace: numb
 
 function observedOverrun(pod: Pod, { spec, status }: ContainerView, world: World): Reason | null {
   const { namespace, name, deletionTimestamp, deletionGracePeriodSeconds = graceSeconds(pod) } = pod.metadata;
-  // Earlier pods with this name had the same hook.
+  // Include the events of earlier pods with this name, which had the same hook.
   const failed = world
     .events('Pod', namespace, name)
     .some((event) => ['FailedPreStopHook', 'ExceededGracePeriod'].includes(event.reason));

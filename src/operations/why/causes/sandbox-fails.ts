@@ -9,7 +9,7 @@ import { ageText } from '../../base/text.ts';
 import { describePod } from '../fixes.ts';
 
 const FAILURES = ['FailedCreatePodSandBox', 'FailedCreatePodContainer', 'NetworkNotReady'];
-/** The kubelet gets to these steps only with a sandbox. */
+/** The kubelet records these events only after it has created the pod's sandbox. */
 const LATER_STEPS = ['Pulling', 'Pulled', 'Created', 'Started'];
 /** A CNI plugin often fails once on a new node, and the next attempt succeeds. */
 const STUCK_AFTER_MS = 30_000;

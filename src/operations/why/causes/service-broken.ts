@@ -14,7 +14,10 @@ const FOLLOWERS = /^(replica|follower|slave|standby|secondary)/;
 const matches = ({ spec }: Service, labels: Readonly<Record<string, string>> = {}): boolean =>
   Object.entries(spec.selector ?? {}).every(([key, value]) => labels[key] === value);
 
-/** Whether a Service that selects no pod is evidently meant for these: it has their set's name or their port, and fits no other workload. */
+/**
+ * Whether a Service that selects no pod is evidently meant for these pods: it has their set's name or their port, and
+ * fits no other workload.
+ */
 function isMeantFor(service: Service, set: StatefulSet, pods: readonly Pod[], world: World): boolean {
   const { name = '', namespace } = service.metadata;
   // `governing-service` reports on the governing Service. A single member has no followers for a Service to select.
@@ -38,7 +41,7 @@ function isMeantFor(service: Service, set: StatefulSet, pods: readonly Pod[], wo
   );
 }
 
-/** The members are Ready, but a Service does not lead to them. */
+/** The members are Ready, but a Service does not route to them. */
 export const serviceBroken = cause({
   id: 'service-broken',
   kind: 'StatefulSet',

@@ -7,10 +7,16 @@ import { reason } from '../../base/reason.ts';
 import type { World } from '../../base/world.ts';
 import { patchCommand, templateFix } from '../fixes.ts';
 
-/** A client that uses the variable as intended prints its value in these errors. */
+/**
+ * Connection errors do not indicate a clash of variable names, because a client that uses the variable as intended also
+ * prints its value in them.
+ */
 const CONNECTION_ERROR = /refused|timed? ?out|unreachable|no route|reset by peer/i;
 
-/** The `NAME_PORT` variable that the kubelet sets for each Service with a cluster IP, unless the container sets it itself. */
+/**
+ * The `NAME_PORT` variable that the kubelet sets for each Service with a cluster IP, unless the container defines that
+ * variable.
+ */
 function linksOf(pod: Pod, { env = [] }: Container, world: World) {
   return world.observed.services.flatMap(({ metadata: { namespace, name = '' }, spec: { clusterIP, ports } }) => {
     const port = ports?.[0];
@@ -29,7 +35,7 @@ function isImplicated(
 ): boolean {
   const lines = output.filter((line) => !CONNECTION_ERROR.test(line));
   if (lines.some((line) => line.includes(value) || line.split(/\W+/).includes(variable))) return true;
-  // Some programs read every variable with their name as a prefix, and complain only about a "port".
+  // Some programs read every variable that starts with the program's name, and complain only about a "port".
   const program = image.replace(/^.*\//, '').replace(/[:@].*$/, '');
   return program.split('-').includes(service) && lines.slice(-3).some((line) => /\bport\b/i.test(line));
 }

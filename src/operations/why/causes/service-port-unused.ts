@@ -12,7 +12,7 @@ import { roleOf } from '../../databases/roles.ts';
 import { editCommand } from '../fixes.ts';
 import { asSet } from '../losses.ts';
 
-/** The ports that a pod declares, and those of its database. Empty if it may listen on any. */
+/** The ports that a pod declares, and those of its database. Empty if the pod may listen on any port. */
 export function knownPorts(pod: Pod, world: World): readonly number[] {
   const declared = containersOf(pod).flatMap(({ spec }) =>
     (spec.ports ?? []).map(({ containerPort }) => containerPort),

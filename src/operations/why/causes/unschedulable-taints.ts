@@ -12,7 +12,7 @@ import { unschedulableText } from '../messages.ts';
 
 const MAX_EXPLAINED = 3;
 
-/** As `kubectl taint` writes it. */
+/** Formats a taint as `kubectl taint` writes it. */
 const formatTaint = ({ key, value = '', effect }: Taint): string =>
   `${key}${value === '' ? '' : `=${value}`}:${effect}`;
 
