@@ -17,7 +17,10 @@ import { type Chain, inspect, type Observed, parseSubject, type Subject } from '
 import { withReports } from './why/query-sets.ts';
 
 export interface ExplainOptions {
-  /** As kubectl names it: `sts/web`, `deploy/api`, `pod/web-2`, `node/n1`, `ns/shop`. Default: everything unhealthy in the namespace. */
+  /**
+   * The object to explain, as kubectl names it: `sts/web`, `deploy/api`, `pod/web-2`, `node/n1`, `ns/shop`. Default:
+   * everything unhealthy in the namespace.
+   */
   readonly subject?: string | undefined;
   readonly namespace: string;
 }

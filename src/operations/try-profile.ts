@@ -12,7 +12,10 @@ export interface TryProfileOptions {
   readonly namespace: string;
   /** The name of a StatefulSet. */
   readonly name: string;
-  /** The name of a profile, or a DataProfile that need not be installed. Default: the one that matches the StatefulSet. */
+  /**
+   * The name of a profile, or a DataProfile that need not be installed. Default: the profile that matches the
+   * StatefulSet.
+   */
   readonly profile?: string | KubeObject | undefined;
 }
 
