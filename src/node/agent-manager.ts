@@ -79,9 +79,12 @@ export interface AgentManager {
   /** Disconnects a node from the API server, or reconnects it. Its pods keep running. */
   cutOff(name: string, cut: boolean): void;
   readonly agents: ReadonlyMap<string, NodeAgent>;
-  /** Whether a pod is ready according to its agent, which is slightly ahead of the API. True for nodes without an agent here. */
+  /**
+   * Whether a pod is ready according to its agent, which knows slightly earlier than the API. Returns true if the pod's
+   * node has no agent in this process.
+   */
   runs(pod: KubeObject): boolean;
-  /** For the API server's streaming subresources. */
+  /** Finds a node's agent, so that the API server can serve streaming subresources such as logs and exec. */
   readonly directory: NodeDirectory;
   /** Pauses the pods on all nodes that have the volume mounted. Returns a function that resumes them. */
   pauseUsers(volume: string): () => void;
@@ -134,7 +137,8 @@ class Manager implements AgentManager {
     for (const [resource, kind] of SOURCES) {
       const changed = (object: KubeObject): void => {
         const { namespace = '', name = '' } = object.metadata;
-        // Skip agents that wait for no claim: there may be thousands of nodes and thousands of claims.
+        // Send claim events only to agents that are waiting for a claim, because there may be thousands of nodes and
+        // thousands of claims.
         for (const agent of this.agents.values())
           if ((kind !== 'PersistentVolumeClaim' || agent.awaitsClaims) && this.#reachable(agent.name) !== undefined)
             agent.sourceChanged(kind, namespace, name);
@@ -303,7 +307,7 @@ class Manager implements AgentManager {
     const { client, clock, random, events, growFileSystem } = this.#options;
     const link = new Link(node.profile.name, client, this.#pods);
     this.#links.set(node.profile.name, link);
-    // Pods on adopted nodes have no containers to report events about.
+    // An adopted node is a simulated Node that a client created. Its pods have no containers to report events about.
     const recorder = node.adopted ? null : events?.recorder({ component: 'kubelet', host: node.profile.name });
     return createNodeAgent({
       client: link.client,

@@ -393,7 +393,10 @@ class Agent implements NodeAgent {
     worker.refuse({ reason, message: `Pod was rejected: ${message}` });
   }
 
-  /** A stateful pod from before the node was fenced may already be running elsewhere, with its deletion not yet seen here. */
+  /**
+   * Whether a replacement of this pod may already run on another node. That is possible for a stateful pod that
+   * predates the fencing of this node, because the agent may not have seen the pod's deletion yet.
+   */
   #mayBeReplaced(pod: KubeObject): boolean {
     return isFencedPod(pod) && revisionOf(pod) <= this.#fencing.acknowledged;
   }

@@ -32,7 +32,10 @@ export class AssumedObjects {
     return [`${kind}/`, `${kind}/${namespace}`, `${kind}/${namespace}/${name}`].some((key) => this.#assumed.has(key));
   }
 
-  /** Treats the references of pods that ran before this process as present, since the pod that "created" them may be gone. */
+  /**
+   * Assumes that a Secret or ConfigMap exists if it is referenced by a pod that ran before this process started. The
+   * pod that was assumed to have created the object may be gone by now.
+   */
   recall(pods: readonly KubeObject[], lookup: Lookup): void {
     for (const pod of pods) {
       if (!pod.status?.containerStatuses?.some(({ containerID }: { containerID?: string }) => containerID)) continue;
@@ -52,7 +55,8 @@ export class AssumedObjects {
     if (this.#checked.size >= MAX_CHECKED) this.#checked.clear();
     this.#checked.add(accountKey);
     for (const kind of KINDS) {
-      // An account that may not create the kind in its own namespace cannot do so cluster-wide either.
+      // Check the account's own namespace first. An account can create the kind cluster-wide only if it can do so
+      // there.
       for (const where of [namespace, '']) {
         if (this.#assumed.has(`${kind}/`) || this.#assumed.has(`${kind}/${where}`)) continue;
         if (!(await this.#mayCreate(kind, where, namespace, account))) break;

@@ -90,7 +90,7 @@ export class Heartbeats {
     try {
       beat.lease = await this.#write(name, beat, beat.lease);
     } catch (error) {
-      // The next heartbeat makes up for a failed one, and reads the Lease again first.
+      // The next heartbeat makes up for a failed renewal, and starts by reading the Lease again.
       beat.lease = isStatus(error, 'Conflict') ? await this.#retryAfterConflict(name, beat) : null;
     } finally {
       beat.busy = false;
@@ -105,7 +105,10 @@ export class Heartbeats {
       .catch(() => null);
   }
 
-  /** Renews or creates the Lease. If the node was fenced, the mark is cleared only after `terms.yield` has resolved. */
+  /**
+   * Renews or creates the Lease. If the node was fenced, the Lease annotation that records this is cleared only after
+   * `terms.yield` has resolved.
+   */
   async #write(name: string, beat: Beat, known: KubeObject | null): Promise<KubeObject> {
     const { client, terms, node } = beat;
     if (known !== null && isGivenUp(known)) await terms.yield();
@@ -144,7 +147,7 @@ async function createOrNull(client: Client, lease: object): Promise<KubeObject |
   }
 }
 
-/** Applies changes to annotations. Null removes one. */
+/** Applies changes to annotations. A null value removes the annotation. */
 function withChanges(
   annotations: Readonly<Record<string, string>>,
   changes: Readonly<Record<string, string | null>>,

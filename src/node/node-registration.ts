@@ -109,7 +109,8 @@ export class NodeRegistration {
         try {
           const answer = await this.#client.update<KubeObject>(NODES, { ...node, status }, 'status');
           this.#reportedAt = now;
-          // With an in-process client, events for later writes can arrive before the response to ours.
+          // Keep the newer Node. With an in-process client, watch events for later writes can arrive before the
+          // response to this write.
           if (revisionOf(answer) > revisionOf(this.node!)) this.node = answer;
         } catch (error) {
           if (attempt >= ATTEMPTS || !isStatus(error, 'Conflict')) throw error;

@@ -62,9 +62,9 @@ export class SelfFencing implements LeaseTerms {
   }
 
   /**
-   * Call with the Node at registration. Stateful pods are blocked until the first renewal: an earlier agent may have
-   * advertised a deadline, and the control plane relies on it until the Lease changes, even if fencing was turned off
-   * since.
+   * Call this with the Node at registration. Stateful pods are blocked until the first Lease renewal, even if
+   * self-fencing is now off. An earlier agent may have advertised a fencing deadline in the Lease, and the control
+   * plane relies on that deadline until the Lease changes.
    */
   begin(node: KubeObject): void {
     this.seen(node);
@@ -80,7 +80,7 @@ export class SelfFencing implements LeaseTerms {
   }
 
   sending(): Readonly<Record<string, string | null>> {
-    // The response may be lost, so treat the deadline as advertised from now on.
+    // The renewal may succeed even if its response is lost, so treat the deadline as advertised from now on.
     if (this.#wanted && !this.#promised) {
       this.#promised = true;
       this.#arm();

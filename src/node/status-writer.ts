@@ -9,8 +9,8 @@ const RETRY_MS = 1_000;
 const RETRY_MAX_MS = 30_000;
 /**
  * The minimum time before an externally requested deletion is confirmed. `kubectl delete` deletes the pod, then lists
- * it and waits for it to disappear. If a new pod with the same name has replaced it by then, kubectl waits for that one
- * forever. Nodes that take time to stop a pod do not have this race.
+ * it and waits for it to disappear. If a new pod with the same name has replaced it by then, kubectl waits forever for
+ * the new pod to disappear. Nodes that take time to stop a pod do not have this race.
  */
 const DELETE_CONFIRM_DELAY_MS = 500;
 
@@ -42,7 +42,10 @@ function isLongOver({ pod, records, verdict }: PodState): boolean {
 export class StatusWriter {
   readonly #client: Client;
   readonly #clock: Clock;
-  /** Whether a deleted pod gets a final status. Simulated pods do not, unless they have a finalizer that may read it. */
+  /**
+   * Whether a deleted pod gets a final status. A simulated pod gets a final status only if it has a finalizer, whose
+   * controller may read that status.
+   */
   readonly #writesFinalStatus: boolean;
   readonly #standIn: boolean;
   readonly #entries = new Map<PodState, Entry>();

@@ -7,7 +7,10 @@ import { chmod, chown, type FileHandle, lchown, mkdir, open, readdir, readlink }
  */
 
 const DIRECTORY = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW;
-/** O_PATH from open(2), which Node.js does not export. It also opens what we cannot read, such as a container user's directory. */
+/**
+ * O_PATH from open(2), which Node.js does not export. With this flag, the process can also open paths that it may not
+ * read, such as a container user's directory.
+ */
 const O_PATH = 0o10000000;
 const PATH_ONLY = O_PATH | constants.O_NOFOLLOW;
 const MOST_LINKS = 40;
@@ -30,7 +33,8 @@ interface Place {
 
 /**
  * Resolves `path` under `root`, following symlinks that stay inside it, and calls `use` while the result is open.
- * Returns null if the path escapes `root`. Missing directories are created with `mode`, or are an error if it is null.
+ * Returns null if the path escapes `root`. Missing directories are created with `mode`, unless `mode` is null, in which
+ * case a missing directory is an error.
  */
 async function goBeneath<T>(
   root: string,
@@ -85,7 +89,10 @@ async function enter(parent: FileHandle, name: string, mode: number | null): Pro
   return opened;
 }
 
-/** Resolves `path` under `root`, creating missing directories. Returns it with symlinks resolved, or null if it escapes. */
+/**
+ * Resolves `path` under `root`, creating missing directories. Returns the path with symlinks resolved, or null if the
+ * path escapes `root`.
+ */
 export function makeBeneath(root: string, path: string, mode: number): Promise<string | null> {
   return goBeneath(root, path, mode, async ({ names }) => names.join('/'));
 }

@@ -29,7 +29,7 @@ export interface ImageEntry {
 
 export interface StandIn {
   readonly name: string;
-  /** The command that prints its version. If omitted, the operating system's version is reported. */
+  /** The command that prints the host binary's version. If omitted, the operating system's version is reported. */
   readonly version?: readonly string[];
 }
 

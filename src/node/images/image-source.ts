@@ -79,7 +79,7 @@ export class ImageSource {
     try {
       user = userOfImage(User ?? '', this.reader(image.layers)).uid;
     } catch {
-      // The error is reported when the container starts.
+      // A user that cannot be resolved is reported later, when the container starts.
     }
     return {
       image: reference.normalised,

@@ -43,7 +43,10 @@ class LogStream extends Readable {
   #fileId = '';
   #rest = '';
   #left: number;
-  /** Without `follow`, this keeps lines written during the read from extending the tail. */
+  /**
+   * The number of lines still to return. Without `follow`, this limit keeps lines that are written during the read from
+   * making the tail longer than requested.
+   */
   #linesLeft: number;
   #started = false;
   #reading = false;
@@ -155,7 +158,8 @@ class LogStream extends Readable {
     if (this.#fileId === '') return null;
     let next = newest?.id ?? null;
     let oldest: { path: string; info: FileInfo; next: string | null } | null = null;
-    // Files only move to higher numbers, so this scan finds any that exists. A number may be briefly missing during rotation.
+    // Rotation only moves files to higher numbers, so an ascending scan cannot miss a file. A number may be briefly
+    // unused during rotation.
     for (let i = 1; i <= MOST_FILES; i++) {
       const info = await files.info(`${path}.${i}`);
       if (info === null) continue;

@@ -1,6 +1,9 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 
-/** Equal to the longest backoff. A longer delay means that the wall clock jumped, and it may jump back. */
+/**
+ * The longest time that the timer is set for, equal to the longest backoff. A longer delay means that the wall clock
+ * jumped, and the clock may jump back.
+ */
 const LONGEST_SLEEP_MS = 300_000;
 
 /** Wakes a pod's worker at the earliest requested time. Uses one timer per pod, and none while nothing is due. */

@@ -6,7 +6,7 @@ import { stopRecord } from './stop-containers.ts';
 
 /**
  * Status updates are suppressed for this long while a container is replaced, so a quick replacement does not make the
- * pod unready. The kubelet would miss it too, as it polls once a second.
+ * pod unready. The kubelet would not notice such a short gap either, because it polls once a second.
  */
 const REPLACED_MS = 1_000;
 

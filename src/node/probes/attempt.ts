@@ -55,7 +55,10 @@ export interface AttemptContext {
 
 const OUTPUT_BYTES = 10 * 1024;
 const MOST_REQUESTS = 10;
-/** The exit code and output of a command that could not be started. The output distinguishes this from a shell that exits 127. */
+/**
+ * The exit code and output of a command that could not be started. The output distinguishes such a command from a shell
+ * that exits 127.
+ */
 const NOT_FOUND = 127;
 const NOT_STARTED = /^exec: "/;
 const SUCCESS: Outcome = { kind: 'success' };

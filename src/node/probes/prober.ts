@@ -60,7 +60,8 @@ class Prober {
     const { held, holds } = worker;
     const outcome = await this.#outcome();
     if (this.#stopped) return;
-    // Never kill a container for failing a probe while it was paused. Readiness failures still count, as it was not serving.
+    // Never kill a container for failing a probe while it was paused. Readiness failures still count, because a paused
+    // container is not serving.
     const kept = this.kind !== 'readiness' && (held || worker.holds !== holds);
     if (kept && outcome.kind !== 'success') this.#run = 0;
     else if (outcome.kind === 'error') listener.unhealthy(this.kind, outcome.output, true);

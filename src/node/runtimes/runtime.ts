@@ -133,7 +133,7 @@ export interface ContainerSpec {
   readonly limits: {
     readonly memoryBytes?: number;
     readonly cpuMillis?: number;
-    /** The CPU request, which sets its share under contention. */
+    /** The CPU request, which sets the container's CPU share under contention. */
     readonly cpuRequestMillis?: number;
   };
   /** The log file, in CRI format: `<time> stdout|stderr F|P <text>`. */

@@ -193,7 +193,7 @@ class SimulatedRuntime implements Runtime {
       this.#containers.delete(container.state.id);
       restarted ||= container.spec.attempt > 0;
     }
-    // Earlier attempts are only in the map by ID, so scan it.
+    // Earlier instances of restarted containers are recorded only in `#containers`, so scan that map.
     if (restarted) for (const [id, { spec }] of this.#containers) if (spec.podUid === uid) this.#containers.delete(id);
     for (const timer of pod.timers?.values() ?? []) timer.cancel();
     this.#pods.delete(uid);

@@ -92,7 +92,7 @@ export function podStatus(view: PodView): Record<string, unknown> {
     hostIP: view.hostIPs[0],
     hostIPs: view.hostIPs.map((ip) => ({ ip })),
     ...(podIPs.length === 0 ? {} : { podIP: podIPs[0], podIPs: podIPs.map((ip: string) => ({ ip })) }),
-    // As upstream, the time of the first status, so it is never before the first condition transition.
+    // As upstream, `startTime` is the time of the first status, so it is never before the first condition transition.
     startTime: old.startTime ?? rfc3339(now),
     ...(init.length === 0 ? {} : { initContainerStatuses: init.map(({ status }) => status) }),
     ...(apps.length === 0 ? {} : { containerStatuses: byName(apps) }),

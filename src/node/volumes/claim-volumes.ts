@@ -207,7 +207,7 @@ export class ClaimVolumes implements VolumeManager {
   claimSeen(namespace: string, name: string): void {
     const now = this.#options.lookup.claim(namespace, name);
     if (now === undefined) return;
-    // Compare revisions too, because the cache may hold the older claim.
+    // Compare revisions as well as UIDs, because the cached claim may be older than the claim that the pod uses.
     const isStale = ({ claim: { metadata } }: ClaimOfPod): boolean =>
       metadata.namespace === namespace &&
       metadata.name === name &&

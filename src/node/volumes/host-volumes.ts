@@ -213,7 +213,8 @@ class HostVolumes implements VolumeManager {
     const gid: number | undefined = pod.spec.securityContext?.fsGroup;
     const owner = gid === undefined || gid === null || !this.#options.canChangeOwner ? null : { gid };
     if ((await files.info(root)) === null) {
-      // The same modes as the kubelet's directory and tmpfs. Programs that check modes, such as ssh, refuse both.
+      // Use the same modes as the kubelet does for its directory or tmpfs. Programs that check modes, such as ssh,
+      // refuse both modes.
       await files.makeDirectory(root, (volume.configMap ? 0o777 : 0o1777) | (owner === null ? 0 : 0o2000));
       if (owner !== null) await files.setOwner(root, -1, owner.gid);
     }

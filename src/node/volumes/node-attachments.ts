@@ -65,7 +65,8 @@ export class NodeAttachments {
   /** Returns the value for `status.volumesInUse`. Call it just before writing the status. */
   reporting(): readonly string[] {
     const inUse = new Set([...this.#users.keys(), ...this.#inherited]);
-    // Until the write is confirmed, only devices in both the old and the new report are certain.
+    // Until the write is confirmed, only devices in both the old and the new report are certain to be listed in the
+    // API.
     this.#reported = new Set([...this.#reported].filter((device) => inUse.has(device)));
     return [...inUse].sort();
   }

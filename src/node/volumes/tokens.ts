@@ -91,7 +91,7 @@ export class PodTokens {
       }
       if (!old) continue;
       this.#refresh(uid);
-      // The renewal may fail.
+      // Check again later, in case the renewal fails.
       next = Math.min(next, now + RETRY_MS);
     }
     if (next !== Number.POSITIVE_INFINITY) this.#arm(next);

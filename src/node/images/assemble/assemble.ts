@@ -15,7 +15,10 @@ interface AssembleOptions {
   readonly version: string;
   /** An image to copy restic from. Without it, Jobs cannot use `restic:` stores. */
   readonly restic?: SourceImage | undefined;
-  /** Each must be in the base image. Default: those of amd64 and arm64 that it has. */
+  /**
+   * The architectures to build, each of which must be in the base image. By default, amd64 and arm64 are built if the
+   * base image has them.
+   */
   readonly architectures?: readonly string[] | undefined;
 }
 

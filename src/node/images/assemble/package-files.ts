@@ -3,7 +3,10 @@ import { dirname, join } from 'node:path';
 import { type ArchiveEntry, writeTar } from '../tar/writer.ts';
 
 const PACKAGE_ROOT = 'usr/local/lib/node_modules/perdure';
-/** Left out of the image: it has a native binary for each platform, and only `perdure up` loads it. */
+/**
+ * This dependency is left out of the image, because it has a native binary for each platform and only `perdure up`
+ * loads it.
+ */
 const NATIVE_DEPENDENCY = 'lmdb';
 /** The files to include. The single-file build is left out: its code cache works only with the Node.js that built it. */
 const OWN_FILES = /^(package\.json|LICENSE|NOTICE|bin\/[^/]+|dist\/[^/]+\.js|dist\/ui\/.+)$/;
@@ -37,7 +40,10 @@ function findDependency(name: string, dependent: string): string {
   }
 }
 
-/** Lays out dependencies as npm does, however they are installed here: hoisted, unless another version is already there. */
+/**
+ * Lays out dependencies as npm does, regardless of how they are installed on this host. Each goes in the top-level
+ * node_modules, unless another version is already there.
+ */
 function placeDependencies(root: Placed): readonly Placed[] {
   const queue = [root];
   const taken = new Map<string, string>();
@@ -62,8 +68,9 @@ function directoriesOf(files: readonly ArchiveEntry[]): readonly ArchiveEntry[] 
 }
 
 /**
- * The built package in `directory` and its dependencies, as a tar archive that installs `/usr/local/bin/perdure`. It runs on any
- * architecture, and has every command that needs only an API server. Its bytes depend only on the contents of the files.
+ * Packs the built package in `directory` and its dependencies into a tar archive that installs
+ * `/usr/local/bin/perdure`. The installed program runs on any architecture, and has every command that needs only an
+ * API server. The archive's bytes depend only on the contents of the files.
  * @throws Error if the package is not built, or a dependency is missing
  */
 export function packageArchive(directory: string): Buffer {

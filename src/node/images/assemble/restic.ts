@@ -20,14 +20,17 @@ async function resticIn({ repository }: SourceImage, layer: Descriptor): Promise
   return Buffer.concat(parts);
 }
 
-/** A tar archive with the static `/usr/bin/restic` of an image, and the CAs that it needs, which slim base images lack. */
+/**
+ * Builds a tar archive with the static `/usr/bin/restic` from an image. The archive also has CA certificates, because
+ * restic needs them and slim base images have none.
+ */
 export async function resticArchive(source: SourceImage, architecture: string): Promise<Buffer> {
   for (const layer of (await readPlatform(source, architecture))?.layers.toReversed() ?? []) {
     const data = await resticIn(source, layer);
     if (data.length > 0)
       return writeTar([
         { name: 'usr/local/bin/restic', data, isExecutable: true },
-        // Go reads every file in this directory, so the base image's own bundle stays in use.
+        // Go programs such as restic read every file in this directory, so the base image's own CA bundle stays in use.
         { name: 'etc/ssl/certs/nodejs-roots.crt', data: Buffer.from(`${rootCertificates.join('\n')}\n`) },
       ]);
   }

@@ -68,7 +68,8 @@ export class Puller implements Registries {
           );
         } catch (error) {
           const isRefusal = error instanceof RegistryError && error.kind === 'unauthorized';
-          // An anonymous rejection is less informative than one with credentials, so do not overwrite that.
+          // If a request with credentials was rejected, keep its error, which is more informative than the rejection of
+          // an anonymous request.
           if (!isRefusal || credential !== null || credentials.length === 0) failures.set(host, error as Error);
           if (!isRefusal) break;
         }
@@ -102,7 +103,7 @@ export class Puller implements Registries {
       };
       const workers = Array.from({ length: AT_ONCE }, () =>
         work().catch((error: unknown) => {
-          // The other workers stop after their current layer.
+          // Empty the queue, so that the other download workers stop after their current layer.
           left.length = 0;
           throw error;
         }),

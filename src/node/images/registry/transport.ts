@@ -12,10 +12,16 @@ export class RegistryError extends Error {
 
 const ATTEMPTS = 4;
 const FIRST_PAUSE_MS = 500;
-/** If a registry asks for a longer wait, the request fails and is retried with the pod's next pull attempt. */
+/**
+ * The longest wait before a retry. If a registry asks for a longer wait, the request fails and is retried with the
+ * pod's next pull attempt.
+ */
 const LONGEST_PAUSE_MS = 60_000;
 export const SILENCE_MS = 60_000;
-/** The response to an upload starts only after the upload, so the timeout is extended by its duration at this rate. */
+/**
+ * The slowest upload rate that is tolerated. A registry responds only after an upload ends, so the timeout is extended
+ * by the time that the upload would take at this rate.
+ */
 const SLOWEST_BYTES_PER_MS = 50;
 
 /** Parses a Retry-After header (RFC 9110, section 10.2.3), which holds seconds or a date, into milliseconds. */

@@ -44,7 +44,10 @@ const digestOf = ({ normalised }: ImageReference): string | null => {
   const at = normalised.indexOf('@');
   return at < 0 ? null : normalised.slice(at + 1);
 };
-/** An image loaded from a file takes its digest from the reference that the user names it with. */
+/**
+ * Returns the digest that a reference pins, if any. An image loaded from a file gets its digest this way, from the name
+ * that the user gives it.
+ */
 export const pinnedTo = (reference: ImageReference): { readonly digest?: string } => {
   const digest = digestOf(reference);
   return digest === null ? {} : { digest };
@@ -93,7 +96,7 @@ export class ImageStore {
     return join(this.directory, 'layers', hex(layer));
   }
 
-  /** `layerPath`, resolved where the layer is a link into another store. */
+  /** Like `layerPath`, but follows the link if the layer is a symlink into another store. */
   layerFiles(layer: string): string {
     const path = this.layerPath(layer);
     return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true ? readlinkSync(path) : path;
@@ -309,7 +312,7 @@ export class ImageStore {
           ),
         ].map(hex),
       );
-    // An older release deletes layers without their `owned` entries.
+    // Clean up orphaned `owned` entries. Older releases leave them behind when they delete a layer.
     for (const layer of this.#names('owned').map((name) => name.replace('.json', '')))
       if (!existsSync(this.layerPath(layer))) await this.#deleteLayer(layer);
     for (const layer of this.#names('layers').filter((name) => !name.endsWith('.json'))) {

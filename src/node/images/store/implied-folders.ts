@@ -19,9 +19,9 @@ interface LayerFolders {
 }
 
 /**
- * Finds the directories whose owner and mode an overlay would get wrong. overlayfs takes them from the top layer, but
- * an archive may omit the entry of a directory that exists in a lower layer, whose metadata then applies. `layers` is
- * top first.
+ * Finds the directories whose owner and mode an overlay would get wrong. A layer's archive may contain files in a
+ * directory without an entry for the directory itself. The owner and mode from a lower layer should then apply, but
+ * overlayfs always uses those of the top layer. `layers` is ordered top first.
  */
 export function ownersOfImplied(layers: readonly LayerFolders[]): FolderOwner[] {
   const all = new Set(layers.flatMap(({ implied }) => [...implied]));

@@ -22,7 +22,10 @@ interface Manifest {
 interface Documents {
   manifest(digest: string): Promise<string>;
   config(digest: string): Promise<string>;
-  /** An archive may list every platform of an image and contain only some. Default: true. */
+  /**
+   * Whether the document is present. An archive may list every platform of an image but contain only some. If this
+   * method is omitted, all documents count as present.
+   */
   has?(digest: string): Promise<boolean>;
 }
 
@@ -31,11 +34,14 @@ interface HostImage {
   readonly id: string;
   readonly configuration: Configuration;
   readonly layers: readonly Descriptor[];
-  /** The digests of the index entries that lead to it, outermost first. */
+  /** The digests of the index entries that lead to this image, outermost first. */
   readonly through: readonly string[];
 }
 
-/** The limit per image. Nested indexes and entries without a platform have to be read one by one. */
+/**
+ * The maximum number of manifests to read for one image. Nested indexes and entries without a platform have to be read
+ * one by one.
+ */
 const MOST_MANIFESTS = 64;
 const IMAGE_CONFIG = /image\.config|container\.image/;
 
@@ -73,7 +79,10 @@ async function imageOf({ config, layers, ...manifest }: Partial<Manifest>, docum
   return { id: config.digest, configuration, layers: blobs };
 }
 
-/** The entries that the archive contains. If it has none it is damaged, so all are returned and reading one reports that. */
+/**
+ * Returns the entries that the archive contains. An archive that contains none of them is damaged. In that case all
+ * entries are returned, so that the caller gets an error when it reads the first.
+ */
 async function presentAmong(entries: readonly Descriptor[], documents: Documents): Promise<readonly Descriptor[]> {
   if (documents.has === undefined || entries.length > MOST_MANIFESTS) return entries;
   const present: Descriptor[] = [];

@@ -3,7 +3,7 @@ export interface ArchiveEntry {
   readonly name: string;
   readonly data?: Buffer;
   readonly isExecutable?: boolean;
-  /** Makes it a symbolic link. */
+  /** If set, the entry is a symbolic link to this path. */
   readonly target?: string;
 }
 

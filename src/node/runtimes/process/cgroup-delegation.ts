@@ -7,7 +7,7 @@ export const CGROUP_MOUNT = '/sys/fs/cgroup';
 /** The version 2 cgroup in the text of /proc/PID/cgroup and all its ancestors, as directories, from the root down. */
 export function cgroupAncestry(membership: string): string[] {
   const names = (/^0::(.*)$/m.exec(membership)?.[1] ?? '').split('/').filter((name) => name !== '');
-  // A cgroup outside of the reader's cgroup namespace is not below the mount.
+  // If the cgroup is outside this process's cgroup namespace, it has no directory under the cgroup mount.
   if (names.includes('..')) return [CGROUP_MOUNT];
   return [CGROUP_MOUNT, ...names.map((_, index) => join(CGROUP_MOUNT, ...names.slice(0, index + 1)))];
 }
@@ -23,8 +23,9 @@ function isWritable(group: string): boolean {
 
 /**
  * The top of the cgroup v2 subtree in which this process may create cgroups and move its children, or null. For root
- * this is the root cgroup; under a user's systemd instance it is `user@UID.service`. A login session is outside the
- * latter, and a move needs write access to the common ancestor (cgroups(7), "Cgroup delegation containment rules").
+ * this is the root cgroup; under a user's systemd instance it is `user@UID.service`. A login session cannot use
+ * `user@UID.service`: the session is outside that subtree, and moving a process requires write access to the common
+ * ancestor of both cgroups (cgroups(7), "Cgroup delegation containment rules").
  */
 export const delegatedCgroup = (): string | null =>
   cgroupAncestry(readText('/proc/self/cgroup') ?? '').find(isWritable) ?? null;

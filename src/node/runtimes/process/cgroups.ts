@@ -13,7 +13,10 @@ import { dirname, join } from 'node:path';
 import type { ContainerSpec } from '../runtime.ts';
 import { delegatedCgroup, CGROUP_MOUNT as ROOT } from './cgroup-delegation.ts';
 
-/** cgroup v1 controllers that no limit needs. They are joined because a JVM ignores its limits unless it finds them too. */
+/**
+ * Containers also join these cgroup v1 controllers, although no limit is set in them. A JVM ignores its container's
+ * limits unless it finds these controllers too.
+ */
 const ALSO_JOINED = ['cpuacct', 'cpuset'];
 
 /** The directories under which an instance may have cgroups, for both v1 and v2. */
@@ -86,7 +89,8 @@ export class Cgroups {
     const [memory = '', cpu = memory] = this.#bases.map((base) => join(base, id));
     if (limits.memoryBytes !== undefined) {
       const bytes = String(limits.memoryBytes);
-      // v1 disables swap with a second limit that must never be below the first. Write it before (to raise) and after (to lower).
+      // In cgroup v1, swap is disabled through a memory-plus-swap limit, which must never be below the memory limit. It
+      // is therefore written twice: before the memory limit in case the value rises, and afterwards in case it falls.
       const limitSwap = (): void => tryWrite(join(memory, 'memory.memsw.limit_in_bytes'), bytes);
       if (this.#version === 1) limitSwap();
       writeFileSync(join(memory, this.#version === 2 ? 'memory.max' : 'memory.limit_in_bytes'), bytes);
@@ -180,7 +184,7 @@ function tryWrite(path: string, text: string): void {
   try {
     writeFileSync(path, text);
   } catch {
-    // The main limit is enforced without it.
+    // The setting is optional. The main limit is enforced either way.
   }
 }
 
@@ -206,7 +210,10 @@ function writableCgroups(): 0 | 1 | 2 {
   }
 }
 
-/** Whether this process can create a cgroup with memory and CPU limits. It creates one, and removes it. */
+/**
+ * Whether this process can create a cgroup with memory and CPU limits. The check creates a test cgroup and removes it
+ * again.
+ */
 export function canSetLimits(): boolean {
   const cgroups = new Cgroups(cgroupName(randomUUID()));
   try {

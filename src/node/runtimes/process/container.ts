@@ -96,7 +96,10 @@ export class ProcessContainer {
     });
   }
 
-  /** Adopts a container from an earlier Perdure. It is found running or exited, or else is prevented from ever starting. */
+  /**
+   * Adopts a container from an earlier Perdure. If the container has not started yet, it is prevented from ever
+   * starting.
+   */
   adopt(): void {
     this.follow();
     if (this.file.boot !== requireBoot()) {
@@ -123,7 +126,8 @@ export class ProcessContainer {
     }
     if (this.identity !== null && existsSync(join(this.directory, 'started')) && this.state.phase === 'created') {
       this.state = { ...this.state, phase: 'running', pid: this.identity.pid };
-      // The file exists only without a private PID namespace. With one, the kernel kills all processes when PID 1 exits.
+      // The `mnt` file is used to find leftover processes, and exists only if the container shares a PID namespace. In
+      // a private PID namespace, the kernel kills all processes when PID 1 exits.
       const mounts = readText(join(this.directory, 'mnt'));
       if (mounts !== null) this.#leftovers = holdLeftovers(this.identity, mounts);
       this.#started?.();
@@ -135,7 +139,7 @@ export class ProcessContainer {
     this.look();
     if (this.state.phase === 'exited') return;
     if (this.identity === null || !isAlive(this.identity)) this.#end(137, '');
-    // Usually both are being killed and the container will exit shortly.
+    // The container outlived its shim. Usually both are being killed, so check again soon.
     else this.#checkLater(SOON_MS);
   }
 

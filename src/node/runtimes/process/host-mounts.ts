@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
 
 /**
- * File systems that containers do not get from the host: those without binaries, the kernel's (a container mounts its
- * own), and network ones, since an unreachable server must not block every container start.
+ * The file system types that containers do not get from the host. Some hold no binaries. Others are kernel file
+ * systems, which a container mounts itself. Network file systems are excluded so that an unreachable server cannot
+ * block every container start.
  */
 const NOT_FILES = new Set(
   (

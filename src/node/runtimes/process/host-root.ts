@@ -4,7 +4,7 @@ import { type HostMount, mountsToShow } from './host-mounts.ts';
 import type { Step } from './steps.ts';
 import type { WritableLayer } from './writable-layers.ts';
 
-/** Never taken from the host, because a container mounts its own. */
+/** These directories are never taken from the host, because a container mounts its own. */
 const OWN = ['/proc', '/sys', '/dev'];
 /** Containers do not need /boot, and it is often a file system without link support. */
 const BOOT = '/boot';
@@ -67,8 +67,9 @@ export function rootOfImage(layers: readonly string[], privileged: boolean, writ
 }
 
 /**
- * Builds the root in a user namespace. There the kernel refuses an overlay on a directory with mounts below it, as that
- * would expose what they cover. Such directories are recreated, and their entries are added one by one.
+ * Builds the root in a user namespace. There the kernel refuses an overlay on a directory with mounts below it, because
+ * the overlay would expose the files that those mounts hide. Such directories are recreated, and their entries are
+ * added one by one.
  */
 export function rootOfUser(mounts: readonly HostMount[], hidden: readonly string[], writable: WritableLayer): HostRoot {
   const layers = new Map<string, string>();

@@ -38,7 +38,7 @@ const MASKED = [
 ];
 /**
  * Where a rootless container keeps the host's /proc until it mounts its own. In a user namespace, the kernel allows
- * mounting proc only if one is already visible.
+ * mounting proc only if another proc mount is already visible.
  */
 const OUTER_PROC = '/dev/.proc';
 

@@ -67,7 +67,7 @@ function containerSteps(what: Launch): Step[] {
     ...what.cgroups.map((directory): Step => ['cgroup', `${directory}/cgroup.procs`]),
     ['fork'],
     ...(what.netns === null ? [] : [['join', what.netns] as const]),
-    // Set these now: from its own user namespace, the container cannot configure the pod's network.
+    // Set the network sysctls now: from its own user namespace, the container cannot configure the pod's network.
     ...(support.root ? [] : networkSysctlSteps(what)),
     ...(what.ipc === null ? [] : [['join', what.ipc.namespace] as const]),
     ...namespaceSteps(support, identity, what.processes, what.ipc === null ? 'mui' : 'mu'),
@@ -190,7 +190,7 @@ function allMounts(what: Launch, absent: readonly string[]): MountSpec[] {
     .map((mount) => ({ ...mount, readOnly: spec.readOnlyRoot && mount.containerPath !== '/etc/hosts' }));
   for (const path of [spec.logPath, spec.terminationLogPath]) mkdirSync(dirname(path), { recursive: true });
   writeFileSync(spec.terminationLogPath, '', { flag: 'a' });
-  // The container must be able to write it as any user.
+  // The container must be able to write the termination log as any user.
   chmodSync(spec.terminationLogPath, 0o666);
   const termination = {
     hostPath: spec.terminationLogPath,

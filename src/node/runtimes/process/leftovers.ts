@@ -6,7 +6,7 @@ const MAX_SCANS = 20;
 
 /**
  * The processes left in the mount namespace of a container that has no private PID namespace. The shim normally kills
- * them (`native/leftovers.c`). This covers a shim that was killed or is from an earlier release.
+ * them (`native/leftovers.c`). Perdure has to kill them itself if the shim was killed or is from an earlier release.
  */
 export interface Leftovers {
   kill(): void;
@@ -16,8 +16,8 @@ export interface Leftovers {
 
 /**
  * Holds a running container's mount namespace open. `name` is the namespace ID that its shim recorded. Returns null if
- * the container has exited. The kernel reuses the IDs of destroyed namespaces, so the ID is valid only while it is
- * held.
+ * the container has exited. The kernel reuses the IDs of destroyed namespaces, so the ID is valid only while the
+ * namespace is held open.
  */
 export function holdLeftovers(first: ProcessIdentity, name: string): Leftovers | null {
   let held: number;

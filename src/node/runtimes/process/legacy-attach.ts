@@ -6,7 +6,7 @@ import type { ExecSession } from '../../../base/exec-session.ts';
 import type { ProcessContainer } from './container.ts';
 import { outputLost } from './session.ts';
 
-/** These containers have no backpressure, so a client that falls this far behind is detached. */
+/** Containers that Perdure 0.1.0 started have no backpressure, so a client that falls this far behind is detached. */
 const MAX_UNREAD_BYTES = 16 * 1024 * 1024;
 
 /** Like `attachTo`, for a container that Perdure 0.1.0 started. Its output is in files, and its stdin is a named pipe. */

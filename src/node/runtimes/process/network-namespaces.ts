@@ -16,7 +16,10 @@ const SERVICE_RANGES = [
   ...Array.from({ length: 4 }, (_, step) => `10.${96 + step}.0.0/16`),
   ...Array.from({ length: 50 }, (_, step) => `10.${200 + step}.0.0/16`),
 ];
-/** Almost the highest metric, so that any other route takes precedence. */
+/**
+ * The metric of the guard routes, which keep cluster traffic off the default route. It is almost the highest possible,
+ * so that any other route to the same range takes precedence.
+ */
 const GUARD_METRIC = '4278198272';
 
 /** Gives each pod a network namespace, connected through this instance's hub. Needs root. */

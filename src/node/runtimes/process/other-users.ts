@@ -44,11 +44,17 @@ export function linesOf(own: number, self: number, given: readonly IdRange[]): n
   return lines;
 }
 
-/** A map that covers every ID containers can use. 0 is Perdure's user, so container ID n appears as n + 1. */
+/**
+ * Builds an ID map that covers every ID that containers can use. ID 0 is Perdure's user, so container ID n appears as n
+ * + 1.
+ */
 const linesOfAll = (self: number, given: readonly IdRange[]): number[][] =>
   linesOf(0, self, [{ first: self, count: 1 }, ...given]);
 
-/** The host ID for container ID n, in containers that run as another ID. Null if there are too few subordinate IDs. */
+/**
+ * Returns the host ID that container ID `n` maps to, provided that the container does not itself run as `n` (see
+ * `linesOf`). Returns null if there are too few subordinate IDs.
+ */
 export function outside(n: number, given: readonly IdRange[]): number | null {
   let at = 0;
   for (const { first, count } of given) {
@@ -65,8 +71,9 @@ export const ownerAmong = ({ users, groups }: OtherUsers, [uid, gid]: readonly [
 ];
 
 /**
- * The steps that create a user namespace with subordinate IDs, plus the namespaces whose letters are in `kinds`. The
- * process runs as `as`, or with 'all' as root over the files of every container user.
+ * The steps that create a user namespace with subordinate IDs, plus the namespaces whose letters are in `kinds`. `as`
+ * gives the IDs that the process runs with. If it is 'all', the process runs as root of the namespace and can access
+ * the files of every container user.
  */
 export function enterWithOthers({ users, groups, mappers }: OtherUsers, as: Ids | 'all', kinds = ''): Step[] {
   const [uid, gid] = [process.getuid!(), process.getgid!()];

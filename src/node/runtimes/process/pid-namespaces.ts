@@ -89,7 +89,10 @@ export async function startPause(support: Support, shim: string, directory: stri
   throw new Error(`cannot create the PID namespace of the pod: ${readText(join(directory, 'error')) ?? ''}`);
 }
 
-/** Whether the user namespace that a container will run in maps several IDs. Those from an earlier release map only one. */
+/**
+ * Whether the user namespace that a container will run in maps several IDs. Namespaces that an earlier release created
+ * map only one ID.
+ */
 export function mayHaveOthers(shared: SharedProcesses | 'none'): boolean {
   if (shared === 'none' || shared === null) return true;
   return (readText(`/proc/${shared.pid}/uid_map`) ?? '').includes('\n');

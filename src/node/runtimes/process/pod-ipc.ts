@@ -13,7 +13,10 @@ export interface PodIpc {
   readonly namespace: string;
 }
 
-/** Mounts both in `directory`, unless that was done for an earlier container. Needs root. Throws on failure. */
+/**
+ * Mounts the pod's /dev/shm and IPC namespace in `directory`, unless that was done for an earlier container. Needs
+ * root. Throws on failure.
+ */
 export function openPodIpc(shim: string, directory: string): PodIpc {
   const ipc = { shm: join(directory, 'shm'), namespace: join(directory, 'namespace') };
   if (!existsSync(ipc.namespace))

@@ -238,7 +238,7 @@ export class ProcessRuntime implements Runtime {
       throw error instanceof RuntimeError ? error : new RuntimeError('CreateContainerError', (error as Error).message);
     }
     await container.started();
-    // The Lease may have expired, or the node been powered off, while the container started.
+    // The Lease may have expired, or the node may have been powered off, while the container started.
     if (this.#off || (this.#watchdog.expired && sandbox.member === true)) await container.stop('SIGKILL', 0);
     const { state } = container;
     if (state.reason === 'StartError') {
@@ -275,7 +275,10 @@ export class ProcessRuntime implements Runtime {
     await Promise.all(this.#sandboxes.list().map(({ uid }) => this.releaseSandbox(uid)));
   }
 
-  /** The watchdog dies with this process. That is safe because the control plane does too, so no pod is restarted elsewhere. */
+  /**
+   * The watchdog dies with this process. That is safe because the control plane runs in the same process, so no pod is
+   * restarted elsewhere.
+   */
   watchdog(afterMs: number | null): void {
     this.#watchdog.arm(afterMs);
   }
@@ -374,7 +377,8 @@ export class ProcessRuntime implements Runtime {
     this.#inner.close();
     for (const [id, container] of this.#containers) {
       container.release();
-      // Keep the cgroup of an OOM-killed container, because the next start reads the reason from it again.
+      // Keep the cgroup of an OOM-killed container, because Perdure reads the exit reason from the cgroup again after a
+      // restart.
       if (container.state.phase === 'exited' && container.state.reason !== 'OOMKilled') this.#cgroups.remove(keyOf(id));
     }
     this.#sandboxes.close();

@@ -27,7 +27,10 @@ export class ProcessTable {
     }
   }
 
-  /** All processes of the container whose first process is `pid`. In a shared PID namespace, only that container's. */
+  /**
+   * All processes of the container whose first process is `pid`. If the PID namespace is shared, the processes of other
+   * containers are excluded.
+   */
   containerOf(pid: number): number[] {
     const namespace = namespaceOf(pid, isFirst(pid) ? 'pid' : 'mnt');
     const found = new Set([pid, ...(this.#members.get(namespace ?? '') ?? [])]);

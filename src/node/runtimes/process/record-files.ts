@@ -2,7 +2,10 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import { dirname } from 'node:path';
 import { parsedObject } from '../../../base/json.ts';
 
-/** Reads a record. If a power loss destroyed its content, deletes it and returns null, since what it described is gone too. */
+/**
+ * Reads a record file. If a power loss destroyed the content, deletes the file and returns null. The container or
+ * sandbox that the record described did not survive the power loss either.
+ */
 export function loadRecord<T extends object>(path: string): T | null {
   const record = existsSync(path) ? parsedObject<T>(readFileSync(path, 'utf8')) : null;
   if (record === null) rmSync(path, { force: true });

@@ -75,7 +75,10 @@ export class Sandboxes {
     for (const record of this.#records.values()) hosts?.add(record.uid, record.hosts);
   }
 
-  /** Repairs an adopted pod's network. Pods can outlive the hub and their namespace's name, which lives in a mount namespace. */
+  /**
+   * Repairs an adopted pod's network. A pod can outlive the hub (the namespace with the pod bridge). It can also
+   * outlive the name of its own network namespace, because that name exists only in a mount namespace.
+   */
   async restoreNetwork(uid: string, pid: number): Promise<void> {
     const record = this.#records.get(uid);
     if (record?.hostNetwork !== false) return;

@@ -50,7 +50,7 @@ export const outputLost = (): Error => new Error('the client did not read the ou
 interface SessionOptions {
   readonly stdin: boolean;
   readonly tty: boolean;
-  /** The exit code when the shim closes the socket without one. */
+  /** The exit code to report if the shim closes the socket without sending an exit code. */
   readonly closed: number;
   /** The shim, if it is a child of this process. */
   readonly shim?: EventEmitter;
@@ -69,7 +69,8 @@ export function sessionOver(socket: Socket, options: SessionOptions): ExecSessio
     if (isShimGone || !(stdout.writableNeedDrain || stderr?.writableNeedDrain)) socket.resume();
   };
   for (const output of [stdout, stderr]) output?.on('drain', resume).on('close', resume);
-  // Read the rest once the shim exits. It is at most one socket buffer, and the next write to the socket would discard it.
+  // Once the shim exits, read the remaining output regardless of backpressure. At most one socket buffer is left, and
+  // the next write to the socket would discard that output.
   options.shim?.once('exit', () => {
     isShimGone = true;
     resume();
@@ -86,7 +87,8 @@ export function sessionOver(socket: Socket, options: SessionOptions): ExecSessio
       else if (kind === 'x') code = Number(bytes.toString('latin1'));
     });
     socket.once('close', () => {
-      // The shim drops an attached client that blocks the container for long, and lost output must not look like success.
+      // The shim disconnects an attached client that reads so slowly that it blocks the container for a long time.
+      // Report that as an error, so that lost output does not look like success.
       if (code === null && options.closed === 0 && hasWaited && !isKilled) reject(outputLost());
       else resolve(code ?? options.closed);
       stdout.end();

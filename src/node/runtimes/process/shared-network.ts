@@ -51,7 +51,7 @@ export class SharedNetwork {
     this.#users++;
     const [known = null] = this.#taken;
     const open = (): Promise<void> => this.#network.open(known);
-    // Falling back to another mode would disconnect the running pods, so retry once if there are any.
+    // If pods are already running, retry once, because falling back to another network mode would disconnect them.
     const opened = this.#opened ?? (known === null ? open() : open().catch(open));
     this.#opened ??= opened.catch(async (error: unknown) => {
       await this.#network.close().catch(() => undefined);

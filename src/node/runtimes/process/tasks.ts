@@ -49,7 +49,10 @@ export function begin(
   return { child, ended };
 }
 
-/** Provides a shim for callers without a directory for a copy. Call `giveBack` when done. */
+/**
+ * Returns a runnable shim, for callers that have no directory to copy the shim into (see `runnableShim`). Call
+ * `giveBack` when done.
+ */
 export function borrowShim(): { readonly shim: string; readonly giveBack: () => void } {
   const own = mkdtempSync(join(tmpdir(), 'perdure-shim-'));
   return { shim: runnableShim(own), giveBack: () => rmSync(own, { recursive: true, force: true }) };

@@ -17,8 +17,9 @@ function hasFilesOf(folder: string, uid: number): boolean {
 }
 
 /**
- * Without root, a container's own UID maps to Perdure's user. Files that a root container gave to that UID (`chown -R
- * 1001 /data` in an init container) have a subordinate ID instead, so this transfers them to Perdure's user.
+ * Gives a rootless container ownership of its files in volumes. The container's own UID maps to Perdure's user on the
+ * host. But if a root container chowned files to that UID (`chown -R 1001 /data` in an init container), they belong to
+ * a subordinate ID on the host. This function transfers such files to Perdure's user.
  */
 export async function takeVolumes(
   mounts: readonly MountSpec[],

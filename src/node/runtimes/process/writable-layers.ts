@@ -25,7 +25,7 @@ export function overlayOptionsIn(directory: string, support: Support): string | 
   const works = (options: string): boolean => {
     const trial = mkdtempSync(join(directory, 'trial-'));
     for (const name of ['u', 'w']) mkdirSync(join(trial, name));
-    // The lower layer contains the upper one, as the host's root does.
+    // Test with the upper directory inside the lower layer, which is the case when the lower layer is the host's root.
     const overlay: Step = ['overlay', '0', '/', options, 0, '', [trial]];
     const failure = tryOut([...namespacesFor(support), ['chdir', trial], ['stage', trial], overlay]);
     removeTreeSync(trial);
@@ -92,7 +92,7 @@ export class WritableLayers {
       // The disk is full.
       path = this.pathOf(key);
     }
-    // What cannot be removed now is tried again at the next start.
+    // If the removal fails, it is retried when Perdure next starts.
     const removing = removeTree(path)
       .catch(() => undefined)
       .finally(() => this.#removing.delete(removing));
