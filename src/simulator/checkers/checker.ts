@@ -39,11 +39,11 @@ export interface Checker {
   settled?(): void;
 }
 
-/** One invariant from §5.2 of the reference, and its checker. */
+/** One invariant and its checker. src/simulator/README.md lists the invariants. */
 export interface CheckerDefinition {
   /**
-   * `S1` … `S17` and `L1` … `L6` come from the reference. Other prefixes: `V` for components around the set, `W` for other
-   * workloads, `J` for Jobs, `R1`, `Y` for `why`, `O` for opt-ins.
+   * `S1` … `S17` and `L1` … `L6` are the safety and liveness invariants of StatefulSets. Other prefixes: `V` for
+   * components around the set, `W` for other workloads, `J` for Jobs, `R1`, `Y` for `why`, `O` for opt-ins.
    */
   readonly id: string;
   /** The invariant in one sentence. */

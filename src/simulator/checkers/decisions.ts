@@ -23,8 +23,9 @@ export interface Pass {
 }
 
 /**
- * What the StatefulSet controller knew when it decided on a write. It read its caches at some revision between the start of the
- * pass and the arrival of the write. The checker cannot know which, so a decision is valid if it was valid at any of them.
+ * What the StatefulSet controller knew when it decided on a write. It read its caches at some revision between the
+ * start of the pass and the arrival of the write. The checker cannot know the exact revision, so it accepts a decision
+ * that was valid at any revision in that range.
  */
 export interface Decision {
   readonly pass: Pass;

@@ -7,9 +7,10 @@ import { nodeKey } from './facts.ts';
 const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 
 /**
- * Tracks pods that were deleted without confirmation that their processes had ended. Upstream documents that at-most-one does not
- * hold in these cases: a user deleted the pod with grace period 0 (or the pod specifies 0), the Node was deleted, or the node was
- * declared out of service. A pod whose kubelet confirmed termination is never exempt.
+ * Tracks pods that were deleted without confirmation that their processes had ended. Upstream documents that the
+ * guarantee of at most one running pod per name does not hold in these cases: a user deleted the pod with grace period
+ * 0 (or the pod specifies 0), the Node was deleted, or the node was declared out of service. A pod whose kubelet
+ * confirmed termination is never exempt.
  */
 export class Excuses {
   readonly #history: ObjectHistory;
@@ -63,9 +64,9 @@ export class Excuses {
   }
 
   /**
-   * Why there is no need to wait for the pod's node: it was deleted or declared out of service at or after the pod's creation.
-   * The state at creation counts because a stale scheduler may bind to such a node, which may be back by the time the pod is
-   * deleted.
+   * Returns a reason if the pod may be deleted without waiting for its node. That is the case if the node was missing
+   * or out of service at any time since the pod's creation. The node's state at creation counts too: a scheduler with a
+   * stale cache may bind a pod to such a node, and the node may be back by the time the pod is deleted.
    */
   nodeGivenUp(pod: KubeObject): string | undefined {
     const node: string | undefined = pod.spec.nodeName;

@@ -64,7 +64,7 @@ export function isAvailable(set: KubeObject, pod: KubeObject, nowMs: number): bo
   return ready.lastTransitionTime !== undefined && parseTime(ready.lastTransitionTime) + seconds * 1000 <= nowMs;
 }
 
-/** What an OrderedReady set waits for: Running, available and not terminating. */
+/** Whether the pod is Running, available and not terminating. An OrderedReady set waits for this state. */
 export function isWell(set: KubeObject, pod: KubeObject, nowMs: number): boolean {
   return pod.status?.phase === 'Running' && !isTerminating(pod) && isAvailable(set, pod, nowMs);
 }

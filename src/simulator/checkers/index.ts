@@ -50,7 +50,7 @@ import { W5 } from './w05-removal.ts';
 import { W6 } from './w06-autoscalers.ts';
 import { Y1, Y2 } from './y01-explained.ts';
 
-/** All checked invariants, in the order of the reference. */
+/** All checked invariants. */
 export const CHECKERS: readonly CheckerDefinition[] = [
   S1,
   S2,

@@ -52,7 +52,10 @@ class CountedOnce implements Checker {
       violated(`${described(job)} counts ${succeeded} successes of indexes ${completedIndexes}`);
   }
 
-  /** Each pod is recorded, released and counted exactly once. A Job with a verdict counts the pods it then deletes as failed. */
+  /**
+   * Checks that each pod is recorded, released and counted exactly once. Once a Job's outcome is decided, the pods that
+   * it deletes count as failed.
+   */
   #judgePods(job: KubeObject, end: (typeof ENDS)[number]): void {
     const { violated } = this.#context;
     const key = `${job.metadata.uid} ${end}`;

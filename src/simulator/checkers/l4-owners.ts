@@ -21,7 +21,10 @@ class Owners implements Checker {
   readonly #context: CheckerContext;
   /** By owner UID, the revision at which its deletion with orphan propagation began. */
   readonly #orphaning = new Map<string, number>();
-  /** UIDs of owners whose latest delete used another propagation policy. Earlier orphaning writes may still be uncommitted. */
+  /**
+   * UIDs of owners whose latest delete used a propagation policy other than `Orphan`. The write of an earlier `Orphan`
+   * delete may still be uncommitted at that time.
+   */
   readonly #otherPolicy = new Set<string>();
 
   constructor(context: CheckerContext) {

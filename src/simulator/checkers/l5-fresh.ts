@@ -16,7 +16,7 @@ const FILLED: ReadonlySet<string> = new Set([
   'serviceAccount',
   'serviceAccountName',
   'enableServiceLinks',
-  // Users may set it.
+  // Users may set this field on an existing pod.
   'activeDeadlineSeconds',
 ]);
 /** Name prefix of the service account token volume that every pod gets. */

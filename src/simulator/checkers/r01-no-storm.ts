@@ -2,7 +2,10 @@ import type { Call } from '../network/network-client.ts';
 import type { CheckerDefinition } from './checker.ts';
 
 const WINDOW_MS = 1_000;
-/** A backoff that starts at 5 ms and doubles makes eight attempts in a second. Events for the object may add more. */
+/**
+ * The limit on attempts within one time window. A backoff that starts at 5 ms and doubles makes eight attempts in a
+ * second. Events for the object may add more.
+ */
 const MOST_IN_A_WINDOW = 60;
 
 /** Checks that no component retries in a tight loop. Upstream states no such invariant, but its backoffs exist to ensure it. */

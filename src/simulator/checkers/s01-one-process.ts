@@ -4,7 +4,10 @@ import type { CallEntry } from './decisions.ts';
 import { Excuses, isForcedDelete } from './excuses.ts';
 import { isFinished, memberName, podKey } from './facts.ts';
 
-/** Checks at-most-one using actual container starts and exits, not the state in the API. */
+/**
+ * Checks that at most one pod of each name runs at a time. It uses actual container starts and exits, not the state in
+ * the API.
+ */
 class OneProcess implements Checker {
   readonly #context: CheckerContext;
   readonly #excuses: Excuses;

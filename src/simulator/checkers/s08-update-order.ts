@@ -71,7 +71,10 @@ class UpdateOrder implements Checker {
     if (!allowed) violated(`${set.metadata.name} deleted ${name} for an update although ${[...why].join('; ')}`);
   }
 
-  /** The update revision may become the current one only when all pods have it. Pods below the partition are recreated at that revision. */
+  /**
+   * Checks that the update revision becomes the current revision only when all pods are updated. This matters because
+   * pods below the partition are recreated at the current revision.
+   */
   #promoted(entry: CallEntry): void {
     const { decisions, evaluated, violated } = this.#context;
     const decision = decisions.of(entry, entry.call.name);

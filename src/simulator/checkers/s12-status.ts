@@ -124,7 +124,10 @@ class Status implements Checker {
     );
   }
 
-  /** The possible sets of counted pods: the set's own pods alone, or together with adoptable orphans in each state since observed. */
+  /**
+   * Returns each list of pods that the controller may have counted. One list has only the set's own pods. The others
+   * add the orphans that the set can adopt, in each state that those orphans have had since the controller saw them.
+   */
   #membersOf(set: KubeObject, pods: readonly KubeObject[]): readonly (readonly KubeObject[])[] {
     const own = pods.filter((pod) => isMember(set, pod));
     const adopted = pods.filter(
@@ -153,7 +156,8 @@ function agrees(counts: Counts, least: Counts, most: Counts, { pass }: Decision)
     counts.updated === least.updated &&
     counts.available >= Math.min(least.available, most.available) &&
     counts.available <= Math.max(least.available, most.available) &&
-    // Each pod deleted for an update is subtracted, whatever its revision.
+    // The controller subtracts each pod that it deletes for an update from `currentReplicas`, whatever the pod's
+    // revision.
     counts.current <= least.current &&
     counts.current >= Math.max(0, least.current - pass.deleted.size)
   );

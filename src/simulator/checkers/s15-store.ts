@@ -8,7 +8,7 @@ import type { WriteEntry } from './decisions.ts';
 
 type Entry<K extends JournalEntry['kind']> = Extract<JournalEntry, { kind: K }>;
 
-/** Maximum number of revisions by which a watch that repeats events goes back (network/watch-stream.ts). */
+/** When a resumed watch repeats events, it goes back by at most this many revisions (network/watch-stream.ts). */
 const REPEATED = 20;
 
 interface Acknowledged {

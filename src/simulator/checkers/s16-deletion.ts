@@ -110,7 +110,7 @@ class Deletion implements Checker {
     if (node === '' || pod.spec.terminationGracePeriodSeconds === 0) return true;
     if (forced.some((program) => program.startsWith(`kubelet/${node}#`) || program === 'administrator')) return true;
     if (forced.some((program) => program.startsWith('kcm-'))) {
-      // V3 checks that none of its containers is running.
+      // The pod's node fenced itself. The V3 checker verifies that none of the pod's containers is running.
       if (this.#excuses.isFenced(pod.metadata.uid ?? '')) return true;
       return this.#excuses.nodeGivenUp(pod) !== undefined;
     }

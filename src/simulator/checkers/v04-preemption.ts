@@ -6,7 +6,9 @@ import type { Checker, CheckerContext, CheckerDefinition } from './checker.ts';
 import type { CallEntry, WriteEntry } from './decisions.ts';
 import { claimKey, described, isTerminating, nodeKey, podKey } from './facts.ts';
 
-/** A preemptor must have been pending within this time before the scheduler's cached state. */
+/**
+ * A pod counts as a possible preemptor if it was pending at most this long before the state in the scheduler's cache.
+ */
 const WAITED_MS = 60_000;
 /** How long after victims are chosen the outcome of a preemption is still checked. */
 const CHOSEN_MS = 120_000;
@@ -38,11 +40,16 @@ class Preemption implements Checker {
   /** The priority of each unscheduled pod, and when it was last unscheduled. */
   readonly #waiting = new Map<string, { priority: number; atMs: number }>();
   readonly #victims = new Map<string, Victim[]>();
-  /** By victim key, the scheduler's cache revisions when it marked the victim, which it had chosen by then. */
+  /**
+   * The scheduler's cache revisions at the time it marked each victim, keyed by victim. The victim was chosen no later
+   * than that.
+   */
   readonly #marked = new Map<string, Seen>();
   /** Per node, the revision at which a pod other than a victim was last removed. */
   readonly #left = new Map<string, number>();
-  /** When a binding request was last lost. The pod's resources stay reserved until the scheduler abandons it. */
+  /**
+   * When a binding request was last lost. The pod's resources stay reserved until the scheduler abandons the request.
+   */
   #bindingLostMs = Number.NEGATIVE_INFINITY;
   /** The time of each pod write, in revision order. */
   readonly #written: { readonly revision: number; readonly atMs: number }[] = [];
@@ -66,7 +73,7 @@ class Preemption implements Checker {
     this.#written.push({ revision: event.revision, atMs });
     const pod = event.type === 'delete' ? null : event.entry.value;
     const before = event.previous?.value ?? null;
-    // A pod can cause preemption for as long as it is pending, so record when that ended.
+    // A pod can cause preemption for as long as it is pending, so record when it stopped being pending.
     if (isUnplaced(before) && priorityOf(before) > 0)
       this.#waiting.set(event.key, { priority: priorityOf(before), atMs });
     if (pod === null) {

@@ -21,7 +21,10 @@ class Truth implements Checker {
   readonly #stored = new Set<string>();
   /** Storage whose object was deleted with policy Retain. */
   readonly #left = new Set<string>();
-  /** Storage that has had an API object. Storage provisioned for a PVC that was deleted meanwhile may never get one, as upstream. */
+  /**
+   * The storage that has had an API object at some time. If a PVC is deleted during provisioning, its storage may never
+   * get an API object. Upstream behaves the same way.
+   */
   readonly #known = new Set<string>();
 
   constructor(context: CheckerContext) {

@@ -15,7 +15,7 @@ function leastOf({ spec }: KubeObject): number | null {
   if (spec.paused === true || spec.strategy.type !== 'RollingUpdate') return null;
   const { maxSurge, maxUnavailable } = spec.strategy.rollingUpdate;
   const down = resolved(maxUnavailable, spec.replicas, Math.floor);
-  // If both round to 0, one pod may be unavailable.
+  // If both maxUnavailable and maxSurge round to 0, one pod may be unavailable.
   const none = down === 0 && resolved(maxSurge, spec.replicas, Math.ceil) === 0;
   return spec.replicas - (none ? 1 : down);
 }

@@ -20,9 +20,9 @@ const GENERATION_LABEL = 'pod-template-generation';
 const GENERATION_ANNOTATION = 'deprecated.daemonset.template.generation';
 
 /**
- * Whether an adopted pod counts as up to date because its template generation, assigned by an earlier set, happens to match.
- * Upstream compares the generation as well as the hash (IsPodUpdated in pkg/controller/daemon/util), so such a pod is not
- * replaced.
+ * Whether an adopted pod counts as up to date by coincidence: an earlier DaemonSet gave it the same template generation
+ * that this DaemonSet has now. Upstream compares the generation as well as the hash (IsPodUpdated in
+ * pkg/controller/daemon/util), so such a pod is not replaced.
  */
 function countsAsNew(set: KubeObject, { metadata }: KubeObject): boolean {
   const isAdopted = parseTime(metadata.creationTimestamp) < parseTime(set.metadata.creationTimestamp);

@@ -13,7 +13,10 @@ const REPEAT_MS = 600_000;
 
 type Explain = typeof explain;
 
-/** How a StatefulSet differs from its spec, computed without `why`. A DataPolicy's partition delays an update but does not waive it. */
+/**
+ * Lists how a StatefulSet differs from its spec, without using the code of `perdure why`. A partition set by a
+ * DataPolicy only delays an update, so the pods below it must still be updated eventually.
+ */
 function differences(context: CheckerContext, set: KubeObject): readonly string[] {
   const { namespace = '', name = '' } = set.metadata;
   const policy = policyFor(namespace, name, [...context.history.all('perdure.dev/datapolicies').values()]);

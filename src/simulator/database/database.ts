@@ -12,10 +12,10 @@ interface Copy {
   /** Version of the software that is running, or ran last. */
   version: number;
   format: number;
-  /** The end of its log, or null while it receives every entry as it is written. */
+  /** The end position of the member's log, or null while the member receives every entry as soon as it is written. */
   end: number | null;
   endedMs: number;
-  /** The newest term that it knows. `ledTerm` is the newest in which it was leader. */
+  /** The newest election term that the member knows. `ledTerm` is the newest term in which the member was leader. */
   term: number;
   ledTerm: number;
   /** Replication to this member is suspended until this time. */
@@ -38,7 +38,7 @@ interface Beginning {
   readonly leader: string;
   readonly term: number;
   readonly format: number;
-  /** Can exceed the number of members if some were removed but still have a vote. */
+  /** The number of voters. It exceeds the number of members if removed members still have a vote. */
   readonly voters: number;
   /** The members, and how many entries each is behind. A member that is behind keeps lagging. */
   readonly lags: ReadonlyMap<string, number>;
@@ -185,14 +185,17 @@ export class Database {
   wipe(member: string): void {
     Object.assign(this.#copyOf(member), { end: 0, format: 1 });
     const leads = member === this.leader;
-    // Without automatic failover, the leader comes back empty and the followers replicate that.
+    // Without automatic failover, the leader comes back empty and the followers replicate its empty log.
     const leadsOn = leads && !Number.isFinite(this.failover.electAfterMs);
     if (leads && !leadsOn) this.leader = null;
     if (this.#sinceMs === null) this.#cutAt(Math.max(...[...this.#copies.values()].map((copy) => this.#endOf(copy))));
     this.#updateWriteState();
   }
 
-  /** Forces a promotion even if the member is behind, as an administrator can. With voting, it must have all acknowledged writes. */
+  /**
+   * Forces a promotion even if the member is behind, as an administrator can. In a database whose members vote, the
+   * member must have all acknowledged writes.
+   */
   promote(member: string): boolean {
     const copy = this.#copyOf(member);
     if (copy.podUid === null || !this.#hasMajority(this.#running().length)) return false;
@@ -325,7 +328,10 @@ export class Database {
     this.voters.add(given);
   }
 
-  /** Called when a member's process exits. In-sync members have everything written so far, and receive nothing more from it. */
+  /**
+   * Called when a member's process exits. In-sync members have everything written so far, and receive nothing more from
+   * the member that exited.
+   */
   ended(member: string, podUid: string): void {
     const copy = this.#copyOf(member);
     if (copy.podUid !== podUid) return;

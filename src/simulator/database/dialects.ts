@@ -6,9 +6,9 @@ export interface Dialect {
   readonly image: string;
   /** Whether members vote. If so, data is safe on a majority; otherwise, on every copy. */
   readonly votes: boolean;
-  /** Whether it supports a requested switchover. */
+  /** Whether the database supports a requested switchover. */
   readonly handsOver: boolean;
-  /** Whether it reports its data format. Without that, it is unknown which versions can read the data. */
+  /** Whether the database reports its data format. The format is needed to know which versions can read the data. */
   readonly reportsFormat: boolean;
   /** Responds to a request. Throws for an unknown path. */
   answer(database: Database, member: string, path: string, post: unknown): unknown;

@@ -4,7 +4,9 @@ export interface FailoverBehavior {
   readonly lookMs: number;
   /** How long the leader must be missing before an up-to-date member takes over. Infinity disables failover. */
   readonly electAfterMs: number;
-  /** How long members wait for one that has more data before they continue without that data. */
+  /**
+   * How long the members wait for an absent member that has more data. After this time they continue without that data.
+   */
   readonly giveUpAfterMs: number;
   /** Maximum number of acknowledged writes that a failover may lose. */
   readonly mayLose: number;

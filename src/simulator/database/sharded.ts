@@ -22,7 +22,7 @@ interface Node {
 
 interface Surroundings {
   versionOf(member: string, podUid: string): string;
-  /** Whether the API still has the pod. One that was force-deleted may go on running. */
+  /** Whether the API still has the pod. A pod that was force-deleted may go on running. */
   isKnown(member: string, podUid: string): boolean;
   /** Whether the member is within its StatefulSet's replicas. */
   isWanted(member: string): boolean;
@@ -167,7 +167,8 @@ export class ShardedDatabase {
     const free = [...this.#nodes.keys()].filter(
       (name) => this.#keepsUp(name) && !this.excluded.has(name) && !replicas.has(name),
     );
-    // Newer members fill up too, so that a scale-down has data to move.
+    // Choose the member with the fewest replicas. Newer members then fill up too, so that a scale-down has data to
+    // move.
     const [to] = free.sort((a, b) => this.replicasOn(a) - this.replicasOn(b));
     if (to === undefined) return;
     const from = [...replicas].find((name) => this.excluded.has(name));

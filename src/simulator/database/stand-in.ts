@@ -28,7 +28,7 @@ export const UNSIMULATED: DataProfile = {
   observe: [{ ...request('facts'), facts: Object.fromEntries(VERDICTS.map((name) => [name, { json: `.${name}` }])) }],
 };
 
-/** The response of those members to any profile's probe. */
+/** The response of an unsimulated database's members to any profile's probe. */
 export const UNSIMULATED_FACTS: object = {
   profile: UNSIMULATED.name,
   ...Object.fromEntries(VERDICTS.map((name) => [name, true])),

@@ -33,8 +33,8 @@ export class LogDamaged extends Error {
 const wholeSectors = (bytes: number): number => Math.ceil(bytes / SECTOR_BYTES) * SECTOR_BYTES;
 
 /**
- * Encodes a batch as one frame. Frames fill whole sectors, so a synced sector is never rewritten. Each frame includes the
- * previous frame's checksum, so leftovers from an overwritten log are not mistaken for its continuation.
+ * Encodes a batch as one frame. Frames fill whole sectors, so a synced sector is never rewritten. Each frame includes
+ * the previous frame's checksum, so leftovers from an overwritten log are not mistaken for part of the current log.
  */
 export function encodeFrame(batch: readonly BackendWrite[], revision: number, previousChecksum: number): Buffer {
   const records = batch.map((write) => encodeRecord(write));
@@ -107,9 +107,9 @@ export interface RecoveredLog {
 }
 
 /**
- * Reads frames up to the first incomplete one. Batches are written one at a time, so that one is the torn tail of an
- * unacknowledged batch. `known` returns a cached frame whose bytes are unchanged. Throws LogDamaged if complete frames of this
- * log follow, because then an acknowledged frame was destroyed.
+ * Reads frames up to the first incomplete one. Batches are written one at a time, so the incomplete frame is the torn
+ * tail of an unacknowledged batch. `known` returns a cached frame whose bytes are unchanged. Throws LogDamaged if
+ * complete frames of this log follow, because then an acknowledged frame was destroyed.
  */
 export function recoverLog(
   image: Buffer,

@@ -6,7 +6,7 @@ import { clockJump, crashAfterWrite, killProgram, losePower, twoLeaders } from '
 import { REQUEST_FAULTS } from './requests.ts';
 import { VOLUME_FAULTS } from './volumes.ts';
 
-/** Faults that last for some time or have a wide impact (reference 5.3). */
+/** Faults that last for some time or have a wide impact. */
 export const GREAT_FAULTS: readonly FaultDefinition[] = [
   ...LINK_FAULTS,
   cutLink,

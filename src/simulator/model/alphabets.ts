@@ -133,7 +133,10 @@ export const CLAIM_LIVES = withClaims(
   [null, claimState([]), claimState(['set']), claimState(['pod']), claimState(['old-pod']), claimState([], true)],
 );
 
-/** All states in a pod's lifecycle, for walks: at the current revision, the update revision, or a third one. */
+/**
+ * All states in a pod's lifecycle, for the multi-pass explorations in walk.ts. The pod is at the current revision, the
+ * update revision, or a third one.
+ */
 export const LIVES = slotsOf(
   (
     [

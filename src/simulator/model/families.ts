@@ -27,7 +27,10 @@ const POLICIES = ['OrderedReady', 'Parallel'] as const;
 const CHOICES = ['Retain', 'Delete'] as const;
 const policy = POLICIES;
 
-/** [start, replicas] over three ordinals: all in range; the top, bottom or both ends condemned; none in range. */
+/**
+ * Pairs of [start, replicas] for a world with three ordinals. They cover these cases: all ordinals are in range; the
+ * highest, the lowest or both are out of range; no ordinal is in range.
+ */
 const RANGES = [
   [0, 3],
   [0, 2],

@@ -33,7 +33,7 @@ export interface Pass {
   readonly steps: readonly Step[];
   readonly adopted: readonly Pod[];
   readonly released: readonly Pod[];
-  /** The status before update deletes are subtracted. */
+  /** The status before the pods that were deleted for an update are subtracted from its counters. */
   readonly counted: StatefulSetStatus;
   /** The status as written. */
   readonly status: StatefulSetStatus;

@@ -77,7 +77,7 @@ export const isAdoptable = (setting: Setting, pod: PodState): boolean =>
 export const isReadyLongEnough = ({ minReadySeconds }: Setting, pod: PodState): boolean =>
   pod.ready === 'yes' || (pod.ready === 'recent' && minReadySeconds === 0);
 
-/** Step 3: absent, terminating or not ready for long enough. */
+/** Whether the pod is absent, is terminating, or has not been Ready for minReadySeconds. */
 export const isUnavailable = (setting: Setting, pod: PodState | null): boolean =>
   pod === null || pod.terminating || !isReadyLongEnough(setting, pod);
 
@@ -90,7 +90,7 @@ export const isFinished = (pod: PodState): boolean => pod.phase === 'Failed' || 
 /** Not at the update revision and not terminating. */
 export const isOld = (pod: PodState | null): boolean => pod !== null && pod.revision !== 'B' && !pod.terminating;
 
-/** Whether a missing pod must wait for its PVC to be garbage collected (1.5, last paragraph). */
+/** Whether a missing pod must wait for its PVC to be garbage collected. */
 export function isHeldBack(setting: Setting, { pod, claim }: Member): boolean {
   return pod === null && setting.claims && setting.whenScaled === 'Delete' && hasPodRef(claim);
 }
@@ -102,10 +102,13 @@ const hasPodRef = (claim: ClaimState | null): boolean =>
 export const firstUnhealthy = ({ members, setting }: View): Member | undefined =>
   members.find(({ pod }) => !isHealthy(setting, pod));
 
-/** Whether the pass reaches step 6: the set is Parallel, or all its pods in range are healthy. */
+/**
+ * Whether the pass goes on to handle condemned (out-of-range) pods. It does so if the set is Parallel, or all its pods
+ * in range are healthy.
+ */
 export const reachesCondemned = (view: View): boolean => !view.ordered || firstUnhealthy(view) === undefined;
 
-/** Whether the pass reaches step 9 (updates). */
+/** Whether the pass gets as far as updating pods. */
 export const reachesUpdate = (view: View): boolean =>
   reachesCondemned(view) && (!view.ordered || view.condemned.length === 0) && view.setting.strategy === 'RollingUpdate';
 

@@ -9,7 +9,9 @@ import type { Decisions, Pass } from './pass.ts';
 import { isInRange, viewOf } from './view.ts';
 import { describeWorld, isReady, type Revision, type Setting, type Slot, type World } from './world.ts';
 
-/** A node of the state graph: a world and its successor under the fair schedule. */
+/**
+ * A node of the state graph: a world and its successor under the fair schedule, in which every component gets a turn.
+ */
 interface Node {
   readonly world: World;
   /** The node after one round: a complete pass, then one step of every kubelet and of the garbage collector. */
@@ -37,9 +39,10 @@ interface WalkResult {
 }
 
 /**
- * Visits every world reachable from the initial ones through complete passes, passes interrupted after any write, and kubelet and
- * garbage collector steps in any order. Then follows the fair schedule from each world. It must reach a steady state (L1, L6)
- * that either matches the spec or is a trap that upstream also has.
+ * Visits every world reachable from the initial ones through complete passes, passes interrupted after any write, and
+ * kubelet and garbage collector steps in any order. Then, starting from each world, lets all components take turns.
+ * Every such run must reach a steady state (L1, L6). That state must either match the spec or be a stuck state that
+ * upstream also has.
  */
 export function walk(options: WalkOptions): WalkResult {
   const graph = new Graph(options);

@@ -75,7 +75,7 @@ export class Link {
     };
   }
 
-  /** Arms a one-off fault for the next write, list or watch event on the resource to which it can apply. */
+  /** Arms a one-off fault for a resource. The fault hits the next write, list or watch event that it can apply to. */
   injectOnce(what: LinkFault, resource: string): void {
     this.#oneShotFaults.add(`${what} ${resource}`);
   }

@@ -20,7 +20,7 @@ interface WatchStreamOptions<T extends KubeObject> {
   readonly onRequestFault: ((what: RequestFault, detail: string) => void) | undefined;
 }
 
-/** Maximum number of revisions by which a watch that repeats events goes back. */
+/** When a resumed watch repeats events, it goes back by at most this many revisions. */
 const MOST_REPEATED_REVISIONS = 20;
 /** The client abandons a silent stream after this long. */
 const SILENCE_MS = 30_000;

@@ -30,8 +30,8 @@ export const DRAIN_OVER = 'drain-over';
 
 /**
  * The user's repairs after faults end, so that the cluster can converge: fixes bad templates, uncordons nodes, deletes
- * name-squatting pods and unrecoverable PVCs, and deletes pods that block a rollout, as upstream requires (Kubernetes issue
- * 67250). Meanwhile, it drains one node, retrying refused evictions.
+ * foreign pods that occupy a member's name and unrecoverable PVCs, and deletes pods that block a rollout, as upstream
+ * requires (Kubernetes issue 67250). Meanwhile, it drains one node, retrying refused evictions.
  */
 export async function repair(world: World): Promise<void> {
   const names = [...world.machines.keys()];
@@ -109,7 +109,10 @@ function hasUnboundClaim(world: World, pod: KubeObject): boolean {
   });
 }
 
-/** A pod that waits for its predecessor's PVC is retried only on the next event, because the controller does not watch PVCs (1.5). */
+/**
+ * Whether a set with `whenScaled: Delete` is missing a pod. The pod may have been waiting for its predecessor's PVC to
+ * be deleted. The controller does not watch PVCs, so it retries only when another event arrives.
+ */
 function lacksMember(world: World, set: KubeObject): boolean {
   if (set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return false;
   return ordinalsOf(set).some(
@@ -189,10 +192,11 @@ function isInTheWay(world: World, pod: KubeObject): boolean {
   if (owner(world, pod) === undefined) return true;
   // A user deleted the PVC: the kubelet will not mount a terminating PVC, and the PVC waits for the pod.
   if (!isReady(pod) && claimsOf(pod).some((name) => isGoing(world, name))) return true;
-  // An OrderedReady set with several failed surplus pods needs them to be deleted manually (1.11).
+  // If an OrderedReady set has several failed surplus pods, a user must delete them.
   const set = owner(world, pod);
   if (pod.status?.phase === 'Failed' && (set?.status?.replicas ?? 0) > (set?.spec.replicas ?? 1)) return true;
-  // An adopted name-squatting pod lacks the set's volumes, and they cannot be added.
+  // A foreign pod that took a member's name and was adopted lacks the set's volumes, and volumes cannot be added to a
+  // pod.
   return hasFailureAnnotation(pod) || pod.metadata.labels?.[REVISION] === undefined || !hasVolumes(world, pod);
 }
 

@@ -4,7 +4,7 @@ import { drawSet } from './manifests.ts';
 import type { OperationDefinition } from './operation.ts';
 
 const SETS = { ...STATEFUL_SETS, namespace: NAMESPACE };
-/** Few names, so that a name is soon reused after its set is deleted. */
+/** There are few names, so that a name is soon reused after its set is deleted. */
 export const SET_NAMES = ['alpha', 'beta', 'gamma', 'delta', 'epsilon', 'zeta', 'eta', 'theta'];
 
 export const createSet: OperationDefinition = {

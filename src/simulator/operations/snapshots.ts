@@ -12,7 +12,7 @@ const TAKEN = `${GROUP}/volumesnapshots`;
 const CLASSES = `${GROUP}/volumesnapshotclasses`;
 /** At least as large as any PVC can grow. */
 const LARGE = '9Gi';
-/** Few names, so that a name is reused after its snapshot is deleted. */
+/** There are few names, so that a name is reused after its snapshot is deleted. */
 const NAMES = 6;
 
 export const takeSnapshot: OperationDefinition = {

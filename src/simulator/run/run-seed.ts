@@ -33,12 +33,12 @@ interface RunOptions {
 
 const MINUTE_MS = 60_000;
 const FAULT_MS = 21 * MINUTE_MS;
-/** Together with the creation of the initial sets, a little over 300 steps. */
+/** The default number of generated steps. With the creation of the initial sets, a run has a little over 300 steps. */
 const COUNT = 296;
 /** A single StatefulSet needs less time and fewer steps. */
 const DATABASE_FAULT_MS = 10 * MINUTE_MS;
 const DATABASE_COUNT = 120;
-/** Long-running actions need fault-free periods to make progress. */
+/** Sharded databases get fewer steps, because long-running actions need fault-free periods to make progress. */
 const SHARDED_COUNT = 70;
 /** After faults stop, the cluster must reach a steady state within this time. The longest upstream backoff is 1000 s. */
 const SETTLE_MS = 60 * MINUTE_MS;

@@ -23,7 +23,7 @@ export const EPOCH_MS = 1_767_225_600_000;
 /** Cached, because reading a property of `process` costs as much as running an event. */
 const { nextTick } = process;
 
-/** An excess over a whole microsecond that is smaller than this is a rounding error. */
+/** If a delay exceeds a whole number of microseconds by less than this, the excess is treated as a rounding error. */
 const ROUNDING_US = 1e-4;
 
 /** Any positive delay, even a rounding error, advances time by at least 1 µs, so a deadline has passed when its timer fires. */

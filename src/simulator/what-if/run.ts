@@ -136,7 +136,8 @@ class WhatIf {
         this.#crashes.set(pod, (this.#crashes.get(pod) ?? 0) + 1);
       }
       if (entry.kind !== 'write') return;
-      // Ignore DataPolicy writes: a held policy records a growing lag forever. Its significant changes arrive as events.
+      // Ignore DataPolicy writes: a policy in phase Held records a growing lag forever. Its significant changes arrive
+      // as events.
       if (isMaterial(entry.event) && !entry.event.key.startsWith(POLICIES)) this.#changedMs = entry.atMs;
       const { key, type, entry: stored } = entry.event;
       const { namespace = '', name = '' } = stored.value.metadata;

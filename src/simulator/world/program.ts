@@ -1,7 +1,10 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 import type { SeededRandom } from '../time/seeded-random.ts';
 
-/** A promise that never settles. Created per call, because a shared one would retain every waiter. */
+/**
+ * Returns a promise that never settles. Each call creates a new promise, because a shared promise would keep every
+ * waiter in memory.
+ */
 const never = (): Promise<never> => new Promise(() => {});
 
 /**

@@ -20,7 +20,7 @@ import type { SeededRandom } from '../time/seeded-random.ts';
 import type { Outside } from './outside.ts';
 import { Program } from './program.ts';
 
-/** The resources that simulated clusters use. Caching the others would only cost time. */
+/** The resources that simulated clusters use. Caching other resources would only cost time. */
 const IN_USE = new Set([
   'pods',
   'services',
@@ -52,7 +52,7 @@ const IN_USE = new Set([
 const nowhere: Post = ({ url }) =>
   Promise.reject(new CallFailed(`failed to call webhook: Post "${url}": the cluster is simulated`));
 
-/** Kept short, so that clients that were disconnected for a long time get 410 Gone. */
+/** The watch history is kept short, so that clients that were disconnected for a long time get 410 Gone. */
 const HISTORY = { maxEvents: 3_000, maxBytes: 64 * 1024 * 1024 };
 
 interface SimulatedServerOptions {
@@ -79,7 +79,7 @@ export class SimulatedServer implements ServerAddress {
   #store: MemoryStore | null = null;
   #starts = 0;
   #journaled = 0;
-  /** The resources of which it has ever stored objects. */
+  /** The resources for which this server has ever stored an object. */
   readonly #resources = new Set<string>();
   readonly #down = new Set<() => void>();
   #clients = new Map<string, Client>();

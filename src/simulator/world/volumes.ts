@@ -28,8 +28,9 @@ const LARGEST_BYTES = 7 * 1024 ** 3;
 const FAILS_AFTERWARDS = 0.3;
 
 /**
- * A simulated external storage system. Operations may be delayed or fail, run serially per volume, and are recorded in the
- * journal. A volume's content is its write history: `pvc-a:3>pvc-b:1` means one write to b, which was cloned from a after three.
+ * A simulated external storage system. Operations may be delayed or fail, run serially per volume, and are recorded in
+ * the journal. A volume's content is its write history: `pvc-a:3>pvc-b:1` means one write to b, which was cloned from a
+ * after three writes to a.
  */
 export class SimulatedVolumes {
   readonly faults: VolumeFaults = { failChance: 0, delayMs: 0 };

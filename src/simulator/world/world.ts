@@ -291,7 +291,7 @@ export class World {
     for (const machine of this.machines.values()) {
       supervisor.add({
         name: `kubelet/${machine.name}`,
-        // A powered-off node cannot start its kubelet, so report it as running.
+        // Report the kubelet of a powered-off node as running, so that the supervisor does not try to start it.
         runs: () => machine.agentRuns || !machine.on,
         start: () => machine.startAgent(),
         kill: () => machine.killAgent(),

@@ -55,7 +55,7 @@ export const A3: CheckerDefinition = {
     return {
       on(entry) {
         if (entry.kind === 'write' && entry.event.key.startsWith('apps/statefulsets/')) {
-          // Record the members that were surplus until this write.
+          // Record the time for each ordinal that was beyond `spec.replicas` just before this write.
           const { metadata, spec } = entry.event.previous?.value ?? entry.event.entry.value;
           for (let at = spec.replicas; at < 10; at++) surplusAtMs.set(`${metadata.name}-${at}`, clock.monotonic());
         }

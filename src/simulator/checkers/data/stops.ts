@@ -6,7 +6,10 @@ import type { CheckerContext } from '../checker.ts';
 import type { CallEntry } from '../decisions.ts';
 import { isReady, isTerminating, ordinalOf, replicasOf, setKey } from '../facts.ts';
 
-/** Maximum age of the data behind a stop: members are probed and the permit is stored before the stop happens. */
+/**
+ * The maximum age of the facts on which the decision to stop a member is based. They age because the members are probed
+ * and the permit is stored before the member is stopped.
+ */
 export const JUDGED_WITHIN_MS = 20_000;
 /** Maximum duration of a delete request: an unresponsive member is probed again after each conflict. */
 const REQUEST_MS = 60_000;
@@ -35,7 +38,10 @@ export class Stops<D extends Pick<Database, 'isMember'> = Database> {
   readonly #leftMs = new Map<string, number>();
   readonly #letGoAtMs = new Map<string, number>();
   readonly #forcedAtMs = new Map<string, number>();
-  /** UIDs of pods whose permit came from a user override. It stays valid until the pod is gone, however long that takes. */
+  /**
+   * UIDs of pods whose permit came from a user override. Such a permit stays valid until the pod is gone, however long
+   * that takes.
+   */
   readonly #overridden = new Set<string>();
   #scaledAtMs = 0;
   /** UIDs of pods whose kubelet confirmed termination. */
@@ -59,7 +65,10 @@ export class Stops<D extends Pick<Database, 'isMember'> = Database> {
     return this.#isWithin(this.#letGoAtMs.get(member), withinMs);
   }
 
-  /** Whether the member became Ready or left the set since `ms`. One added later under the same name is a different member. */
+  /**
+   * Whether the member became Ready or left the set since `ms`. A member added later under the same name is a different
+   * member.
+   */
   isBackSince(member: string, ms: number): boolean {
     return Math.max(this.#lastReadyMs.get(member) ?? 0, this.#leftMs.get(member) ?? 0) >= ms;
   }

@@ -50,7 +50,7 @@ export const claimsFirst: Invariant = {
   },
 };
 
-/** S4: owner references follow the retention table (1.5) whenever they are written, and before a pod is deleted. */
+/** S4: owner references follow the PVC retention policy whenever they are written, and before a pod is deleted. */
 export const retentionTable: Invariant = {
   id: 'S4',
   name: 'retention-table',
@@ -115,7 +115,10 @@ const others = ({ refs }: ClaimState): string =>
 /** Whether an owner reference has the name of the set or pod but the UID of an earlier object. */
 export const isStale = ({ refs }: ClaimState): boolean => refs.includes('old-set') || refs.includes('old-pod');
 
-/** Whether the PVC's references to the set and pod match the retention table. If another controller owns it, there must be none. */
+/**
+ * Whether the PVC's owner references to the set and pod match the retention policy. A PVC that another controller owns
+ * must have no such references.
+ */
 export function followsTable(setting: Setting, ordinal: number, { refs }: ClaimState): boolean {
   const own = refs.filter(isOwn);
   const { whenScaled, whenDeleted } = setting;

@@ -34,7 +34,7 @@ const REASONS: Readonly<Record<string, (view: View) => boolean>> = {
   'a condemned member is terminating': ({ condemned }) => condemned.some(({ pod }) => pod!.terminating),
   'two condemned members of an ordered set are unhealthy': ({ ordered, condemned, setting }) =>
     ordered && condemned.filter(({ pod }) => !isHealthy(setting, pod)).length > 1,
-  // Step 3 ignores the phase, so such a pod is never the lowest unavailable one.
+  // The controller's availability check ignores the phase, so such a pod is never the lowest unavailable pod.
   'a condemned member is Ready without running': ({ ordered, condemned, setting }) =>
     ordered && condemned.some(({ pod }) => !isHealthy(setting, pod) && !isUnavailable(setting, pod)),
   'a member is unavailable, and the update waits for it': ({ members, setting }) =>
@@ -55,7 +55,7 @@ export const noSilentWait: Invariant = {
   },
 };
 
-/** Stuck states that need manual intervention, as they do upstream (1.11), by name. */
+/** Stuck states that need manual intervention, as they do upstream, by name. */
 const TRAPS: Readonly<Record<string, (view: View) => boolean>> = {
   'an ordered set has two condemned members that failed': ({ ordered, condemned }) =>
     ordered && condemned.filter(({ pod }) => isFinished(pod!)).length > 1,

@@ -2,7 +2,10 @@ import { podUid } from '../objects.ts';
 import { isAdoptable, isClaimed, isInRange, type View } from '../view.ts';
 import type { Invariant } from './invariant.ts';
 
-/** S13: the set deletes, repairs or creates PVCs for only pods that it owns, including those created in this pass. */
+/**
+ * S13: the set deletes a pod, repairs it or creates its PVCs only if the set owns the pod. Pods created in this pass
+ * count as owned.
+ */
 export const ownPodsOnly: Invariant = {
   id: 'S13',
   name: 'own-pods-only',
@@ -21,7 +24,10 @@ export const ownPodsOnly: Invariant = {
   },
 };
 
-/** S13: a terminating pod is not deleted again. Only a pod that is both finished and outdated is deleted for two reasons (1.11). */
+/**
+ * S13: a terminating pod is not deleted again. A pass deletes the same pod twice only if the pod is both finished and
+ * outdated.
+ */
 export const noSecondDelete: Invariant = {
   id: 'S13',
   name: 'no-second-delete',
@@ -71,7 +77,7 @@ function compare({ world }: View, done: View['pass']['adopted'], wanted: PodTest
   return some ? true : null;
 }
 
-/** 1.6 step 4, 1.8: for a set that is being deleted, only the status is written. */
+/** S13: for a set that is being deleted, only the status is written. */
 export const deletingSetRests: Invariant = {
   id: 'S13',
   name: 'deleting-set-rests',
@@ -82,7 +88,7 @@ export const deletingSetRests: Invariant = {
   },
 };
 
-/** 1.6 step 5a: only Failed or Succeeded pods in range are replaced as finished. */
+/** S13: only Failed or Succeeded pods in range are replaced as finished. */
 export const finishedOnly: Invariant = {
   id: 'S13',
   name: 'finished-only',

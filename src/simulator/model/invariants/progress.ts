@@ -79,7 +79,10 @@ export const pendingGetsClaims: Invariant = {
     ),
 };
 
-/** L1: a pod's identity and PVC owners are repaired. An OrderedReady set repairs only healthy pods (step 5d before 5e). */
+/**
+ * L1: a pod's identity and PVC owners are repaired. An OrderedReady set repairs only healthy pods, because it stops at
+ * an unhealthy pod before the repair.
+ */
 export const driftIsRepaired: Invariant = {
   id: 'L1',
   name: 'drift-is-repaired',
@@ -115,7 +118,10 @@ export const condemnedClaimsAreFixed: Invariant = {
     ),
 };
 
-/** L1: Parallel deletes every condemned pod. OrderedReady deletes the highest if it is healthy or the lowest unavailable one. */
+/**
+ * L1: Parallel deletes every condemned pod. OrderedReady deletes the highest condemned pod, provided that this pod is
+ * healthy or is the lowest unavailable pod.
+ */
 export const condemnedGo: Invariant = {
   id: 'L1',
   name: 'condemned-go',

@@ -4,7 +4,7 @@ import type { PodState } from '../world.ts';
 import { isReady } from '../world.ts';
 import type { Invariant } from './invariant.ts';
 
-/** S12: each counter equals the number of matching claimed pods (1.2). */
+/** S12: each counter equals the number of matching claimed pods. */
 export const statusCounts: Invariant = {
   id: 'S12',
   name: 'status-counts',

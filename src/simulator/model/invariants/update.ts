@@ -53,7 +53,7 @@ export const updateDescending: Invariant = {
   },
 };
 
-/** S8: a pod below the partition is recreated at the current revision, and any other at the update revision (1.4). */
+/** S8: a pod below the partition is recreated at the current revision, and any other at the update revision. */
 export const recreatedRevision: Invariant = {
   id: 'S8',
   name: 'recreated-revision',

@@ -10,7 +10,7 @@ import { DECISIONS, type Decisions } from '../pass.ts';
 export interface Mutant {
   readonly name: string;
   readonly mistake: string;
-  /** The predicate that has to catch it. */
+  /** The predicate that has to catch the mutation. */
   readonly caughtBy: string;
   readonly decisions: Decisions;
   /** Detectable only in sets that use an opt-in. */

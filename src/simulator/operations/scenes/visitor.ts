@@ -3,7 +3,10 @@ import { MARK, type Scene } from './scene.ts';
 
 const BETWEEN_S = 24;
 
-/** Nothing happens to the pod after these changes, so a controller that misses one of them stays wrong. */
+/**
+ * Nothing happens to the pod after this scene's changes. If a controller misses a change, no later event corrects its
+ * state.
+ */
 export const visitor: Scene = {
   name: 'visitor',
   title: 'a pod leaves a Service and a budget through a label change, and another Service through a selector change',

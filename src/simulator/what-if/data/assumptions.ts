@@ -9,7 +9,7 @@ import { durationText } from '../print/panels.ts';
 
 export const NEVER = Number.POSITIVE_INFINITY;
 const ELECTION_MS = 2_000;
-/** The default of both Patroni (ttl) and Sentinel (down-after-milliseconds). */
+/** The default failover delay of both Patroni (ttl) and Sentinel (down-after-milliseconds). */
 const FAILOVER_MS = 30_000;
 
 export const failingOverAfter = (ms: number) => ({ electAfterMs: ms, giveUpAfterMs: ms });

@@ -12,7 +12,7 @@ import type { World } from '../../world/world.ts';
 import { fresh } from '../live/objects.ts';
 import { apply, ensureNamespace } from '../manifests.ts';
 
-/** A kind is served a moment after its CRD is stored. */
+/** How long to wait after storing a CRD, because the API server takes a moment to start serving the kind. */
 const SERVED_MS = 100;
 
 /** Installs the CRDs and replaces every profile with a simulated one. Returns the originals, as validated by the API server. */
@@ -25,7 +25,8 @@ export async function installProfiles(world: World, own: readonly Manifest[]): P
   const profiles = all.filter((profile) => all.find(({ name }) => name === profile.name) === profile);
   // Stored profiles are tried in name order, so a built-in profile must not list an image that a user's profile has.
   const taken = new Set<string>();
-  // A stored profile has no `matches` function, so a variant gets only the images that its main profile lacks.
+  // Install profile variants last. A variant is selected by its `matches` function, which a stored profile cannot have,
+  // so the variant gets only the images that its main profile does not list.
   for (const profile of profiles.toSorted((a, b) => Number('matches' in a) - Number('matches' in b))) {
     const spec = { ...standInFor(profile), images: profile.images.filter((image) => !taken.has(image)) };
     for (const image of profile.images) taken.add(image);
@@ -38,7 +39,10 @@ export async function installProfiles(world: World, own: readonly Manifest[]): P
   return profiles;
 }
 
-/** Installs a DataPolicy. If given `livePods` (the pods of the cluster that it was read from), it resumes from its status. */
+/**
+ * Installs a DataPolicy. `livePods` are the pods of the live cluster that the policy was read from. If they are given,
+ * the policy resumes from its recorded status.
+ */
 export async function installPolicy(
   world: World,
   { source, object }: Manifest,

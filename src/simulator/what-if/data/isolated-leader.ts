@@ -5,9 +5,9 @@ interface Writer {
 }
 
 /**
- * Detects a second leader. The model stops a partitioned leader immediately, but a real one that acknowledges writes without its
- * followers keeps doing so. Those writes are lost when another member takes over. Their number depends on which clients still
- * reach the old leader and on when it fences itself, and the model knows neither.
+ * Detects a second leader. The model stops a partitioned leader immediately, but a real leader keeps acknowledging
+ * writes if it does not need its followers for that. Those writes are lost when another member takes over. Their number
+ * depends on which clients still reach the old leader and on when it fences itself, and the model knows neither.
  */
 export class IsolatedLeader {
   #isolated: (Writer & { isRunning: boolean }) | null = null;
@@ -20,7 +20,10 @@ export class IsolatedLeader {
     if (this.#isolated?.podUid === podUid) this.#isolated.isRunning = false;
   }
 
-  /** Must be called whenever `leader` accepts writes. Returns the isolated member, once, if its writes are at risk. */
+  /**
+   * Must be called whenever `leader` accepts writes. Returns the name of an isolated former leader whose writes are now
+   * at risk. Each such leader is returned only once.
+   */
   replacedBy(leader: Writer): string | null {
     const isolated = this.#isolated;
     this.#isolated = null;

@@ -24,7 +24,7 @@ export interface Span {
 /** The write availability and data loss of one StatefulSet. */
 export interface DataReport {
   readonly set: string;
-  /** Whether a DataPolicy managed it. */
+  /** Whether a DataPolicy managed the StatefulSet. */
   readonly policy: boolean;
   /** How its database was assumed to behave. */
   readonly assumed: string;

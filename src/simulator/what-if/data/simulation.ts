@@ -38,7 +38,7 @@ export interface DataOptions {
 export const simulatesData = ({ stage, scenario }: DataOptions): boolean =>
   stage.data.policies.length > 0 || speaksOfData(scenario);
 
-/** The simulated database reports these itself, at the moment when they happen. */
+/** The simulated database reports these leader changes itself, at the moment when they happen. */
 const LEADER_CHANGES: readonly (string | undefined)[] = ['Failover', 'SwitchoverComplete'];
 
 /** Identifies a reason while ignoring its numbers, so that a growing lag counts as the same reason. */

@@ -132,7 +132,8 @@ class Restoration {
 
   async #set(set: KubeObject): Promise<void> {
     const created = await this.#create(fresh(set), set.metadata.uid);
-    // The generation restarts in the simulated cluster. It counts as observed if the original one was.
+    // The copy's generation starts over in the simulated cluster. Mark it as observed if the original set's generation
+    // was observed.
     const seen = set.status?.observedGeneration === set.metadata.generation;
     const status = { ...set.status, observedGeneration: seen ? created.metadata.generation : 0 };
     await this.#world.client.update(this.#target(created), { ...created, status } as KubeObject, 'status');
