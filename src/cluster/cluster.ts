@@ -64,8 +64,8 @@ async function openNetwork(directory: DataDirectory, options: ClusterOptions): P
 }
 
 /**
- * The preferred ports. A copied data directory avoids the original's port, or the original's kubeconfig would reach the
- * wrong cluster.
+ * The preferred ports. A copied data directory avoids the original's port. Otherwise the original's kubeconfig would
+ * connect to the copy.
  */
 function usualPorts(directory: DataDirectory): number[] {
   const last = directory.last();

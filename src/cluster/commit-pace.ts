@@ -11,7 +11,8 @@ interface Pace {
 
 /**
  * Returns the store's commit scheduler. It commits at the end of the turn, or some turns later if the delay blocks no
- * client. Larger batches help because a main-thread commit blocks for one fsync however few writes it has.
+ * client. Larger batches help because every commit blocks the main thread for one fsync, regardless of the number of
+ * writes.
  */
 export function commitPace({ monotonic, afterTurn, mayLinger }: Pace): (commit: () => void) => void {
   return (commit) => {

@@ -17,7 +17,10 @@ export interface RunningState {
   readonly pid: number;
   /** The process start time, which guards against PID reuse. 0 if unknown. See `ownStartTicks`. */
   readonly startTicks: number;
-  /** The host's boot ID. A service can get the same pid at the same tick of the next boot. Left out before 0.3.0. */
+  /**
+   * The host's boot ID. It is needed because, after a reboot, a service can have the same PID and start time as before.
+   * Releases before 0.3.0 did not write it.
+   */
   readonly boot?: string;
   readonly server: string;
   readonly port: number;
@@ -142,8 +145,9 @@ export class DataDirectory {
 
   /**
    * Locks the directory until the returned database is closed and `unlock` is called. Throws if another process holds
-   * it. The database is opened before anything is changed, because it also detects processes in other containers, which
-   * a PID cannot. If two processes race, one of them fails to get the lock file or loses the database.
+   * it. The database is opened before anything is changed, because opening it also detects a holder in another
+   * container, which a PID check cannot do. If two processes race, one of them fails to get the lock file or loses the
+   * database.
    */
   async lock(): Promise<Backend> {
     this.admit();

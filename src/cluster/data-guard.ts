@@ -4,8 +4,8 @@ import { amendSizes } from '../operations/growth/amend.ts';
 import type { Guard, GuardedWrite } from '../operations/policy/index.ts';
 
 /**
- * Passes pod deletions, evictions and StatefulSet updates to the DataPolicy guard. They wait while the guard is loading, so that no
- * controller gets past it after a restart.
+ * Passes pod deletions, evictions and StatefulSet updates to the DataPolicy guard. These requests wait while the guard
+ * is loading, so that no controller bypasses the guard after a restart.
  */
 export function judgeWith(guard: Guard | Promise<Guard | null>): Judge {
   let ready = guard instanceof Promise ? null : guard;
@@ -40,7 +40,7 @@ const isSetUpdate = ({ kind: { definition }, operation }: Attributes): boolean =
 function amend({ object, old, subresource, fieldManager, warn }: Attributes, guard: Pick<Guard, 'amend'>): null {
   if (object === null || old === null) return null;
   const amendment = guard.amend({ old, next: object as unknown as typeof old, subresource, fieldManager });
-  // A section may be shared with the stored object, which is frozen.
+  // Copy each section instead of changing it, because it may be shared with the stored object, which is frozen.
   for (const { section, field, value } of amendment?.changes ?? [])
     object[section] = { ...object[section], [field]: value };
   for (const warning of amendment?.warnings ?? []) warn(warning);

@@ -4,7 +4,10 @@ import { type Place, settle } from './directory-place.ts';
 import { entriesOf, foreignIn, isFirstRelease, MARK } from './directory-shape.ts';
 import { readIfThere, writeDurably } from './durable-file.ts';
 
-/** The data directory format. A release can open this format and all earlier ones. A directory without a marker file is 1. */
+/**
+ * The data directory format. A release can open this format and all earlier ones. A directory without a marker file has
+ * format 1.
+ */
 export const FORMAT = 1;
 
 interface Mark extends Partial<Place> {

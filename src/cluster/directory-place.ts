@@ -9,7 +9,8 @@ import { readIfThere, writeDurably } from './durable-file.ts';
 /** Returns an ID that distinguishes a directory from its copies and does not depend on the path. Null if it does not exist. */
 export function placeOf(path: string): string | null {
   const info = statSync(path, { throwIfNoEntry: false, bigint: true });
-  // The birth time guards against inode reuse. On Windows it can be changed, but the file ID has a reuse count.
+  // The birth time guards against inode reuse. It is not used on Windows, where a birth time can be changed and the
+  // file ID already includes a reuse count.
   return info === undefined ? null : `${info.dev}:${info.ino}:${isWindows ? 0 : info.birthtimeNs}`;
 }
 

@@ -44,8 +44,8 @@ export const foreignIn = (names: readonly string[]): string[] =>
   names.filter((name) => !DIRECTORY.some(([ours]) => ours.test(name)));
 
 /**
- * Whether a directory without a marker file comes from the first release, which wrote none. File names are not enough,
- * since many projects have a `credentials.json`, so the contents are checked. The directory may also hold user files.
+ * Whether a directory was created by the first release, which wrote no marker file. File names are not enough, since
+ * many projects have a `credentials.json`, so the contents are checked. The directory may also hold user files.
  */
 export function isFirstRelease(path: string, names: readonly string[]): boolean {
   const read = (name: string): string | null => (names.includes(name) ? readIfThere(join(path, name)) : null);
@@ -57,7 +57,7 @@ export function isFirstRelease(path: string, names: readonly string[]): boolean 
     read('kubeconfig')?.includes('name: perdure-admin') === true,
     entriesOf(join(path, 'store'))?.includes('data.mdb') === true,
   ].filter(Boolean).length;
-  // An interrupted start or a power loss leaves fewer files.
+  // An interrupted start or a power loss leaves fewer files, so also recognize Perdure's lock file and log.
   const begun =
     /^\d+ \d+/.test(read('lock') ?? '') || /^(\S+Z (info|warn|error) |perdure: |$)/.test(read('perdure.log') ?? '-');
   return signs > 1 || (foreignIn(names).length === 0 && (signs > 0 || begun));

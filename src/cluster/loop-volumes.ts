@@ -12,7 +12,10 @@ const GROWS = '.grows';
 const MOUNT_OPTIONS = 'loop,discard,noinit_itable,nosuid,nodev';
 /** The exit status of e2fsck when it has corrected errors. */
 const CORRECTED = 1;
-/** Polls for a loop device's release. A pod that is being set up briefly holds a copy of every mount. */
+/**
+ * How many times to check whether a loop device has been released. The release can be late, because a pod that is being
+ * set up briefly holds a copy of every mount.
+ */
 const MAX_POLLS = 20;
 const PAUSE_MS = 50;
 /** The kernel usually releases a loop device within a second of the unmount. */
@@ -48,7 +51,7 @@ export class LoopVolumes {
   /** The running operation of each volume directory. Operations on a volume are serialized. */
   readonly #busy = new Map<string, Promise<void>>();
 
-  /** Volumes whose file system was shut down: mounting one would bring the dead file system back. */
+  /** Volumes whose file system was shut down. Mounting such a volume would reuse the dead file system. */
   readonly #dead = new Set<string>();
 
   constructor(tool: HostTool = hostTool) {
@@ -150,7 +153,10 @@ export class LoopVolumes {
     return devices.trim().split('\n')[0] ?? '';
   }
 
-  /** Resizes offline. A pod may have the volume mounted in its own namespace; a loop device stays attached while it does. */
+  /**
+   * Resizes the file system offline, if the volume is unused. A pod may still have the volume mounted in its own mount
+   * namespace, in which case the loop device is still attached.
+   */
   async #growUnused(path: string): Promise<void> {
     await this.#mount(imageOf(path), path);
     const hadLostAndFound = await exists(join(path, LOST_AND_FOUND));
@@ -196,7 +202,7 @@ export class LoopVolumes {
       .finally(() => file.close());
     await this.#tool('mkfs.ext4', ['-q', '-F', '-m', '0', '-E', 'nodiscard,lazy_journal_init=1', imageOf(partial)]);
     await this.#mount(imageOf(partial), partial);
-    // `fill` decides whether the volume has a lost+found. fsck recreates it when needed.
+    // Remove lost+found, because `fill` decides whether the volume has that directory. fsck recreates it when needed.
     await rmdir(join(partial, LOST_AND_FOUND));
     try {
       await layOut(partial, 'open');

@@ -7,7 +7,7 @@ const MIB = 2 ** 20;
 const CHECK_EVERY_MS = 5000;
 const IDLE_UTILIZATION = 0.05;
 const THRESHOLD_BYTES = 32 * MIB;
-/** The collection stops the process for about 3 ms per MiB. */
+/** Larger heaps are not collected, because a collection stops the process for about 3 ms per MiB. */
 const MAX_HEAP_BYTES = 400 * MIB;
 
 interface MemoryUse {

@@ -21,11 +21,12 @@ export async function releasePods(directory: DataDirectory): Promise<void> {
 
 /** Like `releasePods`, for the given nodes. The network is removed even if there are none. */
 export async function releaseNodes(directory: DataDirectory, nodes: readonly string[]): Promise<void> {
-  // Runtimes do not keep the event loop alive, and nothing else here does. An open MessagePort does so without a timer.
+  // Keep the event loop alive with an open MessagePort, which needs no timer. Neither the runtimes nor anything else
+  // here would keep the process from exiting.
   const { port1: hold } = new MessageChannel();
   hold.ref();
   try {
-    // A process on a frozen volume cannot die.
+    // Thaw the volumes first, because a process that is blocked on a frozen volume cannot be killed.
     await releaseDisks(directory);
     await removeNodes(directory, nodes);
   } finally {
@@ -51,7 +52,7 @@ async function removeNodes(directory: DataDirectory, nodes: readonly string[]): 
     const { sandboxes, containers } = await runtime.list();
     const pods = new Set([...sandboxes.map((sandbox) => sandbox.uid), ...containers.map((one) => one.podUid)]);
     await Promise.all([...pods].map((uid) => runtime.removeSandbox(uid)));
-    // Pods that were only stopped keep their volumes.
+    // Pods that were stopped but not deleted still have their memory-backed volumes mounted.
     runtime.memoryVolumes?.unmountBelow(directory.file('nodes', node, 'pods'));
     await runtime.close();
   }

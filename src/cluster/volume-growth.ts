@@ -8,8 +8,8 @@ import type { KubeObject } from '../schema/object.ts';
 const namespace = 'kube-system';
 
 /**
- * Runs the volume growth controller. It is loaded for the first StatefulSet that needs it, or at once if it was
- * interrupted while recreating one. Resolves with a function that stops it.
+ * Runs the volume growth controller. The controller is loaded when a StatefulSet first needs it, or at once if an
+ * earlier run was interrupted while recreating a StatefulSet. Resolves with a function that stops the controller.
  */
 export async function followVolumeGrowth(
   options: Omit<GrowthOptions, 'client' | 'namespace'>,

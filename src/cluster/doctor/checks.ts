@@ -17,7 +17,7 @@ interface Outcome {
   readonly message: string;
   /** The feature that is unavailable as a result. */
   readonly cost?: string;
-  /** Shell commands that fix it, in order. */
+  /** Shell commands that fix the problem, in order. */
   readonly fix?: readonly string[];
 }
 

@@ -26,7 +26,7 @@ async function prepareHub(hub: string, { pods, serviceRange }: ClusterNetwork): 
     ]);
     if (failure !== null) throw new Error(failure);
   }
-  // Install the rules first, or the hub would answer for every address.
+  // Install the firewall rules before the routes. Otherwise the hub namespace would briefly answer for every address.
   await runNft(namespaceFile(hub), egressRules(network));
   await ipBatch(hubCommands(BRIDGE, network), ['-n', hub]);
 }

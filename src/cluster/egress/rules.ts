@@ -5,7 +5,10 @@ export const RELAY_PORT = 15_001;
 const BRIDGE_MAC = '02:52:00:00:00:02';
 const TABLE = 'egress';
 
-/** Never relayed: these addresses are local to the host, or would expose its cloud credentials to every pod. */
+/**
+ * Traffic to these addresses is never relayed. They are local to the host, or would expose the host's cloud credentials
+ * to every pod.
+ */
 const BLOCKED = [
   '0.0.0.0/8',
   '127.0.0.0/8',

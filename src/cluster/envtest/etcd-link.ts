@@ -43,8 +43,8 @@ export async function linkToEtcd(etcd: string, timeoutMs = TIMEOUT_MS): Promise<
 }
 
 /**
- * Rejects when etcd exits and does not come back. The objects are gone with it, and the parent that would stop this
- * process may be gone too.
+ * Rejects when etcd exits and does not come back, so that this process can exit too. The stored objects are gone with
+ * etcd, and the parent process that would normally stop this process may also be gone.
  */
 export async function followEtcd(etcd: string, link: Link, timeoutMs = TIMEOUT_MS): Promise<never> {
   for (let current = link; ; current = await linkToEtcd(etcd, timeoutMs)) await current.ended;

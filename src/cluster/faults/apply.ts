@@ -39,7 +39,8 @@ async function powerOff(application: Application): Promise<void> {
   if (shared[0] !== undefined)
     throw new Refusal('Conflict', `volume ${shared[0].name} is also in use on another node. Include that node.`);
   attempt.requireFree(volumes.map(({ resource }) => resource));
-  // Always set the annotation: the nodes are off even if the power cut fails, and only removing it boots them.
+  // Set the failure annotation even if the power cut fails. The nodes are off in either case, and they boot again only
+  // when the annotation is removed.
   await cutPower(host, network, { nodes, volumes }, attempt).finally(() =>
     failNodes(host, application.failures, { nodes, failure: 'power-off' }, attempt),
   );

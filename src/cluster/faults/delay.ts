@@ -8,7 +8,7 @@ import { DELAY_PREFIX } from './rules.ts';
 
 /** Enough probes for one to arrive even when packet loss is also active. */
 const PROBES = 20;
-/** On a busy host the relay may be late. */
+/** Extra time to wait for a probe, because on a busy host the relay that delays packets may run late. */
 const EXTRA_WAIT_MS = 2_000;
 const POD_LINK = /^p[0-9a-f]{14}$/;
 

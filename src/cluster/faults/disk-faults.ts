@@ -7,10 +7,10 @@ import { podsIn, type RunningPod, type Scope, volumeNamesOf } from './scope.ts';
 import { moveInto, throttle, throttleName, unthrottle } from './throttle.ts';
 import { requireLoop, Volume } from './volume.ts';
 
-/** The workload may free space between the fill and the probe. */
+/** How many times to try filling a volume. The workload may free space between the fill and the test write. */
 const FILLS = 3;
 const BLOCKED_MS = 300;
-/** How soon the limit reaches a container that has restarted. */
+/** How often the IOPS limit is reapplied, so that it also covers restarted containers. */
 const FOLLOW_MS = 250;
 
 export const volumesOf = (host: FaultHost, pods: readonly RunningPod[]): Volume[] =>
@@ -45,7 +45,7 @@ export async function stallDisks(host: FaultHost, pods: readonly RunningPod[], a
     const freezer = await volume.hold('freeze');
     let blocked: Promise<unknown> | null = null;
     attempt.onHeal(async () => {
-      // A helper that was killed has left the file system frozen.
+      // If the helper was killed, the file system is still frozen, so thaw it directly.
       await freezer.end().catch(() => volume.thaw());
       await blocked;
     });
@@ -122,7 +122,7 @@ async function proveSlow(volume: Volume, group: string, iops: number, attempt: A
   moveInto(group, writer.pid);
   const { error, tookMs } = await writer.write(count);
   if (error !== null) throw new Error(`a test write to ${volume.name} failed with ${error}`);
-  // The kernel lets a short burst through.
+  // Require only half of the expected duration, because the kernel lets a short burst through.
   if (tookMs < (count / iops) * 500) throw new Error(`${count} synced writes to ${volume.name} took only ${tookMs} ms`);
   const eachMs = Math.round(tookMs / count);
   attempt.saw('WriteSlowed', volume.name, `${count} synced writes took ${eachMs} ms each`, eachMs);

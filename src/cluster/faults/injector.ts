@@ -136,7 +136,7 @@ export class Injector implements Faults {
     ];
     try {
       this.#mark();
-      // A full or stalled volume cannot be unmounted.
+      // Undo any disk faults first, because a full or stalled volume cannot be unmounted.
       for (const { resource } of volumes) await this.#holderOf(resource)?.undo();
       await cutPower(host, network, { nodes: [node], volumes }, new Attempt(`a${++this.#annotated}`, () => undefined));
     } catch (error) {

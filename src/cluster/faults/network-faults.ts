@@ -27,7 +27,7 @@ export async function refuseHostNetwork(host: RealHost, scope: Scope): Promise<v
 
 const addresses = (pods: readonly Attached[]): string[] => pods.map(({ ip }) => ip);
 
-/** Without `from`, the outside is every other pod. */
+/** Splits pods into the two sides of a fault. Without `from`, every pod that is not in `scope` counts as outside. */
 function split(pods: readonly Attached[], scope: Scope, from?: Scope) {
   return {
     inside: pods.filter(({ pod }) => scope.includes(pod)),

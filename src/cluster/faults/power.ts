@@ -9,7 +9,10 @@ import { SILENCE_RULES } from './rules.ts';
 import { nodeScope, podsIn, runningPods } from './scope.ts';
 import type { Volume } from './volume.ts';
 
-/** Written without a sync just before the cut, while the workload is stopped, and removed before it runs again. */
+/**
+ * The name of a file that tests whether the power cut drops unsynced writes. It is written without a sync just before
+ * the cut, while the workload is stopped, and is removed before the workload runs again.
+ */
 const CANARY = '.perdure-power-cut';
 
 /** The volumes of the nodes' pods. Those in `shared` are also used on another node, so their power cannot be cut. */
@@ -31,7 +34,7 @@ export async function volumesOnNodes(host: RealHost, nodes: readonly string[]) {
 
 /** Resolves with whether the canary was written; a full volume has no room for it. */
 async function crash(volume: Volume, attempt: Attempt): Promise<boolean> {
-  // Also keeps the canary off the host's disk if the volume is not mounted.
+  // This call throws if the volume is not mounted, which keeps the canary file from being written to the host's disk.
   await volume.device();
   const canary = await writeFile(join(volume.path, CANARY), CANARY, { flag: 'wx' }).then(
     () => true,
@@ -83,7 +86,7 @@ export async function cutPower(
     await loops.remountAfter(volume.path, () => Promise.allSettled([killed]));
     if (await crashes[index]) await checkCanary(volume, attempt);
   });
-  // Once the pods' links are gone, there is nothing left to drop.
+  // Remove the packet filter at the end. Once the pods' links are gone, there are no packets left to drop.
   await allOf<unknown>([Promise.resolve(silenced), killed, ...remounts]).finally(() => silence.undo());
   await proveGone(host, stopped, attempt);
 }

@@ -7,7 +7,7 @@ import type { DataDirectory } from '../data-directory.ts';
 const ROOT = '/sys/fs/cgroup';
 const BLKIO = join(ROOT, 'blkio');
 const V1_LIMIT = 'blkio.throttle.write_iops_device';
-/** Processes can fork while a group is being emptied. */
+/** Processes can fork while a cgroup is being emptied, so scan several times. */
 const PASSES = 20;
 
 /** The cgroup version that can throttle writes on this host, or null. */
@@ -16,7 +16,10 @@ function throttleVersion(): 1 | 2 | null {
   return readText(join(ROOT, 'cgroup.controllers'))?.split(' ').includes('io') === true ? 2 : null;
 }
 
-/** With cgroup v2, a kernel can have the io controller but no io.max. Only creating a cgroup reveals that. */
+/**
+ * Whether this host can throttle writes. With cgroup v2, a kernel can have the io controller but no io.max file, and
+ * the only way to find out is to create a cgroup.
+ */
 export function canThrottle(): boolean {
   const version = throttleVersion();
   if (version !== 2) return version === 1;

@@ -79,7 +79,7 @@ export class Volume {
 
 interface Writer {
   readonly pid: number;
-  /** Call it exactly once. */
+  /** Makes `count` synced writes. Call this method exactly once. */
   write(count: number): Promise<{ readonly error: string | null; readonly tookMs: number }>;
 }
 

@@ -14,7 +14,7 @@ export interface UnitState {
   readonly isEnabled: boolean;
   /** systemd's ActiveState, such as `active`, `inactive` or `failed`. */
   readonly activeState: string;
-  /** 0 if it has no process. */
+  /** The PID of the unit's main process, or 0 if there is none. */
   readonly mainPid: number;
 }
 
@@ -24,7 +24,7 @@ export interface Unit {
   readonly scope: UnitScope;
   readonly path: string;
   read(): Promise<UnitState>;
-  /** Writes the file, or deletes it for null, and reloads systemd. */
+  /** Writes the unit file, or deletes it if `text` is null, and then reloads systemd. */
   write(text: string | null): Promise<void>;
   control(verb: 'start' | 'stop' | 'enable' | 'disable' | 'reset-failed'): Promise<void>;
   /** The last lines of its journal; '' if that cannot be read. */

@@ -36,14 +36,15 @@ function isTool(pid: number, dataDir: string): boolean {
 async function killServer(dataDir: string): Promise<void> {
   const servers = processIds().filter((pid) => isServer(pid, dataDir));
   for (const pid of servers) send(pid, 'SIGKILL');
-  // The store's lock is held until the last thread exits, and a thread may be blocked on a volume that is about to thaw.
+  // Wait for all threads. The store's lock is held until the last thread exits, and a thread may be blocked on a volume
+  // that is about to thaw.
   const hasThreads = (pid: number): boolean =>
     startTimeOf(pid) !== null || (entriesOf(`/proc/${pid}/task`)?.length ?? 0) > 1;
   await observe(foregroundClock, `the server of ${dataDir} is still running`, () => !servers.some(hasThreads));
   await observe(foregroundClock, '', () => !processIds().some((pid) => isTool(pid, dataDir))).catch(() => undefined);
 }
 
-/** A server that was killed may have deleted a container's record before its cgroup. */
+/** Removes leftover cgroups. A killed server may have deleted a container's record without deleting its cgroup. */
 async function removeCgroups(directory: DataDirectory, nodes: readonly string[]): Promise<void> {
   const names = nodes.map((node) => cgroupName(join(directory.instance, 'nodes', node)));
   const isRemoved = (group: string): boolean => {
@@ -77,7 +78,8 @@ export async function destroy({ dataDir, marker }: Claim): Promise<void> {
   const directory = new DataDirectory(dataDir);
   // The server creates nothing on the host before it has written the marker file.
   if (parsedObject(readText(directory.file(MARK))) !== null) {
-    // Nothing in the store is needed, and a half-created one might not open.
+    // Delete the store before locking the directory. Its contents are not needed, and a half-created store might fail
+    // to open.
     await removeTree(directory.file('store'));
     const store = await directory.lock();
     await releaseHost(directory).finally(() => store.close());
@@ -91,7 +93,7 @@ export async function destroy({ dataDir, marker }: Claim): Promise<void> {
 interface Sweep {
   /** The data directories that were removed. */
   readonly swept: readonly string[];
-  /** These are tried again by the first sweep after this process has exited. */
+  /** The directories that could not be removed. The first sweep after this process has exited tries them again. */
   readonly failed: readonly { readonly dataDir: string; readonly message: string }[];
 }
 

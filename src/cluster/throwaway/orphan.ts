@@ -1,6 +1,9 @@
 import { spawn } from 'node:child_process';
 
-/** In a throwaway cluster's server: when its owner dies, starts a sweep and exits, so that its pods do not run on unattended. */
+/**
+ * Call this in a throwaway cluster's server. When the parent process dies, the server starts the cleanup of dead
+ * clusters and exits, so that the pods do not keep running unattended.
+ */
 export function endWithParent(): void {
   const end = (): void => {
     const args = [process.argv[1] ?? '', 'fault', 'sweep'];

@@ -59,7 +59,7 @@ function startServer(directory: DataDirectory, flags: readonly string[]): ChildP
     directory.path,
     ...flags,
   ];
-  // Detached, so that Ctrl-C reaches only the owner.
+  // The server is detached, so that Ctrl-C reaches only this process.
   const server = spawn(process.execPath, args, {
     cwd: directory.path,
     detached: true,

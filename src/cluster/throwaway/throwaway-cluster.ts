@@ -7,7 +7,10 @@ export interface ThrowawayOptions {
   readonly nodes?: number;
   /** Assigned to the nodes round-robin. Default: `a`, `b`, `c`. */
   readonly zones?: readonly string[];
-  /** A data directory whose loaded images and permission to pull are used. It is only read. */
+  /**
+   * A data directory from which the cluster takes its loaded images and its permission to pull. The directory is not
+   * modified.
+   */
   readonly imagesFrom?: string;
   /** An images.yaml, as for `perdure up --images`. */
   readonly images?: string;
