@@ -5,7 +5,10 @@ export interface Reading {
   readonly member: string;
   /** Members of one shard must hold the same values. */
   readonly shard: string;
-  /** Clients read from this member, so a value that it lacks is lost even if another member has it. */
+  /**
+   * Whether clients read from this member. If so, a value that is missing here counts as lost, even if another member
+   * has the value.
+   */
   readonly leads: boolean;
   /** Null if the member could not be read. */
   readonly values: readonly number[] | null;
@@ -35,7 +38,7 @@ export interface DataCheck {
   /** Values that were refused or found lost earlier, and are now present. */
   readonly resurrected: readonly number[];
   readonly duplicated: readonly number[];
-  /** Never written. */
+  /** Values that are present but were never written. */
   readonly unexpected: readonly number[];
   readonly differences: readonly Difference[];
   readonly unreadable: readonly { readonly member: string; readonly error: string }[];
@@ -49,7 +52,9 @@ function shardsOf(readings: readonly Reading[]): readonly (readonly Reading[])[]
   return [...names].map((name) => readings.filter(({ shard }) => shard === name));
 }
 
-/** The readings that decide what a shard holds: those of its leaders or, without a leader, all. */
+/**
+ * Returns the authoritative readings of a shard: those of its leaders or, if it has no leader, those of all members.
+ */
 function deciding(shard: readonly Reading[]): readonly Reading[] {
   const leaders = shard.filter(({ leads }) => leads);
   return leaders.length > 0 ? leaders : shard;
@@ -73,8 +78,8 @@ function repeatedIn({ values }: Reading): number[] {
 }
 
 /**
- * Checks readings that began at `readAtMs`. A write that was acknowledged later need not be in them. Nothing counts as lost while a
- * member that may hold it for its clients is unreadable.
+ * Checks the values that were read from the members, starting at `readAtMs`. Writes that were acknowledged after that
+ * time may be missing. A value counts as lost only if all members that could serve it to clients were readable.
  */
 export function checkData(
   writes: readonly Write[],

@@ -43,7 +43,10 @@ export function streakOf(writes: readonly Write[], sinceMs: number): Streak {
   return { fromMs, weakness: nodes.length === 0 ? undefined : WEAK.ClientsUnserved({ nodes }) };
 }
 
-/** Checks the latest local write to each shard's leader, because a streak of client writes can miss a small shard. */
+/**
+ * Checks the latest write by the writer inside each shard leader's pod, because a streak of client writes can miss a
+ * small shard.
+ */
 export function whyShardFails(
   writes: readonly Write[],
   facts: readonly Pick<MemberFacts, 'name' | 'role' | 'shard'>[],

@@ -10,8 +10,8 @@ export const isClientPod = ({ metadata }: Pod): boolean =>
   metadata.ownerReferences?.some(({ kind, name }) => kind === 'DaemonSet' && name === CLIENT_NAME) === true;
 
 /**
- * One idle pod on each node, with a member's image, variables, Secrets and ConfigMaps, but none of its labels or data. A DaemonSet's
- * pods stay through drains and node failures.
+ * One idle pod on each node, with a member's image, variables, Secrets and ConfigMaps, but none of its labels or data.
+ * A DaemonSet is used because its pods stay through drains and node failures.
  */
 export function clientDaemonSet(
   member: Pod,

@@ -1,4 +1,5 @@
-// Which PersistentVolumes hold each member's data. A power cut or a disk fault tests a member only if it reaches those.
+// Which PersistentVolumes hold each member's data. A power cut or a disk fault tests a member only if it hits the
+// member's data volumes.
 
 import { type Mount, mountHolding, withPodSpec } from '../operations/base/facts/lasting.ts';
 import { isOwnedBy } from '../operations/base/facts/owner.ts';

@@ -18,7 +18,10 @@ import {
 import { accessTo } from '../operations/members/query-set.ts';
 import { openSession } from '../operations/members/session.ts';
 
-/** The placeholder profile for a database that has none, and is drilled with the user's own workload. */
+/**
+ * The placeholder profile for a database that matches no profile. Such a database is drilled with the user's own
+ * workload.
+ */
 const NO_PROFILE: DataProfile = { name: 'none', images: [], unit: '', votes: false, observe: [] };
 /** The timeout is long because all members share one host, and an abandoned query keeps using CPU. */
 const QUERY_TIMEOUT_SECONDS = 60;

@@ -1,4 +1,4 @@
-// Carries out the steps of one round, and heals what they leave.
+// Carries out the steps of one round, and then heals any faults that are still active.
 import type { Evidence, FaultKind } from '../cluster/faults/fault.ts';
 import { OperationError, pause, unlessCancelled } from '../operations/base/context.ts';
 import { namesOf } from '../operations/base/text.ts';
@@ -34,7 +34,10 @@ interface Active {
   readonly step: DrillStep;
   readonly disruption: Omit<Disruption, 'toMs' | 'evidence'>;
   readonly heal: () => Promise<readonly Evidence[]>;
-  /** Returns the pods that an operation changed. They are known only after recovery, because its effect is delayed. */
+  /**
+   * Returns the pods that an operation changed. The list is complete only after recovery, because an operation takes
+   * effect with a delay.
+   */
   readonly changed?: () => readonly string[];
 }
 
@@ -166,7 +169,8 @@ export class Disrupter {
     const hit = this.#active.flatMap(({ disruption }) => disruption.nodes);
     await waitOut(context, { isOver: after(context, MAX_HOLD_MS), everyMs: 250 }, () => {
       const served = servedWrites(history.writes, hit).filter(({ startMs }) => startMs >= sinceMs);
-      // A leader may go on for some seconds before it notices the fault, so only writes without a gap count.
+      // A leader may keep acknowledging writes for some seconds before it notices the fault. Only the writes since the
+      // last long gap therefore show that service has resumed.
       const gap = served.findLastIndex(
         ({ endMs }, index) => endMs - (served[index - 1]?.endMs ?? sinceMs) > RESUMED_MS / 4,
       );

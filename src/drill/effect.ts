@@ -1,4 +1,4 @@
-// What the steps of a round are shown to have done to the database.
+// Determines, from the evidence, what effect the steps of a round had on the database.
 import type { Evidence } from '../cluster/faults/fault.ts';
 import type { Disruption } from './disrupt.ts';
 import type { RoundReport, UnsafeSetting } from './report.ts';
@@ -11,7 +11,10 @@ export const VOLUME_EVIDENCE: Readonly<Record<string, Evidence['code']>> = {
   'disk-slow': 'WriteSlowed',
 };
 
-/** The members hit by a volume fault whose effect was not observed on all of their data volumes. */
+/**
+ * Returns the members that a volume fault targeted but may have missed, because the fault's effect was not observed on
+ * at least one of their data volumes.
+ */
 export function withDataSpared({ kind, pods, evidence, dataVolumes }: Disruption): readonly string[] {
   const wanted = VOLUME_EVIDENCE[kind];
   const wasHit = (volume: string | null): boolean =>

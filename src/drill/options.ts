@@ -2,10 +2,10 @@ import type { Manifest } from '../client/manifests/index.ts';
 import type { Round } from './scenario.ts';
 import type { WorkloadFile } from './workloads/custom.ts';
 
-/** What a database may do in each round and still pass. */
+/** The limits that a database must stay within in each round to pass. */
 export interface Thresholds {
   readonly maxLost: number;
-  /** Null: any pause passes. */
+  /** The longest allowed pause in writes, or null for no limit. */
   readonly maxPauseMs: number | null;
   readonly maxTwoLeadersMs: number;
   /** Time allowed to return to full strength after the faults are healed. */

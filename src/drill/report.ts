@@ -20,7 +20,7 @@ export interface Measured extends Span {
   /** The longest time in which no client pod had a write acknowledged. */
   readonly pause: Span;
   readonly twoLeaders: readonly TwoLeaders[];
-  /** From `healedMs` to full strength. Null if the database did not get there by itself. */
+  /** The time from `healedMs` until the database had fully recovered. Null if it did not recover by itself. */
   readonly recoveryMs: number | null;
   /** What was still wrong if the database did not recover. */
   readonly weakness?: Reason;

@@ -1,4 +1,4 @@
-// One round: write, disrupt, heal, wait for full strength, read every member.
+// Runs one round of a drill: writes data, injects faults, heals them, waits for full recovery, and reads every member.
 import type { MemberFacts } from '../operations/base/member-facts.ts';
 import type { Reason } from '../operations/base/reason.ts';
 import { causeOf } from './cause.ts';
@@ -21,7 +21,7 @@ const FRESH_MS = 500;
 /** Extra time after --max-recovery to complete a streak of successful writes that began within the limit. */
 const CONFIRM_MS = 60_000;
 const WARM_UP_TIMEOUT_MS = 60_000;
-/** How long members may take to agree once they are at full strength. */
+/** How long members may take to agree once the database has fully recovered. */
 const CONVERGE_MS = 30_000;
 const QUERY_EVERY_MS = 1000;
 
@@ -49,8 +49,8 @@ export async function warmUp(scene: Scene, forMs: number): Promise<Finding | und
 }
 
 /**
- * Waits for full strength. Queries the members only once the pods are Ready and clients can write, because a query
- * costs more than a watch.
+ * Waits until the database has fully recovered. Queries the members only once the pods are Ready and clients can write,
+ * because a query costs more than a watch.
  */
 async function recover(
   scene: Scene,

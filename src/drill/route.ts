@@ -72,7 +72,7 @@ export function chooseRoute(input: RouteInput): Route {
   const { services, leader, wanted, port } = input;
   if (wanted !== undefined) return wantedRoute(wanted, input);
   const all = services.flatMap((service) => candidateOf(service, input) ?? []);
-  // Some charts have a Service for every pod, which does not follow a failover.
+  // Some charts have a separate Service for every pod. Skip those Services, because they do not follow a failover.
   const candidates = all.filter(isPinned).length > 1 ? all.filter((each) => !isPinned(each)) : all;
   const writable = candidates.filter(({ pods }) => leader === undefined || pods.includes(leader));
   const proxied = writable.filter(({ service }) => !isHeadless(service));

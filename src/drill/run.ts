@@ -118,7 +118,8 @@ async function runRounds(
     });
     if (!isIntact(measured) || (round === BASELINE && measured.data.lost.length > 0))
       skipped = FINDINGS.Skipped({ after: name });
-    // Flush the new database's files from the page cache, so that they are on disk like those of a long-running one.
+    // Flush the new database's files from the page cache, so that they are on disk, as they would be in a long-running
+    // database.
     if (round === BASELINE) await cluster.flush();
     carried = ran.carried;
   }

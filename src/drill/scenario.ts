@@ -9,7 +9,10 @@ import {
   stepsOfWords,
 } from '../simulator/what-if/grammar.ts';
 
-/** `name` is that of a pod, node or zone, or `leader`, `follower` or `all`. A member also stands for its node or zone. */
+/**
+ * `name` is that of a pod, node or zone, or `leader`, `follower` or `all`. With the scope `node` or `zone`, naming a
+ * member selects the node or zone that the member runs in.
+ */
 export interface Target {
   readonly scope: 'pod' | 'node' | 'zone';
   readonly name: string;
@@ -188,7 +191,10 @@ export function describeDrillStep(step: DrillStep): string {
   }
 }
 
-/** A fault is a round of its own, unless a later step heals it: then the round lasts until that step. A wait prolongs a fault. */
+/**
+ * Groups steps into rounds. Each fault gets a separate round. If a later step heals the fault, the round includes all
+ * steps up to that heal step. A wait step after a fault joins its round and keeps the fault active.
+ */
 function roundsOf({ steps }: Steps<DrillStep>): readonly Round[] {
   const groups: DrillStep[][] = [];
   let openUntil = -1;

@@ -25,7 +25,7 @@ export interface Prepared {
   readonly settings: Settings;
   readonly singleLeader: boolean;
   readonly route: Route;
-  /** The leader first. */
+  /** The members, with the leader first. */
   readonly peers: readonly [Peer, ...Peer[]];
 }
 

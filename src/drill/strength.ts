@@ -1,4 +1,4 @@
-// Whether a database is at full strength.
+// Decides whether a database is at full strength, which means that its pods and its data are all healthy.
 import { isOwnedBy } from '../operations/base/facts/owner.ts';
 import { isReady, isTerminating, revisionLabel } from '../operations/base/facts/pod-facts.ts';
 import type { MemberFacts, SetDataFacts } from '../operations/base/member-facts.ts';
@@ -27,7 +27,10 @@ export const WEAK = reasons({
   SetUpFailed: (p: { error: string }) => `the workload cannot be set up: ${p.error}`,
 });
 
-/** `isRolling`: a step has changed the template, so all pods must have it. */
+/**
+ * Returns why the pods are not all healthy, if there is a reason. `isRolling` means that a step has changed the pod
+ * template, so all pods must also be updated.
+ */
 export function whyPodsAreWeak(
   sets: readonly StatefulSet[],
   pods: readonly Pod[],

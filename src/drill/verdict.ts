@@ -67,7 +67,10 @@ export function resultOf(findings: readonly Finding[]): Result {
   return findings.length > 0 ? 'inconclusive' : 'passed';
 }
 
-/** A stall of the drill itself explains a missed recovery limit if it took this share of the time. */
+/**
+ * If the drill process itself was stalled for this share of the recovery time, a missed recovery limit is attributed to
+ * the stall.
+ */
 const OVERLOADED_SHARE = 0.1;
 
 function lossIn({ data, fromMs }: Measured, writes: readonly Write[]): Finding {
@@ -104,7 +107,10 @@ function timingFindings(
 /** A write must be acknowledged within this time before the first fault. Long enough for the slowest --rate. */
 const MAX_IDLE_MS = 10_000;
 
-/** Why the round may have tested nothing. Only its first step needs writes in progress, because that step may stop them. */
+/**
+ * Returns the reasons why the round may have tested nothing. Writes must be in progress only before the first step,
+ * because that step may stop all writes.
+ */
 function effectFindings({ disruptions }: Measured, writes: readonly Write[]): Finding[] {
   const [first] = disruptions;
   if (first === undefined) return [];
@@ -180,7 +186,10 @@ export function unsafeSettingsIn(
 /** Faults that end processes without warning, and operations that end them too. */
 const CRASHES = ['power-off', 'kill', 'disk-full', 'delete-pod'];
 
-/** The unsafe settings whose risk came true in this round. They explain a finding, and never cause one. */
+/**
+ * Returns the unsafe settings that can explain the damage in this round. An unsafe setting alone never produces a
+ * finding.
+ */
 export function settingsToChange(
   measured: Measured,
   formerLeaders: readonly string[],

@@ -133,7 +133,7 @@ export class WriteLoop {
   async #greet(process: LineProcess, { hello }: DialogClient): Promise<Reply> {
     if (hello === undefined) return ACKNOWLEDGED;
     const { clock } = this.#context;
-    // On a busy host a client starts slowly, so the limit follows the time that it took before.
+    // On a busy host a client starts slowly, so the timeout grows with the duration of the previous start.
     const usualMs = Math.max(this.#options.workload.startMs ?? START_MS, 2 * this.#startedInMs);
     const timeoutMs = Math.min(usualMs * Math.min(1 + this.#startTimeouts / 4, 3), MAX_START_MS);
     const sinceMs = clock.monotonic();

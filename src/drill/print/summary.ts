@@ -51,7 +51,10 @@ export const detailsOf = ({ findings, measured, settingsToChange }: RoundReport)
 
 const TEST_FOR = { crash: 'a power cut of all members', failover: 'a fault that causes a failover' };
 
-/** One line for each unsafe setting that no round exercised, or that explains no finding. */
+/**
+ * Returns one line for each unsafe setting that was not tested by any round, or was not listed as the cause of a
+ * finding.
+ */
 export const otherSettings = ({ unsafeSettings, unexercisedSettings, rounds }: DrillReport): readonly string[] =>
   unsafeSettings.flatMap((unsafe) => {
     const isSame = ({ setting, risk }: UnsafeSetting): boolean => setting === unsafe.setting && risk === unsafe.risk;

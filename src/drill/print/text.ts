@@ -4,7 +4,7 @@ import { conditionsOf, detailsOf, figuresOf, otherSettings, titleOf, totalsOf } 
 
 const INDENT = ' '.repeat('inconclusive'.length + 2);
 
-/** `printable` is applied to what a database printed. */
+/** Formats the report for a terminal. `printable` sanitizes any text that came from the database. */
 export function printText(report: DrillReport, paint: Paint, printable: (text: string) => string): string {
   const colour = (result: Result) => ({ passed: paint.good, failed: paint.bad, inconclusive: paint.warn })[result];
   const rounds = report.rounds.flatMap((round) => [

@@ -34,7 +34,7 @@ async function loginOf(session: Session, member: Peer): Promise<Login> {
 const cql = (session: Session, member: Peer, login: Login, statements: string): Promise<string> =>
   runClient(session, member, login, CQLSH, '--request-timeout=50', '-e', statements);
 
-/** cqlsh prints nothing for a successful write, and an error does not tell whether a replica has it. */
+/** cqlsh prints nothing for a successful write, and an error does not tell whether a replica applied the write. */
 const statement = (text: string): Exchange => ({
   send: `${text};\nSHOW HOST;\n`,
   reply(lines) {

@@ -44,7 +44,10 @@ export function readWorkloadFile(value: unknown, source: string): WorkloadFile {
   return value as unknown as WorkloadFile;
 }
 
-/** What the file omits comes from the built-in workload. Throws OperationError if there is none. */
+/**
+ * Builds a workload from the user's file. Parts that the file omits come from the built-in workload. Throws
+ * OperationError if a required part is omitted and there is no built-in workload.
+ */
 export function customWorkload(file: WorkloadFile, builtIn: Workload | undefined): Workload {
   const { read, prepare, port } = file;
   if (builtIn === undefined && (read === undefined || port === undefined))

@@ -9,7 +9,10 @@ import { clientScript, isOneOf, numbersIn, printVariables, SLOW, variablesIn } f
 import type { Workload } from './workload.ts';
 
 const PREFIX = 'perdure-drill/';
-/** The drill's own variable, which carries the flags that reach a member: scheme and TLS files. */
+/**
+ * A variable that only the drill uses. It holds the etcdctl flags for connecting to a member: the scheme and the TLS
+ * files.
+ */
 const FLAGS = 'PERDURE_ETCDCTL_FLAGS';
 
 /** etcdctl needs a shell only to get a password. */
@@ -59,7 +62,7 @@ export const etcd: Workload = {
     const output = await etcdctl(session, member, 'get', '--prefix', '--keys-only', '--consistency=s', PREFIX);
     return numbersIn(output, PREFIX);
   },
-  // etcd does not report its flags.
+  // etcd does not report its flags, so they are read from the container spec.
   async settings(_, { container }) {
     const variables = (container.env ?? []).map(({ name, value }) => `${name}=${value}`);
     const isSet = ETCD.unsafeSettings?.test([commandLine(container), ...variables].join('\n')) === true;

@@ -31,7 +31,7 @@ SELECT CONCAT('@port=', @@port)`;
 const CLIENT = `"$client" --no-defaults \${tls:-} \${ca:+--ssl-ca="$ca"} --host="$PERDURE_HOST" --port="$PERDURE_PORT" --protocol=tcp --user=${USER} \\
 --connect-timeout=10 --batch --skip-column-names --unbuffered --force --skip-reconnect 2>&1`;
 
-/** The server is read-only, or the table or the privilege is missing. */
+/** These errors prove that a write was refused: the server is read-only, or the table or the privilege is missing. */
 const REFUSAL = /^ERROR (1290|1836|1146|1142)\b/;
 
 const statements = (sql: string, reply: (output: readonly string[]) => Reply): Exchange => ({
@@ -133,7 +133,7 @@ function workload(flavor: Flavor): Workload {
         SLOW,
       );
       const settings = variablesIn(output.replace(/^(\w+)\t/gm, '@$1='));
-      // Without their plugins, these variables do not exist.
+      // The semi-sync and group replication variables exist only if their plugins are loaded.
       const hasPlugin = Object.keys(settings).some((name) => /^(rpl_semi_sync|group_replication)_/.test(name));
       return hasPlugin ? settings : { ...settings, rpl_semi_sync_source_enabled: 'not installed' };
     },

@@ -21,7 +21,10 @@ ${printVariables('PGPORT', 'PGUSER', 'PGPASSWORD', 'PGSSLMODE', 'PGSSLROOTCERT',
 
 const CLIENT = 'PGCONNECT_TIMEOUT=10 psql -XAtqw -h "$PERDURE_HOST" -p "$PERDURE_PORT" -d postgres 2>&1';
 
-/** read_only_sql_transaction and undefined_table. Other errors can follow a commit. */
+/**
+ * The SQLSTATE codes that prove a write was refused: read_only_sql_transaction and undefined_table. Other errors can
+ * occur after the commit.
+ */
 const REFUSALS = ['25006', '42P01'];
 
 const statement = (sql: string, reply: (state: string, output: string) => Reply): Exchange => ({
@@ -68,7 +71,8 @@ export const postgresql: Workload = {
     }),
     write: (value) =>
       statement(`insert into public.perdure_drill values (${value})`, (state, output) => {
-        // A cancelled wait for a synchronous standby succeeds with a warning.
+        // Require empty output too. If the wait for a synchronous standby is cancelled, the write reports success with
+        // only a warning.
         if (state === '00000' && output === '') return ACKNOWLEDGED;
         return REFUSALS.includes(state) ? refused(output) : unknown(output);
       }),

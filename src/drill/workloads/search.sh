@@ -17,7 +17,7 @@ while read -r word; do
   fi
   case $reply in
     *' 20'[01]) echo "ok $word" ;;
-    # The node checks credentials before it sends the document to a shard.
+    # A 401 is a definite refusal, because the node checks credentials before it sends the document to a shard.
     *' 401') echo "refused $word the login failed" ;;
     *) echo "unknown $word $(printf %s "$reply" | tr -d '\r\n')" ;;
   esac

@@ -50,7 +50,10 @@ export const variablesIn = (output: string): Settings =>
 
 const linesOf = (output: string): readonly string[] => output.split('\n').flatMap((line) => line.trim() || []);
 
-/** One number per line. Anything else is an error message, and must not be taken for an empty database. */
+/**
+ * Parses output that has one number per line. Anything else is an error message, and must not be taken for an empty
+ * database.
+ */
 export function numbersIn(output: string, prefix = ''): readonly number[] {
   return linesOf(output).map((line) => {
     const digits = line.slice(prefix.length);

@@ -16,7 +16,7 @@ export interface Endpoint {
   readonly hosts: readonly string[];
   /** The client runs inside `member` and must write to that member only. */
   readonly isBeside: boolean;
-  /** In a client pod, the member that its settings were copied from. */
+  /** The member that the client runs in or, for a client pod, the member from which the pod's settings were copied. */
   readonly member: Peer;
   readonly login: Login;
 }
@@ -24,7 +24,10 @@ export interface Endpoint {
 /** One request to a running client. */
 export interface Exchange {
   readonly send: string;
-  /** Gets the non-empty lines of stdout and stderr so far. Undefined: the reply is not complete. */
+  /**
+   * Parses the reply from the non-empty lines of stdout and stderr so far. Returns undefined while the reply is
+   * incomplete.
+   */
   readonly reply: (lines: readonly string[]) => Reply | undefined;
 }
 
@@ -81,10 +84,16 @@ export interface Workload {
   readonly onlyClientPods?: true;
   /** Keeps a client pod running, for images that have no shell. */
   readonly idle?: readonly string[];
-  /** Creates what the writers need, on the leader if there is one. It is retried until it succeeds. */
+  /**
+   * Creates the objects that the writers need, such as a table, on the leader if there is one. It is retried until it
+   * succeeds.
+   */
   prepare(session: Session, member: Peer): Promise<Login>;
   client(endpoint: Endpoint): WorkloadClient;
-  /** Every value that the member holds, once for each copy. Null for a member without data, such as an arbiter. */
+  /**
+   * Returns every value that the member holds, including duplicates. Returns null for a member without data, such as an
+   * arbiter.
+   */
   read(session: Session, member: Peer, login: Login): Promise<readonly number[] | null>;
   /** The running server's values of the settings in `rules`. */
   settings(session: Session, member: Peer): Promise<Settings>;
