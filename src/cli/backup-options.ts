@@ -1,4 +1,4 @@
-// What `backup` and `restore` share.
+// Options and helpers that `backup` and `restore` share.
 import { writeFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { parseGoDuration } from '../base/time.ts';

@@ -1,4 +1,4 @@
-// What the commands that change a running StatefulSet have in common.
+// Shared code for the commands that change a running StatefulSet.
 
 import type { Command } from 'commander';
 import type * as Operations from '../operations/index.ts';

@@ -1,4 +1,4 @@
-// resize, move, recreate, rebuild and switchover.
+// The commands `resize`, `move`, `recreate`, `rebuild` and `switchover`.
 
 import type { Command } from 'commander';
 import type { ChangeResult, Manifest } from '../operations/index.ts';

@@ -172,7 +172,7 @@ async function run(flags: DrillFlags): Promise<void> {
       flags: ['--volume-layout', flags.volumeLayout, ...(selfFencing ? ['--self-fencing'] : [])],
     });
     const context = contextOf({ ...progress, client: cluster.client });
-    // A verdict stands even if cleaning up fails: the next drill removes what is left.
+    // Keep the drill's result even if the cleanup fails. The next drill removes any leftovers.
     return drill(context, cluster, options).finally(() =>
       cluster.stop().catch(({ message }: Error) => context.warn(`cannot remove the throwaway cluster: ${message}`)),
     );

@@ -62,7 +62,7 @@ async function importFiles(
   const { configOf, importImage } = await import('../node/images/store/import.ts');
   const { parseImageReference } = await import('../node/images/reference.ts');
   await add(directory, output, file, async (store, path, spool) => {
-    // Validated first, because the archive may take long to read.
+    // Validate the arguments first, because the archive may take long to read.
     const [reference, config] = [parseImageReference(name), configOf(changes)];
     return [await importImage(store, await plainArchive(path, spool), reference, config)];
   });

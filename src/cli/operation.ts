@@ -20,7 +20,10 @@ export async function operate<T>(
   );
 }
 
-/** Shows an operation's progress on stderr. The first signal cancels it, which lets it clean up; a second one ends the process. */
+/**
+ * Shows an operation's progress on stderr. The first signal cancels the operation and lets it clean up. A second signal
+ * ends the process.
+ */
 export async function withProgress<T>(
   run: (context: Omit<OperationContext, 'client'>, endProgress: () => void) => Promise<T>,
 ): Promise<T> {

@@ -51,7 +51,7 @@ export class UserError extends Error {}
 
 export type OutputFormat = 'text' | 'json';
 
-/** In the background (`up --detach`) the text goes to the command that started us for as long as it listens. */
+/** In the background (`up --detach`), the text goes to the parent command for as long as the parent is connected. */
 function write(text: string): void {
   if (process.connected && process.send !== undefined) process.send({ print: text });
   else process.stdout.write(text);
@@ -82,5 +82,5 @@ function paintOf(terminal: boolean): Paint {
   return { bold, dim, good: green, warn: yellow, bad: red };
 }
 
-/** Names and messages from a database must not control the terminal. */
+/** Replaces control characters, so that names and messages from a database cannot control the terminal. */
 export const printable = (text: string): string => text.replace(/[^\P{Cc}\n\t]/gu, '?');

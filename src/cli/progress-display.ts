@@ -19,7 +19,7 @@ export function humanBytes(bytes: number): string {
 export class ProgressDisplay {
   readonly #write: (text: string) => void;
   readonly #clock: Clock;
-  /** Null: not a terminal. */
+  /** The terminal's width, or null if the output is not a terminal. */
   readonly #columns: number | null;
   #step: { readonly description: string; readonly began: number } | undefined;
   #latest: Progress | undefined;

@@ -117,8 +117,8 @@ const isNamed = (options: ReachOptions): boolean =>
   isAsKubectl(options);
 
 /**
- * The kubeconfigs to load: `--kubeconfig`; else kubectl's, if there is a `--context`, or `KUBECONFIG` without `--data-dir`;
- * else that of the data directory.
+ * Returns the kubeconfigs to load. `--kubeconfig` takes precedence. kubectl's files are used if `--context` is given,
+ * or if `KUBECONFIG` is set and `--data-dir` is not. Otherwise the data directory's kubeconfig is used.
  */
 function kubeconfigsOf(
   options: ReachOptions,

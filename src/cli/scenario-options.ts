@@ -21,7 +21,7 @@ export function count(min: number, max: number): (text: string) => number {
   };
 }
 
-/** An option whose default is shown as it would be written. */
+/** Creates an option whose default appears in the help as a user would type it. */
 export const option = <T>(
   flags: string,
   about: string,

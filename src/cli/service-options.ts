@@ -24,7 +24,10 @@ export function withStartOptions(command: Command, up: Command): Command {
   return command;
 }
 
-/** The arguments that give `perdure up` the start options of a parsed command, in any working directory. */
+/**
+ * Converts the startup options of a parsed command into arguments for `perdure up`. The arguments work in any working
+ * directory.
+ */
 export function startArguments(command: Command): string[] {
   return command.options.filter(isStartOption).flatMap((option) => {
     const key = option.attributeName();

@@ -10,7 +10,7 @@ import { DEFAULT_EVICTION, parseThresholds } from '../node/pressure/thresholds.t
 import type { CommonOptions } from './common.ts';
 import { UserError } from './output.ts';
 
-/** What commander collects for `up`. */
+/** The options of `up`, as Commander parses them. */
 export interface UpOptions extends CommonOptions {
   readonly filename: readonly string[];
   readonly nodes: string;
@@ -65,7 +65,7 @@ function seconds(name: string, text: string, min: number, max: number): number {
   return ms;
 }
 
-/** `A=true,B=false`. */
+/** Parses feature gates in the form `A=true,B=false`. */
 function featureGates(text: string | undefined): Record<string, boolean> {
   const gates: Record<string, boolean> = {};
   for (const part of (text ?? '').split(',').filter((each) => each !== '')) {

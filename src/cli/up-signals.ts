@@ -21,7 +21,7 @@ export function responseTo(
 interface Shutdown {
   /** Whether a signal has arrived. The process then exits as soon as the cluster has stopped. */
   isStopping(): boolean;
-  /** Stops the cluster, unless that has begun. */
+  /** Stops the cluster, unless it is already stopping. */
   stop(): Promise<void>;
 }
 
