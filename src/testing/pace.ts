@@ -45,7 +45,7 @@ export class Pace implements TimeFlow {
   #running = false;
   #stopped = false;
   #waiting = 0;
-  /** Keeps the process alive while a call is awaited. Nothing else in a cluster does. */
+  /** Keeps the process alive while a call is awaited. No other part of a test cluster keeps the event loop running. */
   #alive: NodeJS.Timeout | null = null;
 
   constructor(clock: WakingClock, traffic: Traffic, speed: number) {
