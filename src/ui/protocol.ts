@@ -11,7 +11,10 @@ export interface ClusterName {
   readonly kubectl: string;
 }
 
-/** `GET /api/view` sends one patch of this per line, the first against `{}`. An empty patch is a heartbeat. */
+/**
+ * The state of a view. `GET /api/view` sends one patch to the frame per line, and the first patch applies to `{}`. An
+ * empty patch is a heartbeat.
+ */
 export interface Frame<Name extends ViewName = ViewName> extends ViewResult<Name> {
   readonly cluster: ClusterName;
 }

@@ -43,7 +43,7 @@ function TopBar({ stream, route }: { readonly stream: Stream; readonly route: Ro
   );
 }
 
-/** Why what is on screen may be old or incomplete. */
+/** Shows warnings that explain why the data on screen may be stale or incomplete. */
 function Caveats({ stream: { frame, isCut, heardMs } }: { readonly stream: Stream }) {
   const { connection, sinceMs = 0, error = '', unreadable = [] } = frame?.status ?? {};
   if (isCut)

@@ -7,6 +7,7 @@ import { App } from './app.tsx';
 import { signIn } from './session.ts';
 
 await signIn();
-// A new link that is pasted into this tab changes only the fragment.
+// Pasting a new sign-in link into this tab changes only the URL fragment, so the browser does not reload the page by
+// itself.
 addEventListener('hashchange', async () => (await signIn()) && location.reload());
 render(<App />, document.body);

@@ -14,12 +14,12 @@ import { WhyView } from './views/why.tsx';
 
 export interface Route {
   readonly title: string;
-  /** The tab that is current: of the set if there is one, else of the cluster. */
+  /** The selected tab. It is a StatefulSet tab if `set` is given, and a cluster tab otherwise. */
   readonly tab: string;
   readonly set?: SetName | undefined;
   /** The view to stream, with its parameters. */
   readonly query: Parameters;
-  /** Called with a frame of that view that has data. */
+  /** Renders a frame of the streamed view. It is called only for frames that have data. */
   render(frame: Frame): ComponentChildren;
 }
 
@@ -84,7 +84,7 @@ function setView(set: SetName, [tab = '', member]: readonly string[], given: Rea
   return sharedView(tab, set, given);
 }
 
-/** Undefined for an address that is no view's. */
+/** Returns the route for a URL, or undefined if the URL matches no view. */
 export function routeOf(path: readonly string[], given: Readonly<Record<string, string>>): Route | undefined {
   const [first = '', second, third, ...rest] = path;
   if (first === 'sets' && second !== undefined && third !== undefined) {

@@ -1,7 +1,8 @@
-// The token is kept in the storage of this origin, port included, so that other tabs have it and other servers do not.
+// The token is kept in browser storage, which is specific to the origin, including the port. Other tabs of this UI can
+// therefore read the token, but pages from other servers cannot.
 const KEY = 'perdure-token';
 
-/** Trades the one-time code in the address for the token, and removes it from the address. True if that succeeded. */
+/** Exchanges the one-time code in the URL for the token, and removes the code from the URL. Returns true on success. */
 export async function signIn(): Promise<boolean> {
   const code = /^#code=([\w-]+)$/.exec(location.hash)?.[1];
   if (code === undefined) return false;

@@ -3,7 +3,9 @@ import type { IncomingHttpHeaders } from 'node:http';
 
 export const LOOPBACK = '127.0.0.1';
 
-/** No framing, no other hosts, no inline code, and no string is ever parsed as HTML (Trusted Types). */
+/**
+ * The Content Security Policy forbids framing, other hosts, inline code, and parsing strings as HTML (Trusted Types).
+ */
 const CONTENT_POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -27,8 +29,9 @@ export const SAFETY_HEADERS = {
 } as const;
 
 /**
- * Whether a request names this server, and comes from its page or from no page. A web site can make a browser send requests to
- * loopback, even under the site's own name (DNS rebinding), but cannot forge these headers.
+ * Whether the Host header names this server, and the Origin header is either absent or this server's origin. A web site
+ * can make a browser send requests to loopback, even under the site's own name (DNS rebinding), but cannot forge these
+ * headers.
  */
 export function isOwnRequest({ host, origin }: IncomingHttpHeaders, port: number): boolean {
   const isOwnHost = host === `${LOOPBACK}:${port}` || host === `localhost:${port}`;
@@ -41,7 +44,9 @@ const digest = (secret: string): string => createHash('sha256').update(secret).d
 const bearerOf = ({ authorization = '' }: IncomingHttpHeaders): string =>
   /^Bearer (\S+)$/.exec(authorization)?.[1] ?? '';
 
-/** One-time codes, and the token that they are traded for. It is valid until the process ends. */
+/**
+ * Manages one-time sign-in codes and the token that they are exchanged for. The token is valid until the process ends.
+ */
 export class Access {
   readonly #token = newSecret();
   readonly #codes = new Set<string>();
@@ -57,7 +62,10 @@ export class Access {
     return this.#codes.delete(digest(bearerOf(headers))) ? this.#token : undefined;
   }
 
-  /** Only the header counts. Cookies ignore ports, so they would reach every server on 127.0.0.1, a pod's node port too. */
+  /**
+   * Accepts the token only from the request header. Cookies are not used because they ignore ports: the browser would
+   * send them to every server on 127.0.0.1, including a pod's node port.
+   */
   allows(headers: IncomingHttpHeaders): boolean {
     return digest(bearerOf(headers)) === digest(this.#token);
   }

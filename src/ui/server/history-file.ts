@@ -33,7 +33,7 @@ function isLocked(path: string): boolean {
   return pid > 0 && isAlive(pid);
 }
 
-/** Recordings of clusters that are gone would otherwise stay for ever. */
+/** Deletes expired history files. Those of deleted clusters would otherwise stay forever. */
 function removeExpired(directory: string): void {
   for (const name of readdirSync(directory).filter((each) => OWN_FILE.test(each))) {
     const path = join(directory, name);
@@ -43,8 +43,8 @@ function removeExpired(directory: string): void {
 }
 
 /**
- * The recording of one cluster, which `identity` names, in a file that only the user can read. If another process writes it, or it
- * cannot be written, `warn` is told and the recording stays in memory.
+ * Stores the recorded history of the cluster named by `identity`, in a file that only the user can read. If another
+ * process is writing the file, or the file cannot be written, `warn` is called and the history is kept in memory only.
  */
 export function historyFile(
   directory: string,

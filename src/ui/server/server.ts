@@ -9,7 +9,7 @@ import { RequestError, viewQueryOf } from './query.ts';
 import { streamView } from './stream.ts';
 
 interface UiServerOptions {
-  /** 0: any free port. */
+  /** The port to listen on. 0 selects any free port. */
   readonly port: number;
   readonly monitor: Pick<Monitor, 'view'>;
   readonly cluster: ClusterName;
@@ -20,7 +20,7 @@ interface UiServerOptions {
 
 export interface UiServer {
   readonly address: AddressInfo;
-  /** An address that admits one browser. */
+  /** Creates a sign-in link that can be used once. */
   newLink(): string;
   close(): void;
 }
@@ -52,7 +52,7 @@ export async function serveUi({ port, monitor, cluster, assets, whatIf }: UiServ
     }
     if (method !== 'GET' || headers.upgrade !== undefined) throw new RequestError(405, 'This server only reads.');
     if (!path.startsWith('/api/')) {
-      // Every other path is a view's address, which the page resolves.
+      // Any path that is not an asset gets index.html, and the page routes it to a view.
       const name = assets.has(path.slice(1)) ? path.slice(1) : 'index.html';
       return respond(response, 200, TYPES[name.split('.').at(-1)!]!, assets.get(name)!);
     }
@@ -79,7 +79,7 @@ export async function serveUi({ port, monitor, cluster, assets, whatIf }: UiServ
   const address = server.address() as AddressInfo;
   return {
     address,
-    // A fragment is never sent to a server, or written to its log.
+    // The code goes in the URL fragment, which is never sent to a server or written to a server's log.
     newLink: () => `http://${LOOPBACK}:${address.port}/#code=${access.newCode()}`,
     close: () => server.close().closeAllConnections(),
   };

@@ -5,12 +5,18 @@ import { type Frame, HEARTBEAT_MS, patchBetween } from '../protocol.ts';
 
 const MIN_INTERVAL_MS = 250;
 const BYTES_PER_MS = 50;
-/** A view that is slow to compute gets at most a fifth of the time. */
+/**
+ * After computing a view, wait this many times as long as the computation took. A slow view then uses at most a fifth
+ * of the process's time.
+ */
 const REST_PER_WORK = 4;
 const LOADING_INTERVAL_MS = 50;
 const MAX_INTERVAL_MS = 30_000;
 
-/** Sends the changes of a view until the response is closed: at most four times and, on average, 50 kB a second. */
+/**
+ * Sends the changes of a view until the response is closed. The stream is limited to four updates per second and, on
+ * average, 50 kB per second.
+ */
 export function streamView(response: ServerResponse, frameNow: () => Frame): void {
   let [sent, sentText]: [JsonRecord, string] = [{}, ''];
   let wroteMs = 0;
@@ -20,7 +26,7 @@ export function streamView(response: ServerResponse, frameNow: () => Frame): voi
     response.write(`${line}\n`);
   };
   const send = (): void => {
-    // A tab that does not read gets nothing more until it does.
+    // If the browser tab has stopped reading, wait until it resumes before sending more.
     if (response.writableNeedDrain) {
       response.once('drain', send);
       return;

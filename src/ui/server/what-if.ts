@@ -43,7 +43,10 @@ async function inWorker(script: URL, job: WhatIfJob, left: AbortSignal): Promise
   }
 }
 
-/** Simulates scenario words against a snapshot of one namespace, one run at a time. The words are never taken for a path. */
+/**
+ * Simulates an inline scenario against a snapshot of one namespace, one run at a time. The scenario text is never
+ * treated as a file path.
+ */
 export function whatIfRunner({ client, queryMembers, reach, worker }: WhatIfOptions) {
   let running: Promise<unknown> = Promise.resolve();
 
@@ -56,7 +59,7 @@ export function whatIfRunner({ client, queryMembers, reach, worker }: WhatIfOpti
     const scenario = scenarioOfWords(words);
     if (scenario === null) throw new WhatIfError(`a scenario begins with a step: ${STEP_NAMES.join(', ')}`);
     signal.throwIfAborted();
-    // The roles of the other sets come from their DataPolicies.
+    // Query only the members of the selected set. For other sets, the members' roles come from the DataPolicy status.
     const reader = readOnly(client, (_, pod) => queryMembers && stemOf(pod) === set);
     const objects = await readSnapshot(reader, namespace, Date.now());
     if (objects.pods.length > MAX_PODS)

@@ -21,7 +21,10 @@ const MARGIN = 0.03;
 
 const seconds = (value: number | undefined): string => (value === undefined ? '' : durationText(value * 1000));
 
-/** After each backup its log, if any, and then the time until the next backup, which no record covers. */
+/**
+ * Builds the timeline bands that follow each backup: first the period that its archived log covers, if any, and then
+ * the uncovered period until the next backup.
+ */
 function coverage({ backups }: SetBackups, nowMs: number): readonly Band[] {
   return backups
     .filter(({ state }) => state !== 'failed')

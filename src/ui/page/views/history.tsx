@@ -9,7 +9,7 @@ import { Card, Choices, counted, Dim } from '../parts.tsx';
 
 const RANGES = { '5 min': 300_000, '1 h': 3_600_000, '6 h': 21_600_000, '24 h': 86_400_000 };
 const NO_RANGE = { last: undefined, from: undefined, to: undefined };
-/** A shorter drag is a click. */
+/** A drag shorter than this fraction of the plot's width counts as a click. */
 const MIN_DRAG = 0.01;
 const FIRST_NOTES = 12;
 
@@ -74,7 +74,7 @@ function useDrag({ fromMs, toMs }: History) {
   return { handlers, selection };
 }
 
-/** The keyboard's way to select a period. */
+/** Controls for selecting a period with the keyboard. */
 function Steps({ history: { fromMs, toMs } }: { readonly history: History }) {
   const lengthMs = toMs - fromMs;
   const steps = [

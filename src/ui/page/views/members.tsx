@@ -22,7 +22,7 @@ const QUERYING: Readonly<Record<Members['querying'], string>> = {
   'needs-secret': 'Members are not queried: their password is in a Secret, and perdure ui reads no Secrets.',
 };
 
-/** Where roles and lags come from, and what this page does to get them. */
+/** Tells the user where the roles and replication lag come from, and whether this page queries the members. */
 export const MemberSource = ({ data: { querying, source, queryError, profile } }: { readonly data: Members }) => (
   <p class="hint">
     {profile && `Profile: ${profile}. `}

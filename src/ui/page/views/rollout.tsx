@@ -33,7 +33,7 @@ const GATE_TONES: Readonly<Record<Gate['state'], Tone>> = {
   failed: 'bad',
   unknown: 'unknown',
 };
-/** More steps of one kind in a row are folded. */
+/** If more than this many consecutive steps are of the same kind, they are collapsed. */
 const MAX_RUN = 6;
 
 function numberOf({ kind, value, limit = 0, unit }: Gate): string {
@@ -143,7 +143,8 @@ export function RolloutView({ data, set }: { readonly data: Rollout; readonly se
   const { steps, policy, strategy, revisions, image } = data;
   const done = steps.filter(({ step }) => step === 'done').length;
   const isPending = steps.some(({ step }) => step !== 'done');
-  // A rollout in progress is simulated as it is. Otherwise the image is a start for the user to edit.
+  // If a rollout is in progress, the what-if link simulates how it continues. Otherwise the link opens a draft `roll`
+  // scenario with the current image, for the user to edit.
   const whatIf = isPending ? { scenario: 'wait 10m' } : { draft: `roll set=${set.name} ${image}` };
   const aside = (
     <>

@@ -5,7 +5,10 @@ import { HistoryCard, NotesCard } from './history.tsx';
 import { MemberSource } from './members.tsx';
 import { isProblem, Problems } from './why.tsx';
 
-/** How long before and after a failover the old leader's events may explain it. */
+/**
+ * Events of the old leader are considered as causes of a failover if they occurred within this time before or after the
+ * failover.
+ */
 const BEFORE_MS = 120_000;
 const AFTER_MS = 30_000;
 

@@ -63,7 +63,7 @@ function Link({ finding, above }: { readonly finding: Finding; readonly above: S
   );
 }
 
-/** Those of the root cause come first, because that is where to start. */
+/** Collects the fixes for a finding. Fixes for the root cause come first, because the user should start there. */
 function fixesOf(finding: Finding): readonly Fix[] {
   const all = [...finding.because.flatMap(fixesOf), ...finding.ways];
   return [...new Map(all.map((fix) => [fix.commands.join('\n') || fix.does, fix])).values()].sort(
