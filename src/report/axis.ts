@@ -60,11 +60,12 @@ const STEPS_MS = [
 const TICK_DISTANCE = 10;
 const LABEL_ROOM = 5;
 
-/** Round times within a panel. */
+/** Returns the axis ticks of a panel, placed at round times. */
 export function ticksOf(panel: PlacedPanel, clock: Timeline['clock']): { left: string; text: string }[] {
   const leastMs = ((panel.toMs - panel.fromMs) * TICK_DISTANCE) / panel.width;
   const stepMs = STEPS_MS.find((each) => each >= leastMs) ?? leastMs;
-  // Steps are round in local time, and from the start of a panel of elapsed time.
+  // On a wall-clock axis, ticks are aligned to local time. On an elapsed-time axis, they are counted from the start of
+  // the panel.
   const originMs = clock === 'wall' ? new Date(panel.toMs).getTimezoneOffset() * MINUTE : panel.fromMs;
   const ticks = [];
   for (let atMs = originMs + Math.ceil((panel.fromMs - originMs) / stepMs) * stepMs; ; atMs += stepMs) {

@@ -4,7 +4,10 @@ const MAX_UNFOLDED = 50;
 /** Lanes are equal if they differ by less than this part of the width. */
 const RESOLUTION = 0.01;
 
-/** Above 50 lanes, neighbours that look the same become one, named for the first and the last. */
+/**
+ * If there are more than 50 lanes, merges adjacent lanes that look the same. A merged lane is named after its first and
+ * last member.
+ */
 export function foldLanes(lanes: readonly Lane[], { fromMs, toMs }: Span): readonly Lane[] {
   if (lanes.length <= MAX_UNFOLDED) return lanes;
   const slot = (atMs: number): number => Math.round((Math.max(atMs, fromMs) - fromMs) / (toMs - fromMs) / RESOLUTION);

@@ -2,7 +2,7 @@ import type { LaneState, Timeline } from './model.ts';
 
 const two = (value: number): string => String(value).padStart(2, '0');
 
-/** `0s`, `2.4s`, `21s`, `2m30s`, `1h05m`. */
+/** Formats a duration, for example as `0s`, `2.4s`, `21s`, `2m30s`, `1h05m`. */
 export function durationText(ms: number): string {
   const seconds = ms / 1000;
   if (seconds < 9.95) return `${seconds.toFixed(1).replace('.0', '')}s`;
@@ -26,7 +26,7 @@ export const STATE_TEXT: Readonly<Record<LaneState, string>> = {
 
 const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
 
-/** `34 MiB` for bytes, else the number and its unit. */
+/** Formats bytes like `34 MiB`, and any other amount as the number followed by its unit. */
 export function amountText(value: number, unit = 'bytes'): string {
   if (unit !== 'bytes') return `${value.toLocaleString('en-US')} ${unit}`;
   const power = Math.min(Math.floor(Math.log2(Math.max(1, value)) / 10), BYTE_UNITS.length - 1);
@@ -36,7 +36,7 @@ export function amountText(value: number, unit = 'bytes'): string {
 
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
-/** `Mar 4`, `14:05` and `14:05:09`, in the local time zone. */
+/** Formats a time as `Mar 4`, `14:05` and `14:05:09`, in the local time zone. */
 export function wallParts(atMs: number): { readonly day: string; readonly minute: string; readonly second: string } {
   const date = new Date(atMs);
   const minute = `${two(date.getHours())}:${two(date.getMinutes())}`;
@@ -45,7 +45,7 @@ export function wallParts(atMs: number): { readonly day: string; readonly minute
 
 const HALF_DAY_MS = 43_200_000;
 
-/** A moment on a timeline's clock, as exactly as a table needs it. */
+/** Formats a time on a timeline's clock, with the precision that the timeline's table needs. */
 export function momentText(atMs: number, { clock, fromMs, toMs }: Pick<Timeline, 'clock' | 'fromMs' | 'toMs'>): string {
   if (clock === 'elapsed') return durationText(atMs);
   const { day, second } = wallParts(atMs);

@@ -6,7 +6,7 @@ import LANES_STYLE from './lanes.css?raw' with { type: 'text' };
 import type { HtmlReport } from './model.ts';
 import { Badge } from './parts.tsx';
 
-/** One self-contained HTML file, without scripts, in light and dark. */
+/** Renders the report as one self-contained HTML file, without scripts and with light and dark themes. */
 export function renderReport(report: HtmlReport): string {
   const { title, verdict, summary = [], sections }: HtmlReport = JSON.parse(printableJson(report));
   const body = (

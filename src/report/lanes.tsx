@@ -10,7 +10,7 @@ import { bandText, intervalText, TIMELINE_COLUMNS, timelineRows } from './timeli
 interface Plot {
   readonly timeline: Timeline;
   readonly panels: readonly PlacedPanel[];
-  /** In the order of their first appearance, which decides their shade. */
+  /** The revisions in order of first appearance. The order determines each revision's shade. */
   readonly revisions: readonly string[];
   readonly maxLag: number;
 }
@@ -135,7 +135,7 @@ export const StateKey = ({ state }: { readonly state: LaneState }) => (
   </span>
 );
 
-/** Explains only what the picture uses. */
+/** The legend lists only the symbols that appear in the chart. */
 function Legend({ plot: { timeline, maxLag } }: { readonly plot: Plot }) {
   const intervals = timeline.lanes.flatMap((lane) => lane.intervals);
   const states = (Object.keys(STATE_TEXT) as LaneState[]).filter((state) =>
@@ -164,7 +164,10 @@ function Legend({ plot: { timeline, maxLag } }: { readonly plot: Plot }) {
   );
 }
 
-/** A lane for each member and the tracks below them, with a legend and the same facts as a table. `children` cover the plot. */
+/**
+ * Draws a lane for each member, with the tracks below, a legend, and a table of the same data. `children` are overlaid
+ * on the plot.
+ */
 export function Lanes(props: { readonly timeline: Timeline; readonly children?: ComponentChildren }) {
   const timeline = { ...props.timeline, lanes: foldLanes(props.timeline.lanes, props.timeline) };
   const { lanes, tracks = [], label, clock } = timeline;

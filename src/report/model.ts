@@ -1,7 +1,7 @@
-// What a report and a timeline are made of. All of it is plain data, and every string is shown as text.
+// The data types of reports and timelines. They are plain data, and every string is rendered as text, never as HTML.
 import type { MemberState } from '../operations/base/facts/member-state.ts';
 
-/** `unknown` is for what was not observed or not proved. It never looks like `good`. */
+/** `unknown` marks a state that was not observed or not proved. It is always drawn differently from `good`. */
 export type Tone = 'good' | 'warn' | 'bad' | 'unknown' | 'neutral';
 
 /** Milliseconds, on the clock that the timeline names. */
@@ -30,9 +30,9 @@ export interface Lane {
   readonly name: string;
   /** Ascending, without overlaps. */
   readonly intervals: readonly LaneInterval[];
-  /** When it was the leader. */
+  /** The periods in which the member was the leader. */
   readonly leader?: readonly Span[] | undefined;
-  /** How far it was behind, in the timeline's `lagUnit`. */
+  /** The member's replication lag, in the timeline's `lagUnit`. */
   readonly lag?: readonly (Span & { readonly value: number })[] | undefined;
 }
 
@@ -90,7 +90,7 @@ export type Block =
       readonly kind: 'list';
       readonly items: readonly { readonly text: string; readonly tone?: Tone | undefined; readonly depth?: number }[];
     }
-  /** A log or commands. With a title it is folded. */
+  /** A log or a list of commands. If the block has a title, it is collapsed. */
   | { readonly kind: 'code'; readonly text: string; readonly title?: string | undefined }
   | { readonly kind: 'timeline'; readonly timeline: Timeline };
 

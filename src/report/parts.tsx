@@ -27,7 +27,7 @@ interface TableProps {
   readonly label: string;
   readonly columns: readonly string[];
   readonly rows: readonly (readonly ComponentChildren[])[];
-  /** Identifies the rows, so that focus stays in one that moves. */
+  /** A stable key for each row, so that a row keeps the keyboard focus when it moves. */
   readonly keys?: readonly string[];
   readonly class?: string;
 }
