@@ -11,7 +11,7 @@ export interface Place {
 /**
  * Returns the endpoints a connection may go to, following kube-proxy (KEP-1669, KEP-2433, KEP-3015): the ready
  * endpoints or, if there are none, those that are terminating but still serving. `Local` restricts both to the client's
- * node. Topology hints apply only if every ready endpoint has one and at least one matches the client.
+ * node. Topology hints apply only if every ready endpoint has a hint and at least one hint matches the client.
  */
 export function candidates(
   endpoints: readonly Endpoint[],

@@ -83,8 +83,9 @@ export class PolicyEnforcer {
   }
 
   /**
-   * Called after a pod's network is set up and before the pod starts. Resolves once its rules are written and the rules
-   * of other pods include it. Throws if its rules cannot be written, because it must not run without them.
+   * Called after a pod's network is set up and before the pod starts. Resolves once the pod's rules are written and the
+   * rules of other pods include the new pod. Throws if the pod's rules cannot be written, because the pod must not run
+   * unprotected.
    */
   async admit(pod: PodObject, address: string): Promise<void> {
     const facts = policyPod(pod, address);
