@@ -105,7 +105,10 @@ export function aliasQuestion({ questions = [], answers = [] }: Packet, zone: Zo
   return zone.resolve(last.data, type).code === 'REFUSED' ? { type, name: last.data } : null;
 }
 
-/** Appends the upstream answer to `aliasQuestion` to the reply. */
+/**
+ * Adds the answers in `outside` to the reply. `outside` is the upstream nameserver's response to the question from
+ * `aliasQuestion`.
+ */
 export function withAliasTarget(packet: Packet, outside: Packet): Packet {
   const found = (outside.answers ?? []).filter(({ type }) => ['A', 'AAAA', 'CNAME'].includes(type));
   return withCode({ ...packet, answers: [...(packet.answers ?? []), ...found] }, codeOf(outside));

@@ -67,7 +67,8 @@ class Message {
     // Names in RDATA are not compressed. RFC 2782 requires this for SRV records.
     if (!this.#add(Buffer.concat([owner, head, this.#codec.record(type).encode(data)]))) return false;
     this.#remember(name, at);
-    // The target's address records follow and can point to its name, which comes after the length, priority, weight and port.
+    // Remember where the SRV target's name is, so that the address records that follow can point to it. The name comes
+    // after the length, priority, weight and port.
     if (type === 'SRV') this.#remember((data as { target: string }).target, at + owner.length + head.length + 8);
     return true;
   }

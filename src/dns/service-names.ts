@@ -6,7 +6,7 @@ export interface Address {
 }
 
 export interface Member extends Address {
-  /** The first label of its DNS name: its hostname, or else its IP with dashes. */
+  /** The first label of the endpoint's DNS name: its hostname, or else its IP with dashes. */
   readonly label: string;
   /** Whether its pod is Ready. May be false if the Service publishes not-ready addresses. */
   readonly serving: boolean;

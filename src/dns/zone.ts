@@ -233,8 +233,8 @@ export class Zone {
   }
 
   /**
-   * Whether a name is the short form of a cluster name: `db`, `db.namespace`, `db.namespace.svc`. A resolver that
-   * queries it unqualified has exhausted its search list, and no other nameserver can resolve it either.
+   * Whether a name is the short form of a cluster name: `db`, `db.namespace`, `db.namespace.svc`. A resolver sends such
+   * a name unqualified only after exhausting its search list, and no other nameserver can resolve the name either.
    */
   #isShort(name: string): boolean {
     const labels = name.split('.');

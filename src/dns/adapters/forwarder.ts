@@ -58,7 +58,10 @@ function ask({ address, port }: Nameserver, query: Buffer, over: Transport): Pro
   });
 }
 
-/** Queries the nameservers in turn, as a resolver does. The list is read for each query, since a VPN may change them. */
+/**
+ * Queries the nameservers in turn, as a resolver does. The list is read for each query, since a VPN may change the
+ * nameservers.
+ */
 export function forwarder(nameservers: () => readonly Nameserver[]): Forwarder {
   let running = 0;
   return async (query, over) => {
