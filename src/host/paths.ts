@@ -7,7 +7,7 @@ export function isInside(inner: string, directory: string, flavour: PlatformPath
   return relative !== '..' && !relative.startsWith(`..${flavour.sep}`) && !flavour.isAbsolute(relative);
 }
 
-/** With `/` as the separator, as URIs and Git have it. */
+/** Converts a path to use `/` as the separator, as URIs and Git do. */
 export const withSlashes = (text: string, { sep }: PlatformPath = path): string => text.replaceAll(sep, '/');
 
 /** Whether a command names a file, and is therefore not looked up in PATH. */

@@ -2,13 +2,13 @@ export const platform: NodeJS.Platform = process.platform;
 export const isLinux = platform === 'linux';
 export const isWindows = platform === 'win32';
 
-/** Windows has no user IDs. */
+/** Always false on Windows, which has no user IDs. */
 export const isRoot = (): boolean => process.getuid?.() === 0;
 
 /** How to get Linux on a host that runs something else. */
 export const LINUX_ADVICE = 'Run Perdure in a Linux VM: Lima on macOS, or WSL 2 on Windows';
 
-/** @throws Error that names the ways to get Linux, unless this is Linux */
+/** @throws Error on any system other than Linux, with advice on how to run Linux there */
 export function requireLinux(what: string, alternative = ''): void {
   if (isLinux) return;
   const name = isWindows ? 'Windows' : platform === 'darwin' ? 'macOS' : platform;

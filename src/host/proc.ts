@@ -1,4 +1,4 @@
-// Reads Linux's /proc (proc(5)). A reader returns null if the entry is missing, and on every other system.
+// Reads Linux's /proc (proc(5)). The read functions return null if the entry is missing or the system is not Linux.
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { isLinux } from './platform.ts';
 
@@ -12,7 +12,7 @@ function attempt<T>(read: (path: string) => T, entry: string): T | null {
 
 export const procText = (entry: string): string | null => attempt((path) => readFileSync(path, 'utf8').trim(), entry);
 
-/** As full paths. */
+/** Lists a directory under /proc, as full paths. */
 export const procEntries = (entry: string): string[] | null =>
   attempt((path) => readdirSync(path).map((name) => `${path}/${name}`), entry);
 
@@ -22,10 +22,13 @@ export function processStat(pid: number): readonly string[] | null {
   return stat === null ? null : stat.slice(stat.lastIndexOf(')') + 2).split(' ');
 }
 
-/** Changes with every boot; '' if it is unknown. */
+/** Returns the boot ID, which changes with every boot, or '' if it is unknown. */
 export const currentBoot = (): string => procText('sys/kernel/random/boot_id') ?? '';
 
-/** For callers that remove what belongs to another boot. @throws if the boot is unknown */
+/**
+ * Returns the boot ID, and throws if it is unknown. Use this when deleting state from earlier boots, where an unknown
+ * ID would make current state look stale.
+ */
 export function requireBoot(): string {
   const boot = currentBoot();
   if (boot === '') throw new Error('cannot read the boot ID from /proc');

@@ -8,7 +8,10 @@ import { processStat } from './proc.ts';
 const STOP = 'stop';
 const PARENT_POLL_MS = 500;
 
-/** Windows has no signal that a process can handle, and no cheap way to read a start time. This pipe replaces both. */
+/**
+ * On Windows, a named pipe is used to identify a process and to ask it to stop. Windows has no signal that a process
+ * can handle, and no cheap way to read a process's start time.
+ */
 const pipeOf = (pid: number, ticks: number): string => `\\\\.\\pipe\\perdure-${pid}-${ticks}`;
 
 /** False if the pipe does not exist. */
@@ -47,7 +50,10 @@ function startOf(pid: number): number {
   return Date.parse(`${stdout?.trim()} UTC`) / 1000 || 0;
 }
 
-/** The value that tells this process from a later one with its PID. From then on, `isThere` and `requestStop` find it. */
+/**
+ * Returns this process's start time, which distinguishes it from a later process with the same PID. After this call,
+ * other processes can pass the value to `isThere` and `requestStop`.
+ */
 export function ownStartTicks(): number {
   if (!isWindows) return startOf(process.pid);
   const ticks = Math.round(performance.timeOrigin);
@@ -72,13 +78,16 @@ export function isThere(pid: number, ticks: number): boolean {
   return ticks === 0 || startOf(pid) === ticks;
 }
 
-/** Makes that process run its SIGTERM handler. */
+/** Makes the process identified by `pid` and `ticks` run its SIGTERM handler. */
 export function requestStop(pid: number, ticks: number): void {
   if (isWindows) sendToPipe(pipeOf(pid, ticks), STOP);
   else process.kill(pid, 'SIGTERM');
 }
 
-/** On Windows, killing the batch file that started this process does not end it, so it exits when its parent does. */
+/**
+ * Makes this process exit when its parent does. On Windows, killing the batch file that started this process would
+ * otherwise leave the process running.
+ */
 export function exitWithBatchFile(): void {
   const parent = process.ppid;
   if (isWindows) setInterval(() => isAlive(parent) || process.exit(0), PARENT_POLL_MS).unref();

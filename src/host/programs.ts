@@ -27,7 +27,10 @@ function isProgram(path: string): boolean {
   }
 }
 
-/** Windows ignores the case of a variable's name, and a copy of `process.env` does not. */
+/**
+ * Looks up an environment variable. Windows ignores the case of variable names, but a copy of `process.env` is
+ * case-sensitive.
+ */
 const variable = (env: Environment, name: string): string | undefined =>
   isWindows ? Object.entries(env).find(([key]) => key.toUpperCase() === name)?.[1] : env[name];
 
@@ -42,14 +45,14 @@ export function findProgram(command: string, env: Environment = process.env): st
 }
 
 /**
- * Runs a batch file through cmd.exe, as Node.js does not.
- * @throws Error for a word that cmd.exe would interpret even in quotes
+ * Runs a batch file through cmd.exe, because Node.js cannot start batch files directly.
+ * @throws Error for an argument that cmd.exe would interpret even in quotes
  */
 export function batchInvocation(file: string, args: readonly string[]): Invocation {
   const words = [file, ...args];
   if (words.some((word) => /["%\r\n]/.test(word)))
     throw new Error(`${file} is a batch file, so its arguments cannot contain quotes, percent signs or line breaks`);
-  // A backslash before the closing quote would escape it.
+  // Double any trailing backslashes, which would otherwise escape the closing quote.
   const line = words.map((word) => `"${word.replace(/\\+$/, '$&$&')}"`).join(' ');
   return { file: 'cmd.exe', args: ['/d', '/v:off', '/s', '/c', `"${line}"`], windowsVerbatimArguments: true };
 }
