@@ -8,11 +8,25 @@ import { rabbitmq } from './databases/rabbitmq.ts';
 import { redis } from './databases/redis.ts';
 import { redisCluster } from './databases/redis-cluster.ts';
 import { sentinels } from './databases/sentinel.ts';
+import { zookeeper } from './databases/zookeeper.ts';
 import { ACTION_NAMES, type Row } from './run.ts';
 import { TROUBLES } from './troubles.ts';
 
 /** The slowest start first. */
-const SUBJECTS = [kafka, mongodb, rabbitmq, patroni, mysql, redisCluster, etcd, mariadb, postgresql, sentinels, redis];
+const SUBJECTS = [
+  kafka,
+  mongodb,
+  rabbitmq,
+  patroni,
+  mysql,
+  redisCluster,
+  zookeeper,
+  etcd,
+  mariadb,
+  postgresql,
+  sentinels,
+  redis,
+];
 /** `healthy` is last, because it ends with a scale-down. */
 const ROWS = [...Object.keys(TROUBLES), 'healthy'] as Row[];
 

@@ -7,6 +7,7 @@ const LINK = [
   'MongoUnreachable',
   'EtcdNoLeader',
   'QueueReplicaDown',
+  'ZooKeeperNoQuorum',
   'KafkaOutOfSync',
 ];
 const LAG = [
