@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { redisBackup } from '../../databases/redis/backup.ts';
 import { sharedPeers } from './peers.ts';
 
 const isShared = (text: string, move = {}) =>
@@ -20,4 +21,15 @@ it.each([
 
 it("refuses only a renamed copy in the source's namespace", () => {
   expect([true, false].map((isRenamed) => isShared('sentinel', { to: 'shop', isRenamed }))).toEqual([true, false]);
+});
+
+it.each([
+  ['redis-cli -h watch -p $PORT SENTINEL get-master-addr-by-name main', true],
+  ['sentinel monitor main db-0.db 6379 2', true],
+  ['redis-server /etc/watch.conf --sentinel', true],
+  ['SENTINEL_HOST=10.0.0.5', true],
+  ['SENTINEL_ENABLED=false', false],
+  ['user sentinel on nopass', false],
+])('takes %s for a use of Sentinel: %s', (line, expected) => {
+  expect(redisBackup.namesPeers(line)).toBe(expected);
 });

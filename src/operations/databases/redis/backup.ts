@@ -29,13 +29,21 @@ reply=$(printf '%s\\n' "$reply" | sed '/^-> Redirected/d')
 case $reply in '(error)'*) echo "$reply" >&2; exit 1 ;; '(nil)' | '(empty '*) exit ;; esac
 printf '%s\\n' "\${reply#'(integer) '}"`;
 
+/** The port, commands, programs and addresses of Sentinel. The word alone may be just a name, or a setting that turns Sentinel off. */
+const SENTINEL_USES = [
+  /\b26379\b/,
+  /get-(master|primary)-addr-by-name|\bsentinel +(monitor|master|primar)/i,
+  /(-|redis|valkey)-sentinel\b/i,
+  /-h +\S*sentinel|sentinel\w*=\S*\w\.\w|sentinel\S*\.svc\b/i,
+];
+
 /** Snapshots of Redis and Valkey as RDB files, whatever persistence the server is set to. */
 export const redisBackup: BackupProfile = {
   // The replication offset restarts at 0 when a server loads an AOF or, before version 7, an RDB file.
   keepsPosition: false,
   verbatim: true,
   confirmLeader: confirmMaster,
-  namesPeers: (line) => /sentinel|\b26379\b/i.test(line),
+  namesPeers: (line) => SENTINEL_USES.some((use) => use.test(line)),
   survey: inServer(survey),
   save: inServer(save),
   count: inServer(`${assign('CHECKSUM', checksum)}\n${count}`, '{state}', '{checksums}'),
