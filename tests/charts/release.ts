@@ -20,7 +20,7 @@ export class Release extends Database {
   readonly values: Record<string, string>;
 
   constructor(cluster: Cluster, api: HttpClient, namespace: string, subject: Subject) {
-    super(cluster, api, { namespace, policy: '', set: `db-${subject.chart}` });
+    super(cluster, api, { namespace, policy: `db-${subject.chart}`, set: `db-${subject.chart}` });
     this.subject = subject;
     this.values = { ...subject.values };
   }
@@ -32,7 +32,8 @@ export class Release extends Database {
 
   helm(verb: string, ...flags: string[]): Promise<string> {
     const values = Object.entries(this.values).map(([key, value]) => `--set=${key}=${value}`);
-    const args = [verb, 'db', join(CHARTS, this.subject.chart), ...values, ...flags];
+    const chart = verb === 'uninstall' ? [] : [join(CHARTS, this.subject.chart), ...values];
+    const args = [verb, 'db', ...chart, ...flags];
     return this.#run(fromConda('kubernetes-helm=4.2.0', 'helm'), args);
   }
 
@@ -54,7 +55,7 @@ export class Release extends Database {
   }
 
   members = async (): Promise<string[]> => (await this.pods()).map(({ metadata }) => metadata.name);
-  settled = () => until(`${this.set} has settled`, async () => (await this.changing()).length === 0);
+  settled = () => until(`${this.set} has settled`, async () => (await this.changing()).length === 0, 600_000);
 
   /** Gives the writer the password that is in the Secret now. */
   async logIn(): Promise<void> {

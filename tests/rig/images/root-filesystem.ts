@@ -61,6 +61,10 @@ export class RootFilesystem {
   /** Copies binaries and their shared libraries. Libraries below `prefix` go to /usr/local/lib. */
   addBinaries(binaries: readonly string[], directory: string, prefix?: string): void {
     for (const binary of binaries) this.#copy(binary, join(directory, basename(binary)));
+    this.addLibrariesOf(binaries, prefix);
+  }
+
+  addLibrariesOf(binaries: readonly string[], prefix?: string): void {
     const { stdout } = spawnSync('ldd', binaries, { encoding: 'utf8' });
     for (const library of new Set(stdout.match(/\/\S+(?= \(0x)/g)))
       this.#copy(library, prefix && library.startsWith(prefix) ? `/usr/local/lib/${basename(library)}` : library);

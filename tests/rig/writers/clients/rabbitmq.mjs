@@ -1,7 +1,7 @@
 // Each number goes to a quorum queue and to a stream, and counts once the broker has confirmed both.
 import { connect } from 'amqplib';
 
-const URL = `amqp://admin:${process.env.PASSWORD}@rabbitmq?heartbeat=5`;
+const URL = `amqp://admin:${process.env.PASSWORD}@${process.env.HOST ?? 'rabbitmq'}?heartbeat=5`;
 const QUEUES = { numbers: 'quorum', ...(!process.env.NO_STREAM && { log: 'stream' }) };
 
 async function open() {

@@ -21,7 +21,8 @@ async function open(host) {
 }
 
 let turn = 0;
-const anyHost = () => `zookeeper-${turn++ % 3}.zookeeper`;
+const HOSTS = process.env.HOSTS?.split(',') ?? [0, 1, 2].map((n) => `zookeeper-${n}.zookeeper`);
+const anyHost = () => HOSTS[turn++ % HOSTS.length];
 let current;
 
 export async function write(n) {
