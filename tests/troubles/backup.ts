@@ -10,12 +10,16 @@ export async function takeBackup(stage: Stage): Promise<Outcome> {
   const store = await mkdtemp(join(tmpdir(), 'perdure-troubles-'));
   try {
     const expected = await stage.witness.acknowledged();
-    const saved = await backUp(stage.kube, `sts/${stage.set}`, store, '--compress=none', '--with-secrets').catch(
-      (error) => error,
-    );
+    const saved = await backUp(
+      stage.kube,
+      `sts/${stage.subject.backedUp ?? stage.set}`,
+      store,
+      '--compress=none',
+      '--with-secrets',
+    ).catch((error) => error);
     if (saved.killed) throw new Error('the backup neither finished nor failed');
     if (saved instanceof Error)
-      return { stopped: [], held: `${saved.stdout}${saved.stderr}`.replace(/\s+/g, ' ').slice(-160) };
+      return { stopped: [], held: `${saved.stdout}${saved.stderr}`.replace(/\s+/g, ' ').slice(-240) };
     const paths = (await readdir(store, { recursive: true })).filter((path) => /\/data(\.|$)/.test(path));
     const files = await Promise.all(paths.map((path) => readFile(join(store, path))));
     // Each search reads the whole backup, so only the oldest and the newest writes are looked for.

@@ -66,6 +66,8 @@ export interface Subject {
   readonly serves?: (stage: Stage) => Promise<boolean>;
   /** The bytes by which a write is found in an uncompressed backup. Absent if the profile has no backup. */
   readonly inBackup?: (n: number) => string | Buffer;
+  /** The StatefulSet to back up, if it is not the one that is scaled. */
+  readonly backedUp?: string;
   /** How to cause each trouble, or why it does not apply. */
   readonly troubles: Readonly<Record<Trouble, Cause | string>>;
 }

@@ -51,6 +51,8 @@ export const rabbitmq: Subject = {
     );
     return states.match(/leader|follower/g).length === 3;
   },
+  // The backup has the definition of the writer's queue, and no messages.
+  inBackup: () => 'x-quorum-initial-group-size',
   troubles: {
     'stopped-link': async (s, { replica }) => ({ writes: 'quiet', repair: await stopReplicas(s, replica) }),
     // A replica acknowledges nothing while its write-ahead log is suspended.

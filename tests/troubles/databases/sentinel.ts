@@ -1,7 +1,7 @@
 import type { Stage } from '../stage.ts';
 import type { Subject } from '../subject.ts';
 import { fullDisk, hangingMember, PASSWORD } from './common.ts';
-import { cli, REDIS_RELEASE, redisClient, shows, startOtherMaster } from './redis.ts';
+import { cli, REDIS_MEMBERS, REDIS_RELEASE, redisClient, shows, startOtherMaster } from './redis.ts';
 
 const SENTINEL = '-p 26379 SENTINEL';
 const MASTER = 'redis-data-0.redis-data 6379';
@@ -30,6 +30,8 @@ export const sentinels: Subject = {
   serves: async (s) => (await watching(s)).length >= 2,
   replicates: async (s) =>
     (await watching(s)).filter((text) => /num-slaves\n[1-9]\nnum-other-sentinels\n2/.test(text)).length === 3,
+  backedUp: 'redis-data',
+  inBackup: REDIS_MEMBERS.inBackup,
   troubles: {
     async 'stopped-link'(s, { replica }) {
       await sentinel(s, replica, 'SET main auth-pass other');
