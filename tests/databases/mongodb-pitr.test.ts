@@ -33,11 +33,12 @@ describePitr({
   holds: (last) =>
     `db.marks.countDocuments() === ${2 * last} && db.marks.countDocuments({ _id: { $gte: -${last}, $lte: ${last} } }) === ${2 * last}`,
   digest: '[db.runCommand({ dbHash: 1 }).collections, db.items.getIndexes()]',
-  failOver: (kube) =>
-    evaluate(
-      kube,
-      'mongodb-1',
-      `db.runCommand({ replSetStepUp: 1 }); while (!db.hello().isWritablePrimary) sleep(200); rs.remove(rs.conf().members[0].host).ok`,
-    ),
+  async failOver(kube, kill) {
+    await kill();
+    const script = `const config = rs.conf();
+      db.runCommand({ replSetReconfig: { ...config, members: config.members.slice(1) }, force: true });
+      while (!db.hello().isWritablePrimary) sleep(200); true`;
+    await evaluate(kube, 'mongodb-1', script);
+  },
   breakLog: (kube) => evaluate(kube, 'mongodb-1', "db.runCommand({ setFeatureCompatibilityVersion: '5.0' }).ok"),
 });

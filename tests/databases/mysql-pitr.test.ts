@@ -32,9 +32,10 @@ const trialOf = (name: string, time: string, options: readonly string[]): Omit<P
       .join(''),
   holds: (last) => `SELECT COUNT(*) = ${2 * last} AND MAX(n) = ${last} AND SUM(n) = 0 FROM marks`,
   digest: `${DIGEST}; SELECT * FROM shop.marks; SELECT COUNT(*), SUM(n) FROM shop.first; SELECT COUNT(*), SUM(n) FROM shop.second`,
-  async failOver(kube) {
+  async failOver(kube, kill) {
     const marks = (ordinal: number) => sql(kube, `${name}-${ordinal}`, 'SELECT * FROM shop.marks');
     await soon(() => marks(1)).toBe(await marks(0));
+    await kill();
     await sql(kube, `${name}-1`, 'STOP REPLICA; RESET REPLICA ALL; SET GLOBAL read_only = 0');
   },
   async breakLog(kube) {
@@ -59,8 +60,9 @@ describePitr({
     const states = 'SELECT member_state FROM performance_schema.replication_group_members';
     await until('both are ONLINE', async () => (await sql(kube, `${GROUP}-1`, states)) === 'ONLINE\nONLINE');
   },
-  async failOver(kube) {
+  async failOver(kube, kill) {
     await sql(kube, `${GROUP}-0`, 'STOP GROUP_REPLICATION');
     await soon(() => sql(kube, `${GROUP}-1`, 'SELECT @@read_only')).toBe('0');
+    await kill();
   },
 });

@@ -72,6 +72,7 @@ export class Faults {
     await this.#inject({ kind: 'pause', target: this.#target(names) });
     for (const name of names) this.paused.add(name);
   }
+  kill = (...names: string[]) => this.#inject({ kind: 'kill', target: this.#target(names) });
   fillDisk = (name: string) => this.#inject({ kind: 'disk-full', target: this.#target([name]) });
   partition = (name: string, from: readonly string[]) =>
     this.#inject({ kind: 'partition', target: this.#target([name]), from: this.#target(from) });

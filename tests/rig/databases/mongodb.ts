@@ -9,7 +9,7 @@ import { imageOf } from '../trials/trial.ts';
 export const mongoPrograms = (version: string) => [
   fromConda(`mongodb=${version}`, 'mongod'),
   fromConda('mongo-tools', 'mongodump'),
-  fromNpm('mongosh@2.12.0', 'mongosh'),
+  fromNpm('mongosh@2.12.0', 'mongosh', '2026-12-10'),
   fromConda('nodejs=24', 'node'),
 ];
 

@@ -29,10 +29,10 @@ export const fromGo = (module: string, version: string, program: string) =>
     ['go', 'build', '-gcflags=all=-dwarf=false', '-ldflags=-s -w', '-o', join(prefix, 'bin', program), module],
   ]);
 
-/** The same, from an npm package such as `mongosh@2.12.0`. */
-export const fromNpm = (release: string, program: string) =>
+/** The same, from an npm package such as `mongosh@2.12.0`. The date `before` pins the versions of its dependencies. */
+export const fromNpm = (release: string, program: string, before: string) =>
   provide(release, program, (prefix) => [
-    ['npm', 'install', '--global', '--ignore-scripts', '--prefix', prefix, release],
+    ['npm', 'install', '--global', '--ignore-scripts', `--before=${before}`, '--prefix', prefix, release],
   ]);
 
 /** An images.yaml in which each image is a program of the machine. `tools` are further directories for its PATH. */

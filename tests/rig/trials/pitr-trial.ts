@@ -2,10 +2,11 @@
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type Cluster, imagesFile, kubectl, startCluster } from '../cluster.ts';
-import { readManifests } from '../database.ts';
+import { connect, Database, readManifests } from '../database.ts';
 import { backUp, restore } from '../databases/commands.ts';
+import { Faults } from '../faults.ts';
 import type { Kube } from '../kubectl.ts';
 import { root } from '../paths.ts';
 import { eventually } from '../waiting.ts';
@@ -33,8 +34,8 @@ export interface PitrTrial {
   /** A query that is true if exactly the transactions from 1 to `last` are there. */
   holds(last: number): string;
   readonly digest: string;
-  /** Makes the second member the leader. The first then stops for good. */
-  failOver(kube: Kube): Promise<unknown>;
+  /** Makes the second member the leader. It must call `kill`, which ends the first member for good, without a shutdown. */
+  failOver(kube: Kube, kill: () => Promise<void>): Promise<unknown>;
   /** Makes a change on the second member that cannot be archived. */
   breakLog(kube: Kube): Promise<unknown>;
 }
@@ -43,6 +44,8 @@ const ROUNDS = Number(process.env.PERDURE_ROUNDS ?? 2);
 
 export function describePitr(trial: PitrTrial): void {
   const { profile: name, folder, version, image, kinds, run } = trial;
+  // Each restore runs its own servers.
+  vi.setConfig({ maxConcurrency: 2 });
   describe.skipIf(!kubectl || image === null)(`point-in-time recovery of ${name} ${version}`, () => {
     recordIfPassed({ profile: name, variant: 'pitr', folder, versions: [version], tested: ['backup', 'pitr'] });
     const numbers = Array.from({ length: ROUNDS }, (_, index) => index + 1);
@@ -53,6 +56,17 @@ export function describePitr(trial: PitrTrial): void {
     const saveLogs = () => Promise.all(kinds.map((_, kind) => save(storeOf(kind), '--log')));
     const commit = async (ordinal: number, some: number[]) =>
       times.push(...String(await run(kube, `${name}-${ordinal}`, trial.commit(some))).match(/[\d-]+T[\d:.]+Z/g));
+
+    /** The pause keeps the server from handling SIGTERM, and the new ordinals keep its pod from returning. */
+    async function killFirst() {
+      const faults = new Faults(
+        new Database(cluster, await connect(cluster), { namespace: 'default', policy: name, set: name }),
+      );
+      await faults.pause(`${name}-0`);
+      await kube.ok(['patch', `sts/${name}`, '-p={"spec":{"replicas":1,"ordinals":{"start":1}}}']);
+      await kube.ok(['delete', `pod/${name}-0`, '--now']);
+      await faults.heal();
+    }
 
     beforeAll(async () => {
       directory = mkdtempSync(join(tmpdir(), 'perdure-pitr-'));
@@ -88,9 +102,7 @@ export function describePitr(trial: PitrTrial): void {
       await load;
       await saveLogs();
       await commit(0, numbers.slice(0, ROUNDS / 2));
-      await trial.failOver(kube);
-      await kube.ok(['patch', `sts/${name}`, '-p={"spec":{"replicas":1,"ordinals":{"start":1}}}']);
-      await kube.ok(['wait', '--for=delete', `pod/${name}-0`, '--timeout=200s']);
+      await trial.failOver(kube, killFirst);
       await commit(1, [...numbers.slice(ROUNDS / 2), ROUNDS + 1]);
       await saveLogs();
       digest = await run(kube, `${name}-1`, trial.digest);

@@ -12,6 +12,15 @@ if (hello.setName) {
   for (const name of ['defaultReadConcern', 'defaultWriteConcern'])
     if (concerns[`${name}Source`] === 'global') settings.concerns = { ...settings.concerns, [name]: concerns[name] };
   oplogMegabytes = Math.ceil(Number(local.runCommand({ collStats: 'oplog.rs' }).maxSize) / 2 ** 20);
+  // mongodump copies the oplog from the last existing entry, and fails if that entry is a rename or changes a user or the compatibility
+  // version. A no-op entry moves the start past such a change.
+  const last = oplog.find({}, { op: 1, ns: 1 }).sort({ $natural: -1 }).limit(1).next();
+  if (last.op === 'c' || last.ns.startsWith('admin.'))
+    try {
+      admin.runCommand({ appendOplogNote: 1, data: { msg: 'perdure backup' }, writeConcern: { w: 1, j: true } });
+    } catch {
+      // A locked server refuses the entry. mongodump then reports the change itself, if it matters.
+    }
 }
 const layout = [storage?.directoryPerDB, storage?.wiredTiger?.engineConfig?.directoryForIndexes].map(
   (each) => each === true,
