@@ -3,11 +3,11 @@ export interface PerdureKey {
   readonly key: `${string}perdure.dev/${string}`;
   readonly type: 'annotation' | 'label' | 'taint' | 'kubeconfig extension';
   readonly setBy: 'user' | 'Perdure';
-  /** The kind of object that carries it. */
+  /** The kind of object on which the key is set. */
   readonly on: string;
-  /** Markdown. */
+  /** A description of the key's value, in Markdown. */
   readonly value: string;
-  /** Markdown; one sentence. */
+  /** One sentence, in Markdown, that describes the key's effect. */
   readonly effect: string;
   /** The section of the manual, relative to docs/. */
   readonly see?: string;
@@ -31,7 +31,10 @@ const keys = (
     ...(see === undefined ? {} : { see }),
   }));
 
-/** Every key that Perdure reads or writes. `npm run docs` generates the reference from it, and a test compares it with the source. */
+/**
+ * Every key that Perdure reads or writes. `npm run docs` generates the reference from this table, and a test compares
+ * the table with the source code.
+ */
 // biome-ignore format: one row per key
 export const PERDURE_KEYS: readonly PerdureKey[] = [
   ...keys('perdure.dev', 'annotation', 'user', [

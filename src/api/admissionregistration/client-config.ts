@@ -34,7 +34,7 @@ function validateUrl(text: string, field: string, errors: FieldErrors): void {
 }
 
 function validateService(service: Json, field: string, errors: FieldErrors): void {
-  // kube-apiserver swaps these two field names in its errors.
+  // The field paths below are swapped on purpose: kube-apiserver swaps `name` and `namespace` in these errors.
   if (!service.namespace) errors.required(`${field}.name`);
   if (!service.name) errors.required(`${field}.namespace`);
   const port: number = service.port ?? 443;

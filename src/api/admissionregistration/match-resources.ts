@@ -47,13 +47,14 @@ function validateResourceList(resources: readonly string[], field: string, error
   });
   if (resources.length > 1 && resources.includes('*/*'))
     errors.invalid(field, resources, "if '*/*' is present, must not specify other resources");
-  // Only the last entry without a subresource is checked, so `['pods', '*']` passes.
+  // `*` is rejected only if the last entry without a subresource is something else. So `['*', 'pods']` fails, but
+  // `['pods', '*']` passes.
   const plain = resources.filter((entry) => entry !== '' && !entry.includes('/'));
   if (plain.includes('*') && plain.at(-1) !== '*')
     errors.invalid(field, resources, "if '*' is present, must not specify other resources without subresources");
 }
 
-/** The conditions under which a webhook or a policy applies. */
+/** Validates the match conditions, which decide whether a webhook or a policy applies to a request. */
 export function validateMatchConditions(
   conditions: readonly Json[] | undefined,
   field: string,

@@ -57,7 +57,10 @@ function brokenAuthority({ spec }: KubeObject): string | undefined {
   return blocks?.some(isCertificate) ? undefined : bundle;
 }
 
-/** An established CRD may keep an invalid placeholder caBundle, but may not be updated to one. */
+/**
+ * An established CRD may keep an invalid placeholder as its caBundle, but an update may not replace a valid caBundle
+ * with an invalid one.
+ */
 function validateAuthority(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   const bundle = brokenAuthority(object);
   if (bundle === undefined || object.spec.conversion.strategy !== 'Webhook' || brokenAuthority(old) !== undefined)
@@ -121,7 +124,8 @@ export const customResourceDefinition = defineKind({
   status: {
     prepare(draft, old) {
       keepOld(draft, old, 'spec');
-      // Upstream reapplies this default when it reads the object back.
+      // Refill an empty `storedVersions`, because upstream defaults the field again when it reads the object from
+      // storage.
       if (!draft.status?.storedVersions?.length) rememberStored(draft);
     },
     validate: ({ status }, _old, errors) =>

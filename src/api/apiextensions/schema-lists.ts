@@ -73,7 +73,7 @@ function validateKeyPresence(schema: Json, keys: readonly string[], field: strin
   }
 }
 
-/** The `x-kubernetes-list-*` and `x-kubernetes-map-type` extensions of one schema node. */
+/** Validates the `x-kubernetes-list-*` and `x-kubernetes-map-type` extensions of one schema node. */
 export function validateListExtensions(schema: Json, field: string, errors: FieldErrors): void {
   const mapType: string | undefined = schema['x-kubernetes-map-type'];
   if (mapType !== undefined) {

@@ -38,14 +38,14 @@ function validateTexts(rule: Json, schema: Schema, field: string, errors: FieldE
   if (typeof followPath(fieldPath, schema) === 'string') errors.invalid(at, fieldPath, 'must be a valid path');
 }
 
-/** Runs the checks on one node's rules that need no compilation. */
+/** Validates the CEL rules of one schema node as far as possible without compiling them. */
 export function validateRuleTexts(schema: Json, field: string, errors: FieldErrors): void {
   for (const [i, rule] of (schema['x-kubernetes-validations'] ?? []).entries()) {
     validateTexts(rule, schema, `${field}.x-kubernetes-validations[${i}]`, errors);
   }
 }
 
-/** A rule as errors print it, with the field names of upstream's internal type. */
+/** Returns a rule in the form shown in error messages, which use the field names of upstream's internal type. */
 function shownRule(rule: Rule): object {
   return {
     Rule: rule.rule,
@@ -110,7 +110,8 @@ class RuleCheck {
     const keyed = schema['x-kubernetes-list-type'] === 'map';
     if (schema.items !== undefined)
       this.node(schema.items, inside('items', keyed ? unrelated : (unrelated ?? field)), false);
-    // Skip the rules if the schema itself has errors here: they cannot be type-checked against it.
+    // Skip the CEL rules if this schema node has errors, because rules cannot be type-checked against an invalid
+    // schema.
     if ((schema['x-kubernetes-validations'] ?? []).length > 0 && !this.#broken.some((one) => one.startsWith(field))) {
       this.#rules(schema, place, root);
     }

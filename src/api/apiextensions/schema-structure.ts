@@ -3,7 +3,10 @@ import { re2 } from '../../base/re2.ts';
 import { FieldErrors, fieldErrorText } from '../../schema/field-errors.ts';
 import type { Json } from '../shared/json.ts';
 
-/** The keywords that are forbidden inside a junctor (allOf, anyOf, oneOf, not), with the required value as errors word it. */
+/**
+ * The keywords that are forbidden inside a junctor (allOf, anyOf, oneOf, not). Each maps to the wording that error
+ * messages use for its required value.
+ */
 const STRUCTURE_ONLY: Readonly<Record<string, string>> = {
   type: 'empty',
   additionalProperties: 'undefined',

@@ -109,7 +109,10 @@ function validateSelectable(fields: readonly Json[], schema: Schema, field: stri
   if (seen.size > MAX_SELECTABLE) errors.tooMany(field, seen.size, MAX_SELECTABLE);
 }
 
-/** Upstream's internal type moves settings that all versions share to `spec`, and errors use that path. */
+/**
+ * Returns the field path for errors in a per-version setting. If all versions share the setting, upstream's internal
+ * type moves it to `spec`, and errors use that path.
+ */
 function fieldOf(versions: readonly Json[], part: string, i: number): string {
   const same = versions.every((version) => deepEqual(version[part] ?? null, versions[0]![part] ?? null));
   return same ? 'spec' : `spec.versions[${i}]`;

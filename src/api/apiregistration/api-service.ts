@@ -79,7 +79,8 @@ export const apiService = defineKind({
     prepare(draft, old) {
       const { deletionTimestamp } = draft.metadata;
       takeStatusAlone(draft, old);
-      // Unlike other kinds, keep a deletionTimestamp from the request, so that validation rejects it.
+      // Unlike other kinds, an APIService keeps a deletionTimestamp sent in the request, so that validation rejects the
+      // field.
       if (deletionTimestamp !== undefined) draft.metadata.deletionTimestamp = deletionTimestamp;
     },
     validate(object, _old, errors) {

@@ -34,7 +34,8 @@ function defaults(draft: Draft): void {
     rollingUpdate.maxSurge ??= 0;
   }
   spec.revisionHistoryLimit ??= 10;
-  // The annotation represents an internal field that defaults to zero, so the writer becomes its field manager.
+  // Upstream derives this annotation from an internal field that defaults to zero. Set the annotation during
+  // defaulting, so that managedFields records the client as its manager.
   if (draft.metadata.annotations?.[GENERATION_ANNOTATION] === undefined) setTemplateGeneration(draft, 0);
 }
 
@@ -92,7 +93,6 @@ function setTemplateGeneration(draft: Draft, generation: number): void {
   draft.metadata.annotations = { ...draft.metadata.annotations, [GENERATION_ANNOTATION]: String(generation) };
 }
 
-/** apps/v1 DaemonSet. */
 export const daemonSet: KindDefinition = defineKind({
   group: 'apps',
   version: 'v1',

@@ -4,7 +4,10 @@ export interface OrdinalRange {
   readonly last: number;
 }
 
-/** Keeps the ordinals after the reserved ones within int32, as pod names require. */
+/**
+ * The highest ordinal that may be reserved. The limit keeps the ordinals that follow a reserved range within int32, as
+ * pod names require.
+ */
 const MAX_ORDINAL = 1_000_000_000;
 const ADVICE = `use comma-separated ordinals from 0 to ${MAX_ORDINAL} or ranges, for example "1,4-6"`;
 

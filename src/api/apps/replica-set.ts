@@ -41,7 +41,6 @@ export const REPLICA_COUNTS = [
 ];
 export const REPLICA_PARTS = ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'];
 
-/** apps/v1 ReplicaSet. */
 export const replicaSet: KindDefinition = defineKind({
   group: 'apps',
   version: 'v1',

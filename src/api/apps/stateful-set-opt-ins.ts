@@ -29,7 +29,7 @@ interface StatefulSetOptIns {
   readonly progressDeadlineMs: number;
   readonly correctedCounting: boolean;
   readonly ordinalBackoff: BackoffRange | null;
-  /** Ascending, without overlap. */
+  /** The ordinals that the set skips, as ascending ranges that do not overlap. */
   readonly reservedOrdinals: readonly OrdinalRange[];
   /** The target size for each claim template, by name. */
   readonly claimGrowth: ReadonlyMap<string, string>;

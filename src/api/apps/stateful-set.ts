@@ -59,8 +59,8 @@ const optIns = (object: Draft | KubeObject) =>
   readOptIns(object.metadata.annotations ?? {}, object.spec.volumeClaimTemplates ?? []);
 
 /**
- * With the feature gate off, drops maxUnavailable unless the stored object has it (apps/v1 StatefulSetSpec). Opting in to corrected
- * counting enables the gate for that StatefulSet.
+ * With the feature gate off, drops maxUnavailable unless the stored object has it (apps/v1 StatefulSetSpec). Opting in
+ * to corrected maxUnavailable counting (docs/opt-ins.md) enables the gate for that StatefulSet.
  */
 function dropGated(draft: Draft, old: KubeObject | null, gates: FeatureGates): void {
   if (gates[MAX_UNAVAILABLE_GATE] === true || optIns(draft).correctedCounting) {
@@ -219,7 +219,6 @@ function warnings(object: KubeObject, old: KubeObject | null): readonly string[]
   return out;
 }
 
-/** apps/v1 StatefulSet. */
 export const statefulSet: KindDefinition = defineKind({
   group: 'apps',
   version: 'v1',

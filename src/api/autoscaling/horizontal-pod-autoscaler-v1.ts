@@ -119,7 +119,7 @@ function defaults(draft: Draft): void {
   if (parsedList(draft.metadata.annotations, METRICS).length === 0) draft.spec.targetCPUUtilizationPercentage ??= 80;
 }
 
-/** autoscaling/v1 HorizontalPodAutoscaler: another view of the stored v2. */
+/** autoscaling/v1 HorizontalPodAutoscaler. Objects are stored as v2 and converted to and from this version. */
 export const horizontalPodAutoscalerV1: KindDefinition = defineKind({
   group: 'autoscaling',
   version: 'v1',

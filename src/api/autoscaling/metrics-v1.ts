@@ -1,7 +1,7 @@
 // Converts metrics to and from their form in the annotations of an autoscaling/v1 object.
 import type { Json } from '../shared/json.ts';
 
-/** For each field of a v1 source, its path in the v2 source. */
+/** Maps each field of a v1 metric source to its path in the v2 metric source. */
 type Layout = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
 const NAMED = { metricName: 'metric.name', selector: 'metric.selector' };

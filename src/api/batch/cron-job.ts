@@ -15,7 +15,10 @@ import { defaultPodFailurePolicy } from './job-defaults.ts';
 import { validateJobSpec } from './job-spec.ts';
 import { scheduleError, timeZoneError } from './schedule.ts';
 
-/** Job names append eleven characters to the CronJob's name. */
+/**
+ * The maximum length of a CronJob's name. It leaves room for the eleven characters that are appended to form a Job's
+ * name.
+ */
 const MAX_NAME = 52;
 const CONCURRENCY: readonly string[] = ['Allow', 'Forbid', 'Replace'];
 
@@ -81,7 +84,6 @@ function warnings(object: KubeObject): readonly string[] {
   return out;
 }
 
-/** batch/v1 CronJob. */
 export const cronJob: KindDefinition = defineKind({
   group: 'batch',
   version: 'v1',

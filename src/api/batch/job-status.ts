@@ -99,7 +99,10 @@ function validateStatusIndexes({ spec, status = {} }: KubeObject, before: Json, 
 const suspendedIs = (status: Json, value: string): boolean =>
   (status.conditions ?? []).some((each: Json) => each.type === 'Suspended' && each.status === value);
 
-/** Validates a batch/v1 JobStatus: its counts, and conditions that must not contradict each other or be reverted. */
+/**
+ * Validates a batch/v1 JobStatus. Checks the counts, and checks that conditions neither contradict each other nor are
+ * reverted.
+ */
 export function validateJobStatus(job: KubeObject, old: KubeObject, errors: FieldErrors): void {
   const status = job.status ?? {};
   const before = old.status ?? {};

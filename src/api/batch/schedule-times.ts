@@ -41,7 +41,8 @@ function dayMatches([, , days, months, weekdays]: Fields, midnight: number): boo
   if (!months.values.has(date.getUTCMonth() + 1)) return false;
   const day = days.values.has(date.getUTCDate());
   const weekday = weekdays.values.has(date.getUTCDay());
-  // If both day fields are restricted, either may match. If one is a wildcard, the other must match.
+  // If both the day of the month and the day of the week are restricted, either may match. If one is a wildcard, the
+  // other must match.
   return days.any || weekdays.any ? day && weekday : day || weekday;
 }
 

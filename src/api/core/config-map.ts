@@ -21,11 +21,11 @@ function validate(object: KubeObject, errors: FieldErrors): void {
     invalidEach(configMapKey(key), `binaryData[${key}]`, key, errors);
     size += base64Size(value);
   }
-  // Upstream builds this path from an empty name, which prints as a pair of brackets.
+  // The field path is `[]` because upstream builds the path from an empty name, which prints as a pair of brackets.
   if (size > MAX_DATA_BYTES) errors.tooLong('[]', MAX_DATA_BYTES);
 }
 
-/** `immutable: true` freezes the data and the flag itself; shared with Secret. */
+/** Rejects changes to the data, and to the flag itself, once `immutable` is true. Used for ConfigMaps and Secrets. */
 export function validateImmutableFlag(
   object: KubeObject,
   old: KubeObject,
@@ -36,7 +36,8 @@ export function validateImmutableFlag(
   const why = 'field is immutable when `immutable` is set';
   if (object.immutable !== true) errors.forbidden('immutable', why);
   for (const field of fields) {
-    // Upstream defaults a ConfigMap's `data` to an empty map. For the other fields, empty differs from absent.
+    // Sending an empty map counts as a change, because upstream distinguishes empty from absent here. A ConfigMap's
+    // `data` is the exception: upstream defaults it to an empty map.
     const emptied = wasSentEmpty(object, field) && !(object.kind === 'ConfigMap' && field === 'data');
     if (emptied || !deepEqual(object[field] ?? {}, old[field] ?? {})) errors.forbidden(field, why);
   }

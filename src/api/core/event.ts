@@ -5,7 +5,9 @@ import { defineKind } from '../generic.ts';
 import { invalidEach, validateLabelName } from '../shared/checks.ts';
 import { eventColumns } from './event-columns.ts';
 
-/** Checks the length of a new-style field. The error does not include the value. */
+/**
+ * Checks the length of a field of a new-style Event (an Event with eventTime). The error does not include the value.
+ */
 function limit(errors: FieldErrors, path: string, value: string | undefined, max: number, required: boolean): void {
   if (required && (value ?? '') === '') errors.required(path);
   if (byteLength(value ?? '') > max) errors.invalid(path, '', `can have at most ${max} characters`);

@@ -90,7 +90,10 @@ const SOURCES: Readonly<Record<string, SourceCheck>> = {
   storageos: validateStorageOs(['name', 'namespace']),
   csi: validateCsi,
 };
-/** Sources whose path in upstream's errors differs from the field name: in their own errors, and in "more than 1 volume type" errors. */
+/**
+ * Upstream's errors spell some volume sources differently from their field names. The first table applies to errors
+ * within the source, and the second to "more than 1 volume type" errors.
+ */
 const OWN_PATH: Readonly<Record<string, string>> = { gcePersistentDisk: 'persistentDisk' };
 const SECOND_PATH: Readonly<Record<string, string>> = { cephfs: 'cephFS' };
 
@@ -104,7 +107,7 @@ export function volumeSource(spec: Json): Json {
 function validateSources(spec: Json, volume: string, field: string, errors: FieldErrors): void {
   const given = Object.keys(volumeSource(spec));
   for (const [i, name] of given.entries()) {
-    // Upstream accepts a flexVolume in addition to an earlier source.
+    // A second volume source is an error unless it is a flexVolume, which upstream accepts.
     if (i > 0 && name !== 'flexVolume') {
       errors.forbidden(`${field}.${SECOND_PATH[name] ?? name}`, 'may not specify more than 1 volume type');
       continue;

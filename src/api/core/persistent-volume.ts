@@ -67,7 +67,10 @@ function warnings(object: KubeObject): readonly string[] {
   return out;
 }
 
-/** The source for the immutability check. A CSI volume may gain a controllerExpandSecretRef later, so that is excluded. */
+/**
+ * Returns the part of the volume source that is immutable. A newly added controllerExpandSecretRef is excluded, because
+ * a CSI volume may gain that field later.
+ */
 function fixedSource(spec: Json, old: Json): Json {
   const source = volumeSource(spec);
   if (source.csi === undefined || old.csi?.controllerExpandSecretRef !== undefined) return source;

@@ -14,7 +14,6 @@ function defaults(draft: Draft): void {
   defaultTemplate(draft);
 }
 
-/** v1 PodTemplate: a standalone pod template. */
 export const podTemplate: KindDefinition = defineKind({
   group: '',
   version: 'v1',

@@ -27,7 +27,6 @@ function graceSeconds(pod: KubeObject, requested: number | undefined): number {
   return grace < 0 ? 1 : grace;
 }
 
-/** v1 Pod. */
 export const pod: KindDefinition = defineKind({
   group: '',
   version: 'v1',
@@ -65,7 +64,7 @@ export const pod: KindDefinition = defineKind({
     'spec.hostNetwork': (object) => String(object.spec?.hostNetwork === true),
     'status.phase': statusField('phase'),
     'status.podIP': (object) => object.status?.podIPs?.[0]?.ip ?? object.status?.podIP ?? '',
-    // A key that is accepted and matches nothing.
+    // Field selectors may use this key, but its value is always empty, so no IP address matches.
     'status.podIPs': () => '',
     'status.nominatedNodeName': statusField('nominatedNodeName'),
   },

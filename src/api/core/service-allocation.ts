@@ -14,7 +14,10 @@ import {
   type ServicePort,
 } from './service-types.ts';
 
-/** The values allocated by one write. `commit` releases those that the update no longer uses. `rollback` is idempotent. */
+/**
+ * The cluster IPs and node ports allocated by one write. `commit` releases the old values that the updated Service no
+ * longer uses. `rollback` is idempotent.
+ */
 export interface Allocation {
   commit(): void;
   rollback(): void;
@@ -23,16 +26,19 @@ export interface Allocation {
 export interface AllocationRanges {
   /** IPv4 range of cluster IPs. */
   readonly serviceCidr: string;
-  /** Inclusive. */
+  /** The range of node ports, including both ends. */
   readonly nodePorts: readonly [low: number, high: number];
 }
 
-/** A subset of the default service range of cluster installers, which does not overlap the pod and node addresses. */
+/**
+ * The default Service CIDR is a subset of the range that cluster installers use by default. The subset does not overlap
+ * the pod and node addresses.
+ */
 export const DEFAULT_RANGES: AllocationRanges = { serviceCidr: '10.96.0.0/16', nodePorts: [30000, 32767] };
 
 /**
- * Tracks the allocated numbers in a range. Dynamic allocation prefers numbers above the reserved low band, so that it rarely collides with
- * static choices, which are low by convention (KEP-3070, KEP-3668).
+ * Tracks the allocated numbers in a range. By convention, users who request a specific number choose a low one. Dynamic
+ * allocation therefore prefers numbers above the reserved low band, which makes collisions rare (KEP-3070, KEP-3668).
  */
 class NumberPool {
   readonly #used = new Set<number>();
@@ -171,7 +177,8 @@ export class ServiceAllocator {
 
   #fillIps(draft: Draft, old: KubeObject | null, taken: (() => void)[]): void {
     const { spec } = draft;
-    // Validation runs next, and reports a changed primary IP together with any other errors.
+    // Do not allocate or reject a changed primary IP here. Validation runs next, and reports the change together with
+    // any other errors.
     if (isHeadless(draft as KubeObject) || changesPrimary(draft, old)) return;
     const had = new Set(ownIps(old));
     const wanted: readonly string[] = spec.clusterIPs ?? [];
@@ -217,7 +224,7 @@ export class ServiceAllocator {
     }
   }
 
-  /** On update, each port without a node port gets a separate one. */
+  /** On update, each port that lacks a node port is given its own, even if another port has the same number. */
   #updateNodePorts(draft: Draft, old: KubeObject, taken: (() => void)[]): void {
     const ports: ServicePort[] = draft.spec.ports ?? [];
     const mine = ownNodePorts(old);

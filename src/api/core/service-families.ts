@@ -16,7 +16,7 @@ function checkPolicy({ spec }: Draft, old: Json, errors: FieldErrors): void {
     if (spec.ipFamilyPolicy !== 'SingleStack') {
       if (spec[list]?.length < old?.[list]?.length) refuse(`must be 'SingleStack' to release the secondary ${one}`);
     } else if (spec[list]?.length === 2) {
-      // Changing only the policy to SingleStack releases the second entry.
+      // If the update sets SingleStack and leaves this list unchanged, release the secondary IP or family.
       if (deepEqual(spec[list], old?.[list])) spec[list] = spec[list].slice(0, 1);
       else refuse(`must be 'RequireDualStack' or 'PreferDualStack' when multiple ${many} are specified`);
     }

@@ -8,7 +8,7 @@ const SHORT_MODES: Readonly<Record<string, string>> = {
 };
 const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
 
-/** `RWO,ROX`: each mode once, in a fixed order. */
+/** Formats access modes as `RWO,ROX`, listing each mode once and in a fixed order. */
 export function accessModesText(modes: readonly string[] | undefined): string {
   return Object.entries(SHORT_MODES)
     .filter(([mode]) => (modes ?? []).includes(mode))

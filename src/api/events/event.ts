@@ -7,7 +7,7 @@ import { eventColumns } from '../core/event-columns.ts';
 import { defineKind } from '../generic.ts';
 import { IMMUTABLE } from '../shared/checks.ts';
 
-/** events.k8s.io name → core name. Fields that are named alike in both are not listed. */
+/** Maps the field names of events.k8s.io to those of core/v1. Fields with the same name in both are not listed. */
 const RENAMED: Readonly<Record<string, string>> = {
   regarding: 'involvedObject',
   note: 'message',
@@ -108,7 +108,7 @@ const FROZEN = [
   'reportingInstance',
 ];
 
-/** Only the series may change. */
+/** An update may change only the Event's `series` field. */
 function validateUpdate(given: KubeObject, before: KubeObject, errors: FieldErrors): void {
   const object = asCore(given);
   const old = asCore(before);

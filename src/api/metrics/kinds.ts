@@ -9,7 +9,10 @@ const META = 'io.k8s.apimachinery.pkg.apis.meta.v1';
 const HEAD = `kind s o0 E=TypeMeta\tapiVersion s o0 g=APIVersion E=TypeMeta\tmetadata #${META}`;
 const USAGE = '{}<v1.ResourceList>q<resource.Quantity>';
 
-/** The type facts of k8s.io/metrics v0.36 (pkg/apis/metrics/v1beta1/types.go), which are not among the generated ones. */
+/**
+ * Describes the types of k8s.io/metrics v0.36 (pkg/apis/metrics/v1beta1/types.go), which `src/api/generated` does not
+ * cover. The notation is explained in src/schema/structure-notation.ts.
+ */
 const FACTS: Readonly<Record<string, string>> = {
   ContainerMetrics: `\tname s r1 d=""\tusage ${USAGE} r2`,
   NodeMetrics: `${METRICS_GROUP}/v1beta1/NodeMetrics\t${HEAD}.ObjectMeta o1 g=ObjectMeta\ttimestamp T<v1.Time> r2\twindow D<v1.Duration> r3\tusage ${USAGE} r4`,

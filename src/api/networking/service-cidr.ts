@@ -32,7 +32,7 @@ function validate(object: KubeObject, errors: FieldErrors): void {
     );
 }
 
-/** The CIDRs are immutable, except that one of the other IP family can be added. */
+/** The CIDRs are immutable, except that a CIDR of the other IP family can be added. */
 function validateUpdate(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   const cidrs: readonly string[] = object.spec?.cidrs ?? [];
   const before: readonly string[] = old.spec?.cidrs ?? [];

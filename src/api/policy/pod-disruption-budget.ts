@@ -52,7 +52,6 @@ function ensureSpec(draft: Draft): void {
 const emptyStatus = () => ({ disruptionsAllowed: 0, currentHealthy: 0, desiredHealthy: 0, expectedPods: 0 });
 const budget = (value: number | string | undefined): string => (value === undefined ? 'N/A' : String(value));
 
-/** policy/v1 PodDisruptionBudget. */
 export const podDisruptionBudget: KindDefinition = defineKind({
   group: 'policy',
   version: 'v1',

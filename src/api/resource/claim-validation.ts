@@ -116,7 +116,10 @@ function validateAdminAccess(object: KubeObject, field: string, errors: FieldErr
   );
 }
 
-/** The spec of a new ResourceClaim, or the one in a ResourceClaimTemplate, at `field`. */
+/**
+ * Validates the spec of a new ResourceClaim, or the claim spec in a ResourceClaimTemplate. `field` is the path of the
+ * spec.
+ */
 export function validateDeviceClaim(
   object: KubeObject,
   spec: Json,

@@ -52,7 +52,7 @@ export function validatePoolName(name: string, field: string, errors: FieldError
   }
 }
 
-/** `name` or `domain/name` of an attribute or a capacity. */
+/** Validates the name of a device attribute or capacity, which has the form `name` or `domain/name`. */
 export function validateAttributeName(name: string, field: string, errors: FieldErrors): void {
   const [id = '', domain, ...more] = name.split('/').reverse();
   if (more.length > 0) return;
@@ -90,7 +90,10 @@ export function validateDeviceSelectors(
   });
 }
 
-/** Validates the conditions that must be true, and those that must not be, before a pod that uses the device is bound (KEP-5007). */
+/**
+ * Validates a device's binding conditions and binding failure conditions (KEP-5007). A pod that uses the device is
+ * bound only when all of the former are true and none of the latter is.
+ */
 export function validateBindingConditions(holder: Json, field: string, errors: FieldErrors): void {
   const lists = ['bindingConditions', 'bindingFailureConditions'];
   for (const [i, list] of lists.entries()) {

@@ -149,7 +149,8 @@ export const resourceSlice = defineKind({
   update: {
     prepare(draft, old, context) {
       stampTaints(draft, context);
-      // Unlike in other kinds, a gated field increments the generation even though it is then dropped.
+      // The generation is computed before the fields of disabled feature gates are dropped. Unlike in other kinds,
+      // sending such a field therefore increments the generation.
       carryGeneration(draft, old);
       dropGatedFields(SLICE_GATES, context.gates, draft, old);
     },

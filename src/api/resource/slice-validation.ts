@@ -120,7 +120,10 @@ function validateRequestPolicy({ value, requestPolicy: policy }: Json, field: st
   else validateRange(validRange, usual, value, `${field}.validRange`, errors);
 }
 
-/** Validates a counter set, or a device's consumption of one. `nameField` is the field that holds the set's name. */
+/**
+ * Validates a counter set, or a device's consumption of a counter set. `nameField` is the field that holds the set's
+ * name.
+ */
 function validateCounters(set: Json, nameField: string, field: string, errors: FieldErrors): void {
   requiredName(set[nameField], dns1123Label, `${field}.${nameField}`, errors);
   const names = Object.keys(set.counters ?? {});

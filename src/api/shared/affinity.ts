@@ -49,7 +49,10 @@ function validateFieldExpression(requirement: Json, field: string, errors: Field
   }
 }
 
-/** Values must be valid label values only in a required term. */
+/**
+ * Validates a node selector term. Its values are checked as label values only if the term is required rather than
+ * preferred.
+ */
 function validateNodeTerm(term: Json, required: boolean, field: string, errors: FieldErrors): void {
   const expressions: readonly Json[] = term.matchExpressions ?? [];
   for (let i = 0; i < expressions.length; i++) {
@@ -87,13 +90,14 @@ function validateKeys(keys: readonly string[], selector: Json, field: string, er
   for (let i = 0; i < keys.length; i++) validateLabelName(keys[i]!, `${field}[${i}]`, errors);
 }
 
-/** `matchLabelKeys` and `mismatchLabelKeys` of an affinity term or spread constraint. */
+/** Validates `matchLabelKeys` and `mismatchLabelKeys` of an affinity term or spread constraint. */
 export function validateLabelKeys(term: Json, field: string, errors: FieldErrors): void {
   const { matchLabelKeys: match = [], mismatchLabelKeys: mismatch = [], labelSelector } = term;
   validateKeys(match, labelSelector, `${field}.matchLabelKeys`, errors);
   validateKeys(mismatch, labelSelector, `${field}.mismatchLabelKeys`, errors);
   if (match.length === 0) return;
-  // For a pod, each key has already been merged into the selector, so only a second occurrence is a conflict.
+  // When a pod is created, its matchLabelKeys are merged into the selector before validation. A key is therefore a
+  // conflict only if it occurs in the selector twice.
   const repeated = repeats();
   for (const key in labelSelector?.matchLabels) repeated(key);
   for (const { key } of labelSelector?.matchExpressions ?? []) {
@@ -108,7 +112,7 @@ export function validateLabelKeys(term: Json, field: string, errors: FieldErrors
 function validatePodTerm(term: Json, field: string, errors: FieldErrors): void {
   validateLabelSelector(term.labelSelector, `${field}.labelSelector`, errors);
   validateLabelSelector(term.namespaceSelector, `${field}.namespaceSelector`, errors);
-  // Upstream reports this field in the singular.
+  // Upstream's error path says `namespace`, although the field is called `namespaces`.
   for (const name of term.namespaces ?? []) invalidEach(dns1123Label(name), `${field}.namespace`, name, errors);
   validateLabelKeys(term, field, errors);
   const topology: string = term.topologyKey ?? '';

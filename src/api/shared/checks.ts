@@ -17,7 +17,10 @@ export function nonNegative(value: number | undefined, field: string, errors: Fi
   if (value !== undefined && value < 0) errors.invalid(field, value, NON_NEGATIVE);
 }
 
-/** Adds an `Unsupported value` error that lists the supported values in the given order (upstream sorts them only if they are a set). */
+/**
+ * Adds an `Unsupported value` error that lists the supported values in the given order (upstream sorts them only where
+ * its code holds them in a set).
+ */
 export function notOneOf(field: string, value: unknown, supported: readonly string[], errors: FieldErrors): void {
   errors.add('notSupported', field, value, `supported values: ${supported.map(quote).join(', ')}`);
 }
@@ -52,7 +55,7 @@ export function validatePort(port: number, field: string, errors: FieldErrors): 
   if (port < 1 || port > 65535) errors.invalid(field, port, PORT_RANGE);
 }
 
-/** A port number, or the name of a container port. */
+/** Validates a port number, or the name of a container port. */
 export function validatePortOrName(port: number | string | undefined, field: string, errors: FieldErrors): void {
   if (typeof port === 'string') invalidEach(portName(port), field, port, errors);
   else validatePort(port ?? 0, field, errors);
@@ -74,7 +77,7 @@ export function eachItem(
   if (list) for (let i = 0; i < list.length; i++) visit(list[i], `${field}[${i}]`, i);
 }
 
-/** A required value from a fixed set. */
+/** Validates a required value that must be in a fixed set. */
 export function oneOf(
   value: string | undefined | null,
   allowed: readonly string[],
@@ -85,7 +88,7 @@ export function oneOf(
   else if (!allowed.includes(value)) notOneOf(field, value, allowed, errors);
 }
 
-/** An optional value from a fixed set; the empty string counts as set. */
+/** Validates an optional value that must be in a fixed set. The empty string is validated like any other value. */
 export function optionalOneOf(
   value: string | undefined,
   allowed: readonly string[],
@@ -95,7 +98,7 @@ export function optionalOneOf(
   if (value !== undefined && !allowed.includes(value)) notOneOf(field, value, allowed, errors);
 }
 
-/** A required string that follows a rule such as `dns1123Label`. */
+/** Validates a required string with a rule such as `dns1123Label`. */
 export function requiredName(
   value: string | undefined | null,
   rule: (name: string) => readonly string[],

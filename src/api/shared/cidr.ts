@@ -37,7 +37,10 @@ const SPECIAL_TEXTS: readonly (readonly [readonly string[], string])[] = [
   [['224.0.0.0/24', 'ff02::/16'], 'may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)'],
 ];
 
-/** The upper half of the loopback range, used as the pod network on nodes that cannot create a real one. All pods are then on one host. */
+/**
+ * The upper half of the loopback range, used as the pod network on nodes that cannot create a real pod network. All
+ * pods are then on one host.
+ */
 export const LOOPBACK_PODS = '127.128.0.0/9';
 
 const loopbackPods = parseCidr(LOOPBACK_PODS)!;

@@ -61,7 +61,8 @@ export function validateClaimSpec(spec: Json, field: string, errors: FieldErrors
   const { namespace, ...local } = ref ?? {};
   if (namespace) validateDnsLabel(namespace, `${field}.dataSourceRef.namespace`, errors);
   if (spec?.dataSource !== undefined && ref !== undefined) {
-    // Upstream passes a path as the invalid value, which prints as an empty object.
+    // The invalid value is `{}` to match upstream, which passes a field path as the value. A path prints as an empty
+    // object.
     if (namespace) errors.invalid(field, {}, 'may not be specified when dataSourceRef.namespace is specified');
     else if (!deepEqual(spec.dataSource, local)) errors.invalid(field, {}, 'must match dataSourceRef');
   }

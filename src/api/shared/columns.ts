@@ -15,7 +15,10 @@ export const NAME: Column = {
   cell: (object) => object.metadata.name ?? '',
 };
 
-/** Duration since `time`, `<unknown>` without one (pkg/printers/internalversion/printers.go). */
+/**
+ * Formats the time elapsed since `time`, or returns `<unknown>` if `time` is unset
+ * (pkg/printers/internalversion/printers.go).
+ */
 export function age(time: string | null | undefined, now: number): string {
   return time === undefined || time === null || time === '' ? '<unknown>' : humanDuration(now - parseTime(time));
 }
@@ -58,7 +61,7 @@ export function listWithMore(items: readonly string[], max: number, none: string
   return shown === '' ? none : shown;
 }
 
-/** `a=b,c=d`, keys sorted, `<none>` when empty. */
+/** Formats labels as `a=b,c=d`, sorted by key. Returns `<none>` if there are no labels. */
 export function labelText(labels: Readonly<Record<string, string>> | undefined): string {
   const keys = Object.keys(labels ?? {}).sort();
   return keys.length === 0 ? '<none>' : keys.map((key) => `${key}=${labels![key]}`).join(',');

@@ -6,7 +6,7 @@ const REASON = '[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?';
 const IS_REASON = new RegExp(`^${REASON}$`);
 const REASON_RULE = `a condition reason must start with alphabetic character, optionally followed by a string of alphanumeric characters or '_,:', and must end with an alphanumeric character or '_' (e.g. 'my_name',  or 'MY_NAME',  or 'MyName',  or 'ReasonA,ReasonB',  or 'ReasonA:ReasonB', regex used for validation is '${REASON}')`;
 
-/** A list of metav1.Condition. */
+/** Validates a list of metav1.Condition. */
 export function validateConditions(conditions: readonly Json[] | undefined, field: string, errors: FieldErrors): void {
   const repeated = repeats();
   eachItem(conditions, field, ({ type, status, observedGeneration, lastTransitionTime, reason, message }, at) => {

@@ -25,7 +25,7 @@ const RESTART_POLICIES: readonly string[] = ['Always', 'Never', 'OnFailure'];
 const INIT_ONLY_ALWAYS = 'may not be set for init containers without restartPolicy=Always';
 const RULES_NEED_POLICY = 'must specify restartPolicy when restart rules are used';
 const NOT_EPHEMERAL = 'cannot be set for an Ephemeral Container';
-/** In the field order of the Go struct. */
+/** The fields that an ephemeral container may not set, in the order of the Go struct. */
 const FORBIDDEN_IN_EPHEMERAL = [
   'ports',
   'resources',
@@ -228,7 +228,10 @@ export function validateEphemeralContainers(
   }
 }
 
-/** Applies only to pods. A template may have a blank image that is filled in later. */
+/**
+ * Rejects whitespace around image names. This applies only to pods, because a template may have a blank image that is
+ * filled in later.
+ */
 export function validateImageWhitespace(
   containers: readonly Json[],
   field: string,

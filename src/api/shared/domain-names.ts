@@ -6,7 +6,7 @@ export const TWO_SEGMENTS = 'should be a domain with at least two segments separ
 const PATH = "[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+";
 const IS_PATH = new RegExp(`^${PATH}$`);
 
-/** A name such as `acme.io/controller`. */
+/** Validates a domain-prefixed name such as `acme.io/controller`. */
 export function validateDomainPath(text: string, field: string, errors: FieldErrors): void {
   const slash = text.indexOf('/');
   if (text === '') errors.required(field);
@@ -19,7 +19,7 @@ export function validateDomainPath(text: string, field: string, errors: FieldErr
   }
 }
 
-/** A host name with at least two labels, and optionally a final dot. */
+/** Validates a host name with at least two labels, and optionally a final dot. */
 export function validateDomainName(text: string, field: string, errors: FieldErrors): void {
   const name = text.replace(/\.$/, '');
   const labels = name.split('.');

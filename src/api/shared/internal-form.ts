@@ -44,7 +44,7 @@ function layoutOf(struct: StructInfo): readonly FieldInfo[] {
   return fields;
 }
 
-/** JSON as Go writes it. */
+/** Serializes a value to JSON as Go does. */
 function text(value: unknown): string {
   return JSON.stringify(value).replace(
     /[<>&\u2028\u2029]/g,

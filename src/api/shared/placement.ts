@@ -42,7 +42,7 @@ function validateMinDomains(constraint: Json, field: string, errors: FieldErrors
   }
 }
 
-/** topologySpreadConstraints, in upstream's order of errors. */
+/** Validates topologySpreadConstraints, with errors in upstream's order. */
 export function validateSpread(constraints: readonly Json[], field: string, errors: FieldErrors): void {
   for (let i = 0; i < constraints.length; i++) {
     const constraint = constraints[i];

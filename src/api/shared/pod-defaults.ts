@@ -119,7 +119,7 @@ export function mirrorServiceAccount(spec: Json): void {
   } else spec.serviceAccount = spec.serviceAccountName;
 }
 
-/** Defaults of every PodSpec, whether of a pod or of a template (pkg/apis/core/v1/defaults.go). */
+/** Applies the PodSpec defaults that pods and pod templates share (pkg/apis/core/v1/defaults.go). */
 export function defaultPodSpec(spec: Json): void {
   spec.dnsPolicy ??= 'ClusterFirst';
   spec.restartPolicy ??= 'Always';
@@ -136,7 +136,7 @@ export function defaultPodSpec(spec: Json): void {
   if (spec.volumes !== undefined) for (const volume of spec.volumes) defaultVolume(volume);
 }
 
-/** Defaults of a template at `owner.template`. */
+/** Applies the defaults to the pod template at `owner.template`. */
 export function defaultTemplate(owner: Json): void {
   owner.template ??= {};
   owner.template.metadata ??= {};

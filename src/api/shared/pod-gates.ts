@@ -1,7 +1,7 @@
 import type { GatedFields } from '../../schema/gated-fields.ts';
 import { gated } from '../../schema/gated-fields.ts';
 
-/** The gated fields of a pod spec at a dotted path. */
+/** Returns the feature-gated fields of a pod spec. `spec` is the dotted path of the pod spec within its object. */
 export function podSpecGates(spec: string): readonly GatedFields[] {
   const containers = ['containers', 'initContainers', 'ephemeralContainers'];
   const projected = `${spec}.volumes.*.projected.sources.*`;

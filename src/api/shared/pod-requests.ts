@@ -68,9 +68,9 @@ function raiseTo(target: Amounts, amounts: Amounts): void {
 }
 
 /**
- * A pod's effective requests or limits (pkg/kubelet/kuberuntime/kuberuntime_manager.go, KEP-753, KEP-2837). This is the maximum of the
- * containers plus all sidecars, and of each init container plus the sidecars declared before it. Pod-level values take precedence, and the
- * overhead is added.
+ * A pod's effective requests or limits (pkg/kubelet/kuberuntime/kuberuntime_manager.go, KEP-753, KEP-2837). The result
+ * is the peak over the pod's life: each init container runs together with the sidecars declared before it, and the
+ * regular containers run together with all sidecars. Pod-level values take precedence, and the overhead is added.
  */
 // biome-ignore lint/suspicious/noExplicitAny: a pod spec as stored
 export function podRequests(spec: any, field: 'requests' | 'limits' = 'requests'): Amounts {

@@ -66,7 +66,8 @@ export function validatePodResources(spec: Json, podClaims: readonly Json[], fie
   validateResources(resources, podClaims, field, errors, validatePodResourceName);
   for (const list of ['requests', 'limits'] as const) {
     for (const [name, total] of Object.entries(aggregateResources(spec, list))) {
-      // Only huge pages cannot be overcommitted, so only their limits add up.
+      // The containers' limits may add up to more than the pod's limit, except for huge pages, which cannot be
+      // overcommitted.
       if (list === 'limits' && !name.startsWith('hugepages-')) continue;
       const own = resources[list]?.[name];
       if (own === undefined || compareQuantity(total, own) <= 0) continue;

@@ -29,7 +29,7 @@ export function isFinished({ status }: Conditioned): boolean {
   return status?.phase === 'Succeeded' || status?.phase === 'Failed';
 }
 
-/** Ready for at least `minReadySeconds` (inclusive), as upstream's IsPodAvailable. */
+/** Whether the pod has been Ready for at least `minReadySeconds`, like upstream's IsPodAvailable. */
 export function isAvailable(pod: Conditioned, minReadySeconds: number, now: number): boolean {
   const ready = conditionOf(pod, 'Ready');
   if (ready?.status !== 'True') return false;

@@ -58,7 +58,7 @@ function validateProbe(probe: Json, grace: number, field: string, errors: FieldE
   }
 }
 
-/** The three probes of a container, in upstream's order. */
+/** Validates the three probes of a container, with errors in upstream's order. */
 export function validateProbes(container: Json, grace: number, field: string, errors: FieldErrors): void {
   const { livenessProbe, readinessProbe, startupProbe } = container;
   if (livenessProbe !== undefined) {

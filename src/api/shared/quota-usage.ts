@@ -20,7 +20,7 @@ interface Resource {
 }
 
 export const COMPUTE = ['cpu', 'memory', 'ephemeral-storage'];
-/** Kinds that may also be counted by their bare plural. */
+/** Resources that a quota may also count by their plural name alone, without the `count/` prefix. */
 const COUNTED: ReadonlySet<string> = new Set([
   'pods',
   'services',
@@ -97,7 +97,10 @@ function addPod(pod: KubeObject, usage: Usage): void {
   }
 }
 
-/** A pod counts until it has finished or its grace period has passed, so that a pod on a lost node does not block new ones. */
+/**
+ * A pod counts toward quota until it has finished or its deletion grace period has passed, so that a pod on a lost node
+ * does not block new pods.
+ */
 function isCounted(pod: KubeObject, nowMs: number): boolean {
   if (FINISHED.has(pod.status?.phase ?? '')) return false;
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;

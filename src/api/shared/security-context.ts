@@ -92,7 +92,7 @@ function validateSysctls(spec: Json, field: string, errors: FieldErrors): void {
   }
 }
 
-/** PodSecurityContext at spec.securityContext. */
+/** Validates the PodSecurityContext at spec.securityContext. */
 export function validatePodSecurityContext(spec: Json, field: string, errors: FieldErrors): void {
   const context = spec.securityContext ?? {};
   validateId(context.fsGroup, `${field}.fsGroup`, errors);

@@ -10,7 +10,9 @@ export function matcherOrNull(selector: Json): LabelMatcher | null {
   }
 }
 
-/** Text form for `/scale`: empty for a selector that is absent or selects everything. */
+/**
+ * Formats a selector for the `/scale` subresource. The result is empty if the selector is absent or selects everything.
+ */
 export function selectorText(selector: Json): string {
   return matcherOrNull(selector)?.toString() ?? '';
 }

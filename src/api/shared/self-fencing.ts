@@ -1,12 +1,16 @@
 import type { KubeObject } from '../../schema/object.ts';
 
 /**
- * On a Node, `true` makes its agent stop its fenced pods (see `isFencedPod`) when it cannot renew its Lease. On that node's Lease, the
- * agent sets it to the number of seconds after the renewal by which those pods will have stopped. The control plane acts only on the Lease
- * annotation.
+ * The annotation for self-fencing. On a Node, the value `true` makes the node agent stop its fenced pods (see
+ * `isFencedPod`) when the agent cannot renew the node's Lease. On the Lease, the agent sets the annotation to a
+ * deadline: the pods will have stopped this many seconds after the last renewal. The control plane acts only on the
+ * Lease annotation.
  */
 export const SELF_FENCING = 'perdure.dev/self-fencing';
-/** On a Lease: when the control plane began to replace the node's fenced pods. Only the node's agent removes it, once they have stopped. */
+/**
+ * A Lease annotation that records when the control plane began to replace the node's fenced pods. Only the node's agent
+ * removes the annotation, after those pods have stopped.
+ */
 export const GIVEN_UP = 'perdure.dev/given-up';
 /** The taint on a node whose fenced pods are being replaced, until the node returns. */
 export const SELF_FENCED = 'perdure.dev/self-fenced';
@@ -31,7 +35,10 @@ export function isFencedPod(pod: { readonly metadata: KubeObject['metadata']; re
   return volumes.some(({ persistentVolumeClaim, ephemeral }) => persistentVolumeClaim ?? ephemeral);
 }
 
-/** The time in ms after a Lease renewal by which the node guarantees to have stopped its fenced pods; null if there is no guarantee. */
+/**
+ * Returns the node's self-fencing deadline in ms, or null if the Lease declares none. The node guarantees that its
+ * fenced pods have stopped this long after the last Lease renewal.
+ */
 export function promiseOf(lease: KubeObject): number | null {
   const seconds = Number(lease.metadata.annotations?.[SELF_FENCING]);
   return Number.isFinite(seconds) && seconds > 0 ? seconds * 1000 : null;

@@ -22,7 +22,7 @@ export function tolerates(toleration: Toleration, taint: Taint): boolean {
   return key !== '' && (operator === '' || operator === 'Equal') && value === (taint.value ?? '');
 }
 
-/** First taint with one of `effects` that no toleration covers; null when all are tolerated. */
+/** Returns the first untolerated taint whose effect is in `effects`, or null if all such taints are tolerated. */
 export function untolerated(
   taints: readonly Taint[],
   tolerations: readonly Toleration[],

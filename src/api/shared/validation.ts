@@ -49,7 +49,7 @@ export function isHugePages(name: string): boolean {
   return name.startsWith('hugepages-') || name.startsWith('requests.hugepages-');
 }
 
-/** Resource name of a capacity, limit or quota. */
+/** Validates a resource name in a capacity, limit or quota. */
 export function validateResourceName(name: string, field: string, errors: FieldErrors): void {
   const messages = qualifiedName(name);
   invalidEach(messages, field, name, errors);
@@ -58,7 +58,10 @@ export function validateResourceName(name: string, field: string, errors: FieldE
   }
 }
 
-/** Whether anything outside metadata and status differs. For kinds without a spec, this increments the generation. */
+/**
+ * Whether anything outside metadata and status differs. For kinds without a spec, such a difference increments the
+ * generation.
+ */
 export function contentChanged(draft: Draft, old: KubeObject): boolean {
   const keys = new Set([...Object.keys(draft), ...Object.keys(old)]);
   for (const key of ['apiVersion', 'kind', 'metadata', 'status']) keys.delete(key);

@@ -19,7 +19,7 @@ const HOST_PATH_TYPES: readonly string[] = [
 ];
 const DRIVER_NAME_BYTES = 63;
 const BYTE_RANGE = 'must be between 0 and 255, inclusive';
-// The message does not match the check, which also allows 0.
+// This message says that the minimum is 1, but the partition check also allows 0.
 const PARTITION_RANGE = 'must be between 1 and 255, inclusive';
 const REGISTRY = 'must be a host:port pair or multiple pairs separated by commas';
 const INITIATOR: Readonly<Record<string, RegExp>> = {
@@ -169,7 +169,7 @@ function requireSecret(source: Json, names: readonly string[], field: string, er
   if (source.secretRef !== undefined) requireFields(source.secretRef, names, `${field}.secretRef`, errors);
 }
 
-/** `secret` lists the required fields of the secretRef. */
+/** Validates a Cinder source. `secret` lists the required fields of the secretRef. */
 export const validateCinder =
   (secret: readonly string[]): SourceCheck =>
   (source, field, errors) => {
@@ -177,7 +177,7 @@ export const validateCinder =
     requireSecret(source, secret, field, errors);
   };
 
-/** `secret` lists the required fields of the secretRef. */
+/** Validates a StorageOS source. `secret` lists the required fields of the secretRef. */
 export const validateStorageOs =
   (secret: readonly string[]): SourceCheck =>
   (source, field, errors) => {

@@ -187,7 +187,10 @@ function validateImage(source: Json, field: string, errors: FieldErrors): void {
   else if (!PULL_POLICIES.includes(policy)) notOneOf(`${field}.pullPolicy`, policy, PULL_POLICIES, errors);
 }
 
-/** In upstream's order: if a volume has two sources, the later one is reported as forbidden. */
+/**
+ * The validators for all volume sources, in upstream's order. If a volume has two sources, the later one is reported as
+ * forbidden.
+ */
 const SOURCES: readonly (readonly [string, SourceCheck])[] = [
   ['emptyDir', validateEmptyDir],
   ['hostPath', validateHostPath],
@@ -226,7 +229,10 @@ const SOURCES: readonly (readonly [string, SourceCheck])[] = [
   ['ephemeral', validateEphemeral],
   ['image', validateImage],
 ];
-/** Sources whose path in upstream's errors differs from the field name: in their own errors, and in "more than 1 volume type" errors. */
+/**
+ * Upstream's errors spell some volume sources differently from their field names. The first table applies to errors
+ * within the source, and the second to "more than 1 volume type" errors.
+ */
 const OWN_PATH: Readonly<Record<string, string>> = { gcePersistentDisk: 'persistentDisk' };
 const SECOND_PATH: Readonly<Record<string, string>> = { cephfs: 'cephFS', downwardAPI: 'downwarAPI' };
 
@@ -253,7 +259,7 @@ function validateVolume(volume: Json, pod: string, field: string, errors: FieldE
     if (count++ > 0)
       errors.forbidden(`${field}.${SECOND_PATH[type] ?? type}`, 'may not specify more than 1 volume type');
     else check(source, `${field}.${OWN_PATH[type] ?? type}`, errors);
-    // The volume has only its name and this source, so there are no more to find.
+    // If the volume has only two fields, they are its name and this source, so stop looking for other sources.
     if (fields <= 2) break;
   }
   if (pod !== '' && volume.image !== undefined) requireFields(volume.image, ['reference'], `${field}.image`, errors);

@@ -30,7 +30,7 @@ function userNameProblems(name: string): string[] {
   return rules.filter(([broken]) => broken).map(([, text]) => `runAsUserName's ${text}`);
 }
 
-/** `windowsOptions` of a pod's or container's security context. */
+/** Validates the `windowsOptions` of a pod's or container's security context. */
 export function validateWindowsOptions(options: Json, field: string, errors: FieldErrors): void {
   const { gmsaCredentialSpecName: name, gmsaCredentialSpec: credential, runAsUserName: user } = options;
   if (name !== undefined) validateSubdomain(name, `${field}.gmsaCredentialSpecName`, errors);

@@ -17,7 +17,7 @@ export function containerColumns(template: (object: KubeObject) => Json): readon
 
 export const templateColumns = containerColumns((object) => object.spec?.template);
 
-/** spec.selector as text. */
+/** A column that shows spec.selector as text. */
 export const selectorColumn: Column = wide('Selector', (object) => formatLabelSelector(object.spec?.selector));
 
 /** A column for an integer status field; an absent field shows as zero. */

@@ -74,7 +74,7 @@ function validate(object: KubeObject, errors: FieldErrors): void {
 const warnings = ({ spec }: KubeObject): readonly string[] =>
   spec.tokenRequests?.length > 0 && spec.serviceAccountTokenInSecrets === undefined ? [TOKENS_IN_ATTRIBUTES] : [];
 
-/** A new CSIDriver has no generation; it gets one with its first change. */
+/** A new CSIDriver has no metadata.generation. The field is first set when the object changes. */
 function countChange(draft: Draft, old: KubeObject): void {
   carryGeneration(draft, old);
 }

@@ -32,7 +32,10 @@ function initReason(status: Json, index: number, count: number): string {
 }
 
 interface InitSummary {
-  /** Null if all init containers have completed or are started sidecars. */
+  /**
+   * The STATUS text while the pod initializes. Null once every init container has completed or, for a sidecar, has
+   * started.
+   */
   readonly reason: string | null;
   readonly ready: number;
   readonly restarts: number;
@@ -98,7 +101,7 @@ function summarizeContainers(pod: KubeObject, out: MainSummary): void {
   else if (running) out.reason = 'NotReady';
 }
 
-/** STATUS, READY and RESTARTS (pkg/printers/internalversion/printers.go). */
+/** Computes a pod's STATUS, READY and RESTARTS columns (pkg/printers/internalversion/printers.go). */
 export function summarizePod(pod: KubeObject): Summary {
   const phase: string = pod.status?.phase ?? '';
   const specs: readonly Json[] = pod.spec?.initContainers ?? [];

@@ -82,7 +82,7 @@ function prepare(draft: Draft, context: StrategyContext): void {
   draft.status.qosClass = claimedClass ?? qosClass(spec);
 }
 
-/** The validation for pods, on create and update, which is stricter than that for templates. */
+/** Validates a pod on create and update. Pods are validated more strictly than pod templates. */
 export function validatePod(object: KubeObject, errors: FieldErrors): void {
   const spec = object.spec;
   const { name = '', annotations } = object.metadata;

@@ -18,7 +18,10 @@ function resized(old: Json, { resources, resizePolicy }: Json): Json {
   return { ...rest, resources, ...(resizePolicy && { resizePolicy }) };
 }
 
-/** A list whose containers differ from the stored ones is kept as sent, so that validation rejects it. */
+/**
+ * Prepares a resize. If the request lists different containers than the stored pod, the list is kept as sent, so that
+ * validation rejects it.
+ */
 function prepare(draft: Draft, old: KubeObject): void {
   const { resources: _, ...spec } = old.spec;
   for (const list of LISTS) {
@@ -89,7 +92,8 @@ function validate(object: KubeObject, old: KubeObject, errors: FieldErrors): voi
   }
   const running = old.status?.containerStatuses?.find(({ state }: Json) => state?.running !== undefined);
   const requested = old.spec.containers.find(({ name }: Json) => name === running?.name)?.resources;
-  // Perdure's nodes report `resources` in the status only for a container that has requests or limits.
+  // A running container without `resources` in its status indicates a node that cannot resize. This applies only if the
+  // container has requests or limits, because Perdure's nodes otherwise omit the field.
   if (running?.resources === undefined && (requested?.requests ?? requested?.limits) !== undefined)
     errors.forbidden('spec', 'Pod running on node without support for resize');
   validatePodLevel(spec.resources, old.spec.resources, errors);
@@ -107,5 +111,5 @@ function validate(object: KubeObject, old: KubeObject, errors: FieldErrors): voi
     errors.forbidden('spec', 'only cpu and memory resources are mutable');
 }
 
-/** pods/resize: CPU and memory of a pod and its containers (KEP-1287). */
+/** pods/resize: changes the CPU and memory of a pod and its containers (KEP-1287). */
 export const podResize: UpdateStrategy = { prepare, validate };

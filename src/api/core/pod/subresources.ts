@@ -43,7 +43,9 @@ const ephemeralContainers: UpdateStrategy = {
   validate: validateEphemeralUpdate,
 };
 
-/** Adds a lazy `struct` to a subresource whose body is a separate kind, so that it is not built at startup. */
+/**
+ * Adds a lazy `struct` to a subresource whose body is a separate kind, so that the structure is not built at startup.
+ */
 function withStruct(info: SubresourceInfo, structName: string): SubresourceInfo {
   return Object.defineProperty({ ...info }, 'struct', { enumerable: true, get: () => structOf(structName) });
 }
