@@ -59,7 +59,7 @@ export interface Answer {
 /** A parsed request body: plain JSON, plus the errors found by strict decoding. */
 export interface Body {
   readonly json: unknown;
-  /** `duplicate field "x"` and the like. */
+  /** The strict decoding errors, such as `duplicate field "x"`. */
   readonly strictErrors: readonly string[];
   /** Numbers written in a non-canonical form, from `parseBody`. */
   readonly forms?: readonly NumberForm[];

@@ -14,7 +14,10 @@ export interface ServedKind {
   readonly prefix: string;
   /** The JSON prefix of every stored object: `{"kind":"Pod","apiVersion":"v1",`. List items omit it. */
   readonly head: string;
-  /** The kind in whose form objects are stored: this kind itself, unless it is a second version. */
+  /**
+   * The storage version of this kind. It is this ServedKind itself, unless objects are converted to another version for
+   * storage.
+   */
   readonly stored: ServedKind;
   readonly singular: string;
   /** The kind that request bodies are decoded as. */
@@ -128,12 +131,12 @@ export class KindRegistry {
   }
 }
 
-/** Key of one object. */
+/** Returns the store key of an object. */
 export function objectKey(kind: ServedKind, namespace: string, name: string): string {
   return kind.definition.namespaced ? `${kind.prefix}${namespace}/${name}` : kind.prefix + name;
 }
 
-/** Prefix of a list: one namespace, or all. */
+/** Returns the store key prefix for listing one namespace, or all namespaces. */
 export function listPrefix(kind: ServedKind, namespace: string): string {
   return kind.definition.namespaced && namespace !== '' ? `${kind.prefix}${namespace}/` : kind.prefix;
 }

@@ -12,7 +12,7 @@ export interface RequestInfo {
   readonly subresource: string;
   /** Path below the subresource, for proxies: `/a/b`. */
   readonly rest: string;
-  /** The deprecated `/watch/` form. */
+  /** Whether the URL uses the deprecated `/watch/` path. */
   readonly watchPath: boolean;
 }
 
@@ -26,7 +26,10 @@ const VERBS: Readonly<Record<string, string>> = {
 };
 const NAMESPACE_SUBRESOURCES: ReadonlySet<string> = new Set(['status', 'finalize']);
 
-/** Boolean query parameter: absent, `0`, `false` are false, anything else is true, also the empty value. */
+/**
+ * Parses a boolean query parameter. It is false if absent, `0` or `false`. Any other value, including an empty one, is
+ * true.
+ */
 export function queryFlag(value: string | null): boolean {
   return value !== null && value !== '0' && value.toLowerCase() !== 'false';
 }

@@ -10,7 +10,7 @@ const BETA_CLASS = 'volume.beta.kubernetes.io/storage-class';
 const isDefault = ({ metadata: { annotations } }: KubeObject): boolean =>
   annotations?.[DEFAULT] === 'true' || annotations?.[BETA_DEFAULT] === 'true';
 
-/** Newest first, then by name. */
+/** Orders StorageClasses newest first, then by name. */
 function before(a: KubeObject, b: KubeObject): number {
   const age = parseTime(b.metadata.creationTimestamp) - parseTime(a.metadata.creationTimestamp);
   return age !== 0 ? age : (a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1;

@@ -18,7 +18,10 @@ interface Requirements {
   readonly limits?: Amounts;
 }
 
-/** The `needed` amount must be set, and neither the request nor the limit may violate the bound. */
+/**
+ * Returns the violations of a LimitRange's minimum or maximum. `needed` says whether the request or the limit must be
+ * set. Both are checked against the bound.
+ */
 function boundViolations(
   amounts: Requirements,
   item: LimitItem,

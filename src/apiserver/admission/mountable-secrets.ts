@@ -2,7 +2,7 @@ import type { Json } from '../../api/shared/json.ts';
 import type { KubeObject } from '../../schema/object.ts';
 
 const ENFORCE = 'kubernetes.io/enforce-mountable-secrets';
-/** What Go's strconv.ParseBool reads as true. */
+/** Matches the strings that Go's strconv.ParseBool reads as true. */
 const TRUE = /^(1|t|T|true|True|TRUE)$/;
 const CONTAINER_LISTS = {
   initContainers: 'init container',

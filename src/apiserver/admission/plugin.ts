@@ -58,8 +58,9 @@ export interface AdmissionPlugin {
   /** Validates the final object; denies the request by throwing a StatusError. */
   validate?(attributes: Attributes): void;
   /**
-   * Checks the object against the remaining quota after all other admission has passed; denies the request by throwing a StatusError.
-   * Returns callbacks that record the usage. Call them in the same turn, once the store has accepted the object.
+   * Checks the object against the remaining quota after all other admission has passed; denies the request by throwing
+   * a StatusError. Returns callbacks that record the usage. Call them in the same event loop turn, once the store has
+   * accepted the object.
    */
   charge?(attributes: Attributes): readonly Booking[];
 }

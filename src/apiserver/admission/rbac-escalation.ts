@@ -33,7 +33,10 @@ function checkAggregation(attributes: Attributes): void {
   throw forbidden(kind.subject, object?.metadata.name ?? '', why);
 }
 
-/** Whether only ownerReferences or finalizers change. The garbage collector must update these on roles that it may not grant. */
+/**
+ * Whether only ownerReferences or finalizers change. Such an update skips the escalation check, because the garbage
+ * collector must edit these fields even on roles whose permissions it does not hold.
+ */
 function changesOnlyForCollection(object: Draft, old: KubeObject): boolean {
   const { ownerReferences, finalizers, managedFields } = old.metadata;
   const metadata = { ...object.metadata, ownerReferences, finalizers, managedFields };

@@ -58,7 +58,8 @@ function checkMentioned(quota: KubeObject, attributes: Attributes): void {
 function charged(quota: KubeObject, requested: Usage, attributes: Attributes): Usage | null {
   const hard: Usage = quota.status?.hard ?? quota.spec?.hard ?? {};
   const used: Usage = quota.status?.used ?? {};
-  // Record usage for limits that are only in the spec so far, without enforcing them: the controller's first count may be in progress.
+  // A limit that is in the spec but not yet in the status is not enforced. Its usage is still recorded, because the
+  // quota controller's first count may already be in progress.
   const names = Object.keys(requested)
     .filter((name) => hard[name] !== undefined || quota.spec?.hard?.[name] !== undefined)
     .sort();
@@ -78,7 +79,8 @@ function book(core: Core, { key, revision, value: quota }: Entry<KubeObject>, us
   const kind = core.kinds.find('', 'v1', 'resourcequotas')!;
   const hard: Usage = quota.status?.hard ?? quota.spec?.hard ?? {};
   const updated = finished(kind, { ...quota, status: { ...quota.status, hard, used } }, '');
-  // No other write can have intervened. If the store fails, neither the object nor this update is stored.
+  // Errors can be ignored here. A conflict is impossible, because no other write has run since the quota was read. If
+  // the store fails, neither the admitted object nor this quota update is stored.
   core.store.put(key, { kind: 'revision', revision }, encoder(kind, updated)).catch(() => {});
 }
 

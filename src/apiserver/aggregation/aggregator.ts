@@ -39,7 +39,10 @@ const LOCAL: Availability = {
 };
 const PASSED: Availability = { status: 'True', reason: 'Passed', message: 'all checks passed' };
 
-/** Simulated pods cannot respond. If this server also serves their group, such as metrics.k8s.io, it keeps serving it. */
+/**
+ * The availability of an APIService whose pods are simulated and so cannot respond. If this server implements the API
+ * group itself, as it does metrics.k8s.io, it continues to serve the group.
+ */
 const STAND_IN: Availability = {
   status: 'True',
   reason: 'SimulatedPods',
@@ -230,7 +233,7 @@ export class Aggregator implements RemoteGroups {
     try {
       await store.put<KubeObject>(key, { kind: 'revision', revision: entry.revision }, encoder(kind, next));
     } catch (error) {
-      // The conflicting write triggers a watch event, and the next check reports the status again.
+      // A conflict can be ignored: the other write triggers a watch event, and the next check reports the status again.
       if (!(error instanceof StoreConflict)) throw error;
     }
   }

@@ -8,7 +8,10 @@ import { remove } from '../resources/delete.ts';
 
 const RESOURCE = { group: 'apiregistration.k8s.io', version: 'v1', resource: 'apiservices' };
 const PREFIX = `${RESOURCE.group}/${RESOURCE.resource}/`;
-/** `onstart`: created at startup and then left to the administrator. `true`: exists as long as its CRD does. */
+/**
+ * Marks the APIServices that this server manages. With the value `onstart`, the APIService is created at startup and
+ * then left to the administrator. With `true`, it exists as long as its CRD does.
+ */
 const MANAGED = 'kube-aggregator.kubernetes.io/automanaged';
 const CUSTOM = { groupPriorityMinimum: 1000, versionPriority: 100 };
 /** The APIServices whose versionPriority is not the default of 15 (the priority table in pkg/controlplane/apiserver). */
@@ -51,7 +54,7 @@ async function withdrawGroups(core: Core): Promise<void> {
   }
 }
 
-/** Maintains an APIService for each locally served group version. Returns a function that stops it. */
+/** Maintains an APIService for each locally served group version. Returns a function that stops the maintenance. */
 export function announceGroups(core: Core, onError: (error: unknown) => void): () => void {
   let ended = false;
   let waiting = false;

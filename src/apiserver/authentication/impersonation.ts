@@ -42,7 +42,10 @@ function wantedOf(headers: IncomingHttpHeaders): Wanted | null {
   return null;
 }
 
-/** The requested groups or, for a service account without any, its default groups. */
+/**
+ * Returns the groups to impersonate. If the request names a service account and no groups, these are the account's
+ * default groups.
+ */
 function groupsOf(wanted: Wanted): readonly string[] {
   if (wanted.groups.length > 0 || !wanted.user.startsWith(ACCOUNT)) return wanted.groups;
   const [namespace = ''] = wanted.user.slice(ACCOUNT.length).split(':');
@@ -92,7 +95,10 @@ export function impersonated(
   return made.groups.includes('system:unauthenticated') ? made : authenticated(made);
 }
 
-/** Kubernetes 1.36 tries constrained impersonation first, so the client sees that mode's denial. */
+/**
+ * Builds the Forbidden error for a denied impersonation. The message names an `impersonate-on` verb, because Kubernetes
+ * 1.36 tries constrained impersonation first and reports that denial.
+ */
 function refused(user: UserInfo, wanted: Wanted, request: Omit<AccessRequest, 'user'>): Error {
   const mode = wanted.user.startsWith(ACCOUNT)
     ? 'serviceaccount'

@@ -10,7 +10,7 @@ export interface AccessRequest {
   readonly subresource: string;
   readonly namespace: string;
   readonly name: string;
-  /** For non-resource requests. */
+  /** The URL path of a non-resource request. */
   readonly path: string;
 }
 

@@ -178,7 +178,7 @@ const ROLES: readonly Role[] = [
   { name: 'system:aggregate-to-admin', rules: ADMIN, labels: { [`${AGGREGATE}admin`]: 'true' } },
 ];
 
-/** Role and the groups it is bound to. */
+/** Each entry is a ClusterRole followed by the groups that the role is bound to. */
 const BINDINGS: readonly (readonly [role: string, ...groups: readonly string[]])[] = [
   ['cluster-admin', 'system:masters'],
   ['system:discovery', 'system:authenticated'],

@@ -33,15 +33,16 @@ interface Grant {
 }
 
 /**
- * The RBAC authorizer. As upstream, it allows a request if any rule of any role bound to the user or the user's groups does. Bindings are
- * indexed by subject; the index is rebuilt on the next request after a role or binding changes.
+ * The RBAC authorizer. As upstream, a request is allowed if it matches a rule in any role that is bound to the user or
+ * to the user's groups. Bindings are indexed by subject; the index is rebuilt on the next request after a role or
+ * binding changes.
  */
 export class Rbac {
   readonly #store: Store;
   readonly #allowAll: boolean;
   #grants: Map<string, Grant[]> | null = null;
 
-  /** `allowAll`: upstream's mode AlwaysAllow. */
+  /** With `allowAll`, every request is authorized, as in upstream's AlwaysAllow mode. */
   constructor(store: Store, allowAll = false) {
     this.#store = store;
     this.#allowAll = allowAll;

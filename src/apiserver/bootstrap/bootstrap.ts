@@ -16,7 +16,7 @@ export async function bootstrap(core: Core, objects: readonly BootstrapObject[])
     const body = { json: object, strictErrors: [] };
     const found = core.store.getPending(objectKey(kind, namespace, name));
     if (found === null) writes.push(create(core, ownCall(kind, namespace, ''), body).catch(ignoreExisting));
-    // An update that changes nothing writes nothing.
+    // Updating on every start is harmless, because an update without changes is not written.
     else if (current === true) writes.push(update(core, ownCall(kind, namespace, name), body));
   }
   await Promise.all(writes);

@@ -66,7 +66,8 @@ export class EventExpiry {
       if (entry === null) continue;
       store
         .delete<KubeObject>(key, { kind: 'revision', revision: entry.revision }, encoder(this.#kind, entry.value))
-        // Either a concurrent write won, or the storage failed, which the store reports itself.
+        // Ignore a failed delete. Either a concurrent write changed the Event, or the storage failed and the store
+        // reports that itself.
         .catch(() => undefined);
     }
   }

@@ -65,8 +65,8 @@ export class CustomResources {
   }
 
   /**
-   * Serves the kinds of these CRDs without storing them, so clients can still create a CRD of the same name. While one exists,
-   * it replaces the default. Call it before `start`.
+   * Serves the kinds of these CRDs without storing the CRDs, so clients can still create a CRD of the same name. A
+   * stored CRD replaces the default for as long as it exists. Call this method before `start`.
    */
   addDefaults(crds: readonly KubeObject[]): void {
     for (const crd of crds) {
@@ -86,7 +86,7 @@ export class CustomResources {
     if (before === undefined || !deepEqual(before.spec, crd.spec))
       this.#core.kinds.setCustom(group, names.plural, kindsOf(crd));
     const work = crd.metadata.deletionTimestamp === undefined ? this.#accept(entry) : this.#cleanUp(entry);
-    // On a conflict, the other write to the CRD triggers its own watch event, and with it a retry.
+    // A conflict can be ignored: the other write to the CRD causes a watch event, which runs this work again.
     work.catch((error: unknown) => {
       if (!(error instanceof StoreConflict)) throw error;
     });

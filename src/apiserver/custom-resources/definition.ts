@@ -131,7 +131,8 @@ function strategies(
   const checked = withoutMetadataRules(schema);
   const eachEmbedded = embeddedResources(schema);
   const check = (object: KubeObject, old: KubeObject | undefined, errors: FieldErrors): void => {
-    // Earlier releases stored embedded resources without validation, so validate only those that change.
+    // Earlier Perdure releases stored embedded resources without validating them, so validate only the embedded
+    // resources that this update changes.
     const stored = new Map<string, unknown>();
     eachEmbedded?.(old, '', (resource, path) => stored.set(path, resource));
     eachEmbedded?.(object, '', (resource, path) => {
@@ -153,7 +154,8 @@ function strategies(
 
 function takeStatus(draft: Draft, old: KubeObject): void {
   takeStatusWithoutMetadata(draft, old);
-  // Drop a null status that replaces an absent one: validation treats it as unchanged and would let it through.
+  // Drop `status: null` if the stored object has no status. Validation treats that case as unchanged, so the null would
+  // otherwise be stored.
   if (draft.status === null && old.status === undefined) delete draft.status;
 }
 

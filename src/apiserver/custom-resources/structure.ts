@@ -3,7 +3,7 @@ import { OBJECT_META, structOf } from '../../schema/structure.ts';
 import type { FieldInfo, StructInfo, TypeRef } from '../../schema/types.ts';
 
 const ANY: TypeRef = { kind: 'scalar', scalar: 'any', go: 'interface {}' };
-/** The type of schemaless values: the fields of objects are owned individually. */
+/** The type of values that have no schema. In managedFields, each field of such an object is owned separately. */
 const DEDUCED: TypeRef = {
   kind: 'map',
   mapType: 'granular',
@@ -14,7 +14,10 @@ const DEDUCED: TypeRef = {
   },
 };
 const TEXT: TypeRef = { kind: 'scalar', scalar: 'string', go: 'string' };
-/** Apply accepts any scalar for a string with a format, as it does for a time; validation rejects non-strings later. */
+/**
+ * The type of a string that has a `format`. It is declared as a time so that server-side apply accepts any scalar for
+ * it. Validation rejects non-strings later.
+ */
 const FORMATTED: TypeRef = { kind: 'scalar', scalar: 'time', go: 'string' };
 const SCALARS: Readonly<Record<string, TypeRef>> = {
   string: TEXT,

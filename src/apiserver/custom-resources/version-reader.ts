@@ -34,7 +34,10 @@ export class VersionReader {
     return known;
   }
 
-  /** Applies the defaults of the version it was stored in, then prunes the fields that this version does not define. */
+  /**
+   * Applies the defaults of the version in which the object was stored, then prunes the fields that this version does
+   * not define.
+   */
   #make(object: KubeObject): KubeObject {
     const own = this.#schemas.get(this.#apiVersion)!;
     const stored = this.#schemas.get(object.apiVersion);
@@ -46,7 +49,8 @@ export class VersionReader {
   }
 
   trust(object: KubeObject): void {
-    // A write to the main resource drops the status after defaulting, so its default is applied on reading, as upstream does.
+    // Do not cache an object that still lacks its default status. A write to the main resource drops the status after
+    // defaulting, so the default must be applied when the object is read, as upstream does.
     const statusDefault = this.#schemas.get(this.#apiVersion)?.properties?.status?.default;
     if (object.status !== undefined || statusDefault === undefined) this.#known.set(object, object);
   }

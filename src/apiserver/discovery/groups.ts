@@ -22,7 +22,8 @@ export const GROUP_PRIORITY: Readonly<Record<string, number>> = {
   'discovery.k8s.io': 16200,
   'resource.k8s.io': 16200,
   'flowcontrol.apiserver.k8s.io': 16100,
-  // Below all other CRDs, so that `kubectl get backups` means Velero's or CloudNativePG's where those are installed.
+  // Perdure's group ranks below all other CRD groups, so that `kubectl get backups` lists the backups of Velero or
+  // CloudNativePG if either is installed.
   'perdure.dev': 1,
 };
 const CUSTOM_PRIORITY = 1000;
@@ -34,7 +35,7 @@ interface ServedVersion {
 
 export interface ServedGroup {
   readonly name: string;
-  /** Preferred first. */
+  /** The group's versions, with the preferred version first. */
   readonly versions: readonly ServedVersion[];
 }
 

@@ -25,7 +25,7 @@ function unsupported(accepted: string): StatusError {
   );
 }
 
-/** Format of a request body. Throws 415. */
+/** Returns the format of a request body. Throws 415 if the Content-Type is not supported. */
 export function formatOfBody(contentType: string | undefined, custom = false): BodyFormat {
   const format = bodyFormat(contentType);
   if (format === null || (custom && format === 'protobuf')) throw unsupported(custom ? ACCEPTED_CUSTOM : ACCEPTED);
@@ -43,7 +43,8 @@ export async function parseRequest(
   try {
     const parsed = await parseBody(bytes, format, {
       ...(expected.struct === undefined ? {} : { struct: expected.struct }),
-      // Parse a version that is not served as the expected one; the apiVersion is checked later.
+      // If the body names the expected kind in a version that is not served, parse it with the expected version's
+      // structure. The apiVersion is checked later.
       structFor: (apiVersion, kind) =>
         kinds.findByKind(apiVersion, kind)?.definition.struct ?? (kind === expected.kind ? expected.struct : undefined),
     });
@@ -65,7 +66,7 @@ const PATCH_KINDS: Readonly<Record<string, PatchKind>> = {
   'application/apply-patch+yaml': 'apply',
 };
 
-/** Kind of a patch by its Content-Type. Throws 415. */
+/** Returns the patch type for a Content-Type. Throws 415 if the type is not supported. */
 export function patchKindOf(contentType: string | undefined, kind: ServedKind): PatchKind {
   const media = (contentType ?? '').split(';', 1)[0]!.trim().toLowerCase();
   const found = PATCH_KINDS[media];

@@ -10,7 +10,10 @@ import { formatOfBody } from './body.ts';
 
 const STRUCT = 'io.k8s.apimachinery.pkg.apis.meta.v1.DeleteOptions';
 
-/** DeleteOptions of a DELETE: the body when there is one, else the query (apimachinery pkg/apis/meta/v1/types.go). */
+/**
+ * Reads the DeleteOptions from the request body, or from the query if there is no body (apimachinery
+ * pkg/apis/meta/v1/types.go).
+ */
 export async function deleteOptions(
   bytes: Buffer,
   contentType: string | undefined,

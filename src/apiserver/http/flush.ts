@@ -5,21 +5,22 @@ export interface Flushable {
 }
 
 /**
- * Up to this many watchers are flushed before the writer gets its response. Operators read their own writes from a watch-fed cache, and act
- * twice if it lags.
+ * If at most this many watchers have pending events, the events are sent before the writing client gets its response.
+ * Operators read their own writes from a watch-fed cache, and repeat an action if that cache lags.
  */
 const FEW = 32;
 /** If a flush to more than FEW watchers takes longer than this, the next flush is delayed. */
 const CHEAP_MS = 2;
-/** The delay ends when no event has arrived for this share of the last flush's duration. */
+/** A delayed flush runs once no event has arrived for this fraction of the previous flush's duration. */
 const QUIET_FACTOR = 0.5;
 /** The longest delay, as a multiple of the last flush's duration. */
 const PAUSE_FACTOR = 3;
 const MAX_PAUSE_MS = 100;
 
 /**
- * Batches the events of one turn into one write per watcher. With many watchers, a flush costs much more than a commit. The next flush then
- * waits while events keep arriving, so that more of them share each write and time is left for requests.
+ * Batches the watch events of one event loop turn into one socket write per watcher. With many watchers, a flush costs
+ * much more than a store commit. After such a flush, the next flush is delayed while events keep arriving, so that each
+ * write carries more events and time is left to serve requests.
  */
 export class FlushQueue {
   readonly #clock: Clock;
@@ -38,7 +39,8 @@ export class FlushQueue {
     this.#dirty.add(stream);
     if (this.#scheduled) return;
     this.#scheduled = true;
-    // A commit notifies all watchers first, then its writers.
+    // A commit notifies all watchers before it acknowledges the writes, so this microtask runs before the write
+    // responses are sent.
     queueMicrotask(() => {
       if (this.#dirty.size <= FEW) this.#run();
       else this.#runLater();
@@ -58,7 +60,8 @@ export class FlushQueue {
   #runWhenQuiet(deadline: number): void {
     this.#hasNewEvents = false;
     const now = this.#clock.monotonic();
-    // Clients need about as long to read a flush as it took, and those that also write may be silent until then.
+    // Clients need about as long to read a flush as the server needed to send it. A client that also writes may send
+    // nothing while it reads, so a lack of events during that time does not end the delay.
     const quietAt = Math.max(now + this.#lastCostMs * QUIET_FACTOR, this.#lastEndedAt + this.#lastCostMs);
     this.#clock.setTimer(Math.min(quietAt, deadline) - now, () => {
       if (this.#hasNewEvents && this.#clock.monotonic() < deadline) this.#runWhenQuiet(deadline);
@@ -88,7 +91,7 @@ export class FlushQueue {
     this.#lastJoined = null;
     // Do not measure small flushes: on a busy host they can be slow for unrelated reasons.
     if (dirty.size <= FEW) return;
-    // Measure after this turn, because sockets encrypt and write at its end.
+    // Measure the flush after this event loop turn, because sockets encrypt and send their data at the end of the turn.
     this.#clock.defer(() => {
       this.#lastEndedAt = this.#clock.monotonic();
       this.#lastCostMs = this.#lastEndedAt - started;

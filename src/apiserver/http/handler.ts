@@ -165,7 +165,7 @@ export class RequestHandler {
     await this.#parts.resources.handle(kind, request);
   }
 
-  /** Throws 404 for a cluster-scoped kind under a namespace, and for a namespaced object without one. */
+  /** Throws 404 for a cluster-scoped kind under a namespace, and for a namespaced object without a namespace. */
   #checkScope(kind: ServedKind, info: RequestInfo): void {
     if (info.namespace === '.' || info.namespace === '..') {
       throw new StatusError(500, '', `invalid key: "/${info.resource}/${info.namespace}"`);

@@ -12,7 +12,7 @@ import type { RequestHandler } from './handler.ts';
 export interface ListenOptions {
   readonly host: string;
   readonly port: number;
-  /** PEM. */
+  /** The server's certificate, as PEM. */
   readonly certificate: string;
   readonly key: string;
   /** The CAs (PEM) trusted for client certificates. */
@@ -23,7 +23,10 @@ export interface ListenOptions {
   readonly onRequest?: (exchange: Exchange) => () => void;
 }
 
-/** `exec` carries its command in the URL. This allows 1 MiB, tripled by percent-encoding, plus the other request headers. */
+/**
+ * The size limit for a request's URL and headers. `exec` carries its command in the URL, so the limit allows for a 1
+ * MiB command, tripled by percent-encoding, plus the headers.
+ */
 const MAX_HEAD_BYTES = 3 * 1024 * 1024 + 64 * 1024;
 
 /** How long to keep reading after a malformed request, so that the client can receive the error response. */
@@ -64,7 +67,8 @@ export class Listener {
       this.#serve(http1Exchange(request, response), (exchange) => handler.handle(exchange));
     });
     this.#http1.on('clientError', (error: NodeJS.ErrnoException, socket) => {
-      // Further input raises further errors; ignore them. Closing before the client has read the response would discard it.
+      // After the error response is sent, more input raises this event again. Ignore those repeats, because closing the
+      // socket now could discard the response before the client reads it.
       if (!socket.writable) return;
       refuseUpgrade(socket, unreadable(error));
       systemClock.setTimer(LINGER_MS, () => socket.destroy());

@@ -60,7 +60,7 @@ export function acceptClauses(header: string): readonly AcceptClause[] {
 export const notAcceptable = (): StatusError =>
   new StatusError(406, 'NotAcceptable', `only the following media types are accepted: ${ENCODINGS.join(', ')}`);
 
-/** What an endpoint can respond with. */
+/** The response formats that an endpoint supports. */
 interface Offer {
   readonly tables: boolean;
   /** Whether full objects can be encoded as protobuf. Metadata-only responses always can. */
@@ -78,7 +78,10 @@ export function mediaOf(clause: AcceptClause): Format['media'] | null {
   return stream === '' || (stream === 'watch' && media !== 'yaml') ? media : null;
 }
 
-/** Upstream's router refuses an Accept header that lists neither one of the route's types nor the full wildcard. */
+/**
+ * Rejects an Accept header unless it lists one of the route's media types or the full wildcard, as upstream's router
+ * does.
+ */
 export function checkRouted(accept: string | undefined, types: readonly string[] = ENCODINGS): void {
   if (!accept || acceptClauses(accept).some(({ media }) => media === '*/*' || types.includes(media))) return;
   throw new StatusError(
@@ -136,7 +139,10 @@ const PRETTY_AGENTS = ['curl', 'Wget', 'Mozilla/5.0'];
 /** User-Agent prefixes of CLIs that show warnings to the user. */
 const COMMANDS = ['kubectl', 'Helm', 'helm', 'oc', 'kustomize'];
 
-/** Whether the client is a CLI whose user sees warnings. Other clients would only log warnings that upstream does not send. */
+/**
+ * Whether the client is a CLI that shows warnings to its user. Perdure's additional warnings, which upstream does not
+ * send, would only fill the logs of other clients.
+ */
 export const isTyped = (userAgent: string | undefined): boolean =>
   COMMANDS.some((command) => userAgent?.startsWith(command) === true);
 

@@ -20,7 +20,10 @@ const NOT_FOUND = '404 page not found\n';
 const OBJECT_METRICS = '/metrics/objects';
 const SCRAPE_TARGETS = '/metrics/targets';
 
-/** Handles a POST of a JSON object to a non-resource URL, which RBAC authorizes like any other. */
+/**
+ * Handles a POST of a JSON object to a non-resource URL. RBAC authorizes the request like any other non-resource
+ * request.
+ */
 export type Procedure = (request: JsonRecord) => Promise<unknown>;
 
 /** Serves the non-resource paths: discovery, OpenAPI, version, health and metrics. */

@@ -195,7 +195,7 @@ export class ResourceHandler {
     const options = writeQuery(request.query, 'PatchOptions', patchKind === 'apply');
     const { namespace, name, subresource } = request.info;
     const body = await parsePatch(await readBody(exchange), patchKind).catch((error: unknown) => {
-      // NotFound takes precedence over an invalid patch.
+      // Look up the object first, so that a missing object is reported as NotFound even if the patch is also invalid.
       if (patchKind !== 'apply' || subresource !== '') this.#resources.get(kind, namespace, name);
       throw error;
     });
@@ -212,7 +212,10 @@ export class ResourceHandler {
     this.#send(kind, request, await this.#resources.delete(call, deletion));
   }
 
-  /** Calls `NodeEndpoint.deletionRequested` before the delete, because the node sees the deletion before the client gets its response. */
+  /**
+   * Tells the pod's node agent that a client is about to delete the pod. This must happen before the delete, because
+   * the agent sees the deletion before the client gets its response.
+   */
   #announceDeletion(kind: ServedKind, { info }: ApiRequest): void {
     const { store } = this.#resources.core;
     const pod = store.getPending<KubeObject>(objectKey(kind, info.namespace, info.name))?.value;
@@ -225,7 +228,7 @@ export class ResourceHandler {
     const bytes = await readBody(exchange);
     const { deletion, dryRun } = await deleteOptions(bytes, exchange.headers['content-type'], query).catch(
       async (error: unknown) => {
-        // An invalid selector takes precedence over invalid delete options.
+        // Parse the selectors first, so that their error is reported even if the delete options are also invalid.
         const { labelSelector, fieldSelector } = listQuery(query);
         checkListQuery(listQuery(query));
         await this.#resources.listConverted(kind, request.info.namespace, { labelSelector, fieldSelector });

@@ -54,7 +54,7 @@ export class CommonHeaders {
   }
 }
 
-/** Node.js writes header values as Latin-1, so pass it the UTF-8 bytes that way. */
+/** Node.js writes header values as Latin-1. To send UTF-8, convert each UTF-8 byte to one Latin-1 character. */
 function latin(texts: readonly string[]): readonly string[] {
   return texts.map((text) => Buffer.from(text, 'utf8').toString('latin1'));
 }

@@ -108,7 +108,10 @@ export class StreamingHandler {
     return this.#resources.get(kind, request.info.namespace, request.info.name).value;
   }
 
-  /** Returns a 404 if the pod's node does not exist. Like upstream, it reports a missing pod with the node's name. */
+  /**
+   * Returns a 404 if the pod's node does not exist. As upstream, the message says that a pod was not found, but gives
+   * the node's name.
+   */
   #missingNodeError(pod: KubeObject, error: unknown): unknown {
     const node: string = pod.spec?.nodeName ?? '';
     const missing =
@@ -127,7 +130,7 @@ export class StreamingHandler {
   async #log(kind: ServedKind, request: ApiRequest): Promise<void> {
     negotiate(request.exchange.headers.accept?.replace('text/plain', '*/*'), { tables: false, protobuf: true });
     const { handleLog, parseLogOptions } = await import('../streaming/logs.ts');
-    // Invalid options take precedence over a missing pod.
+    // Parse the options first, so that their error is reported even if the pod does not exist.
     parseLogOptions(request.query, request.info.name);
     const pod = this.#pod(kind, request);
     const stream = await handleLog({ pod, query: request.query, endpoint: this.#endpoint(pod, request) }).catch(

@@ -33,7 +33,10 @@ interface WatchStart {
   readonly timeoutMs: number;
 }
 
-/** Parses the parameters of a watch. Throws the errors that get an HTTP status (k8s.io/apiserver pkg/endpoints/handlers/watch.go). */
+/**
+ * Parses the parameters of a watch. Errors thrown here are sent as an HTTP error response, before the stream starts
+ * (k8s.io/apiserver pkg/endpoints/handlers/watch.go).
+ */
 export function watchStart(core: Core, kind: ServedKind, query: ListQuery): WatchStart {
   checkWatchQuery(query);
   const selection = selectionOf(kind, query.labelSelector, query.fieldSelector);
@@ -214,7 +217,8 @@ export class WatchStream implements Flushable {
     this.#pending.push(bytes);
     this.#pendingBytes += bytes.length;
     if (this.#pendingBytes > MAX_BUFFERED_BYTES) this.#drop();
-    // With earlier frames pending, the stream is already queued or is waiting to drain.
+    // Only the first pending frame adds the stream to the flush queue. After that, the stream is already queued or is
+    // waiting to drain.
     else if (this.#pending.length === 1) this.#queue.add(this);
     else if (!this.#waiting) this.#queue.noteEvent();
   }
@@ -225,7 +229,8 @@ export class WatchStream implements Flushable {
     while (this.#pending.length > 0) {
       const isTaken = this.#out.write(this.#nextChunk());
       if (isTaken || this.#ending) continue;
-      // Keep the rest pending: these buffers are shared with other watchers, whereas the connection would copy them.
+      // The connection's buffer is full. Leave the remaining frames in `#pending`, where their memory is shared with
+      // other watchers. Writing them now would make the connection copy them.
       this.#awaitDrain();
       return;
     }

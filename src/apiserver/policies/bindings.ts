@@ -62,7 +62,10 @@ const BINDINGS = {
 };
 type Policies = keyof typeof BINDINGS;
 
-/** Whether any policy of this type has a binding. This is the only check that a write pays for when there are no policies. */
+/**
+ * Whether any policy of this type has a binding. If there are no policies, this check is all that policy admission
+ * costs a write.
+ */
 export const anyPolicies = (plural: Policies, { core, kind }: Attributes): boolean =>
   core.store.count(BINDINGS[plural].prefix) > 0 && kind.definition.group !== GROUP;
 

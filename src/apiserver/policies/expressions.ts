@@ -97,7 +97,7 @@ export class Expressions {
     const { namespace, core } = attributes;
     const around = namespace === '' ? null : lookup(core, 'namespaces', '', '', namespace);
     this.#left = budget;
-    // In the order in which the CEL environment declares them.
+    // The values must be in the order in which the CEL environment declares its variables.
     this.#values = [
       ...[object, oldObject, rest, params, around].map((one) => valueOfJson(one ?? null, null)),
       new Variables(variables, (text) => this.evaluate(text)),
@@ -105,7 +105,7 @@ export class Expressions {
     ];
   }
 
-  /** Throws CelError. */
+  /** Evaluates one expression. Throws CelError if evaluation fails. */
   evaluate(text: string): unknown {
     const { program } = ready(text);
     if (this.#left < 0) throw new CelError(SPENT);

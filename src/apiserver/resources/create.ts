@@ -85,10 +85,15 @@ export async function createDraft(
   }
 }
 
-/** Only a POST has no name in its URL; a PUT or an apply that creates an object has one. */
+/**
+ * Whether the create came from a POST. A POST has no name in its URL, unlike a PUT or an apply that creates an object.
+ */
 const isPost = (call: Call): boolean => call.name === '';
 
-/** Upstream's storage rejects a create that has a resourceVersion. Only a POST reaches it with one set. */
+/**
+ * Rejects a new object that has a resourceVersion, as upstream's storage layer does. Only a POST still has the field
+ * set when it reaches that layer.
+ */
 function refuseResourceVersion(version = ''): void {
   if (/^0*[1-9]\d*$/.test(version)) {
     throw new StatusError(500, '', 'resourceVersion should not be set on objects to be created');

@@ -11,7 +11,7 @@ import type { KindRegistry } from '../registry.ts';
 
 const MAX_STRICT_ERRORS = 100;
 
-/** Go package of the internal type, as conversion errors name it. */
+/** The Go package of upstream's internal type, which appears in conversion errors. */
 function internalPackage(group: string): string {
   return group === '' ? 'core' : group.split('.')[0]!;
 }
@@ -77,8 +77,8 @@ export function decodeRaw(
 }
 
 /**
- * Like `decodeRaw`, for a body sent by a client. A custom resource keeps its apiVersion and kind for `validateType`. If it is of a
- * different kind, no schema applies, so only metadata fields can be unknown.
+ * Like `decodeRaw`, for a body sent by a client. A custom resource keeps its apiVersion and kind for `validateType`. If
+ * the body names an unexpected kind, no schema applies, so unknown fields are reported only for the metadata.
  */
 export function decodeSent(
   json: unknown,

@@ -209,7 +209,8 @@ async function removeOnce(
     ? (old.metadata.finalizers ?? [])
     : [...finalizersFor(call, old, deletion), ...cleanupOf(core, call, old)];
   const waits = finalizers.length > 0 || (grace !== null && grace > 0);
-  // Upstream removes a CRD only after it has responded, even a CRD without custom resources.
+  // Respond as if the deletion were still pending. Upstream removes a CRD only after sending the response, even if the
+  // CRD has no custom resources.
   if (!waits && startsCleanup(call, old)) return accepted(deletion, await removeNow(core, call, key, entry, false));
   if (!waits) return removeNow(core, call, key, entry, grace !== null);
   return accepted(deletion, await markDeleted(core, call, key, entry, finalizers, grace));
@@ -289,7 +290,8 @@ async function removeNow(
   let gone = last;
   if (!call.dryRun) {
     if (marked) {
-      // Watchers see the end of the grace period, and a moment later the deletion.
+      // Write twice, so that watchers first see an update that ends the grace period, and see the deletion a moment
+      // later.
       await core.store.put<KubeObject>(key, expectation(entry), encoder(kind.stored, last));
       await sleep(core.clock, SEEN_MS);
     }
@@ -333,7 +335,10 @@ function deletedStatus(call: Call, old: KubeObject): Status {
   };
 }
 
-/** Namespace deletion has two steps: it is marked Terminating here, and removed when its last finalizer is. */
+/**
+ * Marks a namespace as Terminating, which is the first step of its deletion. The namespace is removed later, when its
+ * last finalizer is gone.
+ */
 function terminate(core: Core, call: Call, key: string, entry: Entry<KubeObject>, deletion: Deletion): Promise<Answer> {
   const old = entry.value;
   // Only for namespaces, `orphanDependents: false` means foreground deletion.

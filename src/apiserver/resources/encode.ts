@@ -50,7 +50,10 @@ export function encoder(kind: ServedKind, draft: Draft | KubeObject): Encode<Kub
   return (revision) => encoded(finished(kind, draft, String(revision)));
 }
 
-/** Like `encoder`, for a result of `finished` that has a resourceVersion and belongs to this write only. Modifies it in place. */
+/**
+ * Like `encoder`, but modifies the object in place. The object must come from `finished`, have a resourceVersion, and
+ * be used by this write only.
+ */
 export function finishedEncoder(object: KubeObject): Encode<KubeObject> {
   return (revision) => {
     (object.metadata as { resourceVersion?: string }).resourceVersion = String(revision);

@@ -21,7 +21,7 @@ const MATCHES = ['Exact', 'NotOlderThan', ''];
 
 function throwIfAny(query: ListQuery, errors: FieldErrors): void {
   if (errors.list.length === 0) return;
-  // A selector that cannot be parsed is reported first.
+  // Parse the selector now, so that a syntax error is reported before any other error.
   parseLabelSelector(query.labelSelector ?? '');
   parseFieldSelector(query.fieldSelector ?? '');
   throw invalidStatus({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', errors.list);
@@ -38,7 +38,10 @@ export function legacyWatchQuery(query: ListQuery, name: string): ListQuery {
   return { ...query, legacyPath: true };
 }
 
-/** Rules for a list (apimachinery pkg/apis/meta/internalversion/validation); throws Invalid or BadRequest. */
+/**
+ * Validates the options of a list (apimachinery pkg/apis/meta/internalversion/validation); throws Invalid or
+ * BadRequest.
+ */
 export function checkListQuery(query: ListQuery): void {
   const errors = new FieldErrors();
   const match = query.resourceVersionMatch ?? '';
@@ -60,7 +63,7 @@ export function checkListQuery(query: ListQuery): void {
   throwIfAny(query, errors);
 }
 
-/** Rules for a watch (apimachinery pkg/apis/meta/internalversion/validation). */
+/** Validates the options of a watch (apimachinery pkg/apis/meta/internalversion/validation). */
 export function checkWatchQuery(query: ListQuery): void {
   if (query.legacyPath === true) {
     checkListQuery(query);
@@ -109,7 +112,9 @@ export function watchRevision(text: string | undefined): number {
   return revision;
 }
 
-/** 504: the client has seen a later revision than this server holds (apimachinery pkg/api/errors). */
+/**
+ * Builds the 504 error for a client that requests a later revision than this server has (apimachinery pkg/api/errors).
+ */
 export function tooLargeRevision(requested: number, current: number): StatusError {
   return new StatusError(504, 'Timeout', `Timeout: Too large resource version: ${requested}, current: ${current}`, {
     causes: [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }],

@@ -12,7 +12,7 @@ export interface Listing {
   readonly revision: number;
   readonly entries: readonly Entry<KubeObject>[];
   readonly continue: string;
-  /** Absent when unknown: with selectors, or on the last page. */
+  /** The number of items after this page. Undefined if the list has selectors, or if this is the last page. */
   readonly remaining: number | undefined;
 }
 
@@ -54,7 +54,8 @@ function placeOf(core: Core, query: ListQuery): Place {
 /** Lists a collection, with a consistent snapshot across pages. Throws Expired if the snapshot is no longer available. */
 export function list(core: Core, kind: ServedKind, namespace: string, query: ListQuery): Listing {
   checkListQuery(query);
-  // Upstream computes ComponentStatuses per request, so they have no revision. This server has none to report.
+  // Upstream computes ComponentStatuses for each request, so their list has no revision. This server always returns an
+  // empty list.
   if (kind.prefix === 'core/componentstatuses/')
     return { revision: 0, entries: [], continue: '', remaining: undefined };
   const selection = selectionOf(kind, query.labelSelector, query.fieldSelector);
@@ -85,7 +86,10 @@ export function list(core: Core, kind: ServedKind, namespace: string, query: Lis
   }
 }
 
-/** Like `list`, but runs the conversion webhook on the objects, before filtering if a selector uses version-specific fields. */
+/**
+ * Like `list`, but runs the conversion webhook on the objects. If a selector uses version-specific fields, the objects
+ * are converted before they are filtered.
+ */
 export async function listConverted(
   core: Core,
   kind: ServedKind,

@@ -6,7 +6,7 @@ import { wasSentEmpty } from '../../schema/sent-empty.ts';
 import type { Call } from '../call.ts';
 import type { Core } from '../core.ts';
 
-/** The paths that writes to this endpoint never own (KEP-555). */
+/** The field paths that managedFields never attributes to a write through this endpoint (KEP-555). */
 export function resetPaths(call: Call): readonly (readonly string[])[] {
   const { definition } = call.kind;
   const own = definition.resetFields?.[call.subresource === '' ? 'main' : call.subresource];

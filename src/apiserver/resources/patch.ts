@@ -70,7 +70,7 @@ export function patchedDraft(call: Call, target: BodyKind, live: KubeObject, pat
   return placed(call, decoded.draft);
 }
 
-/** Checks that a patched object is still the one in the URL. */
+/** Checks that the patched object still has the name and namespace given in the URL. */
 function placed(call: Call, draft: Draft): Draft {
   settleNamespace(call, draft);
   settleName(call, draft);
@@ -91,7 +91,8 @@ function checkPatchedType(
   if (target.custom !== null && isComplete && typeof version === 'string') return;
   const isOwnKind = target.custom === null && (kind === '' || kind === target.kind);
   if (isOwnKind && version === apiVersion) return;
-  // Without a version, upstream decodes into its internal type, where it finds no name.
+  // If the patch removes the apiVersion, upstream decodes the result into its internal type. Every field is then
+  // unknown, and the object has no name. Report the same errors.
   if (isOwnKind && version === '') {
     const fields = Object.keys(json).filter((key) => key !== 'kind' && key !== 'apiVersion');
     judgeStrict([...patch.body.strictErrors, ...fields.map((key) => `unknown field "${key}"`)], call, refuse);
@@ -102,7 +103,7 @@ function checkPatchedType(
   );
 }
 
-/** PATCH of the main resource or of a subresource that is an update of it. */
+/** Handles a PATCH of the main resource, or of a subresource such as `status` that updates the same object. */
 export function patchObject(core: Core, call: Call, patch: Patch): Promise<Answer> {
   if (patch.kind === 'apply') return apply(core, call, patch);
   return change(core, call, (live) => {
@@ -140,7 +141,10 @@ export function configurationOf({ body: { json } }: Patch): Record<string, unkno
 const hasNull = (value: unknown): boolean =>
   value === null || (typeof value === 'object' && Object.values(value).some(hasNull));
 
-/** Drops metadata fields that do not decode, such as a malformed timestamp, as an apply to a custom resource must. */
+/**
+ * Drops metadata fields that cannot be decoded, such as a malformed timestamp. Server-side apply to a custom resource
+ * requires this.
+ */
 function withSoundMetadata(merged: JsonRecord): JsonRecord {
   const fields = Object.entries(merged.metadata ?? {});
   const sound = fields.filter(([name, value]) => decodes(structOf(OBJECT_META), { [name]: value }));

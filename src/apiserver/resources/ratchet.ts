@@ -14,8 +14,9 @@ function refreshed({ kind }: Call, old: KubeObject): KubeObject {
 }
 
 /**
- * Validates an update, with ratcheting. An earlier release may have stored values that this one rejects or defaults differently, and such
- * objects must remain updatable. A failed update is therefore validated again, ignoring errors that the stored object already has.
+ * Validates an update, with ratcheting. An earlier Perdure release may have stored values that this release rejects or
+ * defaults differently, and such objects must remain updatable. A failed update is therefore validated again, ignoring
+ * errors that the stored object already has.
  */
 export function validateChange(
   call: Call,
@@ -34,7 +35,8 @@ export function validateChange(
   strategy.validate?.(object, stored, again, context);
   if (call.subresource === 'status') strategy.validate?.(stored, stored, inherited, context);
   else call.kind.stored.definition.create?.validate?.(stored, inherited, context);
-  // This release can also store a status that does not match the spec, through the status subresource, so do not excuse those errors.
+  // Existing errors in the status are excused only for status updates. Such an error need not come from an earlier
+  // release, because the status subresource can still store a status that does not match the spec.
   const own = inherited.list.filter(({ field }) => call.subresource === 'status' || !field.startsWith('status.'));
   const place = ({ kind, field }: FieldError): string => `${kind} ${field}`;
   const [remaining, excused] = [new Set(again.list.map(place)), new Set(own.map(fieldErrorText))];

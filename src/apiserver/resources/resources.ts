@@ -85,7 +85,7 @@ export class Resources {
     return create(this.core, call, body);
   }
 
-  /** POST to a subresource that is an action. */
+  /** Handles a POST to a subresource that performs an action, such as `binding` or `eviction`. */
   createSub(call: Call, body: Body): Promise<Answer> {
     return this.#settledRefusal(() => this.#createSub(call, body));
   }
@@ -123,7 +123,8 @@ export class Resources {
 
   /** Deletes all objects that match the query, and returns them (k8s.io/apiserver pkg/registry/rest/delete.go). */
   async deleteCollection(call: Call, query: ListQuery, deletion: Deletion): Promise<Listing> {
-    // Upstream lists in pages, so a resourceVersion without resourceVersionMatch means an exact revision.
+    // Always set a limit, because upstream lists in pages here. With a limit, a resourceVersion without
+    // resourceVersionMatch means that exact revision.
     const listing = await this.listConverted(call.kind, call.namespace, {
       ...query,
       limit: query.limit || Number.MAX_SAFE_INTEGER,

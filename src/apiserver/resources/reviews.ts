@@ -55,7 +55,7 @@ export class Reviews {
     return { code: 201, object: finished(call.kind, draft, ''), bytes: null };
   }
 
-  /** serviceaccounts/token. */
+  /** Handles a POST to serviceaccounts/token. */
   token(core: Core, call: Call, body: Body): Promise<Answer> {
     return issueToken(core, this.#authentication, call, body);
   }

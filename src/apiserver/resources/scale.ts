@@ -104,7 +104,7 @@ function checkScale(call: Call, scale: Draft, live: KubeObject): void {
     call.kind,
     call.name,
     (errors) => {
-      // A custom resource has its replicas validated once they are written into it.
+      // For a custom resource, the replica count is validated later, after it has been copied into the parent object.
       if (call.kind.custom !== null) return;
       const { managedFields: _, ...metadata } = scale.metadata;
       validateMetadata({ ...scale, metadata }, { namespaced: call.kind.definition.namespaced }, errors);

@@ -34,12 +34,13 @@ export type Book = (draft: Draft, live: KubeObject) => void;
 /** The maximum attempts for a write without a resourceVersion, which can conflict while it waits for admission. */
 const MAX_TRIES = 8;
 
-/** PUT of the main resource or of a subresource that is an update of it. */
+/** Handles a PUT of the main resource, or of a subresource such as `status` that updates the same object. */
 export function update(core: Core, call: Call, body: Body): Promise<Answer> {
   const entry = core.store.getPending<KubeObject>(objectKey(call.kind, call.namespace, call.name));
   const back = sendsBack('spec', call, body, entry?.value);
   const sameMetadata = sendsBack('metadata', call, body, entry?.value);
-  // Empty placeholders preserve the key order.
+  // Replace the parts that need no decoding with empty objects. Removing them instead would change the order of the
+  // keys.
   const places = { ...(back ? { spec: {} } : {}), ...(sameMetadata ? { metadata: {} } : {}) };
   const read = back || sameMetadata ? { ...body, json: { ...(body.json as object), ...places } } : body;
   const draft = decodeBody(read, call.kind.body, call, core.kinds);
@@ -58,8 +59,8 @@ export function update(core: Core, call: Call, body: Body): Promise<Answer> {
 }
 
 /**
- * Whether a status update from an in-process controller passes back the very spec or metadata object that is stored. If so, that part needs
- * no decoding or defaulting, because this endpoint changes only the status.
+ * Whether a status update from an in-process controller contains the same spec or metadata object (by reference) as the
+ * store. If so, that part needs no decoding or defaulting, because this endpoint changes only the status.
  */
 function sendsBack(
   part: 'spec' | 'metadata',
@@ -292,7 +293,7 @@ async function persist(
   return { code: 200, object: toServed(kind, written.value), bytes: servedBytes(kind, written) };
 }
 
-/** Whether this update removes the last finalizer from an object whose deletion was waiting only for that. */
+/** Whether this update removes the last finalizer from a terminating object, and nothing else delays its removal. */
 function releasedByUpdate(next: KubeObject, old: KubeObject): boolean {
   if (next.metadata.deletionTimestamp === undefined || (next.metadata.deletionGracePeriodSeconds ?? 0) > 0)
     return false;

@@ -16,7 +16,10 @@ export interface WatchChange {
   readonly event: StoreEvent<KubeObject> | null;
 }
 
-/** For an object that stops matching a selector: its previous state with the revision of the change, cached per event. */
+/**
+ * Caches, per store event, the entry that is sent when an object stops matching a selector. The entry is the object's
+ * previous state with the revision of the change.
+ */
 const departures = new WeakMap<StoreEvent<KubeObject>, Entry<KubeObject>>();
 
 function departed(event: StoreEvent<KubeObject>): Entry<KubeObject> {
@@ -43,7 +46,10 @@ function changeOf(event: StoreEvent<KubeObject>, selection: Selection): WatchCha
   return before ? { type: 'DELETED', entry: departed(event), event: null } : null;
 }
 
-/** Watchers of one prefix get the same batch, so those without a selector share its changes. */
+/**
+ * Caches the watch events for each store batch. All watchers of a prefix get the same batch, so watchers without a
+ * selector can share the result.
+ */
 const unselected = new WeakMap<readonly StoreEvent<KubeObject>[], readonly WatchChange[]>();
 
 /** Converts store events to the watch events that a selector sees. */

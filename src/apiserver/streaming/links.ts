@@ -1,6 +1,6 @@
 import { Transform, type TransformCallback } from 'node:stream';
 
-/** Attributes that hold URLs, by tag (HTML living standard, and the few that were dropped from it). */
+/** Attributes that hold URLs, by tag (HTML living standard, plus a few obsolete attributes). */
 const ATTRIBUTES: Readonly<Record<string, string>> = {
   a: 'href',
   applet: 'codebase',
@@ -29,7 +29,7 @@ const ATTRIBUTES: Readonly<Record<string, string>> = {
   video: 'poster src',
 };
 
-/** Anything longer is not treated as a tag, and is passed through unchanged. */
+/** The maximum length of an HTML tag. Longer text is not treated as a tag, and is passed through unchanged. */
 const MAX_TAG = 64 * 1024;
 
 /** Rewrites links to the proxied server so that they go through the proxy. */
@@ -70,7 +70,8 @@ export class Links {
   page(): Transform {
     let rest = '';
     const rewritten = (text: string): string => {
-      // No tag ends after the last `>`. Skip that part, or the regex would scan to the end for each `<` in it.
+      // The text after the last `>` contains no complete tag. Skip that text, or the regex would scan to the end once
+      // for each `<` there.
       const end = text.lastIndexOf('>') + 1;
       return text.slice(0, end).replace(/<[A-Za-z][^>]*>/g, (tag) => this.tag(tag)) + text.slice(end);
     };

@@ -48,7 +48,7 @@ interface Checked {
   readonly options: RemoteCommandOptions;
 }
 
-/** What upstream checks before it looks at the upgrade (KEP-4006). Throws StatusError. */
+/** Runs the checks that upstream makes before it examines the upgrade headers (KEP-4006). Throws StatusError. */
 function check(params: StreamingRequest): Checked {
   const container =
     params.subresource === 'portforward' ? '' : containerOf(params.pod, params.query.get('container') ?? '');
@@ -143,7 +143,8 @@ async function serveCommand(params: UpgradeRequest, checked: Checked, websocket:
 }
 
 /**
- * Starts the session. A StatusError is thrown, for the HTTP response. Other errors are returned for the error channel, as a kubelet does.
+ * Starts the session. A StatusError is rethrown, so that it becomes the HTTP response. Any other error is returned, so
+ * that it is sent on the error channel, as a kubelet does.
  */
 async function start(
   params: UpgradeRequest,

@@ -87,7 +87,10 @@ export class ChannelSocket {
   }
 }
 
-/** Exec and attach over a WebSocket whose subprotocol is one of COMMAND_PROTOCOLS, '' meaning `channel.k8s.io`. */
+/**
+ * Creates the exec or attach channels for a WebSocket. The subprotocol must be in COMMAND_PROTOCOLS; an empty string
+ * means `channel.k8s.io`.
+ */
 export function websocketChannels(
   ws: WebSocket,
   protocol: string,

@@ -42,7 +42,10 @@ export function acceptWebSocket(request: IncomingMessage, socket: Duplex, head: 
   return opened;
 }
 
-/** A paused socket answers no pings and does not notice a disconnected peer. Sending pings keeps it alive and detects that. */
+/**
+ * Sends pings while the socket is paused. A paused socket neither answers pings nor notices that the peer has
+ * disconnected. Outgoing pings keep the connection alive and reveal a disconnect.
+ */
 export function pingWhilePaused(ws: WebSocket, clock: Clock): void {
   const beat = (): void => {
     if (ws.isPaused && ws.readyState === ws.OPEN && ws.bufferedAmount === 0) ws.ping();

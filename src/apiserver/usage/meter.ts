@@ -10,7 +10,10 @@ import { checkListQuery, type ListQuery } from '../resources/list-options.ts';
 import { selectionOf } from '../resources/selection.ts';
 import type { NodeDirectory, PodUsage } from '../streaming/node-endpoint.ts';
 
-/** CPU usage is the difference between two samples. These bound the interval between them. */
+/**
+ * CPU usage is the difference between two samples. These constants are the minimum and maximum interval between the
+ * samples.
+ */
 const SHORTEST_MS = 1000;
 const LONGEST_MS = 60_000;
 /** A measurement is cached for this long. */

@@ -62,7 +62,10 @@ export interface Match {
 
 const includes = (list: readonly string[], wanted: string): boolean => list.includes('*') || list.includes(wanted);
 
-/** `pods`, `pods/status`, `pods/*`, `*`, `*`+`/status` or everything with `*`+`/*` (API field doc of rules.resources). */
+/**
+ * Whether any pattern matches the resource. Patterns look like `pods`, `pods/status`, `pods/*`, `*` or `*`+`/status`,
+ * and `*`+`/*` matches everything (API field doc of rules.resources).
+ */
 function namesResource(patterns: readonly string[], plural: string, subresource: string): boolean {
   return patterns.some((pattern) => {
     const [resource = '', sub = ''] = pattern.split('/');
@@ -129,7 +132,10 @@ const PREFIXES: Readonly<Record<Phase, string>> = {
   validating: storePrefix(GROUP, PLURALS.validating),
 };
 
-/** Whether any webhook is configured for the phase. This is the only check that a write pays for when there are no webhooks. */
+/**
+ * Whether any webhook is configured for the phase. If there are no webhooks, this check is all that webhook admission
+ * costs a write.
+ */
 export const anyHooks = (core: Core, phase: Phase): boolean => core.store.count(PREFIXES[phase]) > 0;
 
 /** The webhooks that match a request, ordered by the name of their configuration. */

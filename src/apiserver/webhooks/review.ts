@@ -12,7 +12,7 @@ import { CallFailed } from './transport.ts';
 export interface Verdict {
   readonly allowed: boolean;
   readonly status: Partial<Status> | undefined;
-  /** A parsed JSON patch; null without one. */
+  /** The parsed JSON patch, or null if the response has no patch. */
   readonly patch: unknown;
   readonly warnings: readonly string[];
 }

@@ -27,7 +27,9 @@ export class Webhooks {
   readonly #mutates: boolean;
   readonly #validates: boolean;
 
-  /** `withoutPlugins` may name the two admission plugins that call webhooks upstream. */
+  /**
+   * `withoutPlugins` disables mutating or validating webhooks if it names the corresponding upstream admission plugin.
+   */
   constructor(post: Post, withoutPlugins: readonly string[] = []) {
     this.#post = post;
     this.#mutates = !withoutPlugins.includes('MutatingAdmissionWebhook');

@@ -12,14 +12,14 @@ export interface Finding {
 /** One check of the Pod Security Standards; returns null if the pod passes. */
 export type Check = (spec: Spec, annotations: Readonly<Record<string, string>>) => Finding | null;
 
-/** Init containers first, as upstream visits them. */
+/** Returns all containers of a pod, init containers first, in the order that upstream visits them. */
 export function allContainers(spec: Spec): readonly Spec[] {
   return [...(spec.initContainers ?? []), ...(spec.containers ?? []), ...(spec.ephemeralContainers ?? [])];
 }
 
 export const quoted = (names: readonly string[]): string => names.map((name) => JSON.stringify(name)).join(', ');
 
-/** `container "a"`, `containers "a", "b"`. */
+/** Formats names after a singular or plural noun: `container "a"` or `containers "a", "b"`. */
 export function counted(one: string, many: string, names: readonly string[]): string {
   return `${names.length === 1 ? one : many} ${quoted(names)}`;
 }

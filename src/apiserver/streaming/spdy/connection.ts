@@ -8,7 +8,7 @@ const MAX_STREAMS = 4096;
 
 interface SpdyOptions {
   readonly role: 'server' | 'client';
-  /** Called for each stream the peer opens. It must accept() or reset() it. */
+  /** Called for each stream the peer opens. The callback must call accept() or reset() on the stream. */
   readonly onStream?: (stream: SpdyStream) => void;
 }
 
@@ -93,7 +93,8 @@ export class SpdyConnection implements StreamOwner {
 
   sendReset(streamId: number, status: number): void {
     const frame = controlFrame(FRAME.rstStream, 0, words(streamId, status));
-    // A reset that overtakes the reply would look like a refusal of the stream.
+    // Wait until any pending reply has been sent. If the reset arrived first, the peer would conclude that the stream
+    // was refused.
     const reply = this.#replying.get(streamId);
     if (reply === undefined) this.#write(frame);
     else void reply.then(() => this.#write(frame));

@@ -40,7 +40,7 @@ export class SpdyStream extends Duplex {
     return this.headers.get(name.toLowerCase())?.[0] ?? '';
   }
 
-  /** Accepts a stream the peer opened; nothing may be written before. */
+  /** Accepts a stream that the peer opened. Call this method before writing to the stream. */
   accept(): void {
     this.#owner.sendReply(this.streamId);
   }
