@@ -34,7 +34,10 @@ export function nextTurn(clock: Clock): Promise<void> | null {
 }
 
 const MAX_TIMER_MS = 2 ** 31 - 1;
-/** The time slice per event loop turn. An external request waits for a few of these. */
+/**
+ * The time that internal work may use per event loop turn. Under load, an external request is delayed by a few such
+ * time slices.
+ */
 const TURN_MS = 3;
 
 let turnBegan: number | null = null;
@@ -56,8 +59,8 @@ function isTurnOver(): boolean {
 }
 
 /**
- * Runs one deferred callback, so that its microtasks finish before the next one. If the turn is over, the callback
- * stays at the head of the queue.
+ * Runs one deferred callback, so that its microtasks finish before the next callback starts. If this turn's time slice
+ * is used up, the callback stays at the head of the queue.
  */
 function serve(): void {
   if (isTurnOver()) {
@@ -85,7 +88,8 @@ export const systemClock: Clock = {
     return { cancel: () => clearTimeout(handle) };
   },
   defer: (callback) => {
-    // Schedule before queueing: if `setImmediate` throws, as in a simulation, no callback may be left in the queue.
+    // Call `setImmediate` before queueing the callback. In a simulation `setImmediate` throws, and the callback must
+    // then not remain in the queue.
     setImmediate(serve);
     deferred.push(callback);
   },

@@ -8,6 +8,6 @@ export interface ExecSession {
   readonly stderr: Readable | null;
   resize(width: number, height: number): void;
   kill(): void;
-  /** Exit code. */
+  /** Resolves with the command's exit code. */
   readonly exit: Promise<number>;
 }

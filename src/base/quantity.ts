@@ -12,7 +12,7 @@ export const QUANTITY_FORMAT_ERROR =
   "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
 
 const NANO = -9;
-/** Binary quantities are capped here, as upstream caps them. */
+/** The maximum value of a quantity with a binary suffix. Larger values are capped, as upstream does. */
 const MAX_BINARY = 2n ** 63n - 1n;
 /** Larger exponents have no use and would cost memory in arithmetic. */
 const MAX_EXPONENT = 1000;
@@ -50,7 +50,7 @@ function suffixOf(text: string): Suffix {
 }
 
 /**
- * Parses `500m`, `1.5Gi`, `1e3`. Finer than nano is rounded up (away from zero).
+ * Parses `500m`, `1.5Gi`, `1e3`. Precision finer than 10^-9 is rounded up (away from zero).
  * @throws RangeError with upstream's text (apimachinery resource.Quantity)
  */
 export function parseQuantity(text: string): Quantity {
@@ -98,12 +98,12 @@ function combine(a: Quantity, b: Quantity, sign: bigint): Quantity {
   return { unscaled: x + sign * y, scale, format: a.unscaled === 0n ? b.format : a.format };
 }
 
-/** Sum; keeps the format of `a` unless it is zero. */
+/** Returns `a + b` in the format of `a`, or in the format of `b` if `a` is zero. */
 export function addQuantity(a: QuantityLike, b: QuantityLike): Quantity {
   return combine(asQuantity(a), asQuantity(b), 1n);
 }
 
-/** Difference; keeps the format of `a` unless it is zero. */
+/** Returns `a - b` in the format of `a`, or in the format of `b` if `a` is zero. */
 export function subQuantity(a: QuantityLike, b: QuantityLike): Quantity {
   return combine(asQuantity(a), asQuantity(b), -1n);
 }

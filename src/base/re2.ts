@@ -18,7 +18,8 @@ export function re2(text: string): RE2JS | string {
   try {
     found = library.RE2JS.compile(text);
   } catch (error) {
-    // Every Go error message quotes the expression. In this one the quoted part is empty.
+    // Go's error messages always end with a quoted part of the expression. For this error the quoted part is empty, so
+    // append empty quotes.
     found = (error as Error).message.replace(/at end of expression$/, '$&: ``');
   }
   if (known.size >= MAX_KNOWN) known.clear();

@@ -20,7 +20,10 @@ export function noteStreamed(bytes: number): void {
   collect({ type: 'minor' });
 }
 
-/** Only contexts that are created while the flag is set get `gc`, so the program's own globals do not change. */
+/**
+ * Obtains V8's `gc` function from a temporary context. `--expose-gc` affects only contexts created while the flag is
+ * set, so the main context gains no `gc` global.
+ */
 function collector(): Collect {
   const exposed = (): Collect | undefined => runInNewContext('globalThis.gc');
   const already = exposed();

@@ -91,7 +91,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 };
 
 /**
- * Milliseconds of a Go duration: `1h30m`, `1.5s`, `-2ms`, `0`.
+ * Parses a Go duration into milliseconds. Examples: `1h30m`, `1.5s`, `-2ms`, `0`.
  * @throws RangeError with Go's text
  */
 export function parseGoDuration(text: string): number {

@@ -79,7 +79,7 @@ export async function* zstdFrames(source: AsyncIterable<Buffer>): AsyncGenerator
       else for await (const _ of bytes.pieces((await bytes.take(4)).readUInt32LE(0)));
     }
   } finally {
-    // Not awaited, because a pending read would block it.
+    // Close the source without waiting, because `return()` does not resolve while a read is pending.
     void iterator.return?.().catch(() => undefined);
   }
 }
