@@ -11,12 +11,16 @@ export const keeping = <T>(handlers: WatchHandlers<T>, keep: (object: T) => T): 
   onEnd: (error) => handlers.onEnd(error),
 });
 
-/** A source for informers of large collections. They get the same complete objects in a fraction of the memory. */
+/**
+ * Wraps a client for informers of large collections. The informers get complete objects, but equal parts of the objects
+ * are shared, which takes a fraction of the memory.
+ */
 export function compactSource(client: InformerSource): InformerSource {
   const interner = new Interner();
   const keep = <T>(object: T): T => interner.intern(object);
   return {
-    // Together with a limit, a resourceVersion would ask for exactly that revision instead of any newer one.
+    // Drop the resourceVersion. A paged list has a limit, and with a limit the server would return exactly that
+    // revision rather than a newer one.
     list: <T extends KubeObject>(target: Target, { resourceVersion: _, ...selection }: ListOptions = {}) =>
       listInPages<T, T>(client, target, keep, selection),
     watch: (target, options, handlers) => client.watch(target, options, keeping(handlers, keep)),

@@ -69,7 +69,8 @@ export class EventCorrelator {
     const now = this.#clock.now();
     const o = draft.involvedObject;
     const object = `${o.kind}/${o.namespace ?? ''}/${o.name ?? ''}/${o.uid ?? ''}/${o.apiVersion}`;
-    // The type is part of the key, so that Normal events about many members cannot use up the rate limit for Warning events.
+    // The type is part of the key, so that Normal events about many pods cannot use up the rate limit for Warning
+    // events.
     if (!this.#take(`${object}/${draft.type}`, now)) return null;
     const aggregate = `${object}/${o.fieldPath ?? ''}/${draft.type}/${draft.reason}`;
     const combined = this.#combine(aggregate, draft.message, now);

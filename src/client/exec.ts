@@ -8,7 +8,7 @@ export interface ExecRequest {
 }
 
 export interface ExecStreams {
-  /** Sent to stdin. It may stay open; only Kubernetes 1.30 and later can forward EOF to the command. */
+  /** Sent to stdin. The stream need not end. Only Kubernetes 1.30 and later can forward EOF to the command. */
   readonly input?: Readable;
   /** Receives stdout, and is never ended. */
   readonly output?: Writable;

@@ -86,7 +86,10 @@ export function createAgent(settings: AgentSettings): Agent {
   return agent;
 }
 
-/** Each upgrade needs a new connection, for which Node.js would parse the certificates again. */
+/**
+ * Reuses one TLS context for all connections. Each upgrade needs a new connection, and Node.js would otherwise parse
+ * the certificates every time.
+ */
 function reuseSecureContext(hooks: AgentHooks, tls: ConnectionOptions): void {
   const connect = hooks.createConnection.bind(hooks);
   let last: { readonly cert: unknown; readonly key: unknown; readonly context: SecureContext } | undefined;

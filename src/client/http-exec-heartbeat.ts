@@ -8,7 +8,10 @@ const PING_MS = 5000;
 /** An upper bound on the size of a pong, including framing. */
 const PONG_BYTES = 256;
 const SILENCE_MS = 45_000;
-/** A server does not read pings while its command is not reading stdin, so allow a longer silence while input is pending. */
+/**
+ * The timeout while input is pending. It is longer than usual, because the server stops reading the connection,
+ * including pings, while the command leaves its stdin unread.
+ */
 const SILENCE_BEHIND_INPUT_MS = 600_000;
 /** This much input fits into the stdin pipe of any command. */
 const BUFFERED_INPUT_BYTES = 16 * 1024;
@@ -24,7 +27,10 @@ export class Heartbeat {
   #inputSent = 0;
   /** The number of input bytes sent before the last answered ping. */
   #inputConfirmed = 0;
-  /** Counted in ping intervals, so that a pause of this process is not mistaken for server silence. */
+  /**
+   * How long the server has been silent. The time is counted in ping intervals rather than read from the clock, so that
+   * a pause of this process is not mistaken for server silence.
+   */
   #silentMs = 0;
 
   constructor(socket: WebSocket, clock: Clock, onDead: (error: Error) => void) {
@@ -43,7 +49,8 @@ export class Heartbeat {
   /** Call when input is written to the socket. */
   sent(bytes: number): void {
     this.#inputSent += bytes;
-    // Once the buffers are full, more input can only be sent if the server has consumed some, which shows that it is alive.
+    // Once the buffers are full, a write succeeds only after the server has read some input, so this write shows that
+    // the server is alive.
     if (this.#isBehindInput()) this.#silentMs = 0;
   }
 
@@ -65,7 +72,8 @@ export class Heartbeat {
       this.#onDead(timedOut(`the connection was lost: no response from the server for ${this.#silentMs / 1000} s`));
       return;
     }
-    // Pinging a server that has closed its socket causes a TCP reset, which discards the output still in flight.
+    // Do not ping while output is arriving. The server may already have closed its socket, and a ping would then cause
+    // a TCP reset that discards the output still in flight.
     if (!isReceiving && this.#socket.readyState === this.#socket.OPEN) this.#socket.ping(String(this.#inputSent));
     this.#timer = this.#clock.setTimer(PING_MS, () => this.#beat());
   }

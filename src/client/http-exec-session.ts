@@ -125,7 +125,7 @@ export class ExecSession {
       const end = start + MAX_INPUT_MESSAGE_BYTES;
       input.pause();
       this.#socket.send(Buffer.concat([Buffer.of(STDIN), bytes.subarray(start, end)]), (error) => {
-        // After a failed write the socket closes, and the command's status gives the cause.
+        // A write error is not reported here: the socket then closes, and the command's status gives the cause.
         if (!error && end >= bytes.length && this.#settle !== null) input.resume();
       });
     }

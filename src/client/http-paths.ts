@@ -1,7 +1,7 @@
 import type { DeleteOptions, ListOptions, PatchType, Target, WriteOptions } from './client.ts';
 import type { ExecRequest } from './exec.ts';
 
-/** `/apis/apps/v1/namespaces/n/statefulsets/web/status` */
+/** Builds a request path such as `/apis/apps/v1/namespaces/n/statefulsets/web/status`. */
 export function pathOf(target: Target, name?: string, subresource?: string): string {
   const root = target.group === '' ? `/api/${target.version}` : `/apis/${target.group}/${target.version}`;
   const namespace = target.namespace === undefined ? '' : `/namespaces/${encodeURIComponent(target.namespace)}`;
@@ -31,7 +31,10 @@ export function listQuery(options: ListOptions = {}): Record<string, string | nu
   return { labelSelector, fieldSelector, limit, resourceVersion, continue: options.continue };
 }
 
-/** The server ignores the query of a DELETE that has a body. */
+/**
+ * Builds the DeleteOptions body. All options go into the body, because the server ignores the query of a DELETE that
+ * has a body.
+ */
 export function deleteBody({
   gracePeriodSeconds,
   propagationPolicy,

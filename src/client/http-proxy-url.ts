@@ -4,7 +4,10 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 const SCHEMES = ['http:', 'https:', 'socks5:', 'socks5h:'];
 
-/** Returns `url`. The error names `source` and not the URL, which may hold a password. */
+/**
+ * Validates a proxy URL and returns it. The error message names `source` rather than the URL, which may contain a
+ * password.
+ */
 export function checkedProxyUrl(url: string, source: string): string {
   if (URL.canParse(url) && SCHEMES.includes(new URL(url).protocol) && new URL(url).hostname !== '') return url;
   throw new Error(`${source} must be an http, https or socks5 URL`);

@@ -65,12 +65,18 @@ export class Transport {
     for (const pool of Object.values(this.#pools)) pool.destroy();
   }
 
-  /** When one connection has died silently, the idle ones to the same server probably have too. */
+  /**
+   * Closes the idle connections. When one connection has died silently, other connections to the same server have
+   * probably died too.
+   */
   closeIdle(): void {
     for (const pool of Object.values(this.#pools)) closeIdleSockets(pool);
   }
 
-  /** Calls `send` with the current credentials. A request that gets a 401 had no effect, and is retried once if they can be renewed. */
+  /**
+   * Calls `send` with the current credentials. A request that gets a 401 had no effect, and is retried once if the
+   * credentials can be renewed.
+   */
   async authenticated<T>(send: (identity: Identity) => Promise<T>): Promise<T> {
     const { currentToken, currentCertificate } = this.#connection;
     const token = await currentToken?.();
@@ -119,7 +125,8 @@ export class Transport {
         agent: this.#pools.upgrades,
         maxPayload: MAX_WEBSOCKET_MESSAGE_BYTES,
         perMessageDeflate: false,
-        // Masking only protects proxies that can read the traffic, and costs both ends more than TLS. `ws` skips an all-zero mask.
+        // Over TLS, use an all-zero WebSocket mask, which makes `ws` skip masking. Masking only protects proxies that
+        // can read the traffic, and it costs both ends more CPU than TLS does.
         ...(this.#connection.server.startsWith('https:') && { generateMask: (mask: Buffer) => void mask.fill(0) }),
       });
   }

@@ -8,12 +8,16 @@ import { toError } from './http-status.ts';
 import type { Transport } from './http-transport.ts';
 
 /**
- * HTTP/1.1 has no ping, so each request asks the server to end it after this time, and the end shows that the connection is alive. With the
- * grace period this adds up to the 45 s in which client-go detects a dead HTTP/2 connection.
+ * The duration of each watch request. HTTP/1.1 has no ping, so the client asks the server to end the request after this
+ * time; a request that ends on time shows that the connection is alive. Together with the grace period, this matches
+ * the 45 s in which client-go detects a dead HTTP/2 connection.
  */
 const PERIOD_MS = 30_000;
 const GRACE_MS = 15_000;
-/** The timeout for a watch that starts with the current state, which cannot be resumed before its first bookmark. */
+/**
+ * The timeout for a watch that starts with the current state. It is longer because such a watch cannot be resumed
+ * before its first bookmark.
+ */
 const FIRST_PERIOD_MS = 300_000;
 const MAX_LINE_LENGTH = 64 * 1024 * 1024;
 
@@ -68,7 +72,8 @@ export class HttpWatch<T extends KubeObject> {
       const began = this.#clock.monotonic();
       this.#lastWasBookmark = false;
       await this.#request(pathOf(target) + queryOf(query), periodMs);
-      // The server sends a bookmark just before the timeout. If the request ended earlier, the caller reconnects with backoff.
+      // Continue only if the request ran until its timeout, which the server precedes with a bookmark. If the request
+      // ended earlier, end the watch, so that the caller reconnects with backoff.
       const ranOut = this.#lastWasBookmark || this.#clock.monotonic() - began >= periodMs - 1000;
       if (!ranOut || this.#resumeAt === null) return;
     }

@@ -20,7 +20,10 @@ import { HttpWatch } from './http-watch.ts';
 import type { Connection } from './kubeconfig.ts';
 import { PODS } from './resources.ts';
 
-/** An API server responds within a minute, if only with a timeout error; a pod behind its proxy may never respond. */
+/**
+ * How long a request may go without a response. An API server responds within a minute, if only with a timeout error; a
+ * pod behind its proxy may never respond.
+ */
 const SILENCE_MS = 70_000;
 const PROXIED = /\/(pods|services|nodes)\/[^/]+\/proxy\b/;
 const EVICTION = /\/pods\/[^/]+\/eviction\b/;
@@ -130,7 +133,8 @@ export class HttpClient implements Client, PodExec, PodLogs {
   async exec(request: ExecRequest, streams: ExecStreams = {}): Promise<void> {
     const { input, output, errors, signal } = streams;
     const all = [input, output, errors];
-    // A stream that fails before the session listens would be an uncaught exception.
+    // Add error listeners now. Otherwise a stream that fails before the session adds its own listeners would cause an
+    // uncaught exception.
     const ignore = (): void => undefined;
     for (const stream of all) stream?.on('error', ignore);
     try {
@@ -142,7 +146,7 @@ export class HttpClient implements Client, PodExec, PodLogs {
         await new ExecSession(socket, this.#clock, streams).done;
       });
     } finally {
-      // A destroyed stream may have its error event still to come.
+      // Leave the listener on a failed stream, which may not have emitted its error event yet.
       for (const stream of all) if (!stream?.errored) stream?.off('error', ignore);
     }
   }
@@ -183,7 +187,7 @@ export class HttpClient implements Client, PodExec, PodLogs {
         // A 429 from a proxied pod or from an eviction (disruption budget) is a result for the caller, so it is not retried.
         const isAnswer = isProxied || EVICTION.test(call.path);
         if (!(error instanceof Busy) || isAnswer || retries === MAX_RETRIES) throw error;
-        // Neither the clock's timers nor idle sockets keep the process alive.
+        // This interval keeps the process alive during the wait. The clock's timers and idle sockets do not.
         const alive = setInterval(() => undefined, SILENCE_MS);
         await sleep(this.#clock, Math.min(error.waitMs, SILENCE_MS));
         clearInterval(alive);

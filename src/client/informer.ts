@@ -217,7 +217,8 @@ export class Informer<T extends KubeObject = KubeObject> implements AnyInformer 
       return;
     }
     const revision = revisionOf(event.object);
-    // A server that starts before the requested revision replays old events, such as those of a deleted object with the same name.
+    // Skip events that were already seen. A server may start the watch before the requested revision and replay old
+    // events, for example those of a deleted object with the same name.
     if (revision <= this.#revision) return;
     this.#revision = revision;
     if (event.type === 'DELETED') this.#gone(event.object);

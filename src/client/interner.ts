@@ -1,6 +1,9 @@
 import type { JsonRecord } from '../base/json.ts';
 
-/** The table is emptied when its values take about this many bytes, so that it keeps few replaced objects alive. */
+/**
+ * The table of shared values is cleared when it holds about this many bytes, so that it retains little data from
+ * objects that have since been replaced.
+ */
 const MAX_BYTES = 2_000_000;
 const ENTRY_BYTES = 64;
 /** V8 stores integers of this size in a Map without allocating. */

@@ -53,7 +53,7 @@ export function kubeconfigPaths(env: Environment = process.env): readonly string
   const listed = env.KUBECONFIG?.split(delimiter).filter((path) => path !== '') ?? [];
   if (listed.length > 0) return listed;
   const below = (home: string): string => join(home, '.kube', 'config');
-  // On Windows, kubectl uses HOME only if it has a kubeconfig.
+  // On Windows, kubectl uses HOME only if that directory contains a kubeconfig.
   return [below(env.HOME && (!isWindows || existsSync(below(env.HOME))) ? env.HOME : homedir())];
 }
 

@@ -71,7 +71,7 @@ export class Section {
 export async function parseFields(text: string): Promise<Fields> {
   const { parseAllDocuments } = await import('yaml');
   const [document] = parseAllDocuments(text, { merge: true, uniqueKeys: false });
-  // The other lines of the message quote the file, which holds secrets.
+  // Use only the first line of the error message. The other lines quote the kubeconfig, which contains secrets.
   const problem = document?.errors[0]?.message.split('\n')[0]?.replace(/:$/, '');
   if (problem !== undefined) throw new Error(`kubeconfig: ${problem}`);
   const fields: unknown = document?.toJS() ?? {};

@@ -6,7 +6,7 @@ import type { TokenSource } from './token.ts';
 /** How to reach an API server, and as which user. Certificates and keys are PEM texts, not paths. */
 export interface Connection {
   readonly server: string;
-  /** Every certificate in it is a trust anchor, intermediate ones too. */
+  /** The CA bundle. Every certificate in the bundle is a trust anchor, including intermediate certificates. */
   readonly certificateAuthority?: string;
   readonly tlsServerName?: string;
   readonly insecureSkipTlsVerify?: boolean;
@@ -39,7 +39,7 @@ export interface KubeconfigOptions {
   readonly context?: string;
   /** Reads a file that the kubeconfig names; relative paths are relative to the kubeconfig. */
   readonly readFile?: ReadFile;
-  /** Runs the user's credential plug-in. Without it, such users are refused. */
+  /** Runs the user's credential plug-in. If this option is unset, a user entry that needs a plug-in is rejected. */
   readonly runPlugin?: (plugin: CredentialPlugin) => Promise<PluginCredential>;
   /** The environment to read `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` from. Without it, only `proxy-url` is used. */
   readonly env?: Environment;
@@ -57,7 +57,7 @@ export interface CredentialPlugin {
   readonly interactiveMode?: 'Never' | 'IfAvailable' | 'Always';
   /** What to tell the user when the command is not installed. */
   readonly installHint?: string;
-  /** `spec.cluster` of the ExecCredential, with `provideClusterInfo`. */
+  /** The `spec.cluster` field of the ExecCredential. Set only if the kubeconfig enables `provideClusterInfo`. */
   readonly cluster?: Readonly<Record<string, unknown>>;
 }
 

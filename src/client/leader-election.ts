@@ -88,7 +88,7 @@ export class LeaderElection {
         spec: { ...lease.spec, holderIdentity: '', leaseDurationSeconds: 1 },
       });
     } catch {
-      // The lease will expire anyway.
+      // A failed release can be ignored, because the lease will expire anyway.
     }
   }
 

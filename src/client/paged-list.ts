@@ -6,7 +6,10 @@ import type { Client, ListOptions, ObjectList, Target } from './client.ts';
 const PAGE_SIZE = 200;
 const PAGED_ATTEMPTS = 3;
 
-/** A consistent read of a whole collection that holds one page in memory at a time, and what `keep` returns for each object. */
+/**
+ * Lists a whole collection from a consistent snapshot. Only the current page, and the value that `keep` returns for
+ * each object, are held in memory.
+ */
 export async function listInPages<T extends KubeObject, Kept>(
   client: Pick<Client, 'list'>,
   target: Target,
@@ -29,6 +32,6 @@ export async function listInPages<T extends KubeObject, Kept>(
       if (!(error instanceof StatusError && error.status.code === 410)) throw error;
     }
   }
-  // The snapshot keeps expiring between two pages. client-go falls back in the same way.
+  // The snapshot expired between two pages on every attempt, so list without paging, as client-go does.
   return read(selection);
 }

@@ -1,6 +1,9 @@
 import type { Clock } from '../base/clock.ts';
 
-/** The same as client-go's reflector: most server outages last longer than a moment. */
+/**
+ * The initial backoff, as in client-go's reflector. Retrying sooner would rarely help, because most server outages last
+ * longer.
+ */
 const FIRST_MS = 800;
 const CAP_MS = 30_000;
 const RESET_AFTER_MS = 60_000;

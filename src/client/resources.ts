@@ -79,7 +79,7 @@ export const SUBJECT_ACCESS_REVIEWS: ResourceId = {
 };
 export const LEASES: ResourceOf<Lease> = { group: 'coordination.k8s.io', version: 'v1', resource: 'leases' };
 
-/** `statefulsets.apps`, or `pods` in the core group: how messages and maps name a resource. */
+/** Returns the name of a resource for messages and map keys: `statefulsets.apps`, or `pods` in the core group. */
 export function resourceName(id: ResourceId): string {
   return id.group === '' ? id.resource : `${id.resource}.${id.group}`;
 }

@@ -24,7 +24,8 @@ export function renewedToken(clock: Clock, first: Token, fetch: () => Promise<To
     try {
       held = await fetching;
     } catch (error) {
-      // The server may still accept the stale token.
+      // Renewal failed. Keep using the stale token, which the server may still accept, unless the server has already
+      // rejected it.
       if (refused !== undefined) throw error;
     }
     return held.text;

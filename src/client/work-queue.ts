@@ -8,9 +8,15 @@ const SETTLED = Promise.resolve();
 
 export interface WorkQueueOptions {
   readonly clock: Clock;
-  /** The number of keys handled concurrently, never the same key twice. A function is called each time keys could be started. */
+  /**
+   * The maximum number of keys handled concurrently. One key is never handled by two workers at once. If this is a
+   * function, it is called each time the queue could start more keys.
+   */
   readonly workers: number | (() => number);
-  /** Keys that have been in progress for `afterMs` no longer count against `workers`, up to `limit` of them. */
+  /**
+   * A key that has been in progress for `afterMs` no longer counts against `workers`. At most `limit` keys are exempted
+   * in this way.
+   */
   readonly slowKeys?: { readonly afterMs: number; readonly limit: number };
   /** Must not reject; the caller decides how to retry after a failure. */
   readonly handle: (key: string) => Promise<void>;
@@ -123,9 +129,10 @@ export class WorkQueue {
         this.#begin(next.value);
       }
     };
-    // Run after this turn's events, so that the events of one commit are handled in one pass. With a real-time clock under load, this also
-    // batches several commits. A queue that never empties yields regularly, so that its producers cannot starve the process. Node's
-    // `queueMicrotask` is avoided: it creates an async resource per call, which costs more than the turn.
+    // Run after this turn's events, so that the events of one commit are handled in one pass. With a real-time clock
+    // under load, this also batches several commits. A queue that never empties yields regularly, so that its producers
+    // cannot starve the process. Node's `queueMicrotask` is avoided: it creates an async resource per call, which is
+    // too expensive here.
     if (this.#begun < KEYS_PER_TURN && clock.isTurnOver === undefined) void SETTLED.then(run);
     else clock.defer(run);
   }

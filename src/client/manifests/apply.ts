@@ -16,7 +16,7 @@ export interface ApplyOptions {
   readonly client: Client;
   readonly clock: Clock;
   readonly fieldManager: string;
-  /** CRDs whose kinds the server serves without storing them. */
+  /** CRDs that are not stored in the cluster, but whose kinds the server serves by default. */
   readonly defaultCrds?: readonly KubeObject[];
   /** Called after each object is applied. */
   readonly onApplied?: (count: number) => void;

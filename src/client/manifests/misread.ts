@@ -1,7 +1,7 @@
 import { isRecord } from '../../base/json.ts';
 import type { StructInfo, TypeRef } from '../../schema/types.ts';
 
-/** An intended string that YAML parsed as a number or boolean. */
+/** A value that was meant as a string, but that YAML parsed as a number or boolean. */
 interface Misread {
   readonly path: readonly (string | number)[];
   readonly value: number | boolean;

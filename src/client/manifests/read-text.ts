@@ -59,6 +59,6 @@ function firstInvalid(bytes: Uint8Array): number {
       bad = middle - 1;
     }
   }
-  // The valid prefix may end with the start of the character that the next byte makes invalid.
+  // Step back one byte, because the accepted prefix may end with the first byte of the invalid character.
   return Math.max(0, good - 1);
 }

@@ -66,11 +66,17 @@ function hasOwnerInManifests(object: KubeObject, uids: ReadonlySet<string>): boo
 
 export interface Written {
   readonly manifests: readonly Manifest[];
-  /** The omitted objects, such as `Pod web-0`, that will be created from the remaining ones. */
+  /**
+   * The names of the omitted objects, such as `Pod web-0`. Controllers will recreate these objects from the remaining
+   * manifests.
+   */
   readonly leftOut: readonly string[];
 }
 
-/** Removes what only a cluster export contains: server-set fields, and objects that are created from the other objects. */
+/**
+ * Turns a cluster export into manifests that can be applied. Removes the fields that the server sets, and the objects
+ * that controllers create from other exported objects.
+ */
 export function writtenManifests(manifests: readonly Manifest[]): Written {
   const uids = new Set(manifests.flatMap(({ object }) => object.metadata.uid ?? []));
   const [kept, leftOut]: [Manifest[], string[]] = [[], []];
